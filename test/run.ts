@@ -1,6 +1,6 @@
 /**
- * `npm test`: type check, lint and tests. docs/project/contributing.md#tests has the arguments; those it lacks go to
- * vitest.
+ * `npm test`: type check, format, lint and tests. docs/project/contributing.md#tests has the arguments; those it lacks
+ * go to vitest.
  *
  * Every step runs even when another fails, so that one run tells everything. What passes is quiet. The last line is
  * always `N passed, N failed`: the tests as the runner counted them, and one failure more for each other step that
@@ -42,6 +42,7 @@ if (typeof plan === 'string') {
   // Each further thread of the compiler would repeat much of the work, and the tests use the other cores.
   const checks = [
     plan.types && runCheck('type check', ['node_modules/typescript/bin/tsc', '-p', plan.types, '--singleThreaded']),
+    plan.lints && runCheck('format (npm run format)', ['node_modules/oxfmt/bin/oxfmt', '--check']),
     plan.lints && runCheck('lint', ['node_modules/oxlint/bin/oxlint', '--deny-warnings']),
   ];
   await runTests(plan.covered ?? [], records ? [] : ['--coverage']);
