@@ -6,6 +6,7 @@
  */
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { examples } from '../terminal/examples.ts';
+import { helpGroups, helpLayout } from '../terminal/help-layout.ts';
 import { parseFixedPort } from '../terminal/port-option.ts';
 import type { DoctorFlags, ReplayFlags, RunFlags, Surroundings } from '../terminal/surroundings.ts';
 import { addCheck } from './check-command.ts';
@@ -101,34 +102,43 @@ export function createProgram(
         ['search 200 seeds of the scenario in this folder for failures', 'orrery hunt --seeds 1..200'],
       ),
     )
+    .configureHelp(helpLayout)
     .helpCommand(false)
     .helpOption('--help', 'show this help')
     .hook('preAction', (_, verb) => warnOfIdleFlags(verb, surroundings.terminal));
+
+  program.commandsGroup(helpGroups.simulate);
   addInit(program, surroundings, end);
   addRun(program, surroundings, end);
   addList(program, surroundings, end);
   addReplay(program, surroundings, end);
   addReport(program, surroundings, end);
+  addUi(program, surroundings, end);
   addExport(program, surroundings, end);
   addStudy(program, surroundings, end);
-  addWhy(program, surroundings, end);
+  addDoctor(program, surroundings, end);
+  addCompletion(program, surroundings, end);
+
+  program.commandsGroup(helpGroups.findBugs);
   addHunt(program, surroundings, end);
+  addShrink(program, surroundings, end);
+  addWhy(program, surroundings, end);
+  addCheck(program, surroundings, end);
   addHuntWorker(program, surroundings, end);
+
+  program.commandsGroup(helpGroups.deploy);
   addDeploy(program, surroundings, end);
   addNode(program, surroundings, end);
   addStatus(program, surroundings, end);
   addRecovery(program, surroundings, end);
   addSoak(program, surroundings, end, parseSeed);
+  addVerify(program, surroundings, end);
+
+  program.commandsGroup(helpGroups.systems);
+  addData(program, surroundings, end);
   for (const [verb, add] of Object.entries(systemVerbs)) {
     add(program, surroundings, end, argv === undefined || argv.includes(verb) || argv.includes('completion'));
   }
-  addShrink(program, surroundings, end);
-  addCheck(program, surroundings, end);
-  addUi(program, surroundings, end);
-  addData(program, surroundings, end);
-  addVerify(program, surroundings, end);
-  addDoctor(program, surroundings, end);
-  addCompletion(program, surroundings, end);
   return program;
 }
 

@@ -30,15 +30,30 @@ function verbOf(line: string): string[] {
 }
 
 test.each(commandsOf(newProgram()).map((command) => [pathOf(command)]))(
-  'the help of %j ends with two valid examples',
+  'the help of %j fits 80 columns, and ends with two valid examples',
   async (path) => {
     const { results } = await orrery([...path, '--help']);
-    const lines =
-      /\n\nExamples:\n {2}# .+\n {2}(orrery .+)\n {2}# .+\n {2}(orrery .+)$/u.exec(results.join('\n'))?.slice(1) ?? [];
+    const help = results.join('\n');
+    expect(help.split('\n').filter((line) => line.length > 80)).toEqual([]);
+    const examples = /\n\nExamples:\n(?: {2}# .+\n)+ {2}(orrery .+)\n(?: {2}# .+\n)+ {2}(orrery .+)$/u;
+    const lines = examples.exec(help.replaceAll(/\\\n +/gu, ''))?.slice(1) ?? [];
     expect(new Set(lines).size).toBe(2);
     for (const line of lines) expect(verbOf(line).slice(0, path.length)).toEqual(path);
   },
 );
+
+test('--help lists every verb once, in four groups', async () => {
+  const { results } = await orrery(['--help']);
+  const sections = results.join('\n').split('\n\n').slice(3, -1);
+  const groups = sections.map((section) => [section.split(':')[0], section.match(/(?<=^ {2})\S+/gmu)!] as const);
+  expect(groups).toEqual([
+    ['Simulate', expect.arrayContaining(['init', 'run', 'replay'])],
+    ['Find bugs', ['hunt', 'shrink', 'why', 'check', 'hunt-worker']],
+    ['Deploy', expect.arrayContaining(['deploy', 'node', 'ready'])],
+    ['Systems', expect.arrayContaining(['chain', 'data', 'peer'])],
+  ]);
+  expect(groups.flatMap(([, verbs]) => verbs)).toHaveLength(newProgram().commands.length);
+});
 
 test('the commands in the manual of runs are valid, and a wrong one would be noticed', () => {
   const lines = readFileSync(new URL('../../docs/guides/runs.md', import.meta.url), 'utf8').match(

@@ -5,18 +5,23 @@ import { systems } from '../../src/actors/systems.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { scenarioSchema } from '../../src/scenario/words.ts';
-import { combinationsPage } from '../../tools/reference/combinations-page.ts';
-import { scenarioReference } from '../../tools/reference/scenario-reference.ts';
+import { generatedPages } from '../../tools/reference/pages.ts';
 import { keysOf } from '../../tools/reference/schema-keys.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
-describe('docs/reference/scenarios.md', () => {
+const pages = generatedPages();
+
+describe('the scenario reference', () => {
   const registry = createRegistry(systems);
   const keys = new Map(keysOf(scenarioSchema(registry).ast).map((key) => [key.path.join('.'), key]));
 
-  it('is up to date (npm run reference)', () => {
-    expect(read('docs/reference/scenarios.md')).toBe(scenarioReference(registry));
+  it('has every section, observation, measure and adversary on some page', () => {
+    const text = [...pages.values()].join('\n');
+    const sections = [...keys.values()].filter(({ path }) => path.length > 1).map(({ path }) => path[0]);
+    for (const section of new Set(sections)) expect(text.split(`\n### ${section}\n`).length, section).toBe(2);
+    const names = [registry.records, registry.measures, registry.adversaries].flatMap((map) => [...map.keys()]);
+    expect(names.filter((name) => !text.includes(`\n| \`${name}\` |`))).toEqual([]);
   });
 
   it('has a description for every key', () => {
@@ -38,8 +43,8 @@ describe('docs/reference/scenarios.md', () => {
   });
 });
 
-it('docs/reference/combinations.md is up to date (npm run reference)', () => {
-  expect(read('docs/reference/combinations.md')).toBe(combinationsPage());
+it.each([...pages.keys()])('%s is up to date (npm run reference)', (path) => {
+  expect(read(path)).toBe(pages.get(path));
 });
 
 it.each([

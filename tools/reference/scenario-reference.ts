@@ -1,145 +1,96 @@
 /**
- * Generates docs/reference/scenarios.md: the prose of scenarios.template, with tables from the schema and the registry.
+ * Generates the scenario reference: docs/reference/scenarios.md for the framework, and a page for each system.
+ *
+ * A section of keys that several systems use stands on the page of the first, and the others link to it. The shorter
+ * lists are complete on every page.
  */
 import { readFileSync } from 'node:fs';
-import * as Schema from 'effect/Schema';
-import { optionSchemas, type OptionName } from '../../src/actors/adversaries/options.ts';
-import { faultKinds } from '../../src/faults/registry.ts';
-import { builtInInvariants } from '../../src/judge/built-in-invariants.ts';
+import type { SystemDefinition } from '../../src/actors/system.ts';
 import { present } from '../../src/kernel/assert.ts';
-import { dimensions, percentageForm } from '../../src/kernel/units.ts';
-import { worldKinds } from '../../src/kernel/world-kinds.ts';
-import { environmentWords, environmentWordsOf, resolveEnvironment } from '../../src/scenario/environment.ts';
-import type { Registry } from '../../src/scenario/registry.ts';
-import { scenarioSchema, type LooseSchema } from '../../src/scenario/words.ts';
+import { createRegistry, type Registry } from '../../src/scenario/registry.ts';
+import { scenarioSchema } from '../../src/scenario/words.ts';
+import { blocks, code, table } from './markdown.ts';
+import { faultTable, keyTables, listings, unitTable } from './scenario-tables.ts';
 import { keysOf, type SchemaKey } from './schema-keys.ts';
 
-const code = (text: string): string => `\`${text}\``;
-const written = (value: unknown): string => code(JSON.stringify(value).replaceAll('"', '').replaceAll(/[:,]/gu, '$& '));
-
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const line = (row: readonly string[]): string => `| ${row.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
-  return [head, head.map(() => '---'), ...rows].map(line).join('\n');
+interface SystemEntry {
+  readonly system: SystemDefinition;
+  readonly registry: Registry;
+  /** The keys that it adds at the top of a scenario. */
+  readonly sections: readonly string[];
 }
 
-/** The environment gets its defaults after decoding, because they depend on the profile. */
-function environmentDefault([section, name, deeper]: readonly string[]): string {
-  if (!Object.hasOwn(environmentWords, section!) || name === undefined || deeper !== undefined) return '';
-  const [wan, lan] = (['wan', 'lan'] as const).map((profile) => {
-    const words = environmentWordsOf(resolveEnvironment({ network: { profile } }, () => undefined));
-    const value = (
-      Schema.encodeSync(Schema.Struct(environmentWords))(words) as Record<string, Record<string, unknown>>
-    )[section!]![name];
-    return value === undefined ? '' : written(value);
+interface Catalogue {
+  readonly framework: Registry;
+  readonly entries: readonly SystemEntry[];
+  readonly keys: readonly SchemaKey[];
+}
+
+const keysIn = (registry: Registry): readonly SchemaKey[] => keysOf(scenarioSchema(registry).ast);
+const sectionsIn = (registry: Registry): Set<string> => new Set(keysIn(registry).map(({ path }) => path[0]!));
+
+/** Texts by their paths from the root. */
+export function scenarioPages(systems: readonly SystemDefinition[]): Map<string, string> {
+  const framework = createRegistry([]);
+  const general = sectionsIn(framework);
+  const entries = systems.map((system) => {
+    const registry = createRegistry([system]);
+    return { system, registry, sections: [...sectionsIn(registry)].filter((name) => !general.has(name)) };
   });
-  return wan === lan ? wan! : `wan: ${wan}; lan: ${lan}`;
+  const catalogue = { framework, entries, keys: keysIn(createRegistry(systems)) };
+  const pages = new Map([['docs/reference/scenarios.md', frameworkPage(catalogue)]]);
+  for (const entry of entries)
+    pages.set(`docs/reference/systems/${entry.system.name}.md`, systemPage(catalogue, entry));
+  return pages;
 }
 
-function defaultOf({ isRequired, standard, values, path }: SchemaKey): string {
-  if (isRequired) return 'required';
-  if (standard === undefined) return environmentDefault(path);
-  return values === 'map' ? '' : written(standard);
+/** The system whose page has a section; undefined for the framework. */
+function homeOf({ entries }: Catalogue, section: string): string | undefined {
+  return entries.find(({ sections }) => sections.includes(section))?.system.name;
 }
 
-function keyTables(registry: Registry): string {
-  const keys = keysOf(scenarioSchema(registry).ast);
-  const head = ['key', 'values', 'default', 'meaning'];
-  const row = (name: string, key: SchemaKey): string[] => [name, key.values, defaultOf(key), key.description];
-  const groups = [...Map.groupBy(keys, ({ path }) => path[0]!)];
-  const top = groups.map(([name, group]) =>
-    row(group.length > 1 ? `[${code(name)}](#${name.toLowerCase()})` : code(name), group[0]!),
-  );
-  const sections = groups
-    .filter(([, group]) => group.length > 1)
-    .map(
-      ([name, [section, ...inner]]) =>
-        `### ${name}\n\n${section!.description}\n\n${table(
-          head,
-          inner.map((key) => row(code(key.path.slice(1).join('.')), key)),
-        )}`,
-    );
-  return [table(head, top), ...sections].join('\n\n');
+function keysAt(catalogue: Catalogue, home: string | undefined): string {
+  return keyTables(catalogue.keys.filter(({ path }) => homeOf(catalogue, path[0]!) === home));
 }
 
-function adversaryTable({ adversaries }: Registry): string {
-  const option = ([name, value]: [string, unknown]): string =>
-    written({ [name]: Schema.encodeSync(optionSchemas[name as OptionName] as LooseSchema)(value) }).replaceAll(
-      /[{}]/gu,
-      '',
-    );
-  return table(
-    ['adversary', 'roles', 'tap', 'options and defaults', 'behaviour'],
-    Array.from(adversaries.values(), (one) => [
-      code(one.name),
-      one.roles?.join(', ') ?? 'any',
-      one.tap,
-      Object.entries(one.reads).map(option).join(', '),
-      one.about,
-    ]),
-  );
-}
-
-function propertyTable({ properties }: Registry): string {
-  return table(
-    ['property', 'protocol or role', 'checked'],
-    [
-      ...Array.from(properties.values(), ({ property, owner, standing }) => [
-        code(`${property.kind}: ${property.name}`),
-        owner,
-        standing === 'invariant' ? 'automatically' : 'on request',
-      ]),
-      ...builtInInvariants.map(({ name }) => [name, 'all', 'automatically']),
-    ],
-  );
-}
-
-const endings = {
-  open: 'after `for`, or never',
-  for: 'after `for` (required)',
-  restart: 'after `restart`, or never',
-  none: 'at once',
-};
-
-export function scenarioReference(registry: Registry): string {
-  const observations = [...registry.records, ...Object.entries(worldKinds)];
+function frameworkPage(catalogue: Catalogue): string {
+  const systemRows = catalogue.entries.map(({ system, sections }) => [
+    `[${system.name}](systems/${system.name}.md)`,
+    system.roles.map(({ name }) => code(name)).join(', '),
+    sections.map(code).join(', '),
+  ]);
   const tables: Readonly<Record<string, string>> = {
-    keys: keyTables(registry),
-    units: table(
-      ['quantity', 'units'],
-      [
-        ...Object.values(dimensions).map(({ form, units }) => [form, Object.keys(units).map(code).join(', ')]),
-        [percentageForm, '`%`'],
-      ],
-    ),
-    faults: table(
-      ['fault', 'ends', 'names in `chaos.kinds`'],
-      faultKinds().map(({ name, lasts, drawn = [] }) => [
-        code(name),
-        endings[lasts],
-        drawn.map((one) => code(one.name)).join(', ') || 'none',
-      ]),
-    ),
-    roles: table(
-      ['role', 'protocols', 'purpose'],
-      Array.from(registry.roles.values(), ({ name, protocols, about }) => [
-        code(name),
-        protocols.map((protocol) => protocol.name).join(', '),
-        about,
-      ]),
-    ),
-    adversaries: adversaryTable(registry),
-    properties: propertyTable(registry),
-    measures: table(
-      ['measure', 'observation', 'meaning'],
-      Array.from(registry.measures.values(), ({ name, kind, about }) => [code(name), code(kind), about]),
-    ),
-    observations: table(
-      ['observation', 'meaning'],
-      observations.map(([kind, about]) => [code(kind), about]),
+    systems: table(['system', 'roles', 'sections'], systemRows),
+    keys: keysAt(catalogue, undefined),
+    units: unitTable(),
+    faults: faultTable(),
+    ...Object.fromEntries(
+      listings.map(({ title, head, rows }) => [title.toLowerCase(), table(head, rows(catalogue.framework))]),
     ),
   };
-  return readFileSync(new URL('scenarios.template', import.meta.url), 'utf8').replaceAll(
-    /^\{\{(\w+)\}\}$/gmu,
-    (_, name: string) => present(tables[name], `the table ${name}`),
+  const template = readFileSync(new URL('scenarios.template', import.meta.url), 'utf8');
+  return template.replaceAll(/^\{\{(\w+)\}\}$/gmu, (_, name: string) => present(tables[name], `the table ${name}`));
+}
+
+function systemPage(catalogue: Catalogue, { system, registry, sections }: SystemEntry): string {
+  const borrowed = sections
+    .filter((section) => homeOf(catalogue, section) !== system.name)
+    .map((section) => `[${code(section)}](${homeOf(catalogue, section)}.md#keys)`);
+  const keys = blocks(
+    borrowed.length > 0 ? `It also reads ${borrowed.join(', ')}.` : '',
+    keysAt(catalogue, system.name),
   );
+  const lists = listings.map(({ title, head, rows }) => {
+    const general = new Set(rows(catalogue.framework).map(([name]) => name));
+    const own = rows(registry).filter(([name]) => !general.has(name));
+    return { title, text: table(head, own) };
+  });
+  const parts = [{ title: 'Keys', text: keys }, ...lists].filter(({ text }) => text !== '');
+  const page = blocks(
+    `<!-- Generated by \`npm run reference\` from the system's definition. -->\n# Scenario reference: ${system.name}`,
+    `${system.about}\nThe [general reference](../scenarios.md) has the keys of every scenario, and explains these lists.`,
+    parts.map(({ title }) => `[${title}](#${title.toLowerCase()})`).join(' · '),
+    ...parts.flatMap(({ title, text }) => [`## ${title}`, text]),
+  );
+  return `${page}\n`;
 }

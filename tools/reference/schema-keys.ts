@@ -65,7 +65,7 @@ function childrenOf(ast: AST.AST): (readonly [string, AST.AST])[] {
   if (ast._tag === 'Arrays') return ast.rest.flatMap(childrenOf);
   // A range is text in a file, and a map only after decoding.
   if (ast._tag !== 'Objects' || AST.toEncoded(ast)._tag !== 'Objects') return [];
-  if (AST.resolveTitle(ast) === 'role') return [['ROLE', ast.propertySignatures[0]!.type]];
+  if (AST.resolveTitle(ast) === 'role') return ast.propertySignatures.slice(0, 1).map(({ type }) => ['ROLE', type]);
   return ast.propertySignatures.map(({ name, type }) => [String(name), type]);
 }
 

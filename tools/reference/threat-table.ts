@@ -55,7 +55,7 @@ const introduction = `# Threats
 <!-- Generated from assets/operator/threats.yaml by npm run reference. -->
 
 [assets/operator/threats.yaml](../../assets/operator/threats.yaml) lists threats by STRIDE for each trust boundary, and by LINDDUN for personal data.
-Each has a control, the risk that remains, and tests. Where there is no control, the tests show the limit. The list has not been audited.
+Each has a control, the risk that remains, and tests, named by their files below \`test/\`. Where there is no control, the tests show the limit. The list has not been audited.
 
 \`npm test\` fails on a threat without a test, a cited test that does not exist or is always skipped, and a category that a boundary lacks.
 It also names each threat with a test that this machine skipped.
@@ -65,11 +65,8 @@ See the [runbook](../operate/runbook.md) for incidents, and [launch](../operate/
 export function threatsPage({ boundaries }: ThreatTable): string {
   const cell = (text: string): string => text.replaceAll('|', '\\|');
   const rowOf = ({ category, threat, control, remaining, tests }: Threat): string => {
-    const links = Object.entries(tests).map(
-      ([file, titles]) =>
-        `[${file.slice('test/'.length, -'.test.ts'.length)}](../../${file} "${titles.join('; ').replaceAll('"', '&quot;')}")`,
-    );
-    return `| ${[category, threat, control ?? '**None.**', remaining ?? '', links.join(', ')].map(cell).join(' | ')} |`;
+    const files = Object.keys(tests).map((file) => `\`${file.slice('test/'.length, -'.test.ts'.length)}\``);
+    return `| ${[category, threat, control ?? '**None.**', remaining ?? '', files.join(', ')].map(cell).join(' | ')} |`;
   };
   return [
     introduction,

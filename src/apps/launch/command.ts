@@ -1,6 +1,7 @@
 /** Declares the verb `ready`; ready.ts has the implementation, which is imported when it is needed. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../../terminal/examples.ts';
+import { helpGroups } from '../../terminal/help-layout.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
 import type { ReadyFlags } from './ready.ts';
 
@@ -20,6 +21,7 @@ const wholeFrom =
 export function addReady(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('ready')
+    .helpGroup(helpGroups.deploy)
     .description('run the checklist before a launch, and say go or no-go')
     .argument('<places...>', 'the folder of a deployment, or configuration files of nodes')
     .addOption(

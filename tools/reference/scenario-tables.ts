@@ -1,0 +1,128 @@
+/** The tables of the scenario reference, from the schema and the registry. */
+import * as Schema from 'effect/Schema';
+import { optionSchemas, type OptionName } from '../../src/actors/adversaries/options.ts';
+import { faultKinds } from '../../src/faults/registry.ts';
+import { builtInInvariants } from '../../src/judge/built-in-invariants.ts';
+import { dimensions, percentageForm } from '../../src/kernel/units.ts';
+import { worldKinds } from '../../src/kernel/world-kinds.ts';
+import { environmentWords, environmentWordsOf, resolveEnvironment } from '../../src/scenario/environment.ts';
+import type { Registry } from '../../src/scenario/registry.ts';
+import type { LooseSchema } from '../../src/scenario/words.ts';
+import { blocks, code, table } from './markdown.ts';
+import type { SchemaKey } from './schema-keys.ts';
+
+const written = (value: unknown): string => code(JSON.stringify(value).replaceAll('"', '').replaceAll(/[:,]/gu, '$& '));
+
+/** The environment gets its defaults after decoding, because they depend on the profile. */
+function environmentDefault([section, name, deeper]: readonly string[]): string {
+  if (!Object.hasOwn(environmentWords, section!) || name === undefined || deeper !== undefined) return '';
+  const [wan, lan] = (['wan', 'lan'] as const).map((profile) => {
+    const words = environmentWordsOf(resolveEnvironment({ network: { profile } }, () => undefined));
+    const value = (
+      Schema.encodeSync(Schema.Struct(environmentWords))(words) as Record<string, Record<string, unknown>>
+    )[section!]![name];
+    return value === undefined ? '' : written(value);
+  });
+  return wan === lan ? wan! : `wan: ${wan}; lan: ${lan}`;
+}
+
+function defaultOf({ isRequired, standard, values, path }: SchemaKey): string {
+  if (isRequired) return 'required';
+  if (standard === undefined) return environmentDefault(path);
+  return values === 'map' ? '' : written(standard);
+}
+
+/** A table of the keys at the top of a scenario, then one for each section. */
+export function keyTables(keys: readonly SchemaKey[]): string {
+  const head = ['key', 'values', 'default', 'meaning'];
+  const row = (name: string, key: SchemaKey): string[] => [name, key.values, defaultOf(key), key.description];
+  const groups = [...Map.groupBy(keys, ({ path }) => path[0]!)];
+  const top = groups.map(([name, group]) =>
+    row(group.length > 1 ? `[${code(name)}](#${name.toLowerCase()})` : code(name), group[0]!),
+  );
+  const sections = groups.map(([name, [section, ...inner]]) => {
+    const rows = inner.map((key) => row(code(key.path.slice(1).join('.')), key));
+    return rows.length === 0 ? '' : blocks(`### ${name}`, section!.description, table(head, rows));
+  });
+  return blocks(table(head, top), ...sections);
+}
+
+function adversaryOption([name, value]: [string, unknown]): string {
+  const encoded = Schema.encodeSync(optionSchemas[name as OptionName] as LooseSchema)(value);
+  return written({ [name]: encoded }).replaceAll(/[{}]/gu, '');
+}
+
+/** A list of things that scenarios can name. The first cell of a row is the name. */
+export interface Listing {
+  readonly title: string;
+  readonly head: readonly string[];
+  readonly rows: (registry: Registry) => string[][];
+}
+
+export const listings: readonly Listing[] = [
+  {
+    title: 'Roles',
+    head: ['role', 'protocols', 'purpose'],
+    rows: ({ roles }) =>
+      Array.from(roles.values(), ({ name, protocols, about }) => [
+        code(name),
+        protocols.map((protocol) => protocol.name).join(', '),
+        about,
+      ]),
+  },
+  {
+    title: 'Adversaries',
+    head: ['adversary', 'roles', 'tap', 'options and defaults', 'behaviour'],
+    rows: ({ adversaries }) =>
+      Array.from(adversaries.values(), ({ name, roles, tap, reads, about }) => [
+        code(name),
+        roles?.join(', ') ?? 'any',
+        tap,
+        Object.entries(reads).map(adversaryOption).join(', '),
+        about,
+      ]),
+  },
+  {
+    title: 'Properties',
+    head: ['property', 'protocol or role', 'checked'],
+    rows: ({ properties }) => [
+      ...Array.from(properties.values(), ({ property, owner, standing }) => [
+        code(`${property.kind}: ${property.name}`),
+        owner,
+        standing === 'invariant' ? 'automatically' : 'on request',
+      ]),
+      ...builtInInvariants.map(({ name }) => [name, 'all', 'automatically']),
+    ],
+  },
+  {
+    title: 'Measures',
+    head: ['measure', 'observation', 'meaning'],
+    rows: ({ measures }) => Array.from(measures.values(), ({ name, kind, about }) => [code(name), code(kind), about]),
+  },
+  {
+    title: 'Observations',
+    head: ['observation', 'meaning'],
+    rows: ({ records }) => [...records, ...Object.entries(worldKinds)].map(([kind, about]) => [code(kind), about]),
+  },
+];
+
+export function unitTable(): string {
+  const rows = Object.values(dimensions).map(({ form, units }) => [form, Object.keys(units).map(code).join(', ')]);
+  return table(['quantity', 'units'], [...rows, [percentageForm, '`%`']]);
+}
+
+const endings = {
+  open: 'after `for`, or never',
+  for: 'after `for` (required)',
+  restart: 'after `restart`, or never',
+  none: 'at once',
+};
+
+export function faultTable(): string {
+  const rows = faultKinds().map(({ name, lasts, drawn = [] }) => [
+    code(name),
+    endings[lasts],
+    drawn.map((kind) => code(kind.name)).join(', ') || 'none',
+  ]);
+  return table(['fault', 'ends', 'names in `chaos.kinds`'], rows);
+}
