@@ -1,3 +1,13 @@
+/**
+ * The public-key protocol of Needham and Schroeder (1978), with Lowe's attack (1995) and his fix.
+ *
+ *   Open     A → B: {Na, A} for B
+ *   Reply    B → A: {Na, Nb} for A      with the fix: {Na, Nb, B} for A
+ *   Confirm  A → B: {Nb} for B
+ *
+ * party-00 calls both others, and the intruder has the key of party-02. `orrery check examples/needham-schroeder.ts`
+ * finds that it can pose as party-00 to party-01. With `--set fixed=true` it cannot.
+ */
 import { Schema, protocol, type MessageOf } from 'orrery';
 import {
   act,
@@ -9,16 +19,6 @@ import {
   type IssuedCommand,
   type RoleEvent,
 } from '../src/actors/define.ts';
-/**
- * The public-key protocol of Needham and Schroeder (1978), with Lowe's attack (1995) and his fix.
- *
- *   Open     A → B: {Na, A} for B
- *   Reply    B → A: {Na, Nb} for A      with the fix: {Na, Nb, B} for A
- *   Confirm  A → B: {Nb} for B
- *
- * party-00 calls both others, and the intruder has the key of party-02. `orrery check examples/needham-schroeder.ts`
- * finds that it can pose as party-00 to party-01. With `--set fixed=true` it cannot.
- */
 import { nodesOf } from '../src/checker/actors/system.ts';
 import { intruderModel } from '../src/checker/intruder/intruder-model.ts';
 import { defineModel } from '../src/checker/model-file.ts';

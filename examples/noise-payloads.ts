@@ -1,4 +1,3 @@
-import { Count, Schema, protocol, type MessageOf } from 'orrery';
 /**
  * Checks the table of payload security in the Noise specification (revision 34, §7.7) against Orrery's implementation.
  *
@@ -6,6 +5,7 @@ import { Count, Schema, protocol, type MessageOf } from 'orrery';
  * any time. `--set raise=source --set message=1` claims the next stronger grade for one message, and the intruder
  * refutes it.
  */
+import { Count, Schema, protocol, type MessageOf } from 'orrery';
 import {
   act,
   defineRole,

@@ -1,5 +1,5 @@
-import type { JSX } from 'preact';
 /** The page's layout: header, filters, one or two diagrams, inspector and overview. */
+import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { Diagram } from './diagram/diagram.tsx';
 import { BranchDialog } from './dialogs/branch-dialog.tsx';

@@ -1,10 +1,10 @@
-import * as Schema from 'effect/Schema';
 /**
  * Order dependence: summers add what they hear in the order in which they hear it, and floating-point
  * numbers come to another sum in another order.
  *
  * A summer adds in the order of ids when it has everything. With the bug, it adds at once.
  */
+import * as Schema from 'effect/Schema';
 import { defineRole, record } from '../../src/actors/define.ts';
 import { compareText } from '../../src/kernel/ids.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';

@@ -1,7 +1,7 @@
-import type { Digest } from '../../src/protocols/chain/simplex/votes.ts';
 /**
  * One tiny job of the VM, and every way in which a worker may do a lease of it: honestly, or with one step left out.
  */
+import type { Digest } from '../../src/protocols/chain/simplex/votes.ts';
 import type { Lease } from '../../src/protocols/market/entries.ts';
 import { rootOfCheckpoints } from '../../src/protocols/market/work-proof/commitments.ts';
 import { makeJob } from '../../src/protocols/market/work-proof/kinds.ts';

@@ -1,4 +1,3 @@
-import { ValueRenaming } from '../../src/checker/actors/renamed-values.ts';
 /**
  * The members of a committee trade names.
  *
@@ -6,6 +5,7 @@ import { ValueRenaming } from '../../src/checker/actors/renamed-values.ts';
  * others, and on different channels that order makes no difference. So anything a committee can do, it
  * can do with other names, and states that differ by names count as one with `--symmetry`.
  */
+import { ValueRenaming } from '../../src/checker/actors/renamed-values.ts';
 import type { Renaming, Symmetry } from '../../src/checker/model.ts';
 import type { Value, ValueMap } from '../../src/kernel/codec.ts';
 import { compareNodeIds, type NodeId } from '../../src/kernel/ids.ts';

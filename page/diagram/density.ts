@@ -1,8 +1,8 @@
-import type { EventColumns } from '../../src/explorer/event-columns.ts';
 /**
  * Counts events by node and pixel column, for time ranges with too many events to draw. A column's intensity is the
  * logarithm of its count, so that one event among thousands is still visible.
  */
+import type { EventColumns } from '../../src/explorer/event-columns.ts';
 import { lowerBound } from '../trace/trace-window.ts';
 import type { TimeView } from './time-scale.ts';
 

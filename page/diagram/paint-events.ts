@@ -1,9 +1,9 @@
-import { eventSources } from '../../src/explorer/event-columns.ts';
 /**
  * Paints messages as arrows and events as marks, or their density if there are too many. Lines are grouped by colour,
  * because canvas draws one long path faster than many short ones. Above `arrowsMax`, only every second, fourth, eighth…
  * arrow is drawn. They are chosen by index, so the choice is stable while the view moves.
  */
+import { eventSources } from '../../src/explorer/event-columns.ts';
 import type { ColourName } from '../../src/report/theme.ts';
 import { forEachMessage, lowerBound } from '../trace/trace-window.ts';
 import { countEvents, strengthOf } from './density.ts';

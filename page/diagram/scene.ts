@@ -1,6 +1,6 @@
+/** The read-only input of the diagram's painters. */
 import type { RunSummary } from '../../src/explorer/api.ts';
 import type { Density } from '../../src/explorer/event-columns.ts';
-/** The read-only input of the diagram's painters. */
 import type { ColourName } from '../../src/report/theme.ts';
 import type { ShownEvents } from '../trace/event-filter.ts';
 import type { LightCone } from '../trace/light-cone.ts';

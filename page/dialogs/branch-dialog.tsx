@@ -1,5 +1,5 @@
-import type { ComponentChildren, JSX } from 'preact';
 /** Asks what to change after the selected event, and starts the branch. */
+import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { momentWords } from '../diagram/time-scale.ts';
 import { Dialog } from '../parts/dialog.tsx';

@@ -1,5 +1,5 @@
-import type { JSX } from 'preact';
 /** The runs of the folder as a table, to filter, open and compare. */
+import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { RunEntry, RunList } from '../../src/explorer/api.ts';
 import { durationWords } from '../diagram/time-scale.ts';

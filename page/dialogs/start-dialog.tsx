@@ -1,5 +1,5 @@
-import type { JSX } from 'preact';
 /** The scenarios, runs and hunts of the folder. */
+import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Hunt, RunList, ScenarioEntry, World } from '../../src/explorer/api.ts';
 import { Dialog } from '../parts/dialog.tsx';

@@ -1,5 +1,5 @@
-import type { JSX } from 'preact';
 /** A value as an expandable tree; bytes and long lists are truncated with a note. */
+import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { isBranch, entriesOf, leafText, summaryText, type Json } from './values.ts';
 

@@ -1,8 +1,8 @@
-import type { ComponentChildren, JSX } from 'preact';
 /**
  * A native modal dialog, so that Escape closes it and focus is trapped and restored. Focus starts at the title, for
  * screen readers.
  */
+import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 
 interface DialogProps {

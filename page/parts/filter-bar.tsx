@@ -1,5 +1,5 @@
-import type { JSX } from 'preact';
 /** Filters by role and event kind; the message kinds are also the diagram's legend. */
+import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Explorer } from '../state/explorer.ts';
 import type { KindCount } from '../state/kind-colours.ts';

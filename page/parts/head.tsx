@@ -1,5 +1,5 @@
-import type { JSX } from 'preact';
 /** The header: the open run, its verdict, and navigation. */
+import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import type { OfferedView } from '../../src/explorer/view-api.ts';
 import type { Tab } from '../state/address.ts';

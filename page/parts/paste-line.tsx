@@ -1,5 +1,5 @@
-import type { JSX } from 'preact';
 /** A command line with a button that copies it. */
+import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
 export function PasteLine({ text }: { readonly text: string }): JSX.Element {

@@ -1,8 +1,8 @@
-import type { JSX } from 'preact';
 /**
  * Repeats the run in the browser, and shows the verdict and whether the trace is identical. The result belongs to one
  * run, so the caller must pass a different `key` for each.
  */
+import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { accelerationLines } from '../../src/judge/acceleration.ts';
 import { durationWords } from '../diagram/time-scale.ts';

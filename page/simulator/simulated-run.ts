@@ -1,5 +1,5 @@
-import type { withoutFiles } from '../../src/browser/simulation.ts';
 /** A run in the page's memory, with the same interface as a stored one. */
+import type { withoutFiles } from '../../src/browser/simulation.ts';
 import { sha256Pure } from '../../src/crypto/digest.ts';
 import { ed25519Pure } from '../../src/crypto/ed25519.ts';
 import { ShownRun, type ScenarioWithRoles } from '../../src/explorer/shown-run.ts';

@@ -1,9 +1,9 @@
-import type { SimulationEnd } from '../../src/browser/messages.ts';
-import { Simulation } from '../../src/browser/simulation.ts';
 /**
  * Makes branches in the page: simulates the original, then the changed scenario. The original provides the message
  * identities that edits refer to, and the trace to compare with.
  */
+import type { SimulationEnd } from '../../src/browser/messages.ts';
+import { Simulation } from '../../src/browser/simulation.ts';
 import { sha256Pure } from '../../src/crypto/digest.ts';
 import type { BranchRequest } from '../../src/explorer/api.ts';
 import { changedText } from '../../src/explorer/changed-text.ts';

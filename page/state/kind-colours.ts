@@ -1,8 +1,8 @@
-import { eventSources, type EventColumns } from '../../src/explorer/event-columns.ts';
 /**
  * Assigns a colour to each kind of event. The most frequent kinds get the most distinct colours. Colours are keyed by
  * name, so that compared runs agree.
  */
+import { eventSources, type EventColumns } from '../../src/explorer/event-columns.ts';
 import type { ColourName } from '../../src/report/theme.ts';
 
 const palette: readonly ColourName[] = [

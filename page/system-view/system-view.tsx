@@ -1,8 +1,8 @@
-import type { JSX } from 'preact';
 /**
  * A system's own view of the open run, in place of the diagram. The system describes its pages
  * (src/actors/system-view.ts).
  */
+import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { OfferedView, ShownPage } from '../../src/explorer/view-api.ts';
 import type { Explorer } from '../state/explorer.ts';

@@ -1,6 +1,6 @@
+/** Filters events by role, by kind, and by text in a kind or node name. Stepping skips hidden events. */
 import type { RunSummary } from '../../src/explorer/api.ts';
 import type { EventColumns } from '../../src/explorer/event-columns.ts';
-/** Filters events by role, by kind, and by text in a kind or node name. Stepping skips hidden events. */
 import { withTimerNames } from '../../src/kernel/timer-names.ts';
 
 export interface EventFilter {

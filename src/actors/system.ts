@@ -1,10 +1,3 @@
-import type { VaultEntry } from '../crypto/vault.ts';
-import type { ValueMap } from '../kernel/codec.ts';
-import type { Message } from '../kernel/contract.ts';
-import type { NodeId } from '../kernel/ids.ts';
-import type { SeenObservation } from '../kernel/properties.ts';
-import type { Table } from '../kernel/table.ts';
-import type { Micros } from '../kernel/time.ts';
 /**
  * How a system is described to the framework.
  *
@@ -14,6 +7,13 @@ import type { Micros } from '../kernel/time.ts';
  *
  * What a definition says of observation kinds holds for every role that emits them, a user's own included.
  */
+import type { VaultEntry } from '../crypto/vault.ts';
+import type { ValueMap } from '../kernel/codec.ts';
+import type { Message } from '../kernel/contract.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import type { SeenObservation } from '../kernel/properties.ts';
+import type { Table } from '../kernel/table.ts';
+import type { Micros } from '../kernel/time.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
 import type { RoleDefinition } from './define.ts';
 import type { ViewDefinition } from './system-view.ts';

@@ -1,5 +1,5 @@
-import type { VerdictFile } from '../run/folder/verdict-file.ts';
 /** Messages between a page and the worker that runs simulations for it, one run at a time. */
+import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { RunProgress, Standing } from '../run/result.ts';
 
 export type ToSimulator =

@@ -1,4 +1,3 @@
-import { present } from '../kernel/assert.ts';
 /**
  * Tries a model's symmetry on sampled states, since whether it is one cannot be seen in the code.
  *
@@ -7,6 +6,7 @@ import { present } from '../kernel/assert.ts';
  * that follow must be the same up to renaming. A mistake that is found is returned as text; none found
  * proves nothing.
  */
+import { present } from '../kernel/assert.ts';
 import { drawWord, numberedKey, seedKey, type DrawKey } from '../kernel/draws.ts';
 import { Fingerprints } from './fingerprint.ts';
 import type { Model, Renaming, Symmetry } from './model.ts';

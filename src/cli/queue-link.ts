@@ -1,5 +1,3 @@
-import { QueueRefused } from '../analysis/queue/address.ts';
-import { QueueLink } from '../analysis/queue/link.ts';
 /**
  * Connects a command to its queue: finds the address in the flag or the environment, opens the connection,
  * and describes errors.
@@ -7,6 +5,8 @@ import { QueueLink } from '../analysis/queue/link.ts';
  * An address may contain a password. Other users of the machine can see a command line, and every child
  * process inherits the environment, so both are cleared as soon as they are read.
  */
+import { QueueRefused } from '../analysis/queue/address.ts';
+import { QueueLink } from '../analysis/queue/link.ts';
 import { codeId } from '../scenario/identity.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import type { QueueFlags } from '../terminal/surroundings.ts';

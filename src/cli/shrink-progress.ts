@@ -1,5 +1,5 @@
-import type { ShrinkProgress } from '../analysis/shrink/shrink.ts';
 /** Shows the progress of shrinking on standard error: a line for each pass, and at most one a second in between. */
+import type { ShrinkProgress } from '../analysis/shrink/shrink.ts';
 import { counted } from '../kernel/plain-words.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 

@@ -1,5 +1,3 @@
-import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
-import { assert } from '../kernel/assert.ts';
 /**
  * Caches task answers by content, so that the same work is done once.
  *
@@ -7,6 +5,8 @@ import { assert } from '../kernel/assert.ts';
  * blobs are named by their hashes. A cache hit does not change the trace. The size is bounded; the least
  * recently used answers go first.
  */
+import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
+import { assert } from '../kernel/assert.ts';
 import { forEachBlobRef, type BlobStore, type Sha256 } from '../kernel/blobs.ts';
 import { toHex } from '../kernel/bytes.ts';
 import { encode } from '../kernel/codec.ts';

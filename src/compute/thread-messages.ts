@@ -1,5 +1,5 @@
-import type { TaskAnswer } from '../host/task-runner.ts';
 /** Messages between the event loop's thread and a compute thread. */
+import type { TaskAnswer } from '../host/task-runner.ts';
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { OwnRole } from '../scenario/role-files.ts';

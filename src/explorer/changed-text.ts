@@ -1,6 +1,6 @@
+/** Makes the scenario text of a branch: that of its original with the user's changes. */
 import { changedScenario, changeWords, type Change } from '../analysis/time-travel/branch.ts';
 import { frameOfEvent } from '../analysis/time-travel/frame-of-event.ts';
-/** Makes the scenario text of a branch: that of its original with the user's changes. */
 import type { Registry } from '../scenario/registry.ts';
 import { toYaml } from '../scenario/write.ts';
 import type { BranchRequest, Edit } from './api.ts';

@@ -1,7 +1,7 @@
+/** One event in full: its input, the commands of its step, and the node's state before and after. */
 import { keyFieldsOf, inputWords } from '../analysis/explain/step-words.ts';
 import { sentBy, type SentMessage } from '../analysis/time-travel/frame-of-event.ts';
 import { activeStates, shownState } from '../analysis/time-travel/node-states.ts';
-/** One event in full: its input, the commands of its step, and the node's state before and after. */
 import type { ActorState } from '../host/actor.ts';
 import { readFrameIdentity } from '../host/frames.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';

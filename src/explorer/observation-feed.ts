@@ -1,8 +1,8 @@
-import { observationWords } from '../analysis/explain/step-words.ts';
 /**
  * Passes on a sample of the observations of a running simulation, a few times a second: a simulator makes
  * more than a person can read.
  */
+import { observationWords } from '../analysis/explain/step-words.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { LiveMessage } from './api.ts';
 

@@ -1,7 +1,7 @@
+/** Answers requests about one run: each is a function of the run, the rest of the path, and the parameters. */
 import { futureOf, pastOf } from '../analysis/time-travel/causality.ts';
 import { nextEvent } from '../analysis/time-travel/next-event.ts';
 import { searchRun } from '../analysis/time-travel/search.ts';
-/** Answers requests about one run: each is a function of the run, the rest of the path, and the parameters. */
 import { parseNodeId } from '../kernel/ids.ts';
 import type { StoredEvent } from '../run/folder/event-reader.ts';
 import { densityBytes, eventBytes } from './answer-columns.ts';

@@ -1,9 +1,9 @@
-import { inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
-import { microsPerSecond, type Micros } from '../kernel/time.ts';
 /**
  * The summary of a run: its nodes and their lives, its faults as time spans, its findings. It reads only the
  * heads and tails of files.
  */
+import { inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
+import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import { FaultTimes, type FaultTime } from '../report/run-tables/fault-times.ts';
 import { isMap } from '../report/run-tables/reading.ts';
 import { storedScenarioOf, type StoredScenario } from '../report/run-tables/stored-scenario.ts';

@@ -1,14 +1,14 @@
-import { assert } from '../kernel/assert.ts';
-import type { Value } from '../kernel/codec.ts';
-import type { Stamp } from '../kernel/contract.ts';
-import { drawUniform, purposes, type DrawKey } from '../kernel/draws.ts';
-import { scaleByPpm, unboxed, unscaleByPpm, type Micros } from '../kernel/time.ts';
 /**
  * A node's two clocks.
  *
  * `mono` counts this incarnation's time with the clock's rate error; `wall` adds skew and jumps.
  * A change of rate starts a new stretch, so both stay continuous.
  */
+import { assert } from '../kernel/assert.ts';
+import type { Value } from '../kernel/codec.ts';
+import type { Stamp } from '../kernel/contract.ts';
+import { drawUniform, purposes, type DrawKey } from '../kernel/draws.ts';
+import { scaleByPpm, unboxed, unscaleByPpm, type Micros } from '../kernel/time.ts';
 import type { ClockEnvironment } from './environment.ts';
 
 interface Stretch {

@@ -1,4 +1,3 @@
-import { frameIdentityText, type Frame } from '../host/frames.ts';
 /**
  * Rules on frames: which active fault says what about one frame.
  *
@@ -7,6 +6,7 @@ import { frameIdentityText, type Frame } from '../host/frames.ts';
  * slow link that began long ago does not let frames through a gate. What a rule says of a frame
  * depends on no other rule, which keeps the hits of a weaker fault among those of a stronger one.
  */
+import { frameIdentityText, type Frame } from '../host/frames.ts';
 import { drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';

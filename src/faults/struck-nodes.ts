@@ -1,5 +1,3 @@
-import { parseNodeId, type NodeId } from '../kernel/ids.ts';
-import type { Micros } from '../kernel/time.ts';
 /**
  * Which nodes count as struck, for faults that begin only where not too many nodes of a role would
  * be struck (faults/faults, AtOnce).
@@ -7,6 +5,8 @@ import type { Micros } from '../kernel/time.ts';
  * Such a fault waits for an observation and may strike the nodes that are in a state, so that neither its moment nor
  * its victims are known before the run.
  */
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
+import type { Micros } from '../kernel/time.ts';
 import type { AtOnce } from './faults.ts';
 
 export type StruckNode = { readonly node: NodeId; readonly untilUs: Micros };

@@ -1,4 +1,3 @@
-import type { ChartPlaces } from '../actors/chart/places.ts';
 /**
  * Coverage of intent: which states, transitions and guards of each role's chart a run took, by name.
  *
@@ -7,6 +6,7 @@ import type { ChartPlaces } from '../actors/chart/places.ts';
  * a watched role are (actors/chart/watched.ts). How often a step took something within one run is not
  * counted, only in how many runs.
  */
+import type { ChartPlaces } from '../actors/chart/places.ts';
 import { watchedRole, type ChartMarks, type WatchedRole } from '../actors/chart/watched.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import { fromHex, toHex } from '../kernel/bytes.ts';

@@ -1,3 +1,11 @@
+/**
+ * Folds a run's observations into findings.
+ *
+ * An observation costs only the properties that watch its kind. Observations of adversaries do not count;
+ * those that a world makes of itself (kinds that begin with `world-`) always count. The whole state is a
+ * plain value, so that a checkpoint can store it. The evaluation has no effect on the run: its caller decides
+ * whether to stop at the first failure.
+ */
 import { assert, present } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -13,14 +21,6 @@ import {
 } from '../kernel/properties.ts';
 import { checkedAnswer, UserMistake } from '../kernel/user-calls.ts';
 import { isWorldKind } from '../kernel/world-kinds.ts';
-/**
- * Folds a run's observations into findings.
- *
- * An observation costs only the properties that watch its kind. Observations of adversaries do not count;
- * those that a world makes of itself (kinds that begin with `world-`) always count. The whole state is a
- * plain value, so that a checkpoint can store it. The evaluation has no effect on the run: its caller decides
- * whether to stop at the first failure.
- */
 import { runEndedKind } from './measures.ts';
 import type { DeclaredFault, PropertyTally, RunEnd, Standing } from './tally.ts';
 import { concludedWords, type Finding, type VerdictClass } from './verdict.ts';

@@ -1,4 +1,3 @@
-import { abridged, counted, printable } from '../kernel/plain-words.ts';
 /**
  * Formats a failure for one screen: at most 40 lines of at most 100 columns.
  *
@@ -6,6 +5,7 @@ import { abridged, counted, printable } from '../kernel/plain-words.ts';
  * event, and the commands that reproduce it. It is a pure function of data and prints only commands that its
  * caller passes in, because only those exist.
  */
+import { abridged, counted, printable } from '../kernel/plain-words.ts';
 import type { Fact } from '../kernel/properties.ts';
 import { toSecondsText, type Micros } from '../kernel/time.ts';
 import { withTimerNames } from '../kernel/timer-names.ts';

@@ -1,7 +1,3 @@
-import type { CausalSlice, SliceEdge, SliceStep } from '../analysis/explain/causal-slice.ts';
-import { eventWords } from '../analysis/explain/certainty-words.ts';
-import type { Inevitability } from '../analysis/explain/inevitable.ts';
-import { givenWords, observationWords } from '../analysis/explain/step-words.ts';
 /**
  * Draws an explanation: the space-time diagram of the causal slice, and the curve of certainty.
  *
@@ -9,6 +5,10 @@ import { givenWords, observationWords } from '../analysis/explain/step-words.ts'
  * reports/charts/why.json and inevitable.json. The slice has only relevant steps; this file omits lanes where
  * there are too many.
  */
+import type { CausalSlice, SliceEdge, SliceStep } from '../analysis/explain/causal-slice.ts';
+import { eventWords } from '../analysis/explain/certainty-words.ts';
+import type { Inevitability } from '../analysis/explain/inevitable.ts';
+import { givenWords, observationWords } from '../analysis/explain/step-words.ts';
 import type { BasicEffect } from '../faults/define.ts';
 import type { Fault } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';

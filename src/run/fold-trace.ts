@@ -1,4 +1,3 @@
-import { Fold } from '../host/fold.ts';
 /**
  * Folds a stored trace: every node is stepped through its recorded inputs without any world, and must issue exactly the
  * commands in the trace.
@@ -7,6 +6,7 @@ import { Fold } from '../host/fold.ts';
  * follow from them. A step that a fault cut short (the node was stopped by a fault that its own observation triggered)
  * has fewer commands in the trace; those it has must still be the first ones.
  */
+import { Fold } from '../host/fold.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import type { StepCommand } from '../host/stepper/stepper.ts';
 import { TimerTable } from '../host/timers.ts';

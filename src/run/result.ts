@@ -1,10 +1,10 @@
-import type { TaskCache } from '../compute/task-cache.ts';
 /**
  * The options and the result of a run: the contract between execute and its callers.
  *
  * Types only. cli/verdict-line formats a result as text; its JSON form is `verdict`, the same object that verdict.json
  * holds.
  */
+import type { TaskCache } from '../compute/task-cache.ts';
 import type { StepperName } from '../host/stepper/stepper.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { NodeId } from '../kernel/ids.ts';

@@ -1,10 +1,3 @@
-import { InlineRunner } from '../compute/inline-runner.ts';
-import { ProgramRunner } from '../compute/program-runner.ts';
-import { TaskCache } from '../compute/task-cache.ts';
-import type { IntentWatch } from '../host/intent.ts';
-import type { TaskRunner } from '../host/task-runner.ts';
-import { failureShape, shapeDepth, type FailureShape } from '../judge/failure-shape.ts';
-import { inOrderOfWeight, verdictOf, type Finding, type VerdictClass } from '../judge/verdict.ts';
 /**
  * Executes scenarios in this process, one after another: no folder, no threads, nothing written.
  *
@@ -12,6 +5,13 @@ import { inOrderOfWeight, verdictOf, type Finding, type VerdictClass } from '../
  * Tasks are computed on this thread and their results cached from run to run, since such runs often train from the same
  * initial model.
  */
+import { InlineRunner } from '../compute/inline-runner.ts';
+import { ProgramRunner } from '../compute/program-runner.ts';
+import { TaskCache } from '../compute/task-cache.ts';
+import type { IntentWatch } from '../host/intent.ts';
+import type { TaskRunner } from '../host/task-runner.ts';
+import { failureShape, shapeDepth, type FailureShape } from '../judge/failure-shape.ts';
+import { inOrderOfWeight, verdictOf, type Finding, type VerdictClass } from '../judge/verdict.ts';
 import { blobBytesIn, type BlobStore } from '../kernel/blobs.ts';
 import { numerics } from '../ml/backend.ts';
 import { ed25519Node } from '../platform/ed25519.ts';

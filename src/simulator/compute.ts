@@ -1,7 +1,3 @@
-import type { DeviceEnvironment } from '../faults/environment.ts';
-import { taskAskedFor, type Job, type TaskRunner } from '../host/task-runner.ts';
-import { assert } from '../kernel/assert.ts';
-import type { Value } from '../kernel/codec.ts';
 /**
  * Computation in virtual time.
  *
@@ -9,6 +5,10 @@ import type { Value } from '../kernel/codec.ts';
  * needed before its due time, so it is begun at once on the threads of the pool and joined when it
  * is due. The order of events never depends on which thread was faster.
  */
+import type { DeviceEnvironment } from '../faults/environment.ts';
+import { taskAskedFor, type Job, type TaskRunner } from '../host/task-runner.ts';
+import { assert } from '../kernel/assert.ts';
+import type { Value } from '../kernel/codec.ts';
 import type { ComputeCommand } from '../kernel/contract.ts';
 import { drawUniform, logNormal, purposes } from '../kernel/draws.ts';
 import { inIdOrder, type NodeId } from '../kernel/ids.ts';

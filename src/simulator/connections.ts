@@ -1,4 +1,3 @@
-import type { Frame } from '../host/frames.ts';
 /**
  * Connections between pairs of nodes, as libp2p keeps them over TCP.
  *
@@ -6,6 +5,7 @@ import type { Frame } from '../host/frames.ts';
  * that is gone. A direction counts its frames, so that a break can deliver an unknown prefix of
  * those in flight by remembering one number.
  */
+import type { Frame } from '../host/frames.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';

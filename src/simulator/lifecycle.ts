@@ -1,13 +1,13 @@
-import { fromBackup, ruleFor, storedAfter } from '../faults/backups.ts';
-import type { FaultWorld } from '../faults/fault-engine.ts';
-import type { DiskFault, RestoreFault } from '../faults/faults.ts';
-import type { Value } from '../kernel/codec.ts';
 /**
  * Incarnations of nodes: starts, stops, pauses, saves and tasks.
  *
  * It owns what happens between an actor's command and its answer on one node; the network owns what
  * happens between two nodes.
  */
+import { fromBackup, ruleFor, storedAfter } from '../faults/backups.ts';
+import type { FaultWorld } from '../faults/fault-engine.ts';
+import type { DiskFault, RestoreFault } from '../faults/faults.ts';
+import type { Value } from '../kernel/codec.ts';
 import type { ComputeCommand, SaveCommand } from '../kernel/contract.ts';
 import { drawUniform, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';

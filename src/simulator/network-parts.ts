@@ -1,7 +1,7 @@
+/** What the parts of the simulated network share: the loop, the environment, chance, and the pairs. */
 import type { NetworkEnvironment } from '../faults/environment.ts';
 import type { FaultEngine } from '../faults/fault-engine.ts';
 import type { Strike } from '../faults/faults.ts';
-/** What the parts of the simulated network share: the loop, the environment, chance, and the pairs. */
 import { bandwidthOf, type FrameRule, type NamedFrames } from '../faults/rules.ts';
 import type { Frame } from '../host/frames.ts';
 import { InvariantViolation } from '../kernel/assert.ts';

@@ -1,4 +1,3 @@
-import type { NetworkEnvironment } from '../faults/environment.ts';
 /**
  * The simulated network: takes frames from senders' ports and brings them, or not, to receivers.
  *
@@ -6,6 +5,7 @@ import type { NetworkEnvironment } from '../faults/environment.ts';
  * rules of faults say about a frame is asked at the sender's port, where a live host asks it too; a
  * partition acts in the middle.
  */
+import type { NetworkEnvironment } from '../faults/environment.ts';
 import { concerns } from '../faults/rules.ts';
 import { frameIdentityText, type Frame } from '../host/frames.ts';
 import type { Peer, TransportPort } from '../host/ports.ts';

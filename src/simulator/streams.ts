@@ -1,5 +1,3 @@
-import { alter } from '../faults/alter.ts';
-import { judgeFrame, lossOf, type Judgement } from '../faults/rules.ts';
 /**
  * Streams: frames in order over a connection, as libp2p carries them over TCP.
  *
@@ -7,6 +5,8 @@ import { judgeFrame, lossOf, type Judgement } from '../faults/rules.ts';
  * everything behind it on its channel; a partition stalls both directions until it heals or an end gives
  * up. A stream never reorders, doubles or corrupts; only what is urgent passes frames that wait for their blobs.
  */
+import { alter } from '../faults/alter.ts';
+import { judgeFrame, lossOf, type Judgement } from '../faults/rules.ts';
 import type { Frame } from '../host/frames.ts';
 import { pow } from '../kernel/arithmetic.ts';
 import { forEachBlobRef } from '../kernel/blobs.ts';

@@ -1,9 +1,9 @@
+/** The input of a verb: its flags, and its connections to the outside. */
 import type { StepperName } from '../host/stepper/stepper.ts';
 import type { NodeFlags } from '../live/service/node-layers.ts';
 import type { ExportFormat } from '../report/export/export-run.ts';
 import type { RunResult } from '../run/result.ts';
 import type { Loaded } from '../scenario/load.ts';
-/** The input of a verb: its flags, and its connections to the outside. */
 import type { WireForm } from '../simulator/world-options.ts';
 import type { Engine } from './engine.ts';
 import type { Terminal } from './terminal.ts';

@@ -1,5 +1,3 @@
-import type { RoleDefinition } from '../actors/define.ts';
-import { scenarioSignatures } from '../crypto/scenario-keys.ts';
 /**
  * Runs one actor inside a test, without a network: the test gives inputs and reads commands.
  *
@@ -8,6 +6,8 @@ import { scenarioSignatures } from '../crypto/scenario-keys.ts';
  * moves it; saves and tasks wait until the test answers them. The inputs can be printed as lines to paste
  * (input-script.ts). The vault answers at once, and its answers count as part of the input that asked.
  */
+import type { RoleDefinition } from '../actors/define.ts';
+import { scenarioSignatures } from '../crypto/scenario-keys.ts';
 import { SimulatedIdentities } from '../crypto/simulated-identities.ts';
 import { usesVault, Vault, type VaultEntry } from '../crypto/vault.ts';
 import { decodeMessage, messageEvent } from '../host/frames.ts';

@@ -1,6 +1,6 @@
+/** Ctrl-C in mid-run leaves a folder that says so, and a verdict line. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-/** Ctrl-C in mid-run leaves a folder that says so, and a verdict line. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../support/temporary-folder.ts';

@@ -1,8 +1,8 @@
-import type { ChildProcess } from 'node:child_process';
 /**
  * Hunts over a queue as users run them: the command line, PostgreSQL, processes that are killed. What
  * comes out must be what a hunt of one machine comes to, each run once.
  */
+import type { ChildProcess } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-import { protocol, role, Schema } from 'orrery';
 /** Sealed messages and operations at the host, through the actor harness. */
+import { protocol, role, Schema } from 'orrery';
 import { expect, test } from 'vitest';
 import { defineRole } from '../../src/actors/define.ts';
 import type { Message } from '../../src/kernel/contract.ts';

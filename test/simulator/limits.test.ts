@@ -1,5 +1,5 @@
-import { describe, expect, test } from 'vitest';
 /** Bounds: past each of them a run ends with a name for it, or counts what it refused. */
+import { describe, expect, test } from 'vitest';
 import { setup } from 'xstate';
 import { act, defineRole, roleSetup, type RoleDefinition } from '../../src/actors/define.ts';
 import { TimerTable } from '../../src/host/timers.ts';

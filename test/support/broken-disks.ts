@@ -1,10 +1,10 @@
-import type { Environment } from '../../src/faults/environment.ts';
 /**
  * Committees in which a minority has broken disks, and how long the sound majority went without a leader.
  *
  * From a seed follow the size of the committee, its network, whose disks break (up to as many as it survives), how and
  * when, and whether these members restart meanwhile. All other members are sound and hear each other.
  */
+import type { Environment } from '../../src/faults/environment.ts';
 import type { DiskFault, Fault, FaultEffect, Trigger } from '../../src/faults/faults.ts';
 import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import type { Micros } from '../../src/kernel/time.ts';

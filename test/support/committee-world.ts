@@ -1,3 +1,8 @@
+/**
+ * A committee in a world that a test plays by hand: frames in order between any two members, disks
+ * that answer when told, crashes, lies of disks, cuts. The promises of the protocol are judged at every
+ * observation, every frame must be one of its words, and every record must fit a disk.
+ */
 import {
   acknowledgeSave,
   applySave,
@@ -12,11 +17,6 @@ import {
   type Seat,
   type SeatOptions,
 } from '../../examples/round-commit/seat.ts';
-/**
- * A committee in a world that a test plays by hand: frames in order between any two members, disks
- * that answer when told, crashes, lies of disks, cuts. The promises of the protocol are judged at every
- * observation, every frame must be one of its words, and every record must fit a disk.
- */
 import { assert } from '../../src/kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
 import type { SaveCommand } from '../../src/kernel/contract.ts';

@@ -1,6 +1,6 @@
+/** A runner whose answers are not ready until somebody has waited for them. */
 import { runTask } from '../../src/compute/inline-runner.ts';
 import type { Job, TaskAnswer, TaskRunner } from '../../src/host/task-runner.ts';
-/** A runner whose answers are not ready until somebody has waited for them. */
 import type { BlobStore } from '../../src/kernel/blobs.ts';
 
 export class LateRunner implements TaskRunner {

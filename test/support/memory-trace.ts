@@ -1,8 +1,8 @@
+/** A trace kept in memory: what a run folder would hold of one chain, as bytes. */
 import { segmentLine, segmentTableEnd, segmentTableHead } from '../../src/judge/segment-table.ts';
 import type { ChainName, RecordKind, TraceHeader } from '../../src/judge/trace-format.ts';
 import { TraceReader, bytesSource } from '../../src/judge/trace-reader.ts';
 import { TraceWriter, type TraceHashes } from '../../src/judge/trace.ts';
-/** A trace kept in memory: what a run folder would hold of one chain, as bytes. */
 import { concatBytes } from '../../src/kernel/bytes.ts';
 import { encode, type Value } from '../../src/kernel/codec.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';

@@ -1,9 +1,9 @@
-import { gunzipSync } from 'node:zlib';
 /**
  * Small simulations of the built-in roles for tests: real world, real judge, tasks on this thread.
  *
  * Everything is given as data and everything that happened comes back; nothing is written anywhere.
  */
+import { gunzipSync } from 'node:zlib';
 import * as Schema from 'effect/Schema';
 import type { Wrapping } from '../../src/actors/adversaries/define.ts';
 import { chain } from '../../src/actors/chain/system.ts';

@@ -1,10 +1,10 @@
-import { compute, type IssuedCommand, type RoleDefinition } from '../../src/actors/define.ts';
 /**
  * Workers that send something other than what they learned: what a committee must refuse or prove.
  *
  * Only the named workers are spoiled; all others are honest. What a worker says is signed by its own
  * key as always, so that a lie is as provable as the truth.
  */
+import { compute, type IssuedCommand, type RoleDefinition } from '../../src/actors/define.ts';
 import { worker } from '../../src/actors/learning/worker.ts';
 import { submit, train, trainTask } from '../../src/actors/learning/worker/actions.ts';
 import type { WorkerContext, WorkerEvent } from '../../src/actors/learning/worker/context.ts';

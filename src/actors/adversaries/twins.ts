@@ -1,9 +1,9 @@
-import type { InputEvent } from '../../kernel/contract.ts';
 /**
  * Twins: two copies of one node under one identity and key, each honest, each speaking with its own side (S. Bano et
  * al., "Twins: BFT Systems Made Robust", OPODIS 2021). Neither copy is aware of their joint misbehaviour, such as
  * voting twice in one term.
  */
+import type { InputEvent } from '../../kernel/contract.ts';
 import { childKey, drawWord, purposes, seedKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { defineAdversary } from './define.ts';

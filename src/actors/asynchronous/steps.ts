@@ -1,5 +1,5 @@
-import type { Micros } from '../../kernel/time.ts';
 /** What the charts of server and worker share. */
+import type { Micros } from '../../kernel/time.ts';
 import type { AsynchronousMessage } from '../../protocols/asynchronous/messages.ts';
 import { act, type IssuedCommand, type RoleAction, type RoleEvent } from '../define.ts';
 

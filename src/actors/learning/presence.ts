@@ -1,10 +1,10 @@
-import { present } from '../../kernel/assert.ts';
 /**
  * How every role but the bootstraps announces itself (a chart region) and looks up peers.
  *
  * A node announces itself to all bootstraps until one acknowledges, and again from time to time; when it leaves
  * gracefully it says so. Asking for addresses goes to one bootstrap at a time, to another one at each try.
  */
+import { present } from '../../kernel/assert.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { MembershipMessage } from '../../protocols/learning/membership/messages.ts';

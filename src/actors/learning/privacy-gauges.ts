@@ -1,6 +1,6 @@
+/** The privacy budget among the metrics of a live worker. They name no person. */
 import type { PrivateOptions } from '../../protocols/learning/private-training/options.ts';
 import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
-/** The privacy budget among the metrics of a live worker. They name no person. */
 import { epsilonOf, type Budget } from '../../protocols/personal-data/budget.ts';
 import type { GaugeDefinition, NodeAtRest } from '../system.ts';
 

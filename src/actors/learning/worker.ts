@@ -1,13 +1,13 @@
-import { buggify } from '../../kernel/buggify.ts';
-import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { limits } from '../../kernel/limits.ts';
-import { deviceFailed } from '../../kernel/tasks.ts';
 /**
  * The worker: it takes a share of the data, trains on it, and submits what it learned.
  *
  * It has three parallel regions: `presence` announces it, `heart` sends heartbeats, and `work` joins and trains.
  * Whichever aggregator opens a round for it serves it from then on.
  */
+import { buggify } from '../../kernel/buggify.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
+import { deviceFailed } from '../../kernel/tasks.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import { isPrivate } from '../../protocols/learning/private-training/options.ts';
 import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';

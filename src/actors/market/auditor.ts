@@ -1,6 +1,6 @@
+/** The role `auditor`: it gives its secrets to the beacon, and checks the leases for which it is drawn. */
 import { owesSecret } from '../../protocols/market/duties.ts';
 import { beaconKey, memberKey, type Beacon } from '../../protocols/market/entries.ts';
-/** The role `auditor`: it gives its secrets to the beacon, and checks the leases for which it is drawn. */
 import { signCommitting, type Committing } from '../../protocols/market/exchange/acts.ts';
 import { stakeOf } from '../../protocols/market/workload.ts';
 import { read } from '../chain/client/reader.ts';

@@ -1,10 +1,10 @@
-import type { PropertyVerdict } from '../../checker/model-check.ts';
 /**
  * How a check ended, as data: what `--json` prints and check.json holds.
  *
  * Each step of a path is described by the parts of the state that it changed. Nothing here decides anything; verdicts
  * come from checker/model-check.
  */
+import type { PropertyVerdict } from '../../checker/model-check.ts';
 import type { Model, ModelPath } from '../../checker/model.ts';
 import { changesBetween, describeState, pathText, type Change } from '../../checker/path.ts';
 import { shellWord } from '../../kernel/plain-words.ts';

@@ -1,7 +1,7 @@
-import type { Change } from '../../checker/path.ts';
 /**
  * A check as text: a line for each property, the path to each failure, and the last line.
  */
+import type { Change } from '../../checker/path.ts';
 import { printable, truncated } from '../../kernel/plain-words.ts';
 import type { CheckSummary, PropertySummary, ToldPath } from './check-summary.ts';
 

@@ -1,5 +1,3 @@
-import { reportColumnsMax, reportLinesMax } from '../../judge/failure-report.ts';
-import type { NodeId } from '../../kernel/ids.ts';
 /**
  * Why a run failed, on one screen: at most 40 lines of at most 100 columns, in the order of time.
  *
@@ -7,6 +5,8 @@ import type { NodeId } from '../../kernel/ids.ts';
  * all fit, the least informative lines are dropped: first the causes of a state, then the far end of
  * chains; facts and faults stay. The whole slice is in the graph (graph.ts).
  */
+import { reportColumnsMax, reportLinesMax } from '../../judge/failure-report.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import { abridged, counted, printable } from '../../kernel/plain-words.ts';
 import { microsPerSecond, toSecondsText, type Micros } from '../../kernel/time.ts';
 import type { SliceEdge, SliceStep, Reason } from './causal-slice.ts';

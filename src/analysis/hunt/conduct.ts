@@ -1,4 +1,3 @@
-import { programFileName } from '../../kernel/programs.ts';
 /**
  * Runs a hunt on this machine: looks up known runs in the ledger, executes and records the rest, and repeats some runs
  * to check that they are deterministic.
@@ -6,6 +5,7 @@ import { programFileName } from '../../kernel/programs.ts';
  * A run is written to the ledger as soon as it ends, so a stopped hunt resumes where it left off. The outcome does not
  * depend on the order of execution or the number of processes.
  */
+import { programFileName } from '../../kernel/programs.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
 import { makeWork, type WorkMaker, type WorkOptions, type WorkPhase } from './make-work.ts';

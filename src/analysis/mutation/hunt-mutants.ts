@@ -1,4 +1,3 @@
-import type { RoleDefinition } from '../../actors/define.ts';
 /**
  * Hunts the mutants of one role, to see which of them the scenarios and their properties detect.
  *
@@ -8,6 +7,7 @@ import type { RoleDefinition } from '../../actors/define.ts';
  * would end as vacuous. The remaining mutants survive; each indicates a gap in the properties. The outcome does not
  * depend on the number of processes, because a mutant has only one run in progress at a time.
  */
+import type { RoleDefinition } from '../../actors/define.ts';
 import { IntentTally, type RoleTally } from '../../host/intent.ts';
 import { isFailedRun } from '../hunt/tally.ts';
 import type { HuntPlan } from '../hunt/work.ts';

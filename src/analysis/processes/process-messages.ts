@@ -1,6 +1,6 @@
+/** Messages between a study or hunt and its worker processes. Types only. */
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { MutantChange } from '../mutation/mutants.ts';
-/** Messages between a study or hunt and its worker processes. Types only. */
 import type { LedgerEntry } from '../results/entry.ts';
 import type { ChosenMeasure } from '../study/measures/define.ts';
 

@@ -1,4 +1,3 @@
-import { assert, present } from '../../kernel/assert.ts';
 /**
  * The entry point of a worker process of a study or hunt. It starts the learning backend once, then executes the runs
  * that it receives, one after another, until its parent disconnects.
@@ -7,6 +6,7 @@ import { assert, present } from '../../kernel/assert.ts';
  * ignores them: the parent decides how to react, and would count a worker that exits by itself as a lost run.
  * Everything that a run needs arrives in messages; nothing is written here.
  */
+import { assert, present } from '../../kernel/assert.ts';
 import { startBackendOnNode } from '../../platform/backend.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { logToParent } from '../../platform/user-logs.ts';

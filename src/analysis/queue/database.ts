@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 /**
  * The database under a queue: PostgreSQL on a server, or PGlite (PostgreSQL compiled to WebAssembly) in a folder,
  * behind one function that runs a statement.
@@ -6,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
  * Opens and closes them, and explains why a database is unusable. It defines no tables: tables.ts defines those for
  * results, and pg-boss those for batches.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pool } from 'pg';
 import {
   connectTimeoutMsOf,

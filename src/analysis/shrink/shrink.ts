@@ -1,3 +1,10 @@
+/**
+ * From a failing run to the smallest scenario that still fails in the same way.
+ *
+ * First the failure is reproduced; its shape (class, property, roles, kinds of events) must be preserved. Then passes
+ * make the scenario smaller until none helps, and every single removal is tried once more, so that "1-minimal" is shown
+ * and not assumed. Nothing is read or written here: tell.ts formats the result and the `shrink` command saves it.
+ */
 import type { Fault } from '../../faults/faults.ts';
 import { freeId, plainName } from '../../faults/naming.ts';
 import { faultKindOf } from '../../faults/registry.ts';
@@ -8,13 +15,6 @@ import type { Execution } from '../../run/execute.ts';
 import { trialEnd } from '../../run/trial.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-/**
- * From a failing run to the smallest scenario that still fails in the same way.
- *
- * First the failure is reproduced; its shape (class, property, roles, kinds of events) must be preserved. Then passes
- * make the scenario smaller until none helps, and every single removal is tried once more, so that "1-minimal" is shown
- * and not assumed. Nothing is read or written here: tell.ts formats the result and the `shrink` command saves it.
- */
 import {
   dropIdleFaults,
   endSoonAfter,

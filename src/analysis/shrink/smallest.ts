@@ -1,10 +1,10 @@
-import type { Fault } from '../../faults/faults.ts';
 /**
  * The smallest failing scenario so far, and the one way to replace it.
  *
  * A pass offers changed scenarios; one that fails in the same way replaces the current one. So shrinking that ends
  * early leaves a scenario here that fails.
  */
+import type { Fault } from '../../faults/faults.ts';
 import type { FailureShape } from '../../judge/failure-shape.ts';
 import type { Execution } from '../../run/execute.ts';
 import type { Registry } from '../../scenario/registry.ts';

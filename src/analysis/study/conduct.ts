@@ -1,5 +1,3 @@
-import { lostFigures } from '../processes/lost.ts';
-import { makeRuns, type LostRun, type MadeRun } from '../processes/worker-pool.ts';
 /**
  * Runs a study: looks up known runs in the ledger, then executes and records the rest.
  *
@@ -7,6 +5,8 @@ import { makeRuns, type LostRun, type MadeRun } from '../processes/worker-pool.t
  * settings give the same scenario share a run. The outcome does not depend on the order of execution or the number of
  * processes.
  */
+import { lostFigures } from '../processes/lost.ts';
+import { makeRuns, type LostRun, type MadeRun } from '../processes/worker-pool.ts';
 import type { LedgerEntry, RunKey } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
 import { figureName, type ChosenMeasure } from './measures/define.ts';

@@ -1,3 +1,9 @@
+/**
+ * Reads a study file, and reports every problem with its line and column.
+ *
+ * What is checked here needs no scenario: keys, forms, axes with values and labels, seeds, charts that refer to
+ * existing axes and measures, and the total number of runs.
+ */
 import { limits } from '../../kernel/limits.ts';
 import { decodeSource } from '../../scenario/decode-source.ts';
 import { otherKind } from '../../scenario/file-kinds.ts';
@@ -6,12 +12,6 @@ import { nearestWord } from '../../scenario/nearest-word.ts';
 import { inOrderOfPlace, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import { nodeAt, placeOf, type SourceNode } from '../../scenario/source.ts';
-/**
- * Reads a study file, and reports every problem with its line and column.
- *
- * What is checked here needs no scenario: keys, forms, axes with values and labels, seeds, charts that refer to
- * existing axes and measures, and the total number of runs.
- */
 import { candidatesOf, isRatio } from './contrasts.ts';
 import { cellCount, type Axis, type AxisValue, type Label } from './grid.ts';
 import { seedsOf } from './seeds.ts';

@@ -1,8 +1,3 @@
-import { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
-import { usesVault } from '../../crypto/vault.ts';
-import { copyOf } from '../../kernel/plain-values.ts';
-import { checkKind, type Property } from '../../kernel/properties.ts';
-import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
 /**
  * A system of real roles as a Model of the checker.
  *
@@ -11,6 +6,11 @@ import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
  * whole state. What a node may do is looked up (moves.ts); an action is one of those moves, or a
  * change of the partition.
  */
+import { SymbolicPrimitives } from '../../crypto/symbolic/primitives.ts';
+import { usesVault } from '../../crypto/vault.ts';
+import { copyOf } from '../../kernel/plain-values.ts';
+import { checkKind, type Property } from '../../kernel/properties.ts';
+import { isChangeOfFrozen } from '../../kernel/user-calls.ts';
 import type { Model, ModelProperty } from '../model.ts';
 import { describeState, textOfMove } from './action-text.ts';
 import { NodeMoves, inboxAfter, type NodeMove } from './moves.ts';

@@ -1,4 +1,3 @@
-import type { RoleDefinition } from '../../actors/define.ts';
 /**
  * Frames in flight, as one inbox per node: what has been sent to it and not arrived.
  *
@@ -6,6 +5,7 @@ import type { RoleDefinition } from '../../actors/define.ts';
  * A frame has no identity here beyond sender, incarnation, receiver and message: two equal ones are one
  * frame twice. The names that scenarios give to single frames are made from a path (scenario.ts).
  */
+import type { RoleDefinition } from '../../actors/define.ts';
 import { messageEvent, Vocabulary } from '../../host/frames.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';

@@ -1,4 +1,3 @@
-import type { RoleDefinition } from '../../actors/define.ts';
 /**
  * One node between two inputs: its chart, armed timers, disk, and what it waits for.
  *
@@ -6,6 +5,7 @@ import type { RoleDefinition } from '../../actors/define.ts';
  * concern no other node (arm, cancel, save, compute) are carried out here. node-steps.ts takes what
  * the node sends and observes out of the commands.
  */
+import type { RoleDefinition } from '../../actors/define.ts';
 import { persistSnapshot, reviveSnapshot } from '../../host/step.ts';
 import type { Snapshot, StepCommand } from '../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';

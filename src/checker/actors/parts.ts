@@ -1,5 +1,3 @@
-import { encode, type Value } from '../../kernel/codec.ts';
-import { frozen, namingField } from '../../kernel/plain-values.ts';
 /**
  * Parts of states and their numbers: each distinct part is kept once and known by a small number.
  *
@@ -10,6 +8,8 @@ import { frozen, namingField } from '../../kernel/plain-values.ts';
  * Parts are told apart as states are, by 64-bit fingerprints (checker/fingerprint.ts): to keep their
  * bytes for comparison took twice the memory of the parts themselves.
  */
+import { encode, type Value } from '../../kernel/codec.ts';
+import { frozen, namingField } from '../../kernel/plain-values.ts';
 import { WordHash } from '../fingerprint.ts';
 import { WordWriter } from '../words.ts';
 import { PairMemory } from './pair-memory.ts';

@@ -1,10 +1,10 @@
-import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
 /**
  * Properties over observations as parts of a state: what each has seen, and whether it is settled.
  *
  * A property is settled once an `always` is violated, or a `sometimes` or `eventually` is fulfilled: it
  * then remembers nothing more, which keeps apart only states that differ for what may still come.
  */
+import { placeOfThrown, wordsOfThrown } from '../../host/thrown-words.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { looksLike } from '../../kernel/misspelt.ts';
 import { copyOf } from '../../kernel/plain-values.ts';

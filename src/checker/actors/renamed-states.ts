@@ -1,12 +1,12 @@
-import { assert } from '../../kernel/assert.ts';
-import type { Value } from '../../kernel/codec.ts';
-import type { Message } from '../../kernel/contract.ts';
 /**
  * States of a system with interchangeable nodes renamed, for the checker's symmetry.
  *
  * A renaming is applied to each part once: to a node's state, a frame, what a property remembers. A
  * renamed state is looked up part by part, so that trying all renamings of a state costs a few lookups.
  */
+import { assert } from '../../kernel/assert.ts';
+import type { Value } from '../../kernel/codec.ts';
+import type { Message } from '../../kernel/contract.ts';
 import type { Renaming, Symmetry } from '../model.ts';
 import type { ActorSystem } from './actor-model.ts';
 import type { NodeState } from './node-states.ts';

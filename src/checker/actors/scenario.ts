@@ -1,9 +1,3 @@
-import { frameIdentityText, Vocabulary } from '../../host/frames.ts';
-import { OccurrenceCounter } from '../../host/occurrences.ts';
-import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
-import type { Micros } from '../../kernel/time.ts';
-import { dimensions, writeQuantity } from '../../kernel/units.ts';
 /**
  * A path of the checker as a scenario that `orrery run` replays, or why there is none.
  *
@@ -12,6 +6,12 @@ import { dimensions, writeQuantity } from '../../kernel/units.ts';
  * itself cannot be put into a scenario and is refused with a reason: draws, results of tasks, which of the
  * unanswered saves a crash keeps, and orders that timers and disks of real time do not allow.
  */
+import { frameIdentityText, Vocabulary } from '../../host/frames.ts';
+import { OccurrenceCounter } from '../../host/occurrences.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { parseNodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import type { ModelPath, ScenarioText } from '../model.ts';
 import type { ActorSystem, CheckedAction } from './actor-model.ts';
 import type { NodeMove } from './moves.ts';

@@ -1,8 +1,3 @@
-import { invalidCheck, summarizeCheck, type CheckSummary } from '../../analysis/check/check-summary.ts';
-import { checkLine, checkReport } from '../../analysis/check/check-text.ts';
-import { conductCheck, type CheckProgress, type CheckRequest } from '../../analysis/check/conduct.ts';
-import { filesOfCheck } from '../../analysis/check/counterexample-files.ts';
-import { loadModel, valuesText } from '../../analysis/check/load-model.ts';
 /**
  * `orrery check MODEL`: load a model, explore its states, and report the result of each property.
  *
@@ -11,6 +6,11 @@ import { loadModel, valuesText } from '../../analysis/check/load-model.ts';
  * fails; 21 when the model threw; 25 when a limit left a question open; 130 when it was interrupted; 2 when
  * it could not begin.
  */
+import { invalidCheck, summarizeCheck, type CheckSummary } from '../../analysis/check/check-summary.ts';
+import { checkLine, checkReport } from '../../analysis/check/check-text.ts';
+import { conductCheck, type CheckProgress, type CheckRequest } from '../../analysis/check/conduct.ts';
+import { filesOfCheck } from '../../analysis/check/counterexample-files.ts';
+import { loadModel, valuesText } from '../../analysis/check/load-model.ts';
 import { wholeExploration } from '../../checker/exploration.ts';
 import { grouped, printableJson } from '../../kernel/plain-words.ts';
 import { jsonKind } from '../../report/file-kinds.ts';

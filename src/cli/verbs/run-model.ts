@@ -1,7 +1,3 @@
-import { pathLines } from '../../analysis/check/check-text.ts';
-import { loadModel } from '../../analysis/check/load-model.ts';
-import { invalidWalk, walkModel, type WalkRequest, type WalkSummary } from '../../analysis/check/walk.ts';
-import type { PathVerdict } from '../../checker/path-verdicts.ts';
 /**
  * `orrery run MODEL.ts`: follows one path through a model, by seed or by its numbers, and prints its steps.
  *
@@ -9,6 +5,10 @@ import type { PathVerdict } from '../../checker/path-verdicts.ts';
  * `events` counts steps, `world` is `model`, and there is no trace. A path on which a `sometimes` never holds
  * still passes, because it is only one of many; exit codes are those of a run.
  */
+import { pathLines } from '../../analysis/check/check-text.ts';
+import { loadModel } from '../../analysis/check/load-model.ts';
+import { invalidWalk, walkModel, type WalkRequest, type WalkSummary } from '../../analysis/check/walk.ts';
+import type { PathVerdict } from '../../checker/path-verdicts.ts';
 import { printable, printableJson } from '../../kernel/plain-words.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';

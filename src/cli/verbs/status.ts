@@ -1,11 +1,11 @@
-import { parseNodeId } from '../../kernel/ids.ts';
-import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 /**
  * `orrery status`: prints one line for each live node, from its control server, or from its folder where it
  * has ended.
  *
  * Nodes that do not answer are listed on standard error, and the exit code is then that of a failure.
  */
+import { parseNodeId } from '../../kernel/ids.ts';
+import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { ControlClient } from '../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, TryLater, Unauthorized } from '../../live/client/errors.ts';
 import type { NodeStatus } from '../../live/node/control/answers.ts';

@@ -1,11 +1,11 @@
-import type { JournalEntry } from '../node/host/journal-entry.ts';
-import type { NodeWatcher } from '../node/host/watcher.ts';
 /**
  * Limits the size of a live node's journals on its disk.
  *
  * A journal is useful only as a whole, from the beginning of a life. So none is truncated: when a life has
  * written its share, the next one begins from the node's records, and the oldest journals are removed.
  */
+import type { JournalEntry } from '../node/host/journal-entry.ts';
+import type { NodeWatcher } from '../node/host/watcher.ts';
 import { journalBytes, removeJournal } from '../node/storage/journals.ts';
 
 /** Number of entries between two checks of the file's size. */

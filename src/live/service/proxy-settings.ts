@@ -1,5 +1,5 @@
-import type { KeyPath, Problem } from '../../scenario/problems.ts';
 /** Reads the proxy of a node, and refuses settings that would go around it. */
+import type { KeyPath, Problem } from '../../scenario/problems.ts';
 import { isOnionAddress } from '../node/address-form.ts';
 import { isLoopback } from '../node/control/loopback.ts';
 import { InvalidProxy, parseProxy, type Proxy } from '../node/proxy/proxy.ts';

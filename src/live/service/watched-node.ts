@@ -1,5 +1,5 @@
-import { leafStatesOf } from '../../actors/chart/leaf-states.ts';
 /** Computes the answers of a live node's control server. */
+import { leafStatesOf } from '../../actors/chart/leaf-states.ts';
 import type { WorkDefinition, WorkState, WorkView } from '../../actors/system.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import type { ControlledNode, Health, NodePeers, NodeStatus } from '../node/control/answers.ts';

@@ -1,10 +1,10 @@
-import { floatsOfBytes } from '../floats.ts';
 /**
  * Tables in the .xy format of smartcore's data sets (github.com/smartcorelib/smartcore, src/dataset).
  *
  * Little-endian: u64 features, u64 rows, then the features of each row as f32, then the label of each
  * row as f32, a whole number.
  */
+import { floatsOfBytes } from '../floats.ts';
 import { DatasetRefused, sampleSideMax, samplesMax, type NamedFile } from './dataset.ts';
 import type { LabelledTable } from './standardised-features.ts';
 

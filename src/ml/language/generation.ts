@@ -1,5 +1,5 @@
-import { sampleToken, type Sampling } from '../transformer/sampling.ts';
 /** Generates tokens with a whole model in one process. */
+import { sampleToken, type Sampling } from '../transformer/sampling.ts';
 import type { Transformer } from '../transformer/transformer.ts';
 
 export interface LocalGeneration {

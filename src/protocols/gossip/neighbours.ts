@@ -1,4 +1,3 @@
-import { present } from '../../kernel/assert.ts';
 /**
  * The neighbours to which a node gossips: a few others, drawn once in each incarnation.
  *
@@ -7,6 +6,7 @@ import { present } from '../../kernel/assert.ts';
  * A. M. Frieze, "On the connectivity of random m-orientable graphs and digraphs", Combinatorica 2, 1982).
  * No node has to remember all others, so a node's state does not grow with the network.
  */
+import { present } from '../../kernel/assert.ts';
 import { choose, type Dice } from '../../kernel/draws.ts';
 import { compareNodeIds, makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 

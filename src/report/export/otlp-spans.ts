@@ -1,5 +1,3 @@
-import { inputWords, observationWords, timerWords } from '../../analysis/explain/step-words.ts';
-import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 /**
  * Exports a run as spans of OpenTelemetry: lines of OTLP's JSON, in the file format that collectors read.
  *
@@ -8,6 +6,8 @@ import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
  * linked to the step that armed the timer. A trace that grows too long to view is split, since a protocol
  * whose messages never end would otherwise be one trace.
  */
+import { inputWords, observationWords, timerWords } from '../../analysis/explain/step-words.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { printableJson } from '../../kernel/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { attributesOf, scope } from '../../live/node/telemetry/otlp-span.ts';

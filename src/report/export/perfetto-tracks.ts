@@ -1,5 +1,3 @@
-import type { Value } from '../../kernel/codec.ts';
-import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 /**
  * The tracks of a run in Perfetto: a group for each role with a track for each node, the faults, and the
  * measures.
@@ -9,6 +7,8 @@ import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
  *
  * An event is written in the order of its fields: `beginEvent`, its annotations, `describe`, its flows, `endEvent`.
  */
+import type { Value } from '../../kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { abridged, printable } from '../../kernel/plain-words.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { literalCache, Output } from '../../platform/output.ts';

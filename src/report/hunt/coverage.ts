@@ -1,10 +1,10 @@
-import type { RoleTally, TransitionTally } from '../../host/intent.ts';
 /**
  * Coverage of statecharts for the user: the parts of the roles' charts that no run of a hunt exercised.
  *
  * The hunt's own table has a summary of a few lines for each role; `--coverage` writes everything. Missing
  * coverage is not a failure: a transition that no run took may be one that no run can take.
  */
+import type { RoleTally, TransitionTally } from '../../host/intent.ts';
 import { counted } from '../../kernel/plain-words.ts';
 
 /** Maximum number of unexercised parts that the hunt's table lists for one role. */

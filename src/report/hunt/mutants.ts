@@ -1,10 +1,10 @@
-import { killShare, type HuntedMutant, type MutantResults } from '../../analysis/mutation/hunt-mutants.ts';
 /**
  * Prints the results of mutation testing: each mutant with the property that killed it, the survivors, and
  * the last line.
  *
  * A survivor is a change of the chart that no property and no scenario noticed.
  */
+import { killShare, type HuntedMutant, type MutantResults } from '../../analysis/mutation/hunt-mutants.ts';
 import { counted, printable, truncated } from '../../kernel/plain-words.ts';
 import { writePercentage } from '../../kernel/units.ts';
 

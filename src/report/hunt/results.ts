@@ -1,11 +1,11 @@
-import { huntSeedsText } from '../../analysis/hunt/seeds.ts';
-import type { HuntTally, RunVerdict } from '../../analysis/hunt/tally.ts';
-import type { HuntPlan, HuntScenario } from '../../analysis/hunt/work.ts';
 /**
  * The results of a hunt as data: its class as a whole, and the contents of hunt.json and `--json`.
  *
  * Single runs were judged when they were made.
  */
+import { huntSeedsText } from '../../analysis/hunt/seeds.ts';
+import type { HuntTally, RunVerdict } from '../../analysis/hunt/tally.ts';
+import type { HuntPlan, HuntScenario } from '../../analysis/hunt/work.ts';
 import type { RoleTally } from '../../host/intent.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { coverageJson } from './coverage.ts';

@@ -1,6 +1,6 @@
+/** A hunt on a terminal: its table, and the last line in its fixed form. */
 import type { HuntTally, KindUse, SometimesRate } from '../../analysis/hunt/tally.ts';
 import type { HuntScenario } from '../../analysis/hunt/work.ts';
-/** A hunt on a terminal: its table, and the last line in its fixed form. */
 import { counted, printable, truncated } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
 import { coverageLines } from './coverage.ts';

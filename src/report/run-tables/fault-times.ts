@@ -1,4 +1,3 @@
-import type { SeenObservation } from '../../actors/system.ts';
 /**
  * Finds when each fault of a run began and ended, and what it affected.
  *
@@ -7,6 +6,7 @@ import type { SeenObservation } from '../../actors/system.ts';
  * (faults/fault-engine). Adversaries are listed like faults, under the id of the entry that made them
  * adversaries.
  */
+import type { SeenObservation } from '../../actors/system.ts';
 import { isOverAtOnce } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { faultWords } from '../../faults/naming.ts';

@@ -1,8 +1,8 @@
+/** Tables of measures: the recorded values of every number for which scenarios can set bounds. */
 import type { SeenObservation } from '../../actors/system.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Scorer } from '../../kernel/properties.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
-/** Tables of measures: the recorded values of every number for which scenarios can set bounds. */
 import type { Measure } from '../../protocols/define.ts';
 import { numberIn, seconds, type RunReader } from './reading.ts';
 

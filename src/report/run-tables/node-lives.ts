@@ -1,10 +1,10 @@
-import type { LeadershipDefinition, SeenObservation } from '../../actors/system.ts';
 /**
  * The lives of nodes: when each was up, down, leading, cut off, paused or slow.
  *
  * Lives begin with the start in the trace and end with an observation of the world. The largest side of a
  * partition counts as the network, and the other nodes as separated from it.
  */
+import type { LeadershipDefinition, SeenObservation } from '../../actors/system.ts';
 import type { Selection } from '../../faults/faults.ts';
 import { faultKindNamed, faultKindOf } from '../../faults/registry.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';

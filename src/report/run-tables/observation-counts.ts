@@ -1,5 +1,5 @@
-import type { SeenObservation } from '../../actors/system.ts';
 /** Tables of observations by kind, for any roles. */
+import type { SeenObservation } from '../../actors/system.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { tableOf, type Table } from '../../kernel/table.ts';
 import type { Micros } from '../../kernel/time.ts';

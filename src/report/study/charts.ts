@@ -1,13 +1,13 @@
-import { columnsOf } from '../../analysis/study/contrasts.ts';
-import type { Axis } from '../../analysis/study/grid.ts';
-import type { StudySummary } from '../../analysis/study/summary.ts';
-import type { ChartWords } from '../../analysis/study/words.ts';
 /**
  * The charts of a study: specifications from reports/charts/study-*.json with the study's own titles.
  *
  * A specification has `"$x"`, `"$y"` and so on in place of the study's titles. Each such string is replaced
  * as a whole by a value, so that no text of a study can change the structure of a specification.
  */
+import { columnsOf } from '../../analysis/study/contrasts.ts';
+import type { Axis } from '../../analysis/study/grid.ts';
+import type { StudySummary } from '../../analysis/study/summary.ts';
+import type { ChartWords } from '../../analysis/study/words.ts';
 import { present } from '../../kernel/assert.ts';
 import { readChart, type ChartSpecification } from '../chart.ts';
 import type { PageChart } from '../figure.ts';

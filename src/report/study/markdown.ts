@@ -1,5 +1,5 @@
-import { seedsText } from '../../analysis/study/seeds.ts';
 /** A study as Markdown, for a gallery under version control: text, charts as files, tables. */
+import { seedsText } from '../../analysis/study/seeds.ts';
 import { failureText, type StudySummary } from '../../analysis/study/summary.ts';
 import { unreadText } from '../../analysis/study/unread.ts';
 import type { PageChart } from '../figure.ts';

@@ -1,4 +1,3 @@
-import type { MeasureSource } from '../../judge/measures.ts';
 /**
  * measures.csv: the numbers of a run by round, as comma-separated values (RFC 4180, LF line ends).
  *
@@ -6,6 +5,7 @@ import type { MeasureSource } from '../../judge/measures.ts';
  * consecutive; a cell that is already taken, or another round, begins a new line, so that nothing is averaged or thrown
  * away and only one line is ever held.
  */
+import type { MeasureSource } from '../../judge/measures.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
 import type { PartOfFile } from './progress-file.ts';

@@ -1,9 +1,9 @@
-import type { LifeEnded } from '../../live/node/host/journal-entry.ts';
-import { countLives, journalBytes } from '../../live/node/storage/journals.ts';
 /**
  * How the last incarnation of a node ended, read from its folder: a node that has finished has no control server to say
  * so.
  */
+import type { LifeEnded } from '../../live/node/host/journal-entry.ts';
+import { countLives, journalBytes } from '../../live/node/storage/journals.ts';
 import { livingOwner } from '../../live/node/storage/lock.ts';
 import { entriesOf } from '../../live/node/storage/merged-journals.ts';
 import { JournalRefused } from '../../live/node/storage/refused.ts';

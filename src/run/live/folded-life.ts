@@ -1,11 +1,11 @@
-import { signatureBytes } from '../../crypto/identity.ts';
-import type { Frame } from '../../host/frames.ts';
 /**
  * Folds one incarnation of a live node offline, with the same host; the output must match its journal.
  *
  * The host writes its actor's commands into a journal of its own, with the writer that the live node had, and the two
  * are compared entry by entry. Nothing is carried out.
  */
+import { signatureBytes } from '../../crypto/identity.ts';
+import type { Frame } from '../../host/frames.ts';
 import { HostedNode, type NodeSpecification } from '../../host/node.ts';
 import type { HostPorts } from '../../host/ports.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';

@@ -1,4 +1,3 @@
-import { frameIdentityText } from '../../host/frames.ts';
 /**
  * All journals of a live run, folded side by side in order of time.
  *
@@ -6,6 +5,7 @@ import { frameIdentityText } from '../../host/frames.ts';
  * inputs: its identity and sending step are looked up among the frames that folding produced. A frame that a killed
  * node had no time to journal counts as sent, because its step had been taken.
  */
+import { frameIdentityText } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Sha256 } from '../../kernel/blobs.ts';

@@ -1,11 +1,11 @@
-import { ownThreadRunners } from '../../compute/own-thread.ts';
-import { ProgramRunner } from '../../compute/program-runner.ts';
-import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 /**
  * A process of a live run that hosts one node or several: the module that the run forks.
  *
  * It ends when its run is gone for any reason, so that no node is ever left behind.
  */
+import { ownThreadRunners } from '../../compute/own-thread.ts';
+import { ProgramRunner } from '../../compute/program-runner.ts';
+import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 import { present } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { readNetwork } from '../../live/service/network-file.ts';

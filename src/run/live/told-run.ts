@@ -1,10 +1,10 @@
-import { envelopeBytes, type Frame } from '../../host/frames.ts';
 /**
  * Reports a live run to the judge in the simulator's own terms.
  *
  * What comes out is what a simulated run leaves behind: one trace, one chain of observations, one journal, and
  * findings of the same properties.
  */
+import { envelopeBytes, type Frame } from '../../host/frames.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { StepCommand } from '../../host/stepper/stepper.ts';
 import { encode } from '../../kernel/codec.ts';

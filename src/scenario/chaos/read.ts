@@ -1,8 +1,8 @@
-import { checkDrift, checkSpan, networkSpanUsMax } from '../../faults/bounds.ts';
 /**
  * Reads `chaos` for the nodes of a scenario: defaults filled in, and everything that could not be
  * drawn told at its place. Draws nothing.
  */
+import { checkDrift, checkSpan, networkSpanUsMax } from '../../faults/bounds.ts';
 import type { Strength } from '../../faults/drawn-kind.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';

@@ -1,8 +1,8 @@
-import type { RoleDefinition } from '../../../src/actors/define.ts';
 /**
  * The shipped committee as a checked system: one client, one aggregator, two workers and a bootstrap,
  * one round. Tasks answer what they compute in a run, since one input has one result.
  */
+import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import type { CheckedSystem, SystemView, TaskAnswer } from '../../../src/checker/actors/system.ts';
 import { runTask } from '../../../src/compute/inline-runner.ts';

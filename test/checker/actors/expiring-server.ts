@@ -1,8 +1,8 @@
-import { registerProtocol, type Held, type RegisterRequest } from '../../../examples/register-client.ts';
 /**
  * A register that forgets: what it was told is gone half a second later, and gone when it restarts.
  * Its roles stand in one file, so that a counterexample can be run as a scenario.
  */
+import { registerProtocol, type Held, type RegisterRequest } from '../../../examples/register-client.ts';
 import { act, defineRole, roleSetup, save, send, type RoleEvent } from '../../../src/actors/define.ts';
 import { uniform } from '../../../src/kernel/draws.ts';
 

@@ -1,7 +1,7 @@
+/** Checks a system in a test: every state of it, and what was found. */
 import { actorModel, type CheckedAction } from '../../../src/checker/actors/actor-model.ts';
 import type { CheckedState } from '../../../src/checker/actors/state-layout.ts';
 import type { CheckedSystem } from '../../../src/checker/actors/system.ts';
-/** Checks a system in a test: every state of it, and what was found. */
 import { BreadthFirst } from '../../../src/checker/breadth-first.ts';
 import { DepthFirst } from '../../../src/checker/depth-first.ts';
 import { wholeExploration, type ExplorationOptions } from '../../../src/checker/exploration.ts';

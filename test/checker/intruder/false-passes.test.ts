@@ -1,3 +1,7 @@
+/**
+ * Unsafe roles that are written in unusual ways. The checker finds the attack or refuses the model, and never passes
+ * it.
+ */
 import {
   MacSchema,
   NonceSchema,
@@ -17,10 +21,6 @@ import {
   type ActContext,
   type Property,
 } from 'orrery';
-/**
- * Unsafe roles that are written in unusual ways. The checker finds the attack or refuses the model, and never passes
- * it.
- */
 import { expect, it } from 'vitest';
 import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { nodesOf } from '../../../src/checker/actors/system.ts';

@@ -1,3 +1,4 @@
+/** The intruder against small roles with planted mistakes, and the vault in a check without it. */
 import {
   MacSchema,
   NonceSchema,
@@ -10,7 +11,6 @@ import {
   type ActContext,
   type Property,
 } from 'orrery';
-/** The intruder against small roles with planted mistakes, and the vault in a check without it. */
 import { describe, expect, it } from 'vitest';
 import { peer } from '../../../src/actors/peers/peer.ts';
 import { actorModel } from '../../../src/checker/actors/actor-model.ts';

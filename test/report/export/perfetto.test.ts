@@ -1,5 +1,5 @@
-import protobuf from 'protobufjs';
 /** A trace for Perfetto, read by the schema that Perfetto publishes. */
+import protobuf from 'protobufjs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { perfettoFields } from '../../../src/report/export/perfetto-tracks.ts';
 import { exported, recordStorm } from './exported.ts';

@@ -1,6 +1,6 @@
+/** Verifies which model of the sponsor's job is current, and who earned it. */
 import { roundKey, type RoundEntry } from '../../../protocols/chain/ledger/entries.ts';
 import { roundEvidence } from '../../../protocols/chain/ledger/jobs.ts';
-/** Verifies which model of the sponsor's job is current, and who earned it. */
 import { chainTrainingOptionsOf } from '../../../protocols/chain/training/options.ts';
 import { firstView, jobProved, nodesOf, pollJob, takeJobName, type JobView } from '../client/job.ts';
 import { definePart } from '../client/part.ts';

@@ -1,5 +1,5 @@
-import { trustSet } from '../../../protocols/chain/acts.ts';
 /** What follows from a finalization: the tip moves, blocks are stored, and an epoch may end. */
+import { trustSet } from '../../../protocols/chain/acts.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
 import { blockDigest, type Ledger, type LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import { auditOf, evidenceRefusal, nonceOf } from '../../../protocols/chain/ledger/execution.ts';

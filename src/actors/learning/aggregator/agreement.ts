@@ -1,4 +1,3 @@
-import type { BlobRef } from '../../../kernel/blobs.ts';
 /**
  * An aggregator as a member of the committee: what it receives, saves and proposes there, and what it does once an
  * entry is committed.
@@ -6,6 +5,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
  * The protocol itself is protocols/learning/round-commit. Everything committed in a step is applied in that step: the
  * ledger advances, rounds open, checkpoints are taken.
  */
+import type { BlobRef } from '../../../kernel/blobs.ts';
 import { buggify } from '../../../kernel/buggify.ts';
 import { defined, serverStateOf, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {

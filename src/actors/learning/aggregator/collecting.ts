@@ -1,4 +1,3 @@
-import { assert, present } from '../../../kernel/assert.ts';
 /**
  * How an aggregator handles its own workers' updates: it takes them, makes one part of them, and offers it to the
  * leader.
@@ -6,6 +5,7 @@ import { assert, present } from '../../../kernel/assert.ts';
  * A part belongs to one term and one version of the list of serving members, so that no worker can be in two parts that
  * are added up.
  */
+import { assert, present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';

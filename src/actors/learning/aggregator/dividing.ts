@@ -1,4 +1,3 @@
-import { present } from '../../../kernel/assert.ts';
 /**
  * How the committee's workers are divided: which ones this aggregator serves, and with which shard of the data.
  *
@@ -6,6 +5,7 @@ import { present } from '../../../kernel/assert.ts';
  * member computes the same division without further messages. A worker that is taken over is asked for its update
  * again; its shard is recomputed from the same list of workers, which gives the same bytes.
  */
+import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { firstPulse } from '../../../protocols/learning/membership/suspicion.ts';

@@ -1,10 +1,10 @@
-import { present } from '../../../kernel/assert.ts';
 /**
  * How a leader makes a round: it collects the parts, adds them up, and proposes the result.
  *
  * It closes a round as soon as no worker is awaited; at the round's time-out it asks for the updates received so far,
  * and closes with a quorum. This file only proposes; the committee commits.
  */
+import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';

@@ -1,5 +1,5 @@
-import { present } from '../../../kernel/assert.ts';
 /** What a worker does: looks for an aggregator, joins, keeps its shard, trains, submits, leaves. */
+import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { choose } from '../../../kernel/draws.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';

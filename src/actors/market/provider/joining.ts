@@ -1,6 +1,6 @@
+/** How a provider becomes a member, and returns from a pause. */
 import { ticketChallenge, ticketTarget } from '../../../protocols/market/admission.ts';
 import type { CallOf } from '../../../protocols/market/calls.ts';
-/** How a provider becomes a member, and returns from a pause. */
 import { ticketTask, type Solved } from '../../../protocols/market/exchange/tasks.ts';
 import { slotsOf } from '../../../protocols/market/strategies.ts';
 import { meetsTarget, ticketGas, workOfTarget } from '../../../protocols/market/work-proof/difficulty.ts';

@@ -1,8 +1,8 @@
-import { consentKey, type ConsentEntry, type MarketJob } from '../../../protocols/market/entries.ts';
 /**
  * A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk
  * by then.
  */
+import { consentKey, type ConsentEntry, type MarketJob } from '../../../protocols/market/entries.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
 import { checkFitTask } from '../../../protocols/market/exchange/tasks.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';

@@ -1,6 +1,6 @@
+/** The state of a requester. Its job of a number follows from the scenario, so it can make the same bytes again. */
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Prices, Sponsor } from '../../../protocols/market/entries.ts';
-/** The state of a requester. Its job of a number follows from the scenario, so it can make the same bytes again. */
 import type { RequesterOptions } from '../../../protocols/market/exchange/options.ts';
 import { makeJobTask, type MadeJob } from '../../../protocols/market/exchange/tasks.ts';
 import type { Own } from '../../chain/client/part.ts';

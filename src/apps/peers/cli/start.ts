@@ -1,5 +1,5 @@
-import { pageFiles } from '../../../explorer/page-files.ts';
 /** `orrery peer start`: runs a peer until the user interrupts, which is its normal end. */
+import { pageFiles } from '../../../explorer/page-files.ts';
 import { printable, printableJson } from '../../../kernel/plain-words.ts';
 import { interruption } from '../../../terminal/interruption.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';

@@ -1,6 +1,6 @@
+/** What a rule of `orrery lint-transport` is given, and what it finds. */
 import type { ProfileName } from '../../../protocols/tunnels/htx/profiles.ts';
 import type { KeyPath } from '../../../scenario/problems.ts';
-/** What a rule of `orrery lint-transport` is given, and what it finds. */
 import type { ClientHello } from '../capture/hello.ts';
 import type { CarrierAddress, Look } from '../carriers/carrier.ts';
 import type { TunnelConfiguration } from '../configuration.ts';

@@ -1,3 +1,4 @@
+/** The control API of a live node: its paths, answers and errors. Its OpenAPI description is generated from this. */
 import * as HttpApi from 'effect/http-api/HttpApi';
 import * as HttpApiEndpoint from 'effect/http-api/HttpApiEndpoint';
 import * as HttpApiGroup from 'effect/http-api/HttpApiGroup';
@@ -5,7 +6,6 @@ import * as HttpApiMiddleware from 'effect/http-api/HttpApiMiddleware';
 import * as HttpApiSchema from 'effect/http-api/HttpApiSchema';
 import * as HttpApiSecurity from 'effect/http-api/HttpApiSecurity';
 import * as OpenApi from 'effect/http-api/OpenApi';
-/** The control API of a live node: its paths, answers and errors. Its OpenAPI description is generated from this. */
 import * as Schema from 'effect/Schema';
 import type { WorkDefinition } from '../../../actors/system.ts';
 import { capitalized } from '../../../kernel/plain-words.ts';

@@ -1,8 +1,8 @@
-import * as OpenApi from 'effect/http-api/OpenApi';
 /**
  * Describes the control API in OpenAPI 3.1: the requests of every node, the operations of its role, and the refusals of
  * its server.
  */
+import * as OpenApi from 'effect/http-api/OpenApi';
 import * as Schema from 'effect/Schema';
 import type { OperationDefinitions } from '../../../actors/define.ts';
 import type { WorkDefinition } from '../../../actors/system.ts';

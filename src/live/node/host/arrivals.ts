@@ -1,4 +1,3 @@
-import { decodeMessage, messageEvent, type ReceivedFrame } from '../../../host/frames.ts';
 /**
  * Receives the frames of a live node: checks them, fetches the blobs that they name, and passes them on.
  *
@@ -6,6 +5,7 @@ import { decodeMessage, messageEvent, type ReceivedFrame } from '../../../host/f
  * protocol wait behind it. Blobs are fetched only for frames that the host would accept, and only when there
  * is room for them.
  */
+import { decodeMessage, messageEvent, type ReceivedFrame } from '../../../host/frames.ts';
 import type { HostedNode } from '../../../host/node.ts';
 import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';

@@ -1,4 +1,3 @@
-import type { NodeClock } from '../../../faults/clocks.ts';
 /**
  * Fires the timers of a live node when they are due on its own monotonic clock.
  *
@@ -6,6 +5,7 @@ import type { NodeClock } from '../../../faults/clocks.ts';
  * a clock changes its rate, every alarm is set again. After a busy period several timers may be due at once;
  * they fire in the order of their due times, which `setTimeout` does not guarantee.
  */
+import type { NodeClock } from '../../../faults/clocks.ts';
 import type { HostedNode } from '../../../host/node.ts';
 import type { Timer } from '../../../host/timers.ts';
 import type { InputEvent } from '../../../kernel/contract.ts';

@@ -1,5 +1,5 @@
-import { hash } from 'node:crypto';
 /** Copies the storage of a node that may be running, and makes a node's folder from such a copy. */
+import { hash } from 'node:crypto';
 import {
   closeSync,
   existsSync,

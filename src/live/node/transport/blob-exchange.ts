@@ -1,9 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 /**
  * Transfers blobs between nodes: the request has name and length, the answer the bytes in chunks.
  *
  * The requesting node checks the digest, so that a peer can withhold a blob but not change it.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Stream } from '@libp2p/interface';
 import { isBlobRef, type BlobRef, type BlobStore } from '../../../kernel/blobs.ts';
 import { decode, encode } from '../../../kernel/codec.ts';

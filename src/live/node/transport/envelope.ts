@@ -1,4 +1,3 @@
-import type { Frame } from '../../../host/frames.ts';
 /**
  * The encoding of a frame on a stream: the length of a short list, the canonical bytes of that list, and the
  * message.
@@ -7,6 +6,7 @@ import type { Frame } from '../../../host/frames.ts';
  * The message is not part of the list, because its receiver checks its bytes when it decodes them, and one
  * check is enough.
  */
+import type { Frame } from '../../../host/frames.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { ArrivedFrame } from './transport.ts';

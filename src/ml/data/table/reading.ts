@@ -1,5 +1,5 @@
-import type { Separator } from './rows.ts';
 /** A report of how a table was interpreted, for users and tools. */
+import type { Separator } from './rows.ts';
 import type { Encoding } from './text.ts';
 import type { Decimal } from './values.ts';
 

@@ -1,4 +1,3 @@
-import { inIdOrder } from '../../../kernel/ids.ts';
 /**
  * The property that bootstraps come to agree on which nodes are present, judged from the views that they report.
  *
@@ -8,6 +7,7 @@ import { inIdOrder } from '../../../kernel/ids.ts';
  * not count until it reports again. A network in which nodes join or leave faster than bootstraps exchange may never
  * show two equal views.
  */
+import { inIdOrder } from '../../../kernel/ids.ts';
 import {
   irrelevant,
   satisfied,

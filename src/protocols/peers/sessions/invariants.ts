@@ -1,5 +1,5 @@
-import type { ValueMap } from '../../../kernel/codec.ts';
 /** Properties of sessions. Those of the handshakes' cryptography are in protocols/security. */
+import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';

@@ -1,5 +1,5 @@
-import { ActRefused } from '../../../crypto/acts.ts';
 /** The tasks of training between peers. They combine those of src/ml. */
+import { ActRefused } from '../../../crypto/acts.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';

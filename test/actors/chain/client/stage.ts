@@ -1,8 +1,8 @@
-import type { ClientContext } from '../../../../src/actors/chain/client/step.ts';
 /**
  * One client in a harness, and validators that a test plays: they answer from a chain with real blocks and signatures,
  * or lie.
  */
+import type { ClientContext } from '../../../../src/actors/chain/client/step.ts';
 import { lightClient } from '../../../../src/actors/chain/light-client.ts';
 import type { RoleDefinition } from '../../../../src/actors/define.ts';
 import { scenarioKey } from '../../../../src/crypto/scenario-keys.ts';

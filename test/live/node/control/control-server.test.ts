@@ -1,5 +1,5 @@
-import { request } from 'node:http';
 /** The control server: who is answered, who has to show the token, and a description that fits what it says. */
+import { request } from 'node:http';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { trainingWork } from '../../../../src/actors/learning/training-work.ts';

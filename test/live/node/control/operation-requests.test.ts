@@ -1,5 +1,5 @@
-import { request } from 'node:http';
 /** Operations over HTTP: who may ask, what reaches the actor, and what comes back. */
+import { request } from 'node:http';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as Schema from 'effect/Schema';
 import { expect, it, onTestFinished } from 'vitest';

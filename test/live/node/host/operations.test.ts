@@ -1,5 +1,5 @@
-import { role as roleOf } from 'orrery';
 /** The operations of a live node's owner, and its vault on a faulty disk. */
+import { role as roleOf } from 'orrery';
 import { expect, onTestFinished, test } from 'vitest';
 import { InlineRunner } from '../../../../src/compute/inline-runner.ts';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';

@@ -1,3 +1,7 @@
+/**
+ * A role that embeds shared checkpoints and nothing else. Its state is a function of the step, and it steps on whole
+ * seconds.
+ */
 import {
   act,
   compute,
@@ -8,10 +12,6 @@ import {
   type RoleDefinition,
   type RoleEvent,
 } from '../../../../src/actors/define.ts';
-/**
- * A role that embeds shared checkpoints and nothing else. Its state is a function of the step, and it steps on whole
- * seconds.
- */
 import { falseShares } from '../../../../src/actors/swarm/checkpoints-adversary.ts';
 import { checkpointEvents, checkpointInputOf, checkpointTicks } from '../../../../src/actors/swarm/checkpoints.ts';
 import type { TaskDefinition } from '../../../../src/kernel/tasks.ts';

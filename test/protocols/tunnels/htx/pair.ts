@@ -1,5 +1,5 @@
-import type { KeyPair } from '../../../../src/crypto/noise.ts';
 /** Two ends of a connection, and the pipes between them. */
+import type { KeyPair } from '../../../../src/crypto/noise.ts';
 import { primitivesPure } from '../../../../src/crypto/primitives-pure.ts';
 import type { Primitives } from '../../../../src/crypto/primitives.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';

@@ -1,9 +1,9 @@
-import { parseNodeId } from '../../../../kernel/ids.ts';
-import { grouped, printable, printableJson } from '../../../../kernel/plain-words.ts';
 /**
  * `orrery receipts PLACE`: asks each layer server and client there. It ends as `stalled` if one is silent, and `fail`
  * if one declines.
  */
+import { parseNodeId } from '../../../../kernel/ids.ts';
+import { grouped, printable, printableJson } from '../../../../kernel/plain-words.ts';
 import { ControlClient } from '../../../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, Refused } from '../../../../live/client/errors.ts';
 import { readControlAddresses } from '../../../../live/service/control-addresses.ts';

@@ -1,11 +1,11 @@
-import { printable, printableJson } from '../../../../kernel/plain-words.ts';
-import { CommandRefused } from '../../../../terminal/command-refused.ts';
-import { exitCodes } from '../../../../terminal/exit-codes.ts';
-import type { Terminal } from '../../../../terminal/terminal.ts';
 /**
  * `orrery fingerprint`: prints each hello when it is found, so a capture of any size, or one still being written, can
  * be read.
  */
+import { printable, printableJson } from '../../../../kernel/plain-words.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import { exitCodes } from '../../../../terminal/exit-codes.ts';
+import type { Terminal } from '../../../../terminal/terminal.ts';
 import { fingerprintsOf } from '../../capture/fingerprints.ts';
 import { escapedName, type ClientHello } from '../../capture/hello.ts';
 import { knownClientOf } from '../../capture/known-clients.ts';

@@ -1,9 +1,9 @@
+/** `orrery lint-transport`. */
 import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
 import { problemText } from '../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
-/** `orrery lint-transport`. */
 import type { ClientHello } from '../../capture/hello.ts';
 import { readTunnelConfiguration, type TunnelConfiguration } from '../../configuration.ts';
 import { lint, lintedRoutes, rules, type RuleResult } from '../../lint/lint.ts';
