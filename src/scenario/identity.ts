@@ -17,6 +17,8 @@ import { roleFileDigest } from './role-files.ts';
 
 const sourceRoot = fileURLToPath(new URL('..', import.meta.url));
 const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
+/** The package's modules for former import paths have no code of their own, and listing them would slow each start. */
+const forwardersFolder = join(sourceRoot, 'former', sep);
 
 let codeDigest: Uint8Array | undefined;
 
@@ -33,6 +35,7 @@ function digestOfCode(): Uint8Array {
 
 /** `folder` ends with a separator. */
 function codeFilesIn(folder: string): string[] {
+  if (folder === forwardersFolder) return [];
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     if (entry.isDirectory()) return codeFilesIn(folder + entry.name + sep);
     return /\.[jt]s$/u.test(entry.name) ? [folder + entry.name] : [];

@@ -1,15 +1,15 @@
 /**
  * Finds modules of Orrery under the names by which users' files import them.
  *
- * Roles and models in a checkout import modules by path, such as `../src/protocols/define.ts`. The `exports` in
- * package.json keep the former name of every module that has moved, so an import of a missing file is resolved by its
- * public name. `orrery` and `orrery/…` mean the Orrery that runs, so that they work in a checkout and in a folder
- * without node_modules.
+ * Roles and models in a checkout import modules by path, such as `../src/protocols/define.ts`. Such an import
+ * is resolved by former-paths.ts. `orrery` and `orrery/…` mean the Orrery that runs, so that they work in a
+ * checkout and in a folder without node_modules.
  */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { registerHooks } from 'node:module';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { formerPaths, movedModule } from './former-paths.ts';
 import { isInside, sourceRoot } from './stored-roles.ts';
 
 export type ResolveHook = NonNullable<Parameters<typeof registerHooks>[0]['resolve']>;
@@ -34,10 +34,19 @@ const resolveHook: ResolveHook = (specifier, context, next) => {
   const path = fileURLToPath(new URL(specifier, parentURL));
   const compiled = compiledExample(path);
   if (compiled !== undefined) return found(compiled);
-  if (!isInside(sourceRoot, path) || existsSync(path)) return next(specifier, context);
+  if (!isInside(sourceRoot, path)) return next(specifier, context);
+  if (isOwnCode(fileURLToPath(parentURL)) && existsSync(path)) return next(specifier, context);
   const moved = orreryModule(relative(sourceRoot, path));
-  return moved === undefined ? next(specifier, context) : found(moved);
+  const hasMoved = moved !== undefined && moved !== pathToFileURL(path).href;
+  return hasMoved ? found(moved) : next(specifier, context);
 };
+
+/** Orrery's own code means a module as it is today, even if its path leads users to a module of former signatures. */
+function isOwnCode(file: string): boolean {
+  return ['.', '../canaries', '../page', '../test', '../tools'].some((folder) =>
+    isInside(join(sourceRoot, folder), file),
+  );
+}
 
 /** Node reads no TypeScript inside node_modules, so the package has a compiled copy of each example (build.mjs). */
 function compiledExample(written: string): string | undefined {
@@ -49,35 +58,40 @@ function compiledExample(written: string): string | undefined {
   return existsSync(file) ? pathToFileURL(file).href : undefined;
 }
 
-/**
- * The address of a module by its path below the sources. A path to a source may lead to a built file, and the other way
- * round; a module that has moved is found by its public name.
- */
-export function orreryModule(path: string): string | undefined {
-  const name = path.replace(/\.[jt]s$/u, '');
-  const file = [path, `${name}.ts`, `${name}.js`].map((one) => join(sourceRoot, one)).find(existsSync);
-  return file === undefined ? exportOfOrrery(`orrery/${name}`) : pathToFileURL(file).href;
+/** The address of a module's source or built file, whichever the running Orrery has. */
+function addressOf(module: string | undefined): string | undefined {
+  if (module === undefined) return undefined;
+  const file = ['.ts', '.js'].map((extension) => join(sourceRoot, module + extension)).find(existsSync);
+  return file === undefined ? undefined : pathToFileURL(file).href;
 }
 
-/** The address of a public name such as `orrery/actors/define`, whether the running Orrery is built or not. */
-export function exportOfOrrery(specifier: string): string | undefined {
-  if (specifier !== 'orrery' && !specifier.startsWith('orrery/')) return undefined;
-  const asked = `.${specifier.slice('orrery'.length)}`;
+/** The address of a module by its present or former path below the sources. */
+export function orreryModule(path: string): string | undefined {
+  const name = path.replaceAll(sep, '/').replace(/\.[jt]s$/u, '');
+  return addressOf(movedModule(name)) ?? addressOf(name);
+}
+
+/** By documented import path, such as `orrery/testing`: the name of its module. */
+export function entryPoints(): ReadonlyMap<string, string> {
   const manifest = JSON.parse(readFileSync(join(dirname(sourceRoot), 'package.json'), 'utf8')) as {
     readonly exports: Readonly<Record<string, string>>;
   };
-  // As Node chooses: the very name first, then the pattern with the longest beginning.
-  const fitting = Object.entries(manifest.exports).flatMap(([pattern, target]) => {
-    const [begin, end] = pattern.split('*') as [string, string?];
-    if (end === undefined) return asked === pattern ? [{ target, rank: Infinity }] : [];
-    if (!asked.startsWith(begin) || !asked.endsWith(end)) return [];
-    return [{ target: target.replace('*', asked.slice(begin.length, asked.length - end.length)), rank: begin.length }];
+  const entries = Object.entries(manifest.exports).flatMap(([path, target]) => {
+    const module = /^\.\/dist\/([^*]+)\.js$/u.exec(target)?.[1];
+    return module === undefined ? [] : [[path.replace('.', 'orrery'), module] as const];
   });
-  const [best] = fitting.sort((a, b) => b.rank - a.rank);
-  const file = best?.target.replace(/^\.\/dist\//u, '');
-  const found =
-    file === undefined
-      ? undefined
-      : [file, file.replace(/\.js$/u, '.ts')].map((one) => join(sourceRoot, one)).find(existsSync);
-  return found === undefined ? undefined : pathToFileURL(found).href;
+  return new Map(entries);
+}
+
+/**
+ * The address of an entry point or of a former import path. Undefined for other packages and for Orrery's JSON files,
+ * which Node finds. Throws for any other path below `orrery/`.
+ */
+export function exportOfOrrery(specifier: string): string | undefined {
+  if (!/^orrery(?:\/|$)/u.test(specifier) || specifier.endsWith('.json')) return undefined;
+  const entries = entryPoints();
+  const module = entries.get(specifier) ?? formerPaths().get(specifier);
+  if (module !== undefined) return addressOf(module);
+  const message = `"${specifier}" is not a public module; import from one of ${[...entries.keys()].join(', ')}`;
+  throw Object.assign(new Error(message), { code: 'ERR_MODULE_NOT_FOUND' });
 }

@@ -28,6 +28,12 @@ export function orShippedExample(file: string): string {
   return shipped === undefined ? file : shownPath(shipped);
 }
 
+/** Commands that were written for an earlier checkout name the scenarios of tools/bench as `bench/scenarios/FILE`. */
+function orMovedBenchmark(file: string): string {
+  const moved = file.replace(/(?<=^|\/)bench\/scenarios\//u, 'tools/$&');
+  return moved !== file && !existsSync(file) && existsSync(moved) ? moved : file;
+}
+
 async function ownScenarios(stem?: string): Promise<KnownScenario[]> {
   return (await findScenarios('.', stem)).map((found) => ({ ...found, shipped: false }));
 }
@@ -87,7 +93,8 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
  * one unless `mayBeRun`.
  */
 export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
-  if (!/^[\w-][\w.-]{0,200}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument)) return argument;
+  const isPath = !/^[\w-][\w.-]{0,200}$/u.test(argument) || /\.(?:ya?ml|json|[cm]?[jt]s)$/u.test(argument);
+  if (isPath) return orMovedBenchmark(argument);
   const there = statSync(argument, { throwIfNoEntry: false });
   if (there?.isDirectory() === false) return argument;
   for (const find of [ownScenarios, shippedScenarios]) {

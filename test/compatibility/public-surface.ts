@@ -16,7 +16,9 @@ import { createProgram } from '../../src/cli/program.ts';
 import { controlDescription } from '../../src/live/node/control/description.ts';
 import { nodeKeyNames, variableOf } from '../../src/live/service/node-keys.ts';
 import { workOf } from '../../src/live/service/work.ts';
+import { formerPaths } from '../../src/scenario/former-paths.ts';
 import { scenarioJsonSchema } from '../../src/scenario/json-schema.ts';
+import { entryPoints } from '../../src/scenario/moved-modules.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import type { Surroundings } from '../../src/terminal/surroundings.ts';
@@ -27,21 +29,8 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** By import path: the names that it exports, types among them. */
 export function importPaths(): Record<string, string[]> {
-  const manifest = readFileSync(join(root, 'package.json'), 'utf8');
-  const { exports } = JSON.parse(manifest) as { exports: Record<string, string> };
-  const found: Record<string, string[]> = {};
-  for (const [path, target] of Object.entries(exports)) {
-    if (!target.startsWith('./dist/')) continue;
-    // The package has in dist what a checkout has in src.
-    const source = target.replace(/^\.\/dist\//u, 'src/').replace(/\.js$/u, '.ts');
-    const [before, after] = source.split('*') as [string, string?];
-    const files = after === undefined ? [source] : globSync(`${before}**/*${after}`, { cwd: root });
-    for (const file of files.toSorted()) {
-      const name = after === undefined ? '' : file.slice(before.length, file.length - after.length);
-      found[path.replace('*', name).replace(/^\./u, 'orrery')] = exportedNames(file);
-    }
-  }
-  return found;
+  const modules = [...entryPoints(), ...formerPaths()];
+  return Object.fromEntries(modules.map(([path, module]) => [path, exportedNames(`src/${module}.ts`)]));
 }
 
 function exportedNames(file: string): string[] {

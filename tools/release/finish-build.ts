@@ -1,11 +1,12 @@
 /**
- * The last step of build.mjs: builds the pages, checks licences, writes SBOM and notices, and gives the packed files
- * fixed modes.
+ * The last step of build.mjs: builds the pages, checks licences, writes SBOM, notices and forwarding modules, and gives
+ * the packed files fixed modes.
  */
 import { chmodSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buildPage } from '../../page/build.ts';
 import { moduleRecorder, noticesOf, packageOfModule, type Bundled } from './bundled.ts';
+import { writeForwarders } from './forwarders.ts';
 import { licenceProblems } from './licences.ts';
 import { installedIn, readLock, type Lock } from './lock.ts';
 import { sbomOf } from './sbom.ts';
@@ -55,5 +56,6 @@ if (problems.length > 0) {
 } else {
   writeFileSync(join('dist', 'sbom.cdx.json'), sbomOf(lock, bundled));
   writeFileSync(join('dist', 'THIRD-PARTY-NOTICES.txt'), noticesOf('.', lock, bundled));
+  writeForwarders('dist');
   fixModes();
 }

@@ -1,0 +1,61 @@
+import { hash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { expect, test } from 'vitest';
+import { formerPaths } from '../../src/scenario/former-paths.ts';
+import { exportOfOrrery, orreryModule } from '../../src/scenario/moved-modules.ts';
+import { sourceRoot } from '../../src/scenario/stored-roles.ts';
+import { scenarioFile } from '../../src/terminal/scenario-names.ts';
+
+const addressOf = (path: string): string => pathToFileURL(join(sourceRoot, path)).href;
+
+test('the table of former paths neither grows nor shrinks', () => {
+  const paths = [...formerPaths().keys()].sort();
+  const advice = 'only the second column of src/former-paths.txt may change; export new names from an entry point';
+  expect([paths.length, hash('sha256', paths.join('\n')).slice(0, 16)], advice).toEqual([961, '0cb333517984e36f']);
+});
+
+test('every former path leads to a module', () => {
+  const lost = [...formerPaths()].filter(([, module]) => !existsSync(join(sourceRoot, `${module}.ts`)));
+  expect(lost, 'write their new places into src/former-paths.txt').toEqual([]);
+});
+
+test('no wildcard of the package reaches a new module', () => {
+  const { exports } = JSON.parse(readFileSync(join(sourceRoot, '../package.json'), 'utf8')) as {
+    exports: Record<string, string>;
+  };
+  expect(Object.values(exports).filter((target) => target.includes('*'))).toEqual([
+    './schemas/*',
+    './dist/former/*.js',
+  ]);
+});
+
+test('a moved module is public under its former path only', () => {
+  expect(exportOfOrrery('orrery/protocols/simplex/rules')).toBe(addressOf('protocols/chain/simplex/rules.ts'));
+  expect(() => exportOfOrrery('orrery/protocols/chain/simplex/rules')).toThrow(
+    'is not a public module; import from one of orrery, orrery/testing',
+  );
+  expect(() => exportOfOrrery('orrery/node/control/answers')).toThrow('is not a public module');
+});
+
+test.each(['orrery/package.json', 'orrery/schemas/node-api.v1.json', 'orrery-plugin'])('%s is left to Node', (path) => {
+  expect(exportOfOrrery(path)).toBeUndefined();
+});
+
+test.each([
+  ['protocols/simplex/rules.ts', 'protocols/chain/simplex/rules.ts'],
+  ['client/node-client.ts', 'live/client/node-client.ts'],
+  ['node/control/answers.js', 'live/node/control/answers.ts'],
+  ['cli/exit-codes.ts', 'terminal/exit-codes.ts'],
+  ['server/explorer/page-files.ts', 'explorer/page-files.ts'],
+])('the former file %s of a checkout is %s', (former, present) => {
+  expect(orreryModule(former)).toBe(addressOf(present));
+});
+
+test('a command finds the scenario of a benchmark at its former place', async () => {
+  const inCheckout = (path: string): string => join(sourceRoot, '..', path);
+  const [moved, missing] = ['bench/scenarios/training-10000.yaml', 'bench/scenarios/missing.yaml'];
+  expect(await scenarioFile(inCheckout(moved))).toBe(inCheckout(`tools/${moved}`));
+  expect(await scenarioFile(inCheckout(missing))).toBe(inCheckout(missing));
+});
