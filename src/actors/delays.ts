@@ -6,15 +6,15 @@
  */
 import { buggify } from '../kernel/buggify.ts';
 import { uniform, type Dice } from '../kernel/draws.ts';
-import type { Micros } from '../kernel/time.ts';
+import { backOff, type Micros } from '../kernel/time.ts';
 
 /**
  * 23 days: the longest delay that fits the 2^31 ms of ordinary timers, with some margin. A run lasts at most ten days
  * (limits.virtualTimeUsMax), so that this is beyond its end even by a clock that runs at double speed.
  */
 const neverMs = 2_000_000_000;
-/** Waits double up to this factor: a peer that was away for long is found again within one such wait. */
-const backOffFactorMax = 4;
+/** Waits double at most this often: a peer that was away for long is found again within one such wait. */
+const doublingsMax = 2;
 
 /** A period, or one of the equal parts of it, in milliseconds. */
 export function periodMs(duration: Micros | null, parts = 1): number {
@@ -40,7 +40,5 @@ export function perhapsLater(delayMs: number, dice: Dice, point: string): number
  */
 export function retryDelayMs(retryAfter: Micros | null, attempt: number, dice: Dice): number {
   if (retryAfter === null) return neverMs;
-  let factor = 1;
-  for (let doubled = 1; doubled < attempt && factor < backOffFactorMax; doubled += 1) factor *= 2;
-  return (retryAfter / 1_000) * factor * (1 + 0.5 * uniform(dice, 'retry'));
+  return backOff(retryAfter / 1_000, attempt - 1, doublingsMax) * (1 + 0.5 * uniform(dice, 'retry'));
 }

@@ -5,6 +5,7 @@
  * src/platform/sha256.ts, which is faster on long inputs and gives the same 32 bytes; a test compares the two.
  */
 import type { Sha256 } from '../kernel/blobs.ts';
+import { loadWasm } from '../kernel/web-assembly.ts';
 import { sha256Code } from './sha256-code.ts';
 
 /** What tools/assembly/sha256.ts exports. */
@@ -24,8 +25,7 @@ let loaded: { readonly hasher: Hasher; readonly buffer: Uint8Array } | undefined
 
 function load(): NonNullable<typeof loaded> {
   const memory = new WebAssembly.Memory({ initial: 1 });
-  const module = new WebAssembly.Module(Uint8Array.from(atob(sha256Code), (letter) => letter.charCodeAt(0)));
-  const hasher = new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Hasher;
+  const hasher = loadWasm<Hasher>(sha256Code, memory);
   return { hasher, buffer: new Uint8Array(memory.buffer) };
 }
 

@@ -13,6 +13,7 @@
 import { exp, log, inverseNormal } from './arithmetic.ts';
 import { assert } from './assert.ts';
 import { philoxCode } from './philox-code.ts';
+import { loadWasm } from './web-assembly.ts';
 
 /** Four 32-bit words: the counter or the result of one Philox call. */
 export type Block = [number, number, number, number];
@@ -77,18 +78,13 @@ export function buggifyRunOf(dice: Dice): BuggifyRun | undefined {
 }
 
 /** Philox of tools/assembly/philox.ts, which leaves its result in the first four words of `memory`. */
-function loadPhilox(memory: WebAssembly.Memory): Philox {
-  const module = new WebAssembly.Module(Uint8Array.from(atob(philoxCode), (letter) => letter.charCodeAt(0)));
-  return new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Philox;
-}
-
 interface Philox {
   /** Takes each number modulo 2^32. */
   mix(word0: number, word1: number, word2: number, word3: number, keyLow: number, keyHigh: number): void;
 }
 
 const memory = new WebAssembly.Memory({ initial: 1 });
-const { mix } = loadPhilox(memory);
+const { mix } = loadWasm<Philox>(philoxCode, memory);
 /** The result of the latest call of `mix`. */
 const mixed = new Uint32Array(memory.buffer, 0, 4);
 const mixedWithSign = new Int32Array(memory.buffer, 0, 2);

@@ -1,5 +1,6 @@
 /** A fast 128-bit hash. It detects accidental differences and is not cryptographic. */
 import { murmurCode } from './murmur-code.ts';
+import { loadWasm } from './web-assembly.ts';
 
 /** What tools/assembly/murmur.ts exports. */
 interface Murmur {
@@ -15,8 +16,7 @@ let loaded: { readonly murmur: Murmur; readonly buffer: Uint8Array } | undefined
 
 function load(): NonNullable<typeof loaded> {
   const memory = new WebAssembly.Memory({ initial: 1 });
-  const module = new WebAssembly.Module(Uint8Array.from(atob(murmurCode), (letter) => letter.charCodeAt(0)));
-  const murmur = new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Murmur;
+  const murmur = loadWasm<Murmur>(murmurCode, memory);
   return { murmur, buffer: new Uint8Array(memory.buffer) };
 }
 

@@ -44,3 +44,11 @@ export function scaleByPpm(elapsed: Micros, ratePpm: number): Micros {
 export function unscaleByPpm(span: Micros, ratePpm: number): Micros {
   return Math.ceil((span * 1_000_000) / (1_000_000 + ratePpm));
 }
+
+/**
+ * Exponential back-off: `firstWait`, in any unit, doubled once for each retry, but at most `doublingsMax` times, which
+ * must not exceed 30. Doubling is exact in floating point. A caller that needs jitter draws it under its own label.
+ */
+export function backOff(firstWait: number, retries: number, doublingsMax = 30): number {
+  return firstWait * (1 << Math.max(0, Math.min(retries, doublingsMax)));
+}

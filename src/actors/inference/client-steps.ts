@@ -1,6 +1,6 @@
 /** How a client sends steps, takes their results, and deals with servers that are late. */
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Micros } from '../../kernel/time.ts';
+import { backOff, type Micros } from '../../kernel/time.ts';
 import { afterMiss, afterResult, deadlineUs } from '../../protocols/inference/deadlines.ts';
 import type { InferenceMessage, LayerStep } from '../../protocols/inference/messages.ts';
 import { payloadOf, positionsIn, rowsOf } from '../../protocols/inference/payloads.ts';
@@ -85,7 +85,7 @@ function stepOf({ options }: Client, { request, stage, duty }: Place): LayerStep
 function allowedUs(turn: ClientTurn, { request, stage }: Place, count: number, ownUs: Micros): Micros {
   const { node } = turn;
   const { deadlineMin, patience } = node.options;
-  const leastUs = deadlineMin * (1 << Math.min(request.setbacks, 30));
+  const leastUs = backOff(deadlineMin, request.setbacks);
   const isNoSpare = (server: NodeId): boolean => {
     const { failures, restsUntil } = experienceOf(node, server);
     return involvedIn(stage).includes(server) || (failures > 0 && turn.now < restsUntil + lateShare * patience);

@@ -4,6 +4,7 @@
  */
 import { fromHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { backOff } from '../../kernel/time.ts';
 import type { PrivateRef } from '../../kernel/vault.ts';
 import {
   chatActs,
@@ -52,7 +53,7 @@ function track(node: ChatNode, chat: string, tracked: Tracked | undefined): void
 }
 
 function waitOf(node: ChatNode, since: number, attempt: number): Wait {
-  const due = node.now + node.state.options.retryAfter * (1 << Math.min(attempt, doublingsMax));
+  const due = node.now + backOff(node.state.options.retryAfter, attempt, doublingsMax);
   node.wakeAt(due);
   return { since, due, attempt };
 }

@@ -5,6 +5,7 @@
  * missing privilege). Every statement of the queue is safe to repeat, so one whose response was lost is simply retried.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backOff } from '../../kernel/time.ts';
 
 /** Codes of Node's sockets and resolver (errno(3), getaddrinfo(3)); ENOENT: the socket's file is gone. */
 const networkCodes = new Set(
@@ -35,7 +36,7 @@ const waitMsMax = 10_000;
 
 /** Wait before try number `tries + 1`, in milliseconds: twice the one before, up to a bound. */
 export function waitMs(tries: number): number {
-  return Math.min(waitMsMax, waitMsMin * 2 ** Math.min(tries, 10));
+  return Math.min(waitMsMax, backOff(waitMsMin, tries));
 }
 
 export interface PatienceOptions {

@@ -11,6 +11,7 @@ import { forEachBlobRef, type BlobRef, type BlobStore } from '../../kernel/blobs
 import { toHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { deviceFailed, TaskRefused, type Placement } from '../../kernel/tasks.ts';
+import { backOff } from '../../kernel/time.ts';
 import { BackendUnavailable, DeviceFailure, webGpuNumerics } from '../../ml/backend.ts';
 import { Model } from '../../ml/models/models.ts';
 import { whyNotOnDevice } from '../../ml/webgpu/step-plan.ts';
@@ -121,7 +122,7 @@ export class Accelerator {
       this.#giveUp(error);
       // The pause grows with the time that failures cost, so a device that always hangs takes little of it.
       const costMs = 1_000 + performance.now() - beganMs;
-      this.#retryAtMs = performance.now() + Math.min(pauseMsMax, (2 ** this.#failures - 1) * costMs);
+      this.#retryAtMs = performance.now() + Math.min(pauseMsMax, (backOff(1, this.#failures) - 1) * costMs);
       this.#failures += 1;
       return [undefined, this.#placement];
     }

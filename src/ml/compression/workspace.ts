@@ -2,6 +2,7 @@
  * The kernels of tools/assembly/compression.ts. A vector of any length passes through their memory in blocks, which
  * stay in the cache.
  */
+import { loadWasm } from '../../kernel/web-assembly.ts';
 import { compressionKernels } from './compression-kernels.ts';
 
 export const blockLength = 1_024;
@@ -31,10 +32,9 @@ let kept: Workspace | undefined;
 export function workspace(): Workspace {
   if (kept !== undefined) return kept;
   const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
-  const module = new WebAssembly.Module(Uint8Array.from(atob(compressionKernels), (letter) => letter.charCodeAt(0)));
   const [{ buffer }, blockBytes] = [memory, 4 * blockLength];
   kept = {
-    kernels: new WebAssembly.Instance(module, { env: { memory } }).exports as Kernels,
+    kernels: loadWasm<Kernels>(compressionKernels, memory),
     values: new Float32Array(buffer, 0, blockLength),
     others: new Float32Array(buffer, blockBytes, blockLength),
     indices: new Int32Array(buffer, 2 * blockBytes, blockLength),

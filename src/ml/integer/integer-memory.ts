@@ -1,4 +1,5 @@
 /** The kernels of tools/assembly/integers.ts, and the memory in which they work. Addresses count bytes. */
+import { loadWasm } from '../../kernel/web-assembly.ts';
 import { integerKernels } from './integer-kernels.ts';
 
 /** An operation's number is its index. */
@@ -78,7 +79,6 @@ const pageBytes = 65_536;
 export function integerMemory(bytes: number): IntegerMemory {
   const pages = Math.ceil(bytes / pageBytes);
   const memory = new WebAssembly.Memory({ initial: pages, maximum: pages });
-  const module = new WebAssembly.Module(Uint8Array.from(atob(integerKernels), (letter) => letter.charCodeAt(0)));
-  const kernels = new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as IntegerKernels;
+  const kernels = loadWasm<IntegerKernels>(integerKernels, memory);
   return { kernels, words: new Int32Array(memory.buffer) };
 }

@@ -1,4 +1,5 @@
 /** The kernels of tools/assembly/packing.ts. A sum of any length passes through their memory in strips. */
+import { loadWasm } from '../../kernel/web-assembly.ts';
 import { packingKernels } from './packing-kernels.ts';
 
 /** 64 fields of any width fill whole words, so only the last block of a sum may need padding. */
@@ -21,8 +22,7 @@ let kept: PackingWorkspace | undefined;
 export function packingWorkspace(): PackingWorkspace {
   if (kept !== undefined) return kept;
   const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
-  const module = new WebAssembly.Module(Uint8Array.from(atob(packingKernels), (letter) => letter.charCodeAt(0)));
-  const kernels = new WebAssembly.Instance(module, { env: { memory } }).exports as Record<'pack' | 'unpack', Kernel>;
+  const kernels = loadWasm<Record<'pack' | 'unpack', Kernel>>(packingKernels, memory);
   const values = new Float64Array(memory.buffer, 0, stripCoordinates);
   const widths = new Uint8Array(memory.buffer, values.byteLength, stripCoordinates / blockCoordinates);
   const fields = new Uint8Array(memory.buffer, values.byteLength + widths.byteLength);

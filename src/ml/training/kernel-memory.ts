@@ -6,6 +6,7 @@
  * operation whose result WebAssembly leaves unspecified.
  */
 import { assert } from '../../kernel/assert.ts';
+import { canRunWasm, loadWasm } from '../../kernel/web-assembly.ts';
 import { clippingKernels } from './clipping-kernels.ts';
 import { convolutionKernels } from './convolution-kernels.ts';
 import { denseKernels } from './dense-kernels.ts';
@@ -183,12 +184,9 @@ let instance: { readonly kernels: Kernels; readonly memory: WebAssembly.Memory }
 let taken = false;
 let denseModule: WebAssembly.Module | undefined;
 
-const decode = (base64: string): Uint8Array<ArrayBuffer> =>
-  Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
-
 /** Whether this engine supports the WebAssembly SIMD instructions that the kernels need. */
 export function kernelsRunHere(): boolean {
-  return typeof WebAssembly === 'object' && WebAssembly.validate(decode(convolutionKernels));
+  return canRunWasm(convolutionKernels);
 }
 
 /** Gives this thread a compiled form of `denseKernels`, before its first computation. */
@@ -198,11 +196,8 @@ export function useDenseModule(module: WebAssembly.Module): void {
 
 function start(): NonNullable<typeof instance> {
   const memory = new WebAssembly.Memory({ initial: 1 });
-  const compile = (code: string): WebAssembly.Module => new WebAssembly.Module(decode(code));
-  const others = [convolutionKernels, optimizerKernels, layerKernels, clippingKernels].map(compile);
-  const parts = [denseModule ?? compile(denseKernels), ...others].map(
-    (module) => new WebAssembly.Instance(module, { env: { memory } }).exports,
-  );
+  const modules = [denseModule ?? denseKernels, convolutionKernels, optimizerKernels, layerKernels, clippingKernels];
+  const parts = modules.map((module) => loadWasm<Partial<Kernels>>(module, memory));
   return { kernels: Object.assign({}, ...parts) as Kernels, memory };
 }
 

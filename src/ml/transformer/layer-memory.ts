@@ -3,6 +3,7 @@
  * layer.
  */
 import { assert, present } from '../../kernel/assert.ts';
+import { compileWasm, loadWasm } from '../../kernel/web-assembly.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 import {
   layerMemoryBytesMax,
@@ -120,8 +121,8 @@ export class LayerMemory {
     );
     this.floats = new Float32Array(this.#memory.buffer);
     this.words = new Uint32Array(this.#memory.buffer);
-    compiled ??= new WebAssembly.Module(Uint8Array.from(atob(transformerKernels), (letter) => letter.charCodeAt(0)));
-    this.kernels = new WebAssembly.Instance(compiled, { env: { memory: this.#memory } }).exports as Kernels;
+    compiled ??= compileWasm(transformerKernels);
+    this.kernels = loadWasm<Kernels>(compiled, this.#memory);
     const parts = sectionsOf(shape, precision, layer).flat();
     for (const part of parts) this.#parts.set(part.name, { part, address: this.allocate(partBytes(part)) });
     const bytes = new Uint8Array(this.#memory.buffer);

@@ -4,7 +4,7 @@
  * Placement predicts the time of a step from a server's measured speed and round trip. The client smooths the ratio of
  * actual to predicted time, and its deviation, as TCP does with round trips (RFC 6298 §2).
  */
-import type { Micros } from '../../kernel/time.ts';
+import { backOff, type Micros } from '../../kernel/time.ts';
 
 /** `failures` counts dismissals since the server's last result. It gets no new session before `restsUntil`. */
 export type Experience = {
@@ -40,5 +40,5 @@ export const afterMiss = (before: Experience, expectedUs: Micros, waitedUs: Micr
 export const afterFailure = (before: Experience, now: Micros): Experience => ({
   ...before,
   failures: before.failures + 1,
-  restsUntil: now + (restUs << Math.min(before.failures, restDoublingsMax)),
+  restsUntil: now + backOff(restUs, before.failures, restDoublingsMax),
 });

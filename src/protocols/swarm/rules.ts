@@ -1,6 +1,6 @@
 /** Which state wins, how long a group waits, and how work is divided. */
 import { compareText } from '../../kernel/ids.ts';
-import { microsPerSecond, type Micros } from '../../kernel/time.ts';
+import { backOff, microsPerSecond, type Micros } from '../../kernel/time.ts';
 
 export type Rank = { readonly samples: number; readonly digest: string };
 
@@ -10,7 +10,7 @@ export const compareRanks = (a: Rank, b: Rank): number => a.samples - b.samples 
 export const missesMax = 5;
 
 /** Each miss of a peer doubles the waits for it, so that a slow transfer of the state still ends in a group. */
-export const doubled = (durationUs: Micros, misses: number): Micros => durationUs * (1 << Math.min(misses, missesMax));
+export const doubled = (durationUs: Micros, misses: number): Micros => backOff(durationUs, misses, missesMax);
 
 export const speedMax = 1e15;
 

@@ -3,7 +3,7 @@
  * simplex/rules.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Micros } from '../../../kernel/time.ts';
+import { backOff, type Micros } from '../../../kernel/time.ts';
 import { blockDigest, type Ledger } from '../../../protocols/chain/ledger/blocks.ts';
 import { buildBlock, evidenceRefusal, executeBlock, nonceOf } from '../../../protocols/chain/ledger/execution.ts';
 import { candidatesOf, withoutIds } from '../../../protocols/chain/mempool.ts';
@@ -38,8 +38,8 @@ import { accuse, certificatesOfView, countVote, refusalOfVote, takeTurn, tallyOf
  * votes late.
  */
 const silentViews = 4;
-/** Time-outs double for every eight views without a final block, up to this factor: Δ may be set too low. */
-const backOffMax = 16;
+/** Time-outs double for every eight views without a final block, at most this often: Δ may be set too low. */
+const doublingsMax = 4;
 
 /** A multiple of Δ, and the time that a leader may wait for transactions. */
 function timeOutUs(
@@ -51,8 +51,8 @@ function timeOutUs(
   }: Step,
   deltas: number,
 ): Micros {
-  const doublings = Math.min(Math.floor((voter.view - voter.final.view - 1) / 8), 30);
-  return deltas * simplex.delta * Math.min(1 << doublings, backOffMax) + simplex.emptyBlockAfter;
+  const doublings = Math.floor((voter.view - voter.final.view - 1) / 8);
+  return backOff(deltas * simplex.delta, doublings, doublingsMax) + simplex.emptyBlockAfter;
 }
 
 function isLeaderSilent(step: Step): boolean {

@@ -4,6 +4,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { encode, RECURSION_DESIRED } from 'dns-packet';
+import { backOff } from '../../../kernel/time.ts';
 import { CarrierFailure, portalAdvice, type CarrierAddress, type Dialing } from './carrier.ts';
 import {
   ednsRecord,
@@ -53,7 +54,8 @@ class Asker {
     promise.catch(() => undefined);
     const keys: string[] = [];
     let timer: NodeJS.Timeout | undefined;
-    const send = (waitMs: number): void => {
+    const firstWaitMs = Math.max(3 * this.#roundTripMs, repeatMs.min);
+    const send = (retries: number): void => {
       const sentAt = performance.now();
       const key = this.#send(question);
       this.#queries.set(key, (result) => {
@@ -66,9 +68,9 @@ class Asker {
         else resolve(result);
       });
       if (keys.push(key) > queriesOfQuestionMax) this.#queries.delete(keys.shift()!);
-      timer = setTimeout(() => send(Math.min(2 * waitMs, repeatMs.max)), waitMs);
+      timer = setTimeout(() => send(retries + 1), Math.min(backOff(firstWaitMs, retries), repeatMs.max));
     };
-    if (this.#failure === undefined) send(Math.min(Math.max(3 * this.#roundTripMs, repeatMs.min), repeatMs.max));
+    if (this.#failure === undefined) send(0);
     else reject(this.#failure);
     return promise;
   }

@@ -8,6 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p } from '@libp2p/interface';
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
+import { backOff } from '../../../kernel/time.ts';
 import { ProxyFailed } from '../proxy/proxy-dialer.ts';
 import { Overtaken } from './connection-gater.ts';
 import type { Directory } from './directory.ts';
@@ -50,7 +51,7 @@ export async function dial(parts: DialParts, peer: KnownPeer, isHere: () => bool
   const signal = AbortSignal.any([over, AbortSignal.timeout(limits.dialTimeoutMs)]);
   let reason = 'unreachable';
   try {
-    for (let pauseMs = limits.dialRetryMs; !signal.aborted; pauseMs *= 2) {
+    for (let retries = 0; !signal.aborted; retries += 1) {
       if (isHere()) return undefined;
       if (mayTalk(peer.id)) {
         const addresses = await addressesOf(parts, peer);
@@ -66,7 +67,7 @@ export async function dial(parts: DialParts, peer: KnownPeer, isHere: () => bool
         }
       }
       turns.end();
-      await sleep(pauseMs, undefined, { signal }).catch(() => {});
+      await sleep(backOff(limits.dialRetryMs, retries), undefined, { signal }).catch(() => {});
       await turns.begin(peer.rank);
     }
     throw new DialFailed(reason, signal.reason);

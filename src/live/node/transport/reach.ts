@@ -12,6 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
 import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import type { Value } from '../../../kernel/codec.ts';
+import { backOff } from '../../../kernel/time.ts';
 import { TokenBuckets, type Clock } from '../../../kernel/token-bucket.ts';
 import { isTcpAddress } from '../address-form.ts';
 import { dialAgain, directOnes } from './dial-back.ts';
@@ -89,7 +90,8 @@ export class Reach {
   async watch(): Promise<void> {
     const { node, limits, over, hear, hasProxy } = this.#parts;
     if (hear === undefined || hasProxy) return;
-    for (let waitMs = limits.reachPatienceMs; ; waitMs = Math.min(2 * waitMs, pauseMsMax)) {
+    for (let retries = 0; ; retries += 1) {
+      const waitMs = Math.min(backOff(limits.reachPatienceMs, retries), pauseMsMax);
       await sleep(waitMs, undefined, { signal: over, ref: false }).catch(() => {});
       if (over.aborted || this.#isReached === true) return;
       const peers = node.getPeers().slice(0, askedMax);

@@ -3,7 +3,7 @@
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import type { Micros } from '../../../kernel/time.ts';
+import { backOff, type Micros } from '../../../kernel/time.ts';
 import { weightBlobs } from '../../../ml/transformer/manifest.ts';
 import { rateMax } from './messages.ts';
 import { plannedSpan } from './plans.ts';
@@ -39,9 +39,7 @@ export function holdersOf({ setup, view }: Placement, { blob }: BlobRef): NodeId
 function dueBeatOf(state: Placement, { bytes }: BlobRef, failures: number): number {
   const transferUs = (8e6 * bytes) / (state.bitsPerSecond ?? assumedBitsPerSecond);
   return (
-    state.beats +
-    1 +
-    beatsOf(state, (state.setup.options.fetchTimeout + 2 * transferUs) * (1 << Math.min(failures, doublingsMax)))
+    state.beats + 1 + beatsOf(state, backOff(state.setup.options.fetchTimeout + 2 * transferUs, failures, doublingsMax))
   );
 }
 

@@ -3,6 +3,7 @@
  */
 import type { Primitives } from '../../../crypto/primitives.ts';
 import { assert } from '../../../kernel/assert.ts';
+import { loadWasm } from '../../../kernel/web-assembly.ts';
 import { assertLittleEndian } from '../../../ml/floats.ts';
 import { wordKernels } from './word-kernels.ts';
 
@@ -28,18 +29,13 @@ const memory = new WebAssembly.Memory({ initial: 1 });
 const pieces = new BigUint64Array(memory.buffer);
 let kernels: Kernels | undefined;
 
-function loadKernels(): Kernels {
-  const module = new WebAssembly.Module(Uint8Array.from(atob(wordKernels), (letter) => letter.charCodeAt(0)));
-  return new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Kernels;
-}
-
 /**
  * Not in JavaScript, where a loop allocates a BigInt for each word unless the engine's best compiler happens to take
  * it.
  */
 function combine(kernel: keyof Kernels, target: BigUint64Array, source: BigUint64Array): void {
   assert(source.length <= target.length, 'a vector is no longer than the sum that it enters');
-  kernels ??= loadKernels();
+  kernels ??= loadWasm<Kernels>(wordKernels, memory);
   for (let from = 0; from < source.length; from += pieceWords) {
     const count = Math.min(pieceWords, source.length - from);
     pieces.set(target.subarray(from, from + count));

@@ -7,7 +7,7 @@
  * deviations, doubled after each retransmission. Unlike in TCP, time is measured from the first copy on the current
  * link, since a stream delivers that one.
  */
-import type { Micros } from '../../../kernel/time.ts';
+import { backOff, type Micros } from '../../../kernel/time.ts';
 
 /** How long transfers to one peer take, from sending until the reply. */
 export type Pace = {
@@ -80,7 +80,7 @@ export function patienceUs(
   pace: Pace | null,
   leastUs: Micros,
 ): Micros {
-  return Math.max(leastUs, expectedUs(bytes, pace) * (1 << Math.min(tries - 1, doublingsMax)));
+  return Math.max(leastUs, backOff(expectedUs(bytes, pace), tries - 1, doublingsMax));
 }
 
 /** Whether a transfer may still be in flight; false for null. */

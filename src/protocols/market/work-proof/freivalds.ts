@@ -4,6 +4,7 @@
  */
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { encode } from '../../../kernel/codec.ts';
+import { loadWasm } from '../../../kernel/web-assembly.ts';
 import { assertLittleEndian } from '../../../ml/floats.ts';
 import type { Product } from '../vm/machine.ts';
 import { residueKernels } from './residue-kernels.ts';
@@ -48,8 +49,7 @@ let instance: { readonly kernels: Kernels; readonly memory: WebAssembly.Memory }
 function start(): NonNullable<typeof instance> {
   assertLittleEndian();
   const memory = new WebAssembly.Memory({ initial: 1 });
-  const module = new WebAssembly.Module(Uint8Array.from(atob(residueKernels), (letter) => letter.charCodeAt(0)));
-  return { kernels: new WebAssembly.Instance(module, { env: { memory } }).exports as unknown as Kernels, memory };
+  return { kernels: loadWasm<Kernels>(residueKernels, memory), memory };
 }
 
 /** Gives the first `length` entries of one endless vector. */

@@ -4,6 +4,7 @@
  */
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
+import { backOff } from '../../../kernel/time.ts';
 import { sharesOf } from './holding.ts';
 import type { CheckpointShareGiven, CheckpointsOffered } from './messages.ts';
 import { candidatesOf, type Candidate } from './offers.ts';
@@ -162,7 +163,7 @@ function advance(turn: Turn, fields: Partial<Target>): void {
   const asked = spare.slice(0, Math.max(0, needed - shares.length - awaited.length));
   if (asked.length > 0) {
     say(turn, asked, { kind: 'CheckpointShareWanted', id });
-    const ticksLeft = 1 + shareTicksOf(turn.state.options) * (1 << (search.attempt - 1));
+    const ticksLeft = 1 + backOff(shareTicksOf(turn.state.options), search.attempt - 1);
     update(turn, {
       ticksLeft,
       target: { ...target, spare: without(spare, ...asked), awaited: [...awaited, ...asked] },

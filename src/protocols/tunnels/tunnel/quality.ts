@@ -1,5 +1,5 @@
 /** What a client has measured of a route, and the time-outs that follow from it. */
-import type { Micros } from '../../../kernel/time.ts';
+import { backOff, type Micros } from '../../../kernel/time.ts';
 
 export type Quality = {
   /** The smoothed round trip and its variation (RFC 6298, section 2); null before the first. */
@@ -44,18 +44,19 @@ export function silenceAfterUs({ rttUs, variationUs }: Quality, floorUs: Micros)
   return Math.max(floorUs, rtt + Math.max(4 * variationUs, Math.ceil(rtt / 2)));
 }
 
-const doubled = (times: number): number => 1 << Math.min(5, Math.max(0, times));
+/** Failures double the waits of a route at most this often. */
+const doublingsMax = 5;
 
 /**
  * How long a silent link stays open. On a narrow route a probe waits behind data, and looks like silence. With a fixed
  * time, the client would close each link before a large piece has crossed it.
  */
 export const patienceUs = ({ longestUs }: Quality, giveUpAfterUs: Micros, failures: number): Micros =>
-  Math.max(giveUpAfterUs * doubled(failures), 2 * longestUs);
+  Math.max(backOff(giveUpAfterUs, failures, doublingsMax), 2 * longestUs);
 
 /**
  * The wait after this many failures in a row. `chance` is in [0, 1) and adds up to a half, so that clients do not
  * return together.
  */
 export const backOffUs = (retryAfterUs: Micros, failures: number, chance: number): Micros =>
-  Math.round(retryAfterUs * doubled(failures - 1) * (1 + chance / 2));
+  Math.round(backOff(retryAfterUs, failures - 1, doublingsMax) * (1 + chance / 2));

@@ -9,6 +9,7 @@
 import { open, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { setTimeout as wait } from 'node:timers/promises';
 import { printable } from '../../../kernel/plain-words.ts';
+import { backOff } from '../../../kernel/time.ts';
 import { fetchOutside } from '../../../platform/outgoing-http.ts';
 import { isTransient, retryAfterMs } from './retry-after.ts';
 
@@ -97,7 +98,7 @@ export async function withRetries<Result>(
         throw new DownloadRefused(`${url} could not be fetched in ${attempts} attempts: ${reason}`);
       }
       onRetry(reason);
-      await pause(Math.max(waitMs, retryMs * 2 ** (attempts - 1)), signal);
+      await pause(Math.max(waitMs, backOff(retryMs, attempts - 1)), signal);
     }
   }
 }
