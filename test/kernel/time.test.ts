@@ -53,7 +53,7 @@ describe('a drifting clock', () => {
   });
 });
 
-test('a back-off doubles up to its bound, and never overflows', () => {
+it('a back-off doubles up to its bound, and never overflows', () => {
   expect([-1, 0, 1, 2, 3, 99].map((retries) => backOff(0.1, retries, 2))).toEqual([0.1, 0.1, 0.2, 0.4, 0.4, 0.4]);
   expect(backOff(1_000, 31)).toBe(1_000 * 2 ** 30);
 });
