@@ -8,25 +8,18 @@
  * tells rumours, because a later one does not know how many there were.
  */
 import type { StartInput } from '../../kernel/contract.ts';
-import { choose, type Dice } from '../../kernel/draws.ts';
+import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/recovery.ts';
+import { CopyingStep, type Step } from '../../kernel/step.ts';
 import type { GossipMessage, RumourPassed } from '../../protocols/gossip/messages.ts';
 import { drawNeighbours } from '../../protocols/gossip/neighbours.ts';
 import { gossipOptionsOf, type GossipOptions } from '../../protocols/gossip/options.ts';
 import { gossipProtocol } from '../../protocols/gossip/protocol.ts';
 import { countsOf, heardOf, lacksSome, missingThere, withHeard, type Heard } from '../../protocols/gossip/rules.ts';
-import {
-  act,
-  defineRole,
-  record,
-  roleSetup,
-  send,
-  type Effects,
-  type IssuedCommand,
-  type RoleEvent,
-} from '../define.ts';
+import { defineRole, roleSetup, type RoleEvent } from '../define.ts';
 import { perhapsSooner, periodMs } from '../delays.ts';
+import { stepActions, type EventOf } from '../step-actions.ts';
 
 interface GossiperContext {
   readonly self: NodeId;
@@ -38,6 +31,12 @@ interface GossiperContext {
 }
 
 type GossiperEvent = RoleEvent<GossipMessage>;
+type GossiperStep = Step<GossiperContext, GossipMessage>;
+
+// Most rumours that arrive are known already, and change nothing.
+const { actions } = stepActions(
+  (context: GossiperContext, event: GossiperEvent): GossiperStep => new CopyingStep(context, event),
+);
 
 function gossiperChart() {
   return roleSetup<GossiperContext, GossiperEvent>()
@@ -51,7 +50,7 @@ function gossiperChart() {
         compareEvery: ({ context, event }) =>
           perhapsSooner(periodMs(context.options.compareEvery), event.dice, 'compared early'),
       },
-      actions: { begin, tell, compare, take, answer, takeMissed },
+      actions: actions({ begin, tell, compare, take, answer, takeMissed }),
     })
     .createMachine({
       id: 'gossiper',
@@ -97,87 +96,71 @@ function firstContext({ self, incarnation, config, dice }: StartInput): Gossiper
   return { self, options, neighbours: drawNeighbours(dice, self, gossipers, options.neighbours), tells, heard: [] };
 }
 
-const begin = act<GossiperContext, GossiperEvent>(() => ({ commands: [record('gossiper-started', {})] }));
+function begin(step: GossiperStep): void {
+  step.observe('gossiper-started', {});
+}
 
 /** Tells the next rumour of its own. */
-const tell = act<GossiperContext, GossiperEvent>(({ context, event }) => {
-  const { self, heard, options } = context;
-  const number = heardOf(heard, self) + 1;
-  const text = `${self} tells of ${number}`.slice(0, options.size).padEnd(options.size, '.');
-  return {
-    context: { heard: withHeard(heard, self, [text]) },
-    commands: [
-      hearing(self, number, 'itself'),
-      ...passing(context, event.dice, { teller: self, number, hopsLeft: options.ttl, text }),
-    ],
-  };
-});
-
-const hearing = (teller: NodeId, number: number, by: 'itself' | 'passing' | 'comparing'): IssuedCommand =>
-  record('rumour-heard', { teller, number, by });
+function tell(step: GossiperStep): void {
+  const { self: teller, heard, options } = step.state;
+  const number = heardOf(heard, teller) + 1;
+  const text = `${teller} tells of ${number}`.slice(0, options.size).padEnd(options.size, '.');
+  step.set({ heard: withHeard(heard, teller, [text]) });
+  step.observe('rumour-heard', { teller, number, by: 'itself' });
+  passOn(step, { teller, number, hopsLeft: options.ttl, text });
+}
 
 /** Passes a rumour on to consecutive neighbours, beginning at a random one; to none after its last hop. */
-function passing(
-  { neighbours, options }: GossiperContext,
-  dice: Dice,
-  { teller, number, hopsLeft, text }: Omit<RumourPassed, 'kind'>,
-): readonly IssuedCommand[] {
-  if (hopsLeft === 0 || neighbours.length === 0) return [];
-  const start = choose(dice, 'pass on', neighbours.length);
+function passOn(step: GossiperStep, { teller, number, hopsLeft, text }: Omit<RumourPassed, 'kind'>): void {
+  const { neighbours, options } = step.state;
+  if (hopsLeft === 0 || neighbours.length === 0) return;
+  const start = choose(step.dice, 'pass on', neighbours.length);
   const message: GossipMessage = { kind: 'RumourPassed', teller, number, text, hopsLeft: hopsLeft - 1 };
   const receivers = Math.min(options.fanOut ?? 0, neighbours.length);
-  const commands: IssuedCommand[] = [];
   for (let index = 0; index < receivers; index += 1)
-    commands.push(send(neighbours[(start + index) % neighbours.length]!, message));
-  return commands;
+    step.send(neighbours[(start + index) % neighbours.length]!, message);
 }
 
 /** Handles a pushed rumour. One that arrives out of order is dropped, and the missing ones are requested. */
-const take = act<GossiperContext, GossiperEvent>(({ context, event }) => {
-  if (event.type !== 'RumourPassed') return {};
-  const { teller, number, text } = event.message;
-  const { heard } = context;
+function take(step: GossiperStep, { from, message }: EventOf<'RumourPassed', GossipMessage>): void {
+  const { teller, number, text } = message;
+  const { heard } = step.state;
   const count = heardOf(heard, teller);
-  if (number <= count) return {};
-  if (number > count + 1) return { commands: [comparing(event.from, heard, true)] };
-  return {
-    context: { heard: withHeard(heard, teller, [text]) },
-    commands: [hearing(teller, number, 'passing'), ...passing(context, event.dice, event.message)],
-  };
-});
+  if (number <= count) return;
+  if (number > count + 1) return sendCounts(step, from, true);
+  step.set({ heard: withHeard(heard, teller, [text]) });
+  step.observe('rumour-heard', { teller, number, by: 'passing' });
+  passOn(step, message);
+}
 
-const comparing = (to: NodeId, heard: readonly Heard[], back: boolean): IssuedCommand =>
-  send(to, { kind: 'HeardCompared', heard: countsOf(heard), back });
+function sendCounts(step: GossiperStep, to: NodeId, back: boolean): void {
+  step.send(to, { kind: 'HeardCompared', heard: countsOf(step.state.heard), back });
+}
 
-const compare = act<GossiperContext, GossiperEvent>(({ context, event }) => {
-  const { neighbours, heard } = context;
-  if (neighbours.length === 0) return {};
-  return { commands: [comparing(neighbours[choose(event.dice, 'compare with', neighbours.length)]!, heard, false)] };
-});
+function compare(step: GossiperStep): void {
+  const { neighbours } = step.state;
+  if (neighbours.length === 0) return;
+  sendCounts(step, neighbours[choose(step.dice, 'compare with', neighbours.length)]!, false);
+}
 
 /** Handles a peer's counts: sends the rumours that it lacks, and requests those missing here. */
-const answer = act<GossiperContext, GossiperEvent>(({ context, event }) => {
-  if (event.type !== 'HeardCompared') return {};
-  const { from, message } = event;
-  const repeated = missingThere(context.heard, message.heard).map((missing) =>
-    send(from, { kind: 'RumoursRepeated', ...missing }),
-  );
-  const asksBack = !message.back && lacksSome(context.heard, message.heard);
-  return { commands: asksBack ? [...repeated, comparing(from, context.heard, true)] : repeated };
-});
+function answer(step: GossiperStep, { from, message }: EventOf<'HeardCompared', GossipMessage>): void {
+  const { heard } = step.state;
+  for (const missing of missingThere(heard, message.heard)) step.send(from, { kind: 'RumoursRepeated', ...missing });
+  if (!message.back && lacksSome(heard, message.heard)) sendCounts(step, from, true);
+}
 
 /** Handles resent rumours, skipping any that have arrived from other nodes meanwhile. */
-const takeMissed = act<GossiperContext, GossiperEvent>(({ context, event }): Effects<GossiperContext> => {
-  if (event.type !== 'RumoursRepeated') return {};
-  const { teller, first, texts } = event.message;
-  const count = heardOf(context.heard, teller);
+function takeMissed(step: GossiperStep, { message }: EventOf<'RumoursRepeated', GossipMessage>): void {
+  const { teller, first, texts } = message;
+  const { heard } = step.state;
+  const count = heardOf(heard, teller);
   const further = first > count + 1 ? [] : texts.slice(count + 1 - first);
-  if (further.length === 0) return {};
-  return {
-    context: { heard: withHeard(context.heard, teller, further) },
-    commands: further.map((_, index) => hearing(teller, count + 1 + index, 'comparing')),
-  };
-});
+  if (further.length === 0) return;
+  step.set({ heard: withHeard(heard, teller, further) });
+  for (const index of further.keys())
+    step.observe('rumour-heard', { teller, number: count + 1 + index, by: 'comparing' });
+}
 
 export const gossiper = defineRole({
   name: 'gossiper',
