@@ -3,6 +3,7 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../../terminal/examples.ts';
 import { helpGroups } from '../../terminal/help-layout.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
+import type { Verbs } from '../../terminal/verbs.ts';
 import type { ReadyFlags } from './ready.ts';
 
 const repeated = (flags: string, about: string): Option =>
@@ -18,7 +19,7 @@ const wholeFrom =
     return Number(text);
   };
 
-export function addReady(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
+function addReady(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('ready')
     .helpGroup(helpGroups.deploy)
@@ -54,3 +55,5 @@ export function addReady(program: Command, surroundings: Surroundings, end: (exi
       end(await (await import('./ready.ts')).ready(places, flags, surroundings)),
     );
 }
+
+export const verbs: Verbs = { ready: addReady };

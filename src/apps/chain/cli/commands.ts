@@ -2,6 +2,7 @@
 import { Option, type Command } from 'commander';
 import { examples, type Example } from '../../../terminal/examples.ts';
 import type { Surroundings } from '../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../terminal/verbs.ts';
 import type { Call, ChainFlags } from './flags.ts';
 import type { Shown } from './outcomes.ts';
 
@@ -80,7 +81,7 @@ const trusting = () => import('./trusting.ts');
 const wallets = () => import('./wallets.ts');
 const council = () => import('./council.ts');
 
-const verbs = (): readonly Verb[] => [
+const chainVerbs = (): readonly Verb[] => [
   [
     'init [scenario]',
     'make the keys and the genesis of a network',
@@ -233,7 +234,7 @@ function addVerbs(
   });
 }
 
-export function addChain(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
+function addChain(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
   const chain = program
     .command('chain')
     .description('start and operate a live ledger: accounts, stake, governance, proofs')
@@ -246,7 +247,7 @@ export function addChain(program: Command, surroundings: Surroundings, end: End,
       ),
     );
   if (!inFull) return;
-  addVerbs(chain, 'chain', verbs(), surroundings, end);
+  addVerbs(chain, 'chain', chainVerbs(), surroundings, end);
   const groups = [
     ['key', 'make and show wallets', keyVerbs()],
     ['council', 'write, sign and send orders of the council', councilVerbs()],
@@ -257,3 +258,5 @@ export function addChain(program: Command, surroundings: Surroundings, end: End,
     group.addHelpText('after', examples(first!, second!));
   }
 }
+
+export const verbs: Verbs = { chain: addChain };

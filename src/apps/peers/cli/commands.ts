@@ -5,6 +5,7 @@ import { examples, type Example } from '../../../terminal/examples.ts';
 import { httpLimitsOption } from '../../../terminal/http-limits-option.ts';
 import { parsePort } from '../../../terminal/port-option.ts';
 import type { Surroundings } from '../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../terminal/verbs.ts';
 import { areas, type Flag, type Verb } from './operation-table.ts';
 
 export interface PeerFlags {
@@ -65,7 +66,7 @@ function withStartFlags(command: Command): Command {
     .addOption(httpLimitsOption());
 }
 
-export function addChat(program: Command, { terminal }: Surroundings, end: End): void {
+function addChat(program: Command, { terminal }: Surroundings, end: End): void {
   withStartFlags(program.command('chat').description('talk to peers in private, in the terminal'))
     .argument('[peers...]', 'invitations, or names of known peers (default: print an invitation and wait)')
     .addHelpText(
@@ -80,7 +81,7 @@ export function addChat(program: Command, { terminal }: Surroundings, end: End):
     );
 }
 
-export function addPeer(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
+function addPeer(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
   const { terminal } = surroundings;
   const first: Example = ['start a peer, and print its invitation', 'orrery peer start'];
   const peer = program
@@ -130,3 +131,5 @@ function addOperation(parent: Command, path: string, verb: Verb, { terminal }: S
     .action(async () => end(await (await import('./operate.ts')).operate(operation, command, terminal)));
   return example;
 }
+
+export const verbs: Verbs = { peer: addPeer, chat: addChat };

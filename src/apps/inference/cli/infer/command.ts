@@ -3,7 +3,9 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 import { precisions } from '../../../../ml/transformer/shape.ts';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../../terminal/verbs.ts';
 import type { InferFlags } from './infer.ts';
+import { addManifest } from './manifest-command.ts';
 
 function numberOption(
   flags: string,
@@ -18,7 +20,7 @@ function numberOption(
   });
 }
 
-export function addInfer(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
+function addInfer(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
   const isWhole = Number.isSafeInteger;
   program
     .command('infer')
@@ -72,3 +74,5 @@ export function addInfer(program: Command, { terminal }: Surroundings, end: (exi
       end(await (await import('./infer.ts')).infer(model, text, flags, terminal));
     });
 }
+
+export const verbs: Verbs = { infer: addInfer, manifest: addManifest };

@@ -2,9 +2,10 @@
 import type { Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../../terminal/verbs.ts';
 import type { ReceiptsFlags } from './receipts.ts';
 
-export function addReceipts(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
+function addReceipts(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('receipts')
     .description('show what live layer servers have earned, and how their clients rate them')
@@ -23,3 +24,5 @@ export function addReceipts(program: Command, { terminal }: Surroundings, end: (
       end(await (await import('./receipts.ts')).receipts(place, flags, terminal)),
     );
 }
+
+export const verbs: Verbs = { receipts: addReceipts };

@@ -5,9 +5,10 @@ import { examples } from '../../../../terminal/examples.ts';
 import { httpLimitsOption } from '../../../../terminal/http-limits-option.ts';
 import { parsePort } from '../../../../terminal/port-option.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../../terminal/verbs.ts';
 import type { ServeFlags } from './serve.ts';
 
-export function addServe(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
+function addServe(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('serve')
     .description('serve a language model through an OpenAI-compatible API and a chat page')
@@ -41,3 +42,5 @@ export function addServe(program: Command, { terminal }: Surroundings, end: (exi
       end(await (await import('./serve.ts')).serve(model, flags, terminal)),
     );
 }
+
+export const verbs: Verbs = { serve: addServe };

@@ -5,6 +5,7 @@
 import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../../terminal/verbs.ts';
 import type { InventoryFlags } from '../../../launch/inventory.ts';
 import type { NoticeFlags } from '../../../launch/notices.ts';
 import type { AccessFlags } from './access.ts';
@@ -36,7 +37,7 @@ const planExamples = examples(
 );
 
 /** Declares `orrery privacy`. */
-export function addPrivacy(program: Command, surroundings: Surroundings, end: End): void {
+function addPrivacy(program: Command, surroundings: Surroundings, end: End): void {
   const privacy = program
     .command('privacy')
     .description('plan and account for differential privacy, and manage personal data')
@@ -330,3 +331,5 @@ function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): v
       end((await import('./artifacts.ts')).verify(file, flags, surroundings)),
     );
 }
+
+export const verbs: Verbs = { privacy: addPrivacy };

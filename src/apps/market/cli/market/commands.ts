@@ -2,6 +2,7 @@
 import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../../terminal/verbs.ts';
 import type { EstimateFlags } from './estimate.ts';
 import type { MarketFlags } from './market-scenario.ts';
 
@@ -77,7 +78,7 @@ function addDeterrence(market: Command, surroundings: Surroundings, end: End): v
     });
 }
 
-export function addMarket(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
+function addMarket(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
   const market = program
     .command('market')
     .description('estimate the price of a training job, and check that cheating is a loss')
@@ -85,3 +86,5 @@ export function addMarket(program: Command, surroundings: Surroundings, end: End
     .addHelpText('after', examples(estimateExample, deterrenceExample));
   if (inFull) for (const add of [addEstimate, addDeterrence]) add(market, surroundings, end);
 }
+
+export const verbs: Verbs = { market: addMarket };

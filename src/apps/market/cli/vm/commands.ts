@@ -2,16 +2,12 @@
 import type { Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../../terminal/verbs.ts';
 import type { RunFlags } from './run.ts';
 
 const repeated = (value: string, values: readonly string[] = []): string[] => [...values, value];
 
-export function addVm(
-  program: Command,
-  { terminal }: Surroundings,
-  end: (exitCode: number) => void,
-  inFull: boolean,
-): void {
+function addVm(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void, inFull: boolean): void {
   const running = ['run a program on one input', 'orrery vm run examples/contracts/factorial.asm --input 10'] as const;
   const assembling = [
     'write its bytecode',
@@ -59,3 +55,5 @@ export function addVm(
     )
     .action(async (file: string) => end((await import('./translating.ts')).disassembleFile(file, terminal)));
 }
+
+export const verbs: Verbs = { vm: addVm };

@@ -2,10 +2,11 @@
 import type { Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../../terminal/verbs.ts';
 import type { FingerprintFlags } from './fingerprint.ts';
 import type { LintFlags } from './lint-transport.ts';
 
-export function addFingerprint(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
+function addFingerprint(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('fingerprint')
     .description('print JA4 and JA3 of the client hellos in captures, over TCP and QUIC')
@@ -24,7 +25,7 @@ export function addFingerprint(program: Command, { terminal }: Surroundings, end
     });
 }
 
-export function addLintTransport(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
+function addLintTransport(program: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('lint-transport')
     .description("hold a tunnel's configuration and traffic against the published rules")
@@ -48,3 +49,5 @@ export function addLintTransport(program: Command, { terminal }: Surroundings, e
       end(await (await import('./lint-transport.ts')).lintTransport(file, capture, flags, terminal));
     });
 }
+
+export const verbs: Verbs = { fingerprint: addFingerprint, 'lint-transport': addLintTransport };

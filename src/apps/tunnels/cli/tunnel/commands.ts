@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { examples, type Example } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../../terminal/verbs.ts';
 import { addClassify } from './classify-command.ts';
 
 export interface InitFlags {
@@ -31,7 +32,7 @@ const listenFlag = [
 ] as const;
 const pathWords = 'its folder, or its configuration file';
 
-export function addTunnel(
+function addTunnel(
   program: Command,
   { terminal }: Surroundings,
   end: (exitCode: number) => void,
@@ -105,3 +106,5 @@ export function addTunnel(
   }
   addClassify(tunnel, terminal, end);
 }
+
+export const verbs: Verbs = { tunnel: addTunnel };
