@@ -3,7 +3,7 @@ import { readFile, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { limits } from '../kernel/limits.ts';
-import { labelOf } from '../ml/data/table/text.ts';
+import { encodingOf } from '../kernel/text-encoding.ts';
 import { problemText } from './problems.ts';
 import { openScenario } from './resolve.ts';
 import { nodeAt } from './source.ts';
@@ -100,5 +100,5 @@ async function textOf(path: string): Promise<string> {
     throw new Error(`${path} is not a file of at most ${limits.scenarioBytesMax} bytes`);
   }
   const bytes = await readFile(path);
-  return new TextDecoder(labelOf(bytes)).decode(bytes);
+  return new TextDecoder(encodingOf(bytes)).decode(bytes);
 }

@@ -13,7 +13,7 @@ import type { ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
 import { isModulePath } from '../kernel/modules.ts';
 import { programFileName } from '../kernel/programs.ts';
-import { labelOf } from '../ml/data/table/text.ts';
+import { encodingOf } from '../kernel/text-encoding.ts';
 import { modelRequestOf } from '../ml/transformer/model-names.ts';
 import { recordingName } from '../simulator/recording.ts';
 import { builtInName } from './beside-own.ts';
@@ -417,7 +417,7 @@ export type DecodedText =
 
 /** The text of a file, without a byte-order mark. */
 export function decodeText(bytes: Uint8Array): DecodedText {
-  const label = labelOf(bytes);
+  const label = encodingOf(bytes);
   const isWhole = !label.startsWith('utf-16') || bytes.length % 2 === 0;
   if (label !== 'windows-1252' && isWhole) return { kind: 'text', text: new TextDecoder(label).decode(bytes) };
   if (!isWhole) return { kind: 'refused', message: 'is not UTF-8 text', at: {} };

@@ -1,36 +1,37 @@
 /**
  * An adversary's options under `wrap`, besides its name and the nodes that it wraps.
  *
- * An option means the same for all adversaries; each declares the options that it reads and their defaults.
+ * An option means the same for all adversaries; each declares the options that it reads and their defaults. Users'
+ * adversaries may read any of them, so the list does not depend on the systems.
  */
 import * as Schema from 'effect/Schema';
-import { attackFields } from '../../ml/attacks/attack.ts';
 import { DurationUs } from '../../protocols/quantities.ts';
 
 const about = (description: string) => ({ description });
+const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const Sides = Schema.Array(Schema.Array(Schema.String)).check(Schema.isMinLength(2), Schema.isMaxLength(2));
 
 /** Every option by name; all are optional in a file. */
 export const optionSchemas = {
-  factor: attackFields.factor.annotate(about('The factor by which the attack multiplies an update.')),
-  deviation: attackFields.deviation.annotate(about('Standard deviation of the noise, for each coordinate.')),
-  deviations: attackFields.z.annotate(
+  factor: number(0, 1e6).annotate(about('The factor by which the attack multiplies an update.')),
+  deviation: number(0, 1e6).annotate(about('Standard deviation of the noise, for each coordinate.')),
+  deviations: Schema.NullOr(number(-100, 100)).annotate(
     about('Distance from the honest mean in standard deviations; null: the most that stays hidden.'),
   ),
-  share: attackFields.share.annotate(about('Share of the coordinates that are not finite numbers; at least one is.')),
-  perturbation: attackFields.perturbation.annotate(
+  share: number(0, 1).annotate(about('Share of the coordinates that are not finite numbers; at least one is.')),
+  perturbation: Schema.Literals(['std', 'unit', 'sign']).annotate(
     about('Against what the honest mean is moved: the standard deviations, its own unit vector, or its signs.'),
   ),
-  victim: attackFields.victim.annotate(
+  victim: Schema.NullOr(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))).annotate(
     about('Which honest worker is copied, from 0 in id order; null: the one that differs most in the first round.'),
   ),
-  against: Schema.NullOr(attackFields.against).annotate(
+  against: Schema.NullOr(Schema.Literals(['krum', 'trimmed-mean'])).annotate(
     about('The rule that the attack is made for; null: chosen by training.aggregate.'),
   ),
-  evaluations: attackFields.evaluations.annotate(
+  evaluations: Schema.Int.check(Schema.isBetween({ minimum: 2, maximum: 100 })).annotate(
     about('How many factors the line search tries against the rule in each round.'),
   ),
-  search: attackFields.search.annotate(
+  search: Schema.Literals(['line', 'wide']).annotate(
     about('line: the line search of ByzFL; wide: also six small factors, which it can step over.'),
   ),
   lag: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 })).annotate(

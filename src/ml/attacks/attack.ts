@@ -8,7 +8,7 @@ import * as Schema from 'effect/Schema';
 
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 
-/** The parameters of attacks with their ranges; a scenario's adversaries use the same schemas. */
+/** The parameters of attacks with their ranges. A test compares them with the options under a scenario's `wrap`. */
 export const attackFields = {
   /** The factor by which the adversary scales its own update. */
   factor: number(0, 1e6),

@@ -162,14 +162,15 @@ export function encodeDataset(dataset: Dataset): Uint8Array {
   return bytes;
 }
 
-/**
- * The dataset of encoded bytes, without copying them where it can. The bytes are untrusted: every
- * error in them is thrown as `DatasetRefused` under the given name.
- */
-export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
-  const refuseIf = (condition: boolean, reason: string): void => {
-    if (condition) throw new DatasetRefused(name, reason);
-  };
+interface Header extends Pick<Dataset, 'classes' | 'channels' | 'height' | 'width'> {
+  readonly view: DataView;
+  readonly version: number;
+  readonly has: (flag: number) => boolean;
+  readonly samples: number;
+}
+
+/** Reads and checks the fields that both layouts have. */
+function decodeHeader(bytes: Uint8Array, refuseIf: (condition: boolean, reason: string) => void): Header {
   refuseIf(bytes.length < datasetHeaderBytes, `${bytes.length} bytes are fewer than the header of a dataset`);
   refuseIf(
     magic.some((byte, index) => bytes[index] !== byte),
@@ -200,6 +201,18 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   const width = view.getUint32(20, true);
   const shapeFits = [channels, height, width].every((side) => side >= 1 && side <= sampleSideMax);
   refuseIf(!shapeFits, `an image of ${channels} × ${height} × ${width} is outside 1 to ${sampleSideMax} a side`);
+  return { view, version, has, classes, samples, channels, height, width };
+}
+
+/**
+ * The dataset of encoded bytes, without copying them where it can. The bytes are untrusted: every
+ * error in them is thrown as `DatasetRefused` under the given name.
+ */
+export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
+  const refuseIf = (condition: boolean, reason: string): void => {
+    if (condition) throw new DatasetRefused(name, reason);
+  };
+  const { view, version, has, classes, samples, channels, height, width } = decodeHeader(bytes, refuseIf);
   const valuesAt = datasetHeaderBytes + (version === pixelLayout ? samples : paddedLabels(samples));
   const targetsAt = valuesAt + samples * channels * height * width * (version === pixelLayout ? 1 : 4);
   const ownersAt = targetsAt + (has(flags.targets) ? 4 * samples * classes : 0);

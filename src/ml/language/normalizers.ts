@@ -111,7 +111,7 @@ const kinds: Readonly<Record<string, StepBuilder<Normalizer>>> = {
   }),
 };
 
-/** Throws `LanguageModelRefused` for a step or option that is not implemented. */
+/** Throws `LanguageModelRefused` for a step that is not implemented. An unknown option only causes a warning. */
 export function normalizerOf(entry: unknown): Normalizer {
   return entry === null ? (text) => text : stepOf('normalizer', kinds, entry);
 }

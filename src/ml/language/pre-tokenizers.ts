@@ -137,7 +137,7 @@ const kinds: Readonly<Record<string, StepBuilder<PreTokenizer>>> = {
   ),
 };
 
-/** Throws `LanguageModelRefused` for a step or option that is not implemented. */
+/** Throws `LanguageModelRefused` for a step that is not implemented. An unknown option only causes a warning. */
 export function preTokenizerOf(entry: unknown): PreTokenizer {
   return entry === null ? whole : stepOf('pre-tokenizer', kinds, entry);
 }

@@ -53,7 +53,7 @@ const Definition = Schema.Struct({ added_tokens: Schema.Array(AddedToken), model
 type PieceEncoder = (piece: Piece) => number[];
 export type TextEncoding = (text: string, addsSpecialTokens: boolean) => number[];
 
-/** Throws `LanguageModelRefused` for a step or option that is not implemented. */
+/** Throws `LanguageModelRefused` for a step that is not implemented. An unknown option only causes a warning. */
 export function textEncodingOf(definition: JsonObject, model: SubwordModel): TextEncoding {
   const { added_tokens: added, model: options } = decodeJson('tokenizer.json', Definition, definition);
   const normalize = normalizerOf(definition['normalizer']);

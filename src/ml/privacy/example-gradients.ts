@@ -118,16 +118,7 @@ function byOuterProducts(network: Network, weights: Float32Array, shard: Dataset
   const sumsOf = (tensor: number): number => sums + (tensor / floatBytes) * doubleBytes;
 
   const backward = (rows: Uint32Array, columns: number, line: number): void => {
-    const scores = loaded.scoresOf(rows);
-    batchLoss(
-      defaultLoss(shard),
-      shard,
-      rows,
-      scores,
-      memory.floatsAt(layers.at(-1)!.gradient, scores.length).fill(0),
-      1,
-      1,
-    );
+    writeLossGradient(loaded, shard, rows, layers.at(-1)!.gradient);
     for (let index = layers.length - 1; index >= 0; index -= 1) {
       const [{ weight, gradient, inputRows, inputs, outputs }, before] = [layers[index]!, layers[index - 1]];
       const into = before?.gradient ?? convolutions?.outputGradient;
@@ -170,6 +161,13 @@ function byOuterProducts(network: Network, weights: Float32Array, shard: Dataset
     }
   };
   return { memory, parameters, gradients, sums, add };
+}
+
+/** Runs the rows forward, and writes the gradient of each row's loss by its scores to `address`. */
+function writeLossGradient(network: KernelNetwork, shard: Dataset, rows: Uint32Array, address: number): void {
+  const scores = network.scoresOf(rows);
+  const gradient = network.memory.floatsAt(address, scores.length).fill(0);
+  batchLoss(defaultLoss(shard), shard, rows, scores, gradient, 1, 1);
 }
 
 interface ConvolutionGradients {

@@ -6,7 +6,7 @@ import { builtinAdversaries } from '../../../src/actors/adversaries/registry.ts'
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import { toHex } from '../../../src/kernel/bytes.ts';
 import { encode } from '../../../src/kernel/codec.ts';
-import { attacks } from '../../../src/ml/attacks/attack.ts';
+import { attackFields, attacks } from '../../../src/ml/attacks/attack.ts';
 import { forgeTask } from '../../../src/ml/tasks/forging-tasks.ts';
 import { planted } from '../../support/planted-adversary.ts';
 import { stamp } from '../../support/planted-role.ts';
@@ -38,6 +38,15 @@ const words: Readonly<Record<OptionName, unknown>> = {
   sides: [['worker-00'], ['worker-01', 'aggregator-00']],
   sidesByView: [[['worker-00'], []]],
 };
+
+it('an option that becomes a parameter of an attack has the range of that parameter', () => {
+  const { z, against, mean: _mean, tau: _tau, ...sameNames } = attackFields;
+  const parameters = { ...sameNames, deviations: z, against: Schema.NullOr(against) };
+  const rangeOf = (schema: Schema.Top) => Schema.toJsonSchemaDocument(schema.annotate({ description: '' })).schema;
+  for (const [name, schema] of Object.entries(parameters)) {
+    expect(rangeOf(schemaOf(name)), name).toEqual(rangeOf(schema));
+  }
+});
 
 it('all attacks that are known have an adversary that makes them, and the plan has all its adversaries', () => {
   const expected = [

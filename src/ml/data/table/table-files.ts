@@ -30,26 +30,37 @@ export interface ReadTable {
   readonly surplus: readonly string[];
 }
 
-/** Throws `DatasetRefused`. */
-export function readTable(name: string, files: readonly DataFile[], options: TableOptions, gunzip: Gunzip): ReadTable {
-  const first = files[0]!;
-  const [label, ...further] = [options.label ?? []].flat();
-  const text = openText(first, gunzip);
-  const layout = layoutOf(first.name, text.pieces, label);
-  const named = (names: readonly string[] | undefined): number[] => [
-    ...columnsNamed(first.name, layout.columns, names),
-  ];
-  const outputs = [...new Set([layout.label, ...named(further)])];
+interface ColumnUses extends Pick<ReadTable, 'outputs' | 'client'> {
+  readonly ignored: readonly number[];
+  /** The columns whose cells stay text even where they look like numbers. */
+  readonly texts: readonly number[];
+}
+
+/** Finds the columns that the options name. */
+function columnUsesOf(fileName: string, layout: Layout, options: TableOptions): ColumnUses {
+  const furtherLabels = [options.label ?? []].flat().slice(1);
+  const named = (names: readonly string[] | undefined): number[] => [...columnsNamed(fileName, layout.columns, names)];
+  const outputs = [...new Set([layout.label, ...named(furtherLabels)])];
   const clients = named([options.partitionBy ?? []].flat());
   const [client] = clients;
   if (options.predict === 'numbers' && outputs.some((column) => column === client)) {
     throw new DatasetRefused(
-      first.name,
+      fileName,
       'training.partitionBy names a column of the numbers to predict: name that of the clients',
     );
   }
   const ignored = named(options.ignore).filter((column) => !outputs.includes(column) && column !== client);
   const texts = [...(options.predict === 'numbers' ? [] : outputs), ...clients, ...named(options.categories)];
+  return { outputs, client, ignored, texts };
+}
+
+/** Throws `DatasetRefused`. */
+export function readTable(name: string, files: readonly DataFile[], options: TableOptions, gunzip: Gunzip): ReadTable {
+  const first = files[0]!;
+  const [label] = [options.label ?? []].flat();
+  const text = openText(first, gunzip);
+  const layout = layoutOf(first.name, text.pieces, label);
+  const { outputs, client, ignored, texts } = columnUsesOf(first.name, layout, options);
   const cells = new TableCells(
     name,
     layout.columns,

@@ -4,6 +4,7 @@
  * Spreadsheets write UTF-8 with and without a byte order mark, UTF-16, and Windows-1252. Anything but UTF-8 and UTF-16
  * is read as Windows-1252, which `encoding` reports. Chunks keep memory use low for large files.
  */
+import { encodingOf } from '../../../kernel/text-encoding.ts';
 import { DatasetRefused, type NamedFile } from '../dataset.ts';
 
 export type Encoding = 'UTF-8' | 'UTF-16' | 'Windows-1252';
@@ -38,7 +39,7 @@ export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Ar
   const bytes = packed ? unpacked(file, gunzip) : file.bytes;
   const known = foreign.find(([head]) => beginsWith(bytes, head));
   if (known !== undefined) throw new DatasetRefused(file.name, known[1]);
-  const label = labelOf(bytes);
+  const label = encodingOf(bytes);
   if (label === 'windows-1252' && controlShare(bytes) > 0.01) throw new DatasetRefused(file.name, 'is not text');
   const encoding = label === 'utf-8' ? 'UTF-8' : label === 'windows-1252' ? 'Windows-1252' : 'UTF-16';
   return { encoding, packed, pieces: () => decoded(bytes, label) };
@@ -49,31 +50,6 @@ function unpacked({ name, bytes }: NamedFile, gunzip: (bytes: Uint8Array) => Uin
     return gunzip(bytes);
   } catch {
     throw new DatasetRefused(name, 'the gzip file is damaged, or larger than 1 GiB when unpacked');
-  }
-}
-
-/** The name of a text's encoding, as TextDecoder knows it; what is neither UTF-8 nor UTF-16 counts as Windows-1252. */
-export function labelOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252' {
-  if (beginsWith(bytes, [0xff, 0xfe])) return 'utf-16le';
-  if (beginsWith(bytes, [0xfe, 0xff])) return 'utf-16be';
-  // Without a byte order mark, every other byte of Latin text in UTF-16 is 0.
-  const zeros = [0, 0];
-  const looked = Math.min(bytes.length, 4_096);
-  for (let index = 0; index < looked; index += 1) if (bytes[index] === 0) zeros[index % 2]! += 1;
-  if (zeros[1]! > looked / 4 && zeros[0]! < looked / 16) return 'utf-16le';
-  if (zeros[0]! > looked / 4 && zeros[1]! < looked / 16) return 'utf-16be';
-  return isUtf8(bytes) ? 'utf-8' : 'windows-1252';
-}
-
-function isUtf8(bytes: Uint8Array): boolean {
-  const decoder = new TextDecoder('utf-8', { fatal: true });
-  try {
-    for (let at = 0; at < bytes.length; at += pieceBytes)
-      decoder.decode(bytes.subarray(at, at + pieceBytes), { stream: true });
-    decoder.decode();
-    return true;
-  } catch {
-    return false;
   }
 }
 
