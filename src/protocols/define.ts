@@ -1,9 +1,10 @@
 /**
  * What a protocol is made of.
  *
- * A protocol has a folder: `messages.ts` (message types), `rules.ts` (pure arithmetic), `invariants.ts` (properties),
- * `options.ts` (what a scenario may set), each if needed, and `protocol.ts`, which ties them into the definition below.
- * protocols/raft has no definition of its own: it is a part of protocols that replicate a log.
+ * A protocol has a folder: `messages.ts` (schemas, and the types derived from them), `rules.ts` (pure arithmetic),
+ * `invariants.ts` (properties), `observations.ts` (the fields of what they read), `options.ts` (what a scenario may
+ * set), each if needed, and `protocol.ts`, which ties them into the definition below. protocols/raft has no definition
+ * of its own: it is a part of protocols that replicate a log.
  */
 import * as Schema from 'effect/Schema';
 import { assert, InvariantViolation } from '../kernel/assert.ts';
@@ -73,7 +74,36 @@ type MessageOptions = Partial<
 
 const neverUrgent = (): boolean => false;
 
-/** Defines a kind of message from the schemas of its fields. */
+/** A kind of message whose fields the compiler knows. */
+export interface TypedMessage<Kind extends string, Fields extends Schema.Struct.Fields> extends MessageDefinition {
+  /** The type of such a message, for use as `typeof definition.Type`. It has no value at run time. */
+  readonly Type: Schema.Struct.Type<{ readonly kind: Schema.Literal<Kind> } & Fields>;
+}
+
+/** The union of the messages in a list of definitions: `MessageIn<typeof gossipMessages>`. */
+export type MessageIn<Definitions extends readonly { readonly Type: unknown }[]> = Definitions[number]['Type'];
+
+/** The data of each kind of observation, from the schemas of its fields. `observing` and `Step` take it. */
+export type DataByKind<Fields extends Record<keyof Fields, Schema.Struct.Fields>> = {
+  [Kind in keyof Fields]: Schema.Struct.Type<Fields[Kind]>;
+};
+
+/** Keeps the fields of a published type assignable, as programs may rely on that. A new message does not need it. */
+export type Writable<Shape> = { -readonly [Field in keyof Shape]: Shape[Field] };
+
+/**
+ * Defines a kind of message from the schemas of its fields. `key` names the fields that identify one use of it.
+ *
+ * @example
+ * const ping = defineMessage('Ping', { attempt: Schema.Int }, ['attempt']);
+ * type Ping = typeof ping.Type; // { kind: 'Ping'; attempt: number }
+ */
+export function defineMessage<Kind extends string, Fields extends Schema.Struct.Fields>(
+  kind: Kind,
+  fields: Fields,
+  key?: readonly string[],
+  options?: MessageOptions,
+): TypedMessage<Kind, Fields>;
 export function defineMessage(
   kind: string,
   fields: Schema.Struct.Fields,
@@ -138,6 +168,9 @@ export const DigestSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$
 
 /** A count on the wire: a whole number from 0 to 2^53 − 1. */
 export const CountSchema = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
+
+/** Any plain value. It needs no check, because a frame decodes to nothing else. */
+export const AnyValueSchema = Schema.make<Schema.Codec<Value>>(Schema.Unknown.ast);
 
 /** A whole number within bounds, both included. */
 export const between = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));

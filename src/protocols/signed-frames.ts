@@ -11,7 +11,7 @@ import { fromHex } from '../kernel/bytes.ts';
 import { encode } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { CountSchema, NodeIdSchema } from './define.ts';
+import { AnyValueSchema, CountSchema, NodeIdSchema } from './define.ts';
 
 /** What a signature covers: the sender, its incarnation, the receiver and the message. */
 export type FrameStatement = {
@@ -40,7 +40,7 @@ export const SignedFrameSchema = Schema.Struct({
   incarnation: CountSchema,
   to: NodeIdSchema,
   message: Schema.StructWithRest(Schema.Struct({ kind: Schema.String }), [
-    Schema.Record(Schema.String, Schema.Unknown),
+    Schema.Record(Schema.String, AnyValueSchema),
   ]),
   signature: Schema.String.check(Schema.isPattern(signaturePattern)),
 });

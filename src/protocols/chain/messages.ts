@@ -2,24 +2,21 @@
  * Messages around consensus: validators catch up with each other, take transactions, and prove things to light clients.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import type { Value } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
-import { BlobRefSchema, CountSchema, defineMessage, DigestSchema, listOf } from '../define.ts';
-import { CheckpointSchema, handoversMax, HeadSchema, type Checkpoint, type Head } from './heads.ts';
-import { HeaderSchema, type Header } from './ledger/blocks.ts';
-import { keyLengthMax, stateBytesMax, StateProofSchema, type StateProof } from './ledger/state-tree.ts';
-import { TransactionSchema, type Transaction } from './ledger/transactions.ts';
 import {
-  BallotSchema,
-  CertificateSchema,
-  EpochSchema,
-  SignatureSchema,
-  ViewSchema,
-  type Certificate,
-  type Digest,
-  type SignedBallot,
-} from './simplex/votes.ts';
+  AnyValueSchema,
+  BlobRefSchema,
+  CountSchema,
+  defineMessage,
+  DigestSchema,
+  listOf,
+  type MessageIn,
+} from '../define.ts';
+import { CheckpointSchema, handoversMax, HeadSchema } from './heads.ts';
+import { HeaderSchema } from './ledger/blocks.ts';
+import { keyLengthMax, stateBytesMax, StateProofSchema } from './ledger/state-tree.ts';
+import { TransactionSchema } from './ledger/transactions.ts';
+import { BallotSchema, CertificateSchema, EpochSchema, SignatureSchema, ViewSchema } from './simplex/votes.ts';
 
 /** Blocks in one answer, which has to fit into an entry of a live node's journal. */
 export const batchBlocksMax = 200;
@@ -27,71 +24,8 @@ export const batchBlocksMax = 200;
 export const storedBytesMax = 2 * limits.frameBytesMax;
 export const snapshotBytesMax = stateBytesMax + 2 * 1024 * 1024;
 
-/** Where a validator stands. `yours` is the newest vote that it holds of the receiver, which may have forgotten it. */
-export type ChainStatus = {
-  readonly kind: 'ChainStatus';
-  readonly height: number;
-  readonly epoch: number;
-  readonly view: number;
-  readonly asks: boolean;
-  readonly yours: SignedBallot | null;
-};
-/** Asks for what follows `height`; null asks for a snapshot. `epoch` is that of the set which the sender trusts. */
-export type HistoryWanted = { readonly kind: 'HistoryWanted'; readonly height: number | null; readonly epoch: number };
-/** Final blocks of one epoch, in order. The last one has its finalization. */
-export type BlocksGiven = { readonly kind: 'BlocksGiven'; readonly blocks: readonly BlobRef[] };
-export type SnapshotGiven = {
-  readonly kind: 'SnapshotGiven';
-  readonly handovers: readonly BlobRef[];
-  readonly snapshot: BlobRef;
-};
-
-/**
- * `epoch` is that of the set which the sender trusts. With `follows`, it gets each new head for `followTicks` status
- * periods.
- */
-export type HeadWanted = { readonly kind: 'HeadWanted'; readonly epoch: number; readonly follows: boolean };
-/** The newest head, after the handovers that lead from the receiver's epoch to that of the head. */
-export type HeadGiven = { readonly kind: 'HeadGiven'; readonly handovers: readonly BlobRef[]; readonly head: Head };
+/** The status periods for which a validator sends new heads to a node that follows it. */
 export const followTicks = 10;
-
-export type CheckpointWanted = { readonly kind: 'CheckpointWanted' };
-export type CheckpointGiven = { readonly kind: 'CheckpointGiven'; readonly checkpoint: Checkpoint };
-
-/** Asks for an entry of the newest final state. A validator does not answer before its first final block. */
-export type ProofWanted = { readonly kind: 'ProofWanted'; readonly key: string };
-/** `value` is null where the proof shows that the state has no such entry. */
-export type ProofGiven = {
-  readonly kind: 'ProofGiven';
-  readonly header: Header;
-  readonly certificate: Certificate;
-  readonly key: string;
-  readonly value: Value;
-  readonly proof: StateProof;
-};
-
-/**
- * The receiver passes it on to all validators as `TransactionPassed`, or answers `TransactionRefused`. Send it again
- * until it is final.
- */
-export type TransactionSubmitted = { readonly kind: 'TransactionSubmitted'; readonly transaction: Transaction };
-export type TransactionPassed = { readonly kind: 'TransactionPassed'; readonly transaction: Transaction };
-export type TransactionRefused = { readonly kind: 'TransactionRefused'; readonly id: Digest; readonly reason: string };
-
-export type ChainMessage =
-  | ChainStatus
-  | HistoryWanted
-  | BlocksGiven
-  | SnapshotGiven
-  | HeadWanted
-  | HeadGiven
-  | CheckpointWanted
-  | CheckpointGiven
-  | ProofWanted
-  | ProofGiven
-  | TransactionSubmitted
-  | TransactionPassed
-  | TransactionRefused;
 
 export const StateKeySchema = Schema.String.check(Schema.isMaxLength(keyLengthMax));
 
@@ -103,37 +37,101 @@ const proved = {
   header: HeaderSchema,
   certificate: CertificateSchema,
   key: StateKeySchema,
-  value: Schema.Unknown,
+  value: AnyValueSchema,
   proof: StateProofSchema,
 };
 
+/** Where a validator stands. `yours` is the newest vote that it holds of the receiver, which may have forgotten it. */
+export type ChainStatus = typeof chainStatus.Type;
+const chainStatus = defineMessage(
+  'ChainStatus',
+  { height: CountSchema, epoch: EpochSchema, view: ViewSchema, asks: Schema.Boolean, yours },
+  [],
+  inline,
+);
+
+/** Asks for what follows `height`; null asks for a snapshot. `epoch` is that of the set which the sender trusts. */
+export type HistoryWanted = typeof historyWanted.Type;
+const historyWanted = defineMessage(
+  'HistoryWanted',
+  { height: Schema.NullOr(CountSchema), epoch: EpochSchema },
+  [],
+  inline,
+);
+
+/** Final blocks of one epoch, in order. The last one has its finalization. */
+export type BlocksGiven = typeof blocksGiven.Type;
+const blocksGiven = defineMessage(
+  'BlocksGiven',
+  { blocks: listOf(BlobRefSchema, batchBlocksMax).check(Schema.isMinLength(1)) },
+  [],
+  upTo(storedBytesMax),
+);
+
+export type SnapshotGiven = typeof snapshotGiven.Type;
+const snapshotGiven = defineMessage(
+  'SnapshotGiven',
+  { handovers, snapshot: BlobRefSchema },
+  [],
+  upTo(snapshotBytesMax),
+);
+
+/**
+ * `epoch` is that of the set which the sender trusts. With `follows`, it gets each new head for `followTicks` status
+ * periods.
+ */
+export type HeadWanted = typeof headWanted.Type;
+const headWanted = defineMessage('HeadWanted', { epoch: EpochSchema, follows: Schema.Boolean }, [], inline);
+
+/** The newest head, after the handovers that lead from the receiver's epoch to that of the head. */
+export type HeadGiven = typeof headGiven.Type;
+const headGiven = defineMessage('HeadGiven', { handovers, head: HeadSchema }, [], upTo(storedBytesMax));
+
+export type CheckpointWanted = typeof checkpointWanted.Type;
+const checkpointWanted = defineMessage('CheckpointWanted', {}, [], inline);
+
+export type CheckpointGiven = typeof checkpointGiven.Type;
+const checkpointGiven = defineMessage('CheckpointGiven', { checkpoint: CheckpointSchema }, [], inline);
+
+/** Asks for an entry of the newest final state. A validator does not answer before its first final block. */
+export type ProofWanted = typeof proofWanted.Type;
+const proofWanted = defineMessage('ProofWanted', { key: StateKeySchema }, [], inline);
+
+/** `value` is null where the proof shows that the state has no such entry. */
+export type ProofGiven = typeof proofGiven.Type;
+const proofGiven = defineMessage('ProofGiven', proved, [], inline);
+
+/**
+ * The receiver passes it on to all validators as `TransactionPassed`, or answers `TransactionRefused`. Send it again
+ * until it is final.
+ */
+export type TransactionSubmitted = typeof transactionSubmitted.Type;
+const transactionSubmitted = defineMessage('TransactionSubmitted', { transaction: TransactionSchema }, [], inline);
+
+export type TransactionPassed = typeof transactionPassed.Type;
+const transactionPassed = defineMessage('TransactionPassed', { transaction: TransactionSchema }, [], inline);
+
+export type TransactionRefused = typeof transactionRefused.Type;
+const transactionRefused = defineMessage(
+  'TransactionRefused',
+  { id: DigestSchema, reason: Schema.String.check(Schema.isPattern(/^[A-Za-z]{1,64}$/u)) },
+  [],
+  inline,
+);
+
 export const chainMessages = [
-  defineMessage(
-    'ChainStatus',
-    { height: CountSchema, epoch: EpochSchema, view: ViewSchema, asks: Schema.Boolean, yours },
-    [],
-    inline,
-  ),
-  defineMessage('HistoryWanted', { height: Schema.NullOr(CountSchema), epoch: EpochSchema }, [], inline),
-  defineMessage(
-    'BlocksGiven',
-    { blocks: listOf(BlobRefSchema, batchBlocksMax).check(Schema.isMinLength(1)) },
-    [],
-    upTo(storedBytesMax),
-  ),
-  defineMessage('SnapshotGiven', { handovers, snapshot: BlobRefSchema }, [], upTo(snapshotBytesMax)),
-  defineMessage('HeadWanted', { epoch: EpochSchema, follows: Schema.Boolean }, [], inline),
-  defineMessage('HeadGiven', { handovers, head: HeadSchema }, [], upTo(storedBytesMax)),
-  defineMessage('CheckpointWanted', {}, [], inline),
-  defineMessage('CheckpointGiven', { checkpoint: CheckpointSchema }, [], inline),
-  defineMessage('ProofWanted', { key: StateKeySchema }, [], inline),
-  defineMessage('ProofGiven', proved, [], inline),
-  defineMessage('TransactionSubmitted', { transaction: TransactionSchema }, [], inline),
-  defineMessage('TransactionPassed', { transaction: TransactionSchema }, [], inline),
-  defineMessage(
-    'TransactionRefused',
-    { id: DigestSchema, reason: Schema.String.check(Schema.isPattern(/^[A-Za-z]{1,64}$/u)) },
-    [],
-    inline,
-  ),
+  chainStatus,
+  historyWanted,
+  blocksGiven,
+  snapshotGiven,
+  headWanted,
+  headGiven,
+  checkpointWanted,
+  checkpointGiven,
+  proofWanted,
+  proofGiven,
+  transactionSubmitted,
+  transactionPassed,
+  transactionRefused,
 ];
+export type ChainMessage = MessageIn<typeof chainMessages>;

@@ -6,8 +6,7 @@
  * at once.
  */
 import * as Schema from 'effect/Schema';
-import type { NodeId } from '../../kernel/ids.ts';
-import { CountSchema, defineMessage, NodeIdSchema } from '../define.ts';
+import { CountSchema, defineMessage, NodeIdSchema, type MessageIn, type Writable } from '../define.ts';
 
 /** The maximum number of tellers, chosen so that the counts of all fit into one datagram. */
 export const tellersMax = 16;
@@ -17,41 +16,41 @@ export const textBytesMax = 256;
 export const textsPerFrameMax = 16;
 export const textBytesPerFrameMax = 768;
 
-/** A new rumour, passed on at once. `hopsLeft` says how often it may be passed on from there. */
-export type RumourPassed = { kind: 'RumourPassed'; teller: NodeId; number: number; hopsLeft: number; text: string };
+const TextSchema = Schema.String.check(Schema.isPattern(/^[ -~]{1,256}$/u));
+
 /** How many rumours of a teller the sender has heard: the first ones, without gaps. */
-export type HeardCount = { readonly teller: NodeId; readonly count: number };
+export type HeardCount = typeof HeardCountSchema.Type;
+const HeardCountSchema = Schema.Struct({ teller: NodeIdSchema, count: CountSchema });
+
+/** A new rumour, passed on at once. `hopsLeft` says how often it may be passed on from there. */
+export type RumourPassed = Writable<typeof rumourPassed.Type>;
+const rumourPassed = defineMessage(
+  'RumourPassed',
+  { teller: NodeIdSchema, number: CountSchema, hopsLeft: CountSchema, text: TextSchema },
+  ['teller', 'number'],
+);
+
 /**
  * What the sender has heard; a receiver that has heard more repeats it. Where `back` is not set,
  * the receiver answers with a comparison of its own.
  */
-export type HeardCompared = { kind: 'HeardCompared'; heard: readonly HeardCount[]; back: boolean };
+export type HeardCompared = Writable<typeof heardCompared.Type>;
+const heardCompared = defineMessage('HeardCompared', {
+  heard: Schema.Array(HeardCountSchema).check(Schema.isMaxLength(tellersMax)),
+  back: Schema.Boolean,
+});
+
 /** Rumours that the receiver had not heard when it compared: number `first` and those after it. */
-export type RumoursRepeated = { kind: 'RumoursRepeated'; teller: NodeId; first: number; texts: readonly string[] };
+export type RumoursRepeated = Writable<typeof rumoursRepeated.Type>;
+const rumoursRepeated = defineMessage(
+  'RumoursRepeated',
+  {
+    teller: NodeIdSchema,
+    first: CountSchema,
+    texts: Schema.Array(TextSchema).check(Schema.isMaxLength(textsPerFrameMax)),
+  },
+  ['teller', 'first'],
+);
 
-export type GossipMessage = RumourPassed | HeardCompared | RumoursRepeated;
-
-const TextSchema = Schema.String.check(Schema.isPattern(/^[ -~]{1,256}$/u));
-
-export const gossipMessages = [
-  defineMessage(
-    'RumourPassed',
-    { teller: NodeIdSchema, number: CountSchema, hopsLeft: CountSchema, text: TextSchema },
-    ['teller', 'number'],
-  ),
-  defineMessage('HeardCompared', {
-    heard: Schema.Array(Schema.Struct({ teller: NodeIdSchema, count: CountSchema })).check(
-      Schema.isMaxLength(tellersMax),
-    ),
-    back: Schema.Boolean,
-  }),
-  defineMessage(
-    'RumoursRepeated',
-    {
-      teller: NodeIdSchema,
-      first: CountSchema,
-      texts: Schema.Array(TextSchema).check(Schema.isMaxLength(textsPerFrameMax)),
-    },
-    ['teller', 'first'],
-  ),
-];
+export const gossipMessages = [rumourPassed, heardCompared, rumoursRepeated];
+export type GossipMessage = Writable<MessageIn<typeof gossipMessages>>;

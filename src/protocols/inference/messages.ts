@@ -1,8 +1,7 @@
 /** What a client and a server of layers tell each other. A session is one request's use of one span on one server. */
 import * as Schema from 'effect/Schema';
 import { limits } from '../../kernel/limits.ts';
-import type { Sampling } from '../../ml/transformer/sampling.ts';
-import { between, CountSchema, defineMessage, DigestSchema, listOf, type MessageDefinition } from '../define.ts';
+import { between, CountSchema, defineMessage, DigestSchema, listOf, type MessageIn } from '../define.ts';
 
 /** The activations of a step travel inside its frame, because a blob would cost a live node another round trip. */
 export const stepBytesMax = 60 * 1024;
@@ -29,56 +28,54 @@ export const refusalReasons = [
 ] as const;
 export type RefusalReason = (typeof refusalReasons)[number];
 
-/**
- * A client has one step of a session under way. `step` counts them from 1, so that a repeated step is computed once.
- */
-type OfStep = { readonly session: string; readonly step: number };
+const session = Schema.String.check(Schema.isPattern(/^[0-9]{1,16}\.[0-9]{1,16}$/u));
+/** A client has one step of a session under way. `step` counts them from 1, so that a repeat is computed once. */
+const ofStep = { session, step: CountSchema };
 
 /**
  * A span takes tokens if it begins with the embedding, and gives tokens if it ends with the head. The other list is
  * empty.
  */
-export type Payload = { readonly tokens: readonly number[]; readonly activations: Chunks };
-
-export type LayerStep = OfStep &
-  Payload & {
-    readonly kind: 'LayerStep';
-    /** The digest of the manifest. */
-    readonly model: string;
-    readonly from: number;
-    readonly to: number;
-    /** Of the first new token: 0 opens the session, and a position that it has passed rolls it back. */
-    readonly position: number;
-    /** The digest of the tokens up to the last new one. */
-    readonly prefix: string;
-    /** Asks the head for the token after each of the `last` new ones. */
-    readonly draw: { readonly sampling: Sampling; readonly last: number } | null;
-  };
-
-export type LayerStepDone = OfStep & Payload & { readonly kind: 'LayerStepDone' };
-export type LayerStepRefused = OfStep & { readonly kind: 'LayerStepRefused'; readonly reason: RefusalReason };
-export type LayerSessionClosed = { readonly kind: 'LayerSessionClosed'; readonly session: string };
-export type InferenceMessage = LayerStep | LayerStepDone | LayerStepRefused | LayerSessionClosed;
-
-const session = Schema.String.check(Schema.isPattern(/^[0-9]{1,16}\.[0-9]{1,16}$/u));
-const ofStep = { session, step: CountSchema };
+export type Payload = Schema.Struct.Type<typeof payload>;
 const payload = {
   tokens: listOf(CountSchema, stepTokensMax),
   activations: listOf(Schema.Uint8Array.check(Schema.isMaxLength(limits.inlineValueBytesMax)), 2 * stepTokensMax),
 };
-const draw = Schema.NullOr(Schema.Struct({ sampling: Schema.Struct(samplingFields), last: between(1, stepTokensMax) }));
-const span = { model: DigestSchema, from: CountSchema, to: CountSchema };
 
-export const inferenceMessages: readonly MessageDefinition[] = [
-  defineMessage(
-    'LayerStep',
-    { ...ofStep, ...span, position: CountSchema, prefix: DigestSchema, ...payload, draw },
-    ['session', 'step'],
-    {
-      exact: true,
-    },
-  ),
-  defineMessage('LayerStepDone', { ...ofStep, ...payload }, ['session', 'step']),
-  defineMessage('LayerStepRefused', { ...ofStep, reason: Schema.Literals(refusalReasons) }, ['session', 'step']),
-  defineMessage('LayerSessionClosed', { session }, ['session']),
-];
+const draw = Schema.NullOr(Schema.Struct({ sampling: Schema.Struct(samplingFields), last: between(1, stepTokensMax) }));
+
+export type LayerStep = typeof layerStep.Type;
+const layerStep = defineMessage(
+  'LayerStep',
+  {
+    ...ofStep,
+    /** The digest of the manifest. */
+    model: DigestSchema,
+    from: CountSchema,
+    to: CountSchema,
+    /** Of the first new token: 0 opens the session, and a position that it has passed rolls it back. */
+    position: CountSchema,
+    /** The digest of the tokens up to the last new one. */
+    prefix: DigestSchema,
+    ...payload,
+    /** Asks the head for the token after each of the `last` new ones. */
+    draw,
+  },
+  ['session', 'step'],
+  { exact: true },
+);
+
+export type LayerStepDone = typeof layerStepDone.Type;
+const layerStepDone = defineMessage('LayerStepDone', { ...ofStep, ...payload }, ['session', 'step']);
+
+export type LayerStepRefused = typeof layerStepRefused.Type;
+const layerStepRefused = defineMessage('LayerStepRefused', { ...ofStep, reason: Schema.Literals(refusalReasons) }, [
+  'session',
+  'step',
+]);
+
+export type LayerSessionClosed = typeof layerSessionClosed.Type;
+const layerSessionClosed = defineMessage('LayerSessionClosed', { session }, ['session']);
+
+export const inferenceMessages = [layerStep, layerStepDone, layerStepRefused, layerSessionClosed];
+export type InferenceMessage = MessageIn<typeof inferenceMessages>;

@@ -3,14 +3,15 @@
  * missed.
  */
 import * as Schema from 'effect/Schema';
-import { defineMessage, defineProtocol } from '../define.ts';
+import { defineMessage, defineProtocol, type Writable } from '../define.ts';
 import { frameBytesMax } from './bounds.ts';
 import { meshInvariants, meshPhrases } from './invariants.ts';
 import { meshMeasures } from './measures.ts';
 import { meshSection } from './options.ts';
 
 /** The bytes of one packet or fragment (packet.ts). */
-export type MeshFrame = { kind: 'MeshFrame'; bytes: Uint8Array };
+export type MeshFrame = Writable<typeof meshFrame.Type>;
+const meshFrame = defineMessage('MeshFrame', { bytes: Schema.Uint8Array.check(Schema.isMaxLength(frameBytesMax)) });
 
 export const meshProtocol = defineProtocol({
   name: 'mesh',
@@ -22,7 +23,7 @@ export const meshProtocol = defineProtocol({
     byzantine: 'any phones, as long as honest ones connect sender and recipient',
     liars: ['phone'],
   },
-  messages: [defineMessage('MeshFrame', { bytes: Schema.Uint8Array.check(Schema.isMaxLength(frameBytesMax)) })],
+  messages: [meshFrame],
   records: {
     'phone-started': 'a phone has its keys: its `id`, and its limits `ttl` and `carries`',
     'phone-stores-counted': 'how many entries each store of a phone holds',

@@ -1,98 +1,13 @@
 /** Raft's messages, with the fields that its user adds (contents.ts). */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { CountSchema, defineMessage, type LargestBlob, type MessageDefinition } from '../define.ts';
-import type { Checkpoint, CrashVector, Entry } from './member.ts';
+import { CountSchema, defineMessage, type LargestBlob, type MessageIn, type Writable } from '../define.ts';
+import type { Checkpoint, Entry } from './member.ts';
 
 /** The maximum number of entries per frame. */
 export const entriesPerFrameMax = 16;
 /** The maximum number of members that replicate one log. */
 export const membersMax = 31;
-
-/** Would you vote for me in `term`? Asked without changing anything (dissertation §9.6). */
-export type PreVoteRequested = {
-  kind: 'PreVoteRequested';
-  term: number;
-  attempt: number;
-  lastIndex: number;
-  lastTerm: number;
-};
-export type PreVoteAnswered = {
-  kind: 'PreVoteAnswered';
-  term: number;
-  attempt: number;
-  currentTerm: number;
-  granted: boolean;
-};
-/** RequestVote RPC (Figure 2). */
-export type VoteRequested = { kind: 'VoteRequested'; term: number; lastIndex: number; lastTerm: number };
-export type VoteAnswered = { kind: 'VoteAnswered'; term: number; granted: boolean; crashVector: CrashVector };
-/** AppendEntries RPC (Figure 2); without entries a heartbeat. */
-export type EntriesAppended<Sent extends Entry = Entry> = {
-  kind: 'EntriesAppended';
-  term: number;
-  sequence: number;
-  previousIndex: number;
-  previousTerm: number;
-  entries: readonly Sent[];
-  commitIndex: number;
-  crashVector: CrashVector;
-};
-/**
- * Answer to the leader's frame `sequence`, or to a later one that needs no answer of its own.
- * Accepted: the log agrees up to `index`, all of it on disk and verified; what the frame brought
- * beyond that is on its way. Refused: `index` is where the leader may try next.
- */
-export type EntriesAnswered = {
-  kind: 'EntriesAnswered';
-  term: number;
-  sequence: number;
-  accepted: boolean;
-  index: number;
-  crashVector: CrashVector;
-};
-/**
- * To all other members but the leader: entries up to `index` are on my disk in this term's log, so
- * that each member counts majorities by itself and learns of a commit one delay earlier (as learners
- * do in L. Lamport, "Paxos Made Simple", 2001, §2.3).
- */
-export type EntriesStored = { kind: 'EntriesStored'; term: number; index: number; crashVector: CrashVector };
-/** InstallSnapshot RPC (Figure 13), in one piece. */
-export type CheckpointSent<State extends Checkpoint = Checkpoint> = {
-  kind: 'CheckpointSent';
-  term: number;
-  sequence: number;
-  checkpoint: State;
-  crashVector: CrashVector;
-};
-/** A restarted member that may have lost state asks all others for their term and log position (VRR §4.3). */
-export type StandingRequested = { kind: 'StandingRequested'; life: number; attempt: number };
-/** `returning`: whether the responder is itself still recovering. */
-export type StandingTold = {
-  kind: 'StandingTold';
-  life: number;
-  attempt: number;
-  term: number;
-  lastIndex: number;
-  lastTerm: number;
-  returning: boolean;
-  crashVector: CrashVector;
-};
-
-export type RaftMessage<
-  Appended extends EntriesAppended = EntriesAppended,
-  Sent extends CheckpointSent = CheckpointSent,
-> =
-  | PreVoteRequested
-  | PreVoteAnswered
-  | VoteRequested
-  | VoteAnswered
-  | Appended
-  | EntriesAnswered
-  | EntriesStored
-  | Sent
-  | StandingRequested
-  | StandingTold;
 
 /** Schemas of the fields that a user of Raft adds to its messages; they are those of its LogContents. */
 export interface AddedFields {
@@ -107,6 +22,12 @@ export interface AddedFields {
 
 const CrashVectorSchema = Schema.Array(CountSchema).check(Schema.isMaxLength(membersMax));
 const lastEntry = { lastIndex: CountSchema, lastTerm: CountSchema };
+const ofLeader = (announced: Schema.Struct.Fields) => ({
+  term: CountSchema,
+  sequence: CountSchema,
+  ...announced,
+  crashVector: CrashVectorSchema,
+});
 
 /** Whether a leader's frame is a keep-alive without log information, sent while blobs are in transit to a member. */
 function isSignOfLife(message: ValueMap): boolean {
@@ -114,75 +35,139 @@ function isSignOfLife(message: ValueMap): boolean {
   return previousIndex === 0 && entries.length === 0;
 }
 
-/** The messages of a protocol that replicates a log. */
-export function raftMessages({
-  entry,
-  checkpoint,
-  announced = {},
-  sentWith = {},
-  largestBlob,
-}: AddedFields): readonly MessageDefinition[] {
+/** Would you vote for me in `term`? Asked without changing anything (dissertation §9.6). */
+export type PreVoteRequested = Writable<typeof preVoteRequested.Type>;
+const preVoteRequested = defineMessage('PreVoteRequested', { term: CountSchema, attempt: CountSchema, ...lastEntry }, [
+  'term',
+  'attempt',
+]);
+
+export type PreVoteAnswered = Writable<typeof preVoteAnswered.Type>;
+const preVoteAnswered = defineMessage(
+  'PreVoteAnswered',
+  { term: CountSchema, attempt: CountSchema, currentTerm: CountSchema, granted: Schema.Boolean },
+  ['term', 'attempt'],
+);
+
+/** RequestVote RPC (Figure 2). */
+export type VoteRequested = Writable<typeof voteRequested.Type>;
+const voteRequested = defineMessage('VoteRequested', { term: CountSchema, ...lastEntry }, ['term']);
+
+export type VoteAnswered = Writable<typeof voteAnswered.Type>;
+const voteAnswered = defineMessage(
+  'VoteAnswered',
+  { term: CountSchema, granted: Schema.Boolean, crashVector: CrashVectorSchema },
+  ['term'],
+);
+
+/** AppendEntries RPC (Figure 2); without entries a heartbeat. */
+export type EntriesAppended<Sent extends Entry = Entry> = Writable<
+  Omit<ReturnType<typeof entriesAppended>['Type'], 'entries'> & { entries: readonly Sent[] }
+>;
+function entriesAppended({ entry, announced = {}, sentWith = {}, largestBlob }: AddedFields) {
   const EntrySchema = Schema.Struct({ index: CountSchema, term: CountSchema, ...entry });
-  const ofLeader = { term: CountSchema, sequence: CountSchema, ...announced, crashVector: CrashVectorSchema };
   const entriesOptions = largestBlob === undefined ? {} : { largestBlob: largestBlob.ofEntries };
+  return defineMessage(
+    'EntriesAppended',
+    {
+      ...ofLeader(announced),
+      previousIndex: CountSchema,
+      previousTerm: CountSchema,
+      entries: Schema.Array(EntrySchema).check(Schema.isMaxLength(entriesPerFrameMax)),
+      commitIndex: CountSchema,
+      ...sentWith,
+    },
+    ['term', 'sequence'],
+    { ...entriesOptions, isUrgent: isSignOfLife },
+  );
+}
+
+/**
+ * Answer to the leader's frame `sequence`, or to a later one that needs no answer of its own.
+ * Accepted: the log agrees up to `index`, all of it on disk and verified; what the frame brought
+ * beyond that is on its way. Refused: `index` is where the leader may try next.
+ */
+export type EntriesAnswered = Writable<typeof entriesAnswered.Type>;
+const entriesAnswered = defineMessage(
+  'EntriesAnswered',
+  {
+    term: CountSchema,
+    sequence: CountSchema,
+    accepted: Schema.Boolean,
+    index: CountSchema,
+    crashVector: CrashVectorSchema,
+  },
+  ['term', 'sequence'],
+);
+
+/**
+ * To all other members but the leader: entries up to `index` are on my disk in this term's log, so
+ * that each member counts majorities by itself and learns of a commit one delay earlier (as learners
+ * do in L. Lamport, "Paxos Made Simple", 2001, §2.3).
+ */
+export type EntriesStored = Writable<typeof entriesStored.Type>;
+const entriesStored = defineMessage(
+  'EntriesStored',
+  { term: CountSchema, index: CountSchema, crashVector: CrashVectorSchema },
+  ['term', 'index'],
+);
+
+/** InstallSnapshot RPC (Figure 13), in one piece. */
+export type CheckpointSent<State extends Checkpoint = Checkpoint> = Writable<
+  Omit<ReturnType<typeof checkpointSent>['Type'], 'checkpoint'> & { checkpoint: State }
+>;
+function checkpointSent({ checkpoint, announced = {}, largestBlob }: AddedFields) {
   const checkpointOptions = largestBlob === undefined ? {} : { largestBlob: largestBlob.ofCheckpoint };
+  return defineMessage(
+    'CheckpointSent',
+    { ...ofLeader(announced), checkpoint: Schema.Struct({ index: CountSchema, term: CountSchema, ...checkpoint }) },
+    ['term', 'sequence'],
+    checkpointOptions,
+  );
+}
+
+/** A restarted member that may have lost state asks all others for their term and log position (VRR §4.3). */
+export type StandingRequested = Writable<typeof standingRequested.Type>;
+const standingRequested = defineMessage('StandingRequested', { life: CountSchema, attempt: CountSchema }, [
+  'life',
+  'attempt',
+]);
+
+/** `returning`: whether the responder is itself still recovering. */
+export type StandingTold = Writable<typeof standingTold.Type>;
+const standingTold = defineMessage(
+  'StandingTold',
+  {
+    life: CountSchema,
+    attempt: CountSchema,
+    term: CountSchema,
+    ...lastEntry,
+    returning: Schema.Boolean,
+    crashVector: CrashVectorSchema,
+  },
+  ['life', 'attempt'],
+);
+
+/** The messages of a protocol that replicates a log. */
+export function raftMessages(added: AddedFields) {
   return [
-    defineMessage('PreVoteRequested', { term: CountSchema, attempt: CountSchema, ...lastEntry }, ['term', 'attempt']),
-    defineMessage(
-      'PreVoteAnswered',
-      { term: CountSchema, attempt: CountSchema, currentTerm: CountSchema, granted: Schema.Boolean },
-      ['term', 'attempt'],
-    ),
-    defineMessage('VoteRequested', { term: CountSchema, ...lastEntry }, ['term']),
-    defineMessage('VoteAnswered', { term: CountSchema, granted: Schema.Boolean, crashVector: CrashVectorSchema }, [
-      'term',
-    ]),
-    defineMessage(
-      'EntriesAppended',
-      {
-        ...ofLeader,
-        previousIndex: CountSchema,
-        previousTerm: CountSchema,
-        entries: Schema.Array(EntrySchema).check(Schema.isMaxLength(entriesPerFrameMax)),
-        commitIndex: CountSchema,
-        ...sentWith,
-      },
-      ['term', 'sequence'],
-      { ...entriesOptions, isUrgent: isSignOfLife },
-    ),
-    defineMessage(
-      'EntriesAnswered',
-      {
-        term: CountSchema,
-        sequence: CountSchema,
-        accepted: Schema.Boolean,
-        index: CountSchema,
-        crashVector: CrashVectorSchema,
-      },
-      ['term', 'sequence'],
-    ),
-    defineMessage('EntriesStored', { term: CountSchema, index: CountSchema, crashVector: CrashVectorSchema }, [
-      'term',
-      'index',
-    ]),
-    defineMessage(
-      'CheckpointSent',
-      { ...ofLeader, checkpoint: Schema.Struct({ index: CountSchema, term: CountSchema, ...checkpoint }) },
-      ['term', 'sequence'],
-      checkpointOptions,
-    ),
-    defineMessage('StandingRequested', { life: CountSchema, attempt: CountSchema }, ['life', 'attempt']),
-    defineMessage(
-      'StandingTold',
-      {
-        life: CountSchema,
-        attempt: CountSchema,
-        term: CountSchema,
-        ...lastEntry,
-        returning: Schema.Boolean,
-        crashVector: CrashVectorSchema,
-      },
-      ['life', 'attempt'],
-    ),
+    preVoteRequested,
+    preVoteAnswered,
+    voteRequested,
+    voteAnswered,
+    entriesAppended(added),
+    entriesAnswered,
+    entriesStored,
+    checkpointSent(added),
+    standingRequested,
+    standingTold,
   ];
 }
+
+/** The messages to which a user of Raft adds no fields. */
+type FixedMessage = Exclude<MessageIn<ReturnType<typeof raftMessages>>, { kind: 'EntriesAppended' | 'CheckpointSent' }>;
+
+export type RaftMessage<
+  Appended extends EntriesAppended = EntriesAppended,
+  Sent extends CheckpointSent = CheckpointSent,
+> = Writable<FixedMessage> | Appended | Sent;

@@ -1,7 +1,14 @@
 /** What peers tell each other beside matchmaking and all-reduce: where they stand, and their state. */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { between, BlobRefSchema, CountSchema, defineMessage, DigestSchema, type MessageDefinition } from '../define.ts';
+import {
+  between,
+  BlobRefSchema,
+  CountSchema,
+  defineMessage,
+  DigestSchema,
+  type MessageIn,
+  type Writable,
+} from '../define.ts';
 import { swarmOptionsOf } from './options.ts';
 import { missesMax, speedMax } from './rules.ts';
 import { stateBytes } from './state.ts';
@@ -23,19 +30,22 @@ const standing = {
 
 export type Standing = Schema.Struct.Type<typeof standing>;
 
-export type SwarmMessage =
-  | { kind: 'SwarmStanding'; standing: Standing; wantsReply: boolean }
-  /** The receiver answers once it holds a state of this round or a later one. */
-  | { kind: 'SwarmStateWanted'; round: number }
-  | { kind: 'SwarmState'; state: BlobRef };
-
 const overtakes = { exact: true, isUrgent: () => true };
 
-export const swarmMessages: readonly MessageDefinition[] = [
-  defineMessage('SwarmStanding', { standing: Schema.Struct(standing), wantsReply: Schema.Boolean }, [], overtakes),
-  defineMessage('SwarmStateWanted', { round: CountSchema }),
-  defineMessage('SwarmState', { state: BlobRefSchema }, [], {
-    exact: true,
-    largestBlob: (config) => stateBytes(swarmOptionsOf(config)),
-  }),
-];
+const swarmStanding = defineMessage(
+  'SwarmStanding',
+  { standing: Schema.Struct(standing), wantsReply: Schema.Boolean },
+  [],
+  overtakes,
+);
+
+/** The receiver answers once it holds a state of this round or a later one. */
+const swarmStateWanted = defineMessage('SwarmStateWanted', { round: CountSchema });
+
+const swarmState = defineMessage('SwarmState', { state: BlobRefSchema }, [], {
+  exact: true,
+  largestBlob: (config) => stateBytes(swarmOptionsOf(config)),
+});
+
+export const swarmMessages = [swarmStanding, swarmStateWanted, swarmState];
+export type SwarmMessage = Writable<MessageIn<typeof swarmMessages>>;

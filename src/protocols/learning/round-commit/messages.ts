@@ -8,7 +8,7 @@ import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-import { BlobRefSchema, CountSchema, DigestSchema, NodeIdSchema } from '../../define.ts';
+import { BlobRefSchema, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 import type { Checkpoint, Entry as RaftEntry } from '../../raft/member.ts';
 import {
   entriesPerFrameMax,
@@ -19,23 +19,8 @@ import {
   type RaftMessage,
 } from '../../raft/messages.ts';
 import { largestModel, largestState, largestSum } from '../training/blob-sizes.ts';
-import {
-  BestSchema,
-  EarlyEndSchema,
-  EvaluationSchema,
-  type Best,
-  type EarlyEnd,
-  type Evaluation,
-} from '../training/early-stopping.ts';
-import {
-  CarriedSchema,
-  optionalClip,
-  SelectionSchema,
-  serverStateFields,
-  type Carried,
-  type Selection,
-  type ServerState,
-} from './carried.ts';
+import { BestSchema, EarlyEndSchema, EvaluationSchema } from '../training/early-stopping.ts';
+import { CarriedSchema, optionalClip, SelectionSchema, serverStateFields } from './carried.ts';
 import { orList, workersPerCheckpointMax, workersPerFrameMax } from './sizes.ts';
 
 export { workersPerCheckpointMax, workersPerFrameMax };
@@ -44,142 +29,53 @@ export { workersPerCheckpointMax, workersPerFrameMax };
 export const workersPerEntryMax = 32;
 
 /** The name of a model: SHA-256 of its bytes in lower-case hexadecimal, and its length. */
-export type ModelName = { readonly digest: string; readonly bytes: number };
-
-/** Where a training continues an earlier one. */
-export type Continuation = { readonly round: number; readonly modelBefore: BlobRef | null; readonly carried: Carried };
-
-/**
- * A round's results other than its model. Members recompute `state` and `broadcast`, which are digests, and take the
- * rest from the leader.
- */
-export type RoundFindings = {
-  readonly state?: string;
-  readonly broadcast?: string;
-  readonly history?: BlobRef;
-  readonly evaluation?: Evaluation;
-  readonly best?: Best;
-  readonly clip?: number;
-  readonly earlyEnd?: EarlyEnd;
-};
-
-export type LogCommand =
-  /** The no-op entry: a new leader commits one to learn what earlier terms committed (Raft §8). */
-  | { readonly kind: 'termBegun' }
-  /** The training begins with this model, as round 0 unless it is resumed. */
-  | { readonly kind: 'trainingBegun'; readonly model: ModelName; readonly resumed?: Continuation }
-  /**
-   * These workers take part. Data are divided among the first `among` workers ever admitted, in the order of admission;
-   * a worker admitted earlier keeps its share.
-   */
-  | { readonly kind: 'workersAdmitted'; readonly workers: readonly NodeId[]; readonly among: number }
-  | { readonly kind: 'workerRemoved'; readonly worker: NodeId; readonly reason: RemovalReason }
-  | { readonly kind: 'workersSelected'; readonly selection: Selection }
-  /** The one model of a round, learned from the updates of `attendance` of `admitted` workers. */
-  | (RoundFindings & {
-      readonly kind: 'roundClosed';
-      readonly round: number;
-      readonly model: ModelName;
-      readonly attendance: number;
-      readonly admitted: number;
-    })
-  /** The training ends before its last round. */
-  | { readonly kind: 'trainingStopped'; readonly reason: string };
-
-/** Whether a command names a model, which every member recomputes before it acknowledges the entry. */
-export function namesModel(decree: LogCommand): boolean {
-  return decree.kind === 'trainingBegun' || decree.kind === 'roundClosed';
-}
-
-export type RemovalReason = 'left' | 'emptyShare' | 'equivocation';
-
-/** A log entry as it is sent. */
-export type Entry = RaftEntry & { readonly decree: LogCommand };
-
-/** The part of a mean that one member collected, in one incarnation, as listed in the evidence of a round. */
-export type CollectedPart = {
-  readonly member: NodeId;
-  readonly life: number;
-  readonly samples: number;
-  readonly fingerprint: number;
-};
-/** An update that a model was learned from: who sent it, its digest, and the samples that it was given. */
-export type CountedUpdate = { readonly worker: NodeId; readonly digest: string; readonly samples: number };
-export type WeightedUpdate = { readonly worker: NodeId; readonly update: BlobRef; readonly samples: number };
-
-/**
- * What a member recomputes the model of an entry from before it acknowledges the entry:
- * - `sums`: the sum of all parts, which added to the model before gives the model of the round;
- * - `updates`: all updates by name, for rules that are not sums; their bytes are sent separately;
- * - `totals`: the unmasked total of each group of a secure sum, but for `exposed` ones with a wrong vector or share;
- * - `model`: the model itself with the strategy's state, for a lagging member: others have recomputed it.
- */
-export type Evidence =
-  | (Listed & {
-      readonly kind: 'sums';
-      readonly total: BlobRef;
-      readonly samples: number;
-      readonly parts: readonly CollectedPart[];
-      readonly counted: readonly CountedUpdate[];
-    })
-  | (Listed & { readonly kind: 'updates'; readonly updates: readonly CountedUpdate[] })
-  | { readonly kind: 'totals'; readonly totals: readonly BlobRef[]; readonly exposed: number; readonly clip?: number }
-  | (ServerState & { readonly kind: 'model'; readonly model: BlobRef });
-
-/** Where lists are blobs (sizes.ts), evidence travels with no rows and names the list of each part. */
-type Listed = {
-  readonly lists?: readonly BlobRef[];
-  /** Set by a member that has filled in the rows that it needs; never sent. */
-  readonly isRead?: true;
-};
-
-/** Sent with every leader frame: the versioned list of members that serve workers. */
-export type Bulletin = { readonly version: number; readonly serving: readonly NodeId[] };
-
-/** Committed state up to an entry, for a member whose log begins later (Figure 13). */
-export type CheckpointState = Checkpoint & {
-  readonly round: number;
-  readonly model: BlobRef | null;
-  /** The model of the round before: an aggregation rule may use the last change. Null until a round was closed. */
-  readonly modelBefore: BlobRef | null;
-  /** Every worker ever admitted, in the order of admission. */
-  readonly workers: readonly AdmittedWorker[];
-  /** Where lists are blobs, Raft's checkpoint has no rows and names this list. A ledger always has its rows. */
-  readonly list?: BlobRef;
-  readonly stopReason: string | null;
-  readonly carried?: Carried;
-  /** The newest selection, which may be of a round that is closed. */
-  readonly selection?: Selection;
-  readonly earlyEnd?: EarlyEnd;
-};
-/** `among`: see workersAdmitted; `removed` is empty while the worker takes part. */
-export type AdmittedWorker = { readonly worker: NodeId; readonly among: number; readonly removed: string };
-
-export type EntriesAppended = RaftEntriesAppended<Entry> & {
-  /** Evidence of entries of this frame, by their index. */
-  readonly evidence: readonly { readonly index: number; readonly evidence: Evidence }[];
-  readonly bulletin: Bulletin;
-};
-export type CheckpointSent = RaftCheckpointSent<CheckpointState> & { readonly bulletin: Bulletin };
-export type RoundCommitMessage = RaftMessage<EntriesAppended, CheckpointSent>;
-
-const listOf = <S extends Schema.Constraint>(item: S, max: number) => Schema.Array(item).check(Schema.isMaxLength(max));
-
+export type ModelName = typeof ModelNameSchema.Type;
 const ModelNameSchema = Schema.Struct({
   digest: DigestSchema,
   bytes: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.blobBytesMax })),
 });
 
+/** Where a training continues an earlier one. */
+export type Continuation = typeof ContinuationSchema.Type;
+const ContinuationSchema = Schema.Struct({
+  round: CountSchema,
+  modelBefore: Schema.NullOr(BlobRefSchema),
+  carried: CarriedSchema,
+});
+
+/**
+ * A round's results other than its model. Members recompute `state` and `broadcast`, which are digests, and take the
+ * rest from the leader.
+ */
+export type RoundFindings = Schema.Struct.Type<typeof roundFindings>;
+const roundFindings = {
+  state: Schema.optionalKey(DigestSchema),
+  broadcast: Schema.optionalKey(DigestSchema),
+  history: Schema.optionalKey(BlobRefSchema),
+  evaluation: Schema.optionalKey(EvaluationSchema),
+  best: Schema.optionalKey(BestSchema),
+  clip: optionalClip,
+  earlyEnd: Schema.optionalKey(EarlyEndSchema),
+};
+
+export type RemovalReason = typeof RemovalReasonSchema.Type;
+const RemovalReasonSchema = Schema.Literals(['left', 'emptyShare', 'equivocation']);
+
+export type LogCommand = typeof LogCommandSchema.Type;
 export const LogCommandSchema = Schema.Union([
+  /** The no-op entry: a new leader commits one to learn what earlier terms committed (Raft §8). */
   Schema.Struct({ kind: Schema.Literal('termBegun') }),
+  /** The training begins with this model, as round 0 unless it is resumed. */
   Schema.Struct({
     kind: Schema.Literal('trainingBegun'),
     model: ModelNameSchema,
-    resumed: Schema.optionalKey(
-      Schema.Struct({ round: CountSchema, modelBefore: Schema.NullOr(BlobRefSchema), carried: CarriedSchema }),
-    ),
+    resumed: Schema.optionalKey(ContinuationSchema),
   }),
   Schema.Struct({ kind: Schema.Literal('workersSelected'), selection: SelectionSchema }),
+  /**
+   * These workers take part. Data are divided among the first `among` workers ever admitted, in the order of admission;
+   * a worker admitted earlier keeps its share.
+   */
   Schema.Struct({
     kind: Schema.Literal('workersAdmitted'),
     workers: Schema.Array(NodeIdSchema).check(Schema.isMinLength(1), Schema.isMaxLength(workersPerEntryMax)),
@@ -188,43 +84,69 @@ export const LogCommandSchema = Schema.Union([
   Schema.Struct({
     kind: Schema.Literal('workerRemoved'),
     worker: NodeIdSchema,
-    reason: Schema.Literals(['left', 'emptyShare', 'equivocation']),
+    reason: RemovalReasonSchema,
   }),
+  /** The one model of a round, learned from the updates of `attendance` of `admitted` workers. */
   Schema.Struct({
     kind: Schema.Literal('roundClosed'),
     round: CountSchema,
     model: ModelNameSchema,
     attendance: CountSchema,
     admitted: CountSchema,
-    state: Schema.optionalKey(DigestSchema),
-    broadcast: Schema.optionalKey(DigestSchema),
-    history: Schema.optionalKey(BlobRefSchema),
-    evaluation: Schema.optionalKey(EvaluationSchema),
-    best: Schema.optionalKey(BestSchema),
-    clip: optionalClip,
-    earlyEnd: Schema.optionalKey(EarlyEndSchema),
+    ...roundFindings,
   }),
+  /** The training ends before its last round. */
   Schema.Struct({ kind: Schema.Literal('trainingStopped'), reason: Schema.String.check(Schema.isMaxLength(512)) }),
 ]);
 
+/** Whether a command names a model, which every member recomputes before it acknowledges the entry. */
+export function namesModel(decree: LogCommand): boolean {
+  return decree.kind === 'trainingBegun' || decree.kind === 'roundClosed';
+}
+
+export type WeightedUpdate = { readonly worker: NodeId; readonly update: BlobRef; readonly samples: number };
+
+/** An update that a model was learned from: who sent it, its digest, and the samples that it was given. */
+export type CountedUpdate = typeof CountedUpdateSchema.Type;
 export const CountedUpdateSchema = Schema.Struct({ worker: NodeIdSchema, digest: DigestSchema, samples: CountSchema });
+
+/** `among`: see workersAdmitted; `removed` is empty while the worker takes part. */
+export type AdmittedWorker = typeof AdmittedWorkerSchema.Type;
 export const AdmittedWorkerSchema = Schema.Struct({
   worker: NodeIdSchema,
   among: CountSchema,
   removed: Schema.String.check(Schema.isMaxLength(32)),
 });
 
+/** The part of a mean that one member collected, in one incarnation, as listed in the evidence of a round. */
+export type CollectedPart = typeof CollectedPartSchema.Type;
+const CollectedPartSchema = Schema.Struct({
+  member: NodeIdSchema,
+  life: CountSchema,
+  samples: CountSchema,
+  fingerprint: CountSchema,
+});
+
+/** Where lists are blobs (sizes.ts), evidence travels with no rows and names the list of each part. */
 const lists = Schema.optionalKey(listOf(BlobRefSchema, membersMax));
 
+/** `isRead` is set by a member that has filled in the rows that it needs. It is never sent. */
+type WithReadMark<Sent> = Sent extends { kind: 'sums' | 'updates' } ? Sent & { readonly isRead?: true } : Sent;
+
+/**
+ * What a member recomputes the model of an entry from before it acknowledges the entry:
+ * - `sums`: the sum of all parts, which added to the model before gives the model of the round;
+ * - `updates`: all updates by name, for rules that are not sums; their bytes are sent separately;
+ * - `totals`: the unmasked total of each group of a secure sum, but for `exposed` ones with a wrong vector or share;
+ * - `model`: the model itself with the strategy's state, for a lagging member: others have recomputed it.
+ */
+export type Evidence = WithReadMark<typeof EvidenceSchema.Type>;
 export const EvidenceSchema = Schema.Union([
   Schema.Struct({
     kind: Schema.Literal('sums'),
     total: BlobRefSchema,
     samples: CountSchema,
-    parts: listOf(
-      Schema.Struct({ member: NodeIdSchema, life: CountSchema, samples: CountSchema, fingerprint: CountSchema }),
-      membersMax,
-    ),
+    parts: listOf(CollectedPartSchema, membersMax),
     counted: listOf(CountedUpdateSchema, workersPerFrameMax),
     lists,
   }),
@@ -242,20 +164,42 @@ export const EvidenceSchema = Schema.Union([
   Schema.Struct({ kind: Schema.Literal('model'), model: BlobRefSchema, ...serverStateFields }),
 ]);
 
+/** Sent with every leader frame: the versioned list of members that serve workers. */
+export type Bulletin = typeof BulletinSchema.Type;
+const BulletinSchema = Schema.Struct({ version: CountSchema, serving: listOf(NodeIdSchema, membersMax) });
+
+/** Committed state up to an entry, for a member whose log begins later (Figure 13). */
+export type CheckpointState = Checkpoint & Schema.Struct.Type<typeof checkpointFields>;
+const checkpointFields = {
+  round: CountSchema,
+  model: Schema.NullOr(BlobRefSchema),
+  /** The model of the round before: an aggregation rule may use the last change. Null until a round was closed. */
+  modelBefore: Schema.NullOr(BlobRefSchema),
+  /** Every worker ever admitted, in the order of admission. */
+  workers: listOf(AdmittedWorkerSchema, workersPerCheckpointMax),
+  /** Where lists are blobs, Raft's checkpoint has no rows and names this list. A ledger always has its rows. */
+  list: Schema.optionalKey(BlobRefSchema),
+  stopReason: Schema.NullOr(Schema.String.check(Schema.isMaxLength(512))),
+  carried: Schema.optionalKey(CarriedSchema),
+  /** The newest selection, which may be of a round that is closed. */
+  selection: Schema.optionalKey(SelectionSchema),
+  earlyEnd: Schema.optionalKey(EarlyEndSchema),
+};
+
+/** A log entry as it is sent. */
+export type Entry = RaftEntry & { readonly decree: LogCommand };
+export type EntriesAppended = RaftEntriesAppended<Entry> & {
+  /** Evidence of entries of this frame, by their index. */
+  readonly evidence: readonly { readonly index: number; readonly evidence: Evidence }[];
+  readonly bulletin: Bulletin;
+};
+export type CheckpointSent = RaftCheckpointSent<CheckpointState> & { readonly bulletin: Bulletin };
+export type RoundCommitMessage = RaftMessage<EntriesAppended, CheckpointSent>;
+
 export const roundCommitMessages = raftMessages({
   entry: { decree: LogCommandSchema },
-  checkpoint: {
-    round: CountSchema,
-    model: Schema.NullOr(BlobRefSchema),
-    modelBefore: Schema.NullOr(BlobRefSchema),
-    workers: listOf(AdmittedWorkerSchema, workersPerCheckpointMax),
-    list: Schema.optionalKey(BlobRefSchema),
-    stopReason: Schema.NullOr(Schema.String.check(Schema.isMaxLength(512))),
-    carried: Schema.optionalKey(CarriedSchema),
-    selection: Schema.optionalKey(SelectionSchema),
-    earlyEnd: Schema.optionalKey(EarlyEndSchema),
-  },
-  announced: { bulletin: Schema.Struct({ version: CountSchema, serving: listOf(NodeIdSchema, membersMax) }) },
+  checkpoint: checkpointFields,
+  announced: { bulletin: BulletinSchema },
   sentWith: { evidence: listOf(Schema.Struct({ index: CountSchema, evidence: EvidenceSchema }), entriesPerFrameMax) },
   largestBlob: { ofEntries: orList(largestSum, largestState), ofCheckpoint: orList(largestModel, largestState) },
 });

@@ -13,24 +13,35 @@
  * up.
  */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { BlobRefSchema, CountSchema, defineMessage, type LargestBlob, type MessageDefinition } from '../../define.ts';
+import { BlobRefSchema, CountSchema, defineMessage, type LargestBlob, type MessageIn } from '../../define.ts';
 
 export const sumSteps = ['keys', 'shares', 'deliver', 'confirm', 'unmask'] as const;
 export type SumStep = (typeof sumSteps)[number];
 
-export type Place = { readonly round: number; readonly attempt: number; readonly step: SumStep };
-export type SumAsked = Place & { readonly kind: 'SumAsked'; readonly body: BlobRef };
-export type SumAnswered = Place & { readonly kind: 'SumAnswered'; readonly body: BlobRef };
-/** The client will not answer this step, and is not waited for. */
-export type SumDeclined = Place & { readonly kind: 'SumDeclined'; readonly reason: string };
-export type SecureSumMessage = SumAsked | SumAnswered | SumDeclined;
-
+export type Place = Schema.Struct.Type<typeof place>;
 const place = { round: CountSchema, attempt: CountSchema, step: Schema.Literals(sumSteps) };
+
 const key = Object.keys(place);
 
-export const secureSumMessages = (largestBlob: LargestBlob): readonly MessageDefinition[] => [
-  defineMessage('SumAsked', { ...place, body: BlobRefSchema }, key, { largestBlob }),
-  defineMessage('SumAnswered', { ...place, body: BlobRefSchema }, key, { largestBlob }),
-  defineMessage('SumDeclined', { ...place, reason: Schema.String.check(Schema.isMaxLength(512)) }, key),
+export type SumAsked = ReturnType<typeof sumAsked>['Type'];
+const sumAsked = (largestBlob: LargestBlob) =>
+  defineMessage('SumAsked', { ...place, body: BlobRefSchema }, key, { largestBlob });
+
+export type SumAnswered = ReturnType<typeof sumAnswered>['Type'];
+const sumAnswered = (largestBlob: LargestBlob) =>
+  defineMessage('SumAnswered', { ...place, body: BlobRefSchema }, key, { largestBlob });
+
+/** The client will not answer this step, and is not waited for. */
+export type SumDeclined = typeof sumDeclined.Type;
+const sumDeclined = defineMessage(
+  'SumDeclined',
+  { ...place, reason: Schema.String.check(Schema.isMaxLength(512)) },
+  key,
+);
+
+export const secureSumMessages = (largestBlob: LargestBlob) => [
+  sumAsked(largestBlob),
+  sumAnswered(largestBlob),
+  sumDeclined,
 ];
+export type SecureSumMessage = MessageIn<ReturnType<typeof secureSumMessages>>;

@@ -41,15 +41,16 @@ export function leftoversOf(primitives: Primitives, loot: Loot): Leftovers {
       const member = (entries[chatsPrefix + chat] as Chat | undefined)?.members.findIndex(({ key }) => key === peerKey);
       const channel = entries[`${partsPrefix}${chat}/with/${member}`] as { readonly keys?: Keys } | undefined;
       const keys = channel?.keys;
-      if (keys === undefined || !('key' in envelope)) return false;
+      const { key: ratchetKey, index } = envelope;
+      if (keys === undefined || ratchetKey === undefined || index === undefined) return false;
       const opens = (messageKey: Uint8Array): boolean => {
-        const cipher = { ...keys.cipher, skipped: [{ key: envelope.key, index: envelope.index, messageKey }] };
+        const cipher = { ...keys.cipher, skipped: [{ key: ratchetKey, index, messageKey }] };
         return openText(primitives, { ...keys, cipher }, number, envelope) !== undefined;
       };
       return [...keysIn(channel), ...loose].some(([, candidate]) => {
         let step = { chainKey: candidate, messageKey: candidate };
         for (let steps = 0; !opens(step.messageKey); steps += 1) {
-          if (steps > Math.min(envelope.index, skipMax)) return false;
+          if (steps > Math.min(index, skipMax)) return false;
           step = stepChain(primitives, step.chainKey);
         }
         return true;

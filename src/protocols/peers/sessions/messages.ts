@@ -30,8 +30,6 @@ export type HandshakeMessage = HandshakeFields & {
   /** In a `CompatibleReply`: the responder's owner has yet to accept the initiator. */
   readonly deferred?: true;
 };
-export type HandshakeRefused = { readonly kind: 'HandshakeRefused'; readonly session: string; readonly reason: string };
-export type SessionClosed = { readonly kind: 'SessionClosed'; readonly code: number; readonly reason: string };
 
 /** What the vault reads of a message. */
 export function fieldsOf(message: HandshakeMessage): HandshakeFields {
@@ -51,6 +49,12 @@ const introduction = { sealedKey, payload: sealedSchema([[]], 316) };
 const deferred = Schema.optionalKey(Schema.Literal(true));
 const sealed = { sealed: true };
 
+export type HandshakeRefused = typeof handshakeRefused.Type;
+const handshakeRefused = defineMessage('HandshakeRefused', { session, reason });
+
+export type SessionClosed = typeof sessionClosed.Type;
+const sessionClosed = defineMessage('SessionClosed', { code, reason }, [], sealed);
+
 export const sessionMessages: readonly MessageDefinition[] = [
   defineMessage('CompatibleHello', { ...hello, key: PublicKeySchema, challenge: NonceSchema }),
   defineMessage('CompatibleReply', { session, key: PublicKeySchema, response: MacSchema, deferred }),
@@ -62,7 +66,7 @@ export const sessionMessages: readonly MessageDefinition[] = [
   defineMessage('XkProof', { session, ...introduction }),
   defineMessage('IkHello', { ...hello, ephemeral, ...introduction }),
   defineMessage('IkReply', { session, ephemeral, payload }),
-  defineMessage('HandshakeRefused', { session, reason }),
+  handshakeRefused,
   // The last frame on a link: a transport with one socket for each link closes it after this.
   defineMessage('LinkClosed', { code, reason }),
   defineMessage('SessionAccepted', {}, [], sealed),
@@ -70,5 +74,5 @@ export const sessionMessages: readonly MessageDefinition[] = [
   // Keep-alive uses the number 0, and probes count from 1.
   defineMessage('SessionPing', { number: CountSchema }, [], sealed),
   defineMessage('SessionPong', { number: CountSchema }, [], sealed),
-  defineMessage('SessionClosed', { code, reason }, [], sealed),
+  sessionClosed,
 ];

@@ -1,34 +1,35 @@
 /** Gossip averaging: each node trains a model of its own, and moves it towards those of its neighbours. */
 import * as Schema from 'effect/Schema';
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { between, BlobRefSchema, defineMessage, defineProtocol } from '../../define.ts';
+import { between, BlobRefSchema, defineMessage, defineProtocol, type MessageIn, type Writable } from '../../define.ts';
 import { learnerMeasures, learnerOutcome, learnerRecords } from '../../learning/learner/observations.ts';
 import { lengthOf } from '../../learning/learner/options.ts';
 import { sometimes } from '../../sometimes.ts';
 import { gossipAveragingSection, gossipOptionsOf } from './options.ts';
+
+const Name = Schema.String.check(Schema.isMaxLength(40));
+const Alone = Schema.optionalKey(Schema.Literal(true));
+const Vector = Schema.NullOr(BlobRefSchema);
 
 /**
  * The sender's public model after it has trained in `round`: `whole`, or else the receiver's copy named `base`, plus
  * `difference`. The result is named `name`. The first weights, which all nodes have, are named by the empty text.
  * `alone` says that all neighbours of the sender are late.
  */
-export type ModelGossiped = {
-  kind: 'ModelGossiped';
-  round: number;
-  base: string;
-  name: string;
-  whole: BlobRef | null;
-  difference: BlobRef | null;
-  alone?: true;
-};
+export type ModelGossiped = Writable<typeof modelGossiped.Type>;
+const modelGossiped = defineMessage(
+  'ModelGossiped',
+  { round: between(1, 1_000_000), base: Name, name: Name, whole: Vector, difference: Vector, alone: Alone },
+  ['round'],
+  // Top-k of most coordinates is larger than the plain vector, since it names them.
+  { exact: true, largestBlob: (config) => 8 * lengthOf(gossipOptionsOf(config)) + 64 },
+);
+
 /** The sender has no copy to which differences apply. The next `ModelGossiped` brings a whole model. */
-export type WholeModelWanted = { kind: 'WholeModelWanted' };
+export type WholeModelWanted = Writable<typeof wholeModelWanted.Type>;
+const wholeModelWanted = defineMessage('WholeModelWanted', {});
 
-export type GossipAveragingMessage = ModelGossiped | WholeModelWanted;
-
-const Name = Schema.String.check(Schema.isMaxLength(40));
-const Alone = Schema.optionalKey(Schema.Literal(true));
-const Vector = Schema.NullOr(BlobRefSchema);
+const messages = [modelGossiped, wholeModelWanted];
+export type GossipAveragingMessage = Writable<MessageIn<typeof messages>>;
 
 export const gossipAveragingProtocol = defineProtocol({
   name: 'gossip-averaging',
@@ -41,16 +42,7 @@ export const gossipAveragingProtocol = defineProtocol({
       'with a robust rule, `byzantine` neighbours of each node; with the mean, none that sends well-formed models',
     liars: ['gossip-learner'],
   },
-  messages: [
-    defineMessage(
-      'ModelGossiped',
-      { round: between(1, 1_000_000), base: Name, name: Name, whole: Vector, difference: Vector, alone: Alone },
-      ['round'],
-      // Top-k of most coordinates is larger than the plain vector, since it names them.
-      { exact: true, largestBlob: (config) => 8 * lengthOf(gossipOptionsOf(config)) + 64 },
-    ),
-    defineMessage('WholeModelWanted', {}),
-  ],
+  messages,
   records: {
     ...learnerRecords,
     'gossip-neighbour-late': 'a neighbour missed the wait, and the node goes on without it',

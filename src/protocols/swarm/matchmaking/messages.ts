@@ -3,108 +3,101 @@
  * `GroupFormed`.
  */
 import * as Schema from 'effect/Schema';
-import type { NodeId } from '../../../kernel/ids.ts';
-import { CountSchema, defineMessage, listOf, NodeIdSchema } from '../../define.ts';
+import { CountSchema, defineMessage, listOf, NodeIdSchema, type MessageIn, type Writable } from '../../define.ts';
 
 /** The most peers that know each other, and the most members of one group. Both lists fit into one frame. */
 export const peersMax = 256;
 export const groupSizeMax = 64;
 
+const text = (lengthMax: number) => Schema.String.check(Schema.isMaxLength(lengthMax));
+const Amount = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1e18 }));
+const Peers = listOf(NodeIdSchema, peersMax);
+
 /** What a member tells its group. Matchmaking reads only `digest`. */
-export type Profile = {
-  readonly bitsPerSecond: number;
+export type Profile = Schema.Struct.Type<typeof profile>;
+const profile = {
+  bitsPerSecond: Amount,
   /** Measured speed, in any unit that all peers share; 0 where it is unknown. */
-  readonly speed: number;
-  readonly samples: number;
+  speed: Amount,
+  samples: CountSchema,
   /** Names the member's state, in at most 64 characters. Only peers with the same step and digest form a group. */
-  readonly digest: string;
+  digest: text(64),
 };
 
-export type Member = Profile & { readonly peer: NodeId };
+export type Member = typeof MemberSchema.Type;
+const MemberSchema = Schema.Struct({ ...profile, peer: NodeIdSchema });
 
-export type Group = {
+export type Group = typeof GroupSchema.Type;
+const GroupSchema = Schema.Struct({
   /** Unique among all groups, also across restarts. */
-  readonly id: string;
-  readonly step: number;
+  id: text(100),
+  step: CountSchema,
   /** The same list at every member, in the order of `MatchmakingSetup.peers`. */
-  readonly members: readonly Member[];
+  members: listOf(MemberSchema, groupSizeMax),
   /**
    * Peers that asked with an earlier step or another digest. They need the state after this step, and the next group
    * waits for them.
    */
-  readonly behind: readonly NodeId[];
-};
+  behind: Peers,
+});
+
+const ticket = text(40);
+const exact = { exact: true };
 
 /**
  * `ticket` names one search of the sender. `silent` lists the leaders that did not answer it, and `again` asks for a
  * sign of life.
  */
-export type GroupAsked = {
-  kind: 'GroupAsked';
-  ticket: string;
-  step: number;
-  profile: Profile;
-  silent: readonly NodeId[];
-  again: boolean;
-};
-export type GroupWithdrawn = { kind: 'GroupWithdrawn'; ticket: string };
+export type GroupAsked = Writable<typeof groupAsked.Type>;
+const groupAsked = defineMessage(
+  'GroupAsked',
+  { ticket, step: CountSchema, profile: Schema.Struct(profile), silent: Peers, again: Schema.Boolean },
+  ['ticket'],
+  exact,
+);
+
+export type GroupWithdrawn = Writable<typeof groupWithdrawn.Type>;
+const groupWithdrawn = defineMessage('GroupWithdrawn', { ticket }, ['ticket']);
+
 /** The leader is alive, and holds the request. */
-export type GroupPending = { kind: 'GroupPending'; ticket: string };
+export type GroupPending = Writable<typeof groupPending.Type>;
+const groupPending = defineMessage('GroupPending', { ticket }, ['ticket']);
+
 /** The sender does not hold the request: `leader`, which precedes it, is to be asked. */
-export type GroupRedirected = { kind: 'GroupRedirected'; ticket: string; leader: NodeId };
+export type GroupRedirected = Writable<typeof groupRedirected.Type>;
+const groupRedirected = defineMessage('GroupRedirected', { ticket, leader: NodeIdSchema }, ['ticket']);
+
 /** `others` are the peers that the next step expects beside those that the group names. */
-export type GroupFormed = { kind: 'GroupFormed'; ticket: string; group: Group; others: readonly NodeId[] };
-export type GroupRefused = {
-  kind: 'GroupRefused';
-  ticket: string;
-  reason: 'tooFew' | 'full' | 'behind';
-  /** With `behind`, the step at which the peer is expected; otherwise the step that it asked for. */
-  step: number;
-  /** With `behind`, the peers that are ahead; otherwise those that were ready for the step. */
-  ready: readonly NodeId[];
-  /** Expected peers that did not ask. */
-  missing: readonly NodeId[];
-};
+export type GroupFormed = Writable<typeof groupFormed.Type>;
+const groupFormed = defineMessage('GroupFormed', { ticket, group: GroupSchema, others: Peers }, ['ticket'], exact);
+
+export type GroupRefused = Writable<typeof groupRefused.Type>;
+const groupRefused = defineMessage(
+  'GroupRefused',
+  {
+    ticket,
+    reason: Schema.Literals(['tooFew', 'full', 'behind']),
+    /** With `behind`, the step at which the peer is expected; otherwise the step that it asked for. */
+    step: CountSchema,
+    /** With `behind`, the peers that are ahead; otherwise those that were ready for the step. */
+    ready: Peers,
+    /** Expected peers that did not ask. */
+    missing: Peers,
+  },
+  ['ticket'],
+);
+
 /** The sender leads, and has missed the receiver. */
-export type GroupOffered = { kind: 'GroupOffered' };
-
-export type MatchmakingMessage =
-  | GroupAsked
-  | GroupWithdrawn
-  | GroupPending
-  | GroupRedirected
-  | GroupFormed
-  | GroupRefused
-  | GroupOffered;
-
-const text = (lengthMax: number) => Schema.String.check(Schema.isMaxLength(lengthMax));
-const Amount = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1e18 }));
-const Peers = listOf(NodeIdSchema, peersMax);
-const profile = { bitsPerSecond: Amount, speed: Amount, samples: CountSchema, digest: text(64) };
-const members = listOf(Schema.Struct({ ...profile, peer: NodeIdSchema }), groupSizeMax);
-const ticket = text(40);
-const exact = { exact: true };
+export type GroupOffered = Writable<typeof groupOffered.Type>;
+const groupOffered = defineMessage('GroupOffered', {});
 
 export const matchmakingMessages = [
-  defineMessage(
-    'GroupAsked',
-    { ticket, step: CountSchema, profile: Schema.Struct(profile), silent: Peers, again: Schema.Boolean },
-    ['ticket'],
-    exact,
-  ),
-  defineMessage('GroupWithdrawn', { ticket }, ['ticket']),
-  defineMessage('GroupPending', { ticket }, ['ticket']),
-  defineMessage('GroupRedirected', { ticket, leader: NodeIdSchema }, ['ticket']),
-  defineMessage(
-    'GroupFormed',
-    { ticket, group: Schema.Struct({ id: text(100), step: CountSchema, members, behind: Peers }), others: Peers },
-    ['ticket'],
-    exact,
-  ),
-  defineMessage(
-    'GroupRefused',
-    { ticket, reason: Schema.Literals(['tooFew', 'full', 'behind']), step: CountSchema, ready: Peers, missing: Peers },
-    ['ticket'],
-  ),
-  defineMessage('GroupOffered', {}),
+  groupAsked,
+  groupWithdrawn,
+  groupPending,
+  groupRedirected,
+  groupFormed,
+  groupRefused,
+  groupOffered,
 ];
+export type MatchmakingMessage = Writable<MessageIn<typeof matchmakingMessages>>;
