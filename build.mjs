@@ -38,20 +38,15 @@ async function build() {
 }
 
 /**
- * Copies the examples and has them import the package by its name, so that they run wherever a user copies them. Node
- * reads no TypeScript inside node_modules, so an example that is run in place is loaded from `compiled`
- * (src/scenario/moved-modules.ts).
+ * Copies the examples. Node reads no TypeScript inside node_modules, so an example that is run in place is loaded from
+ * `compiled` (src/scenario/moved-modules.ts).
  */
 async function buildExamples(folder, compiled) {
   const { transform } = await import('esbuild');
   cpSync('examples', folder, { recursive: true });
   for (const name of readdirSync(folder, { recursive: true })) {
-    if (!name.endsWith('.ts')) continue;
-    const text = readFileSync(join(folder, name), 'utf8')
-      .replaceAll(/'(?:\.\.\/)+src\/index\.ts'/gu, "'orrery'")
-      .replaceAll(/'(?:\.\.\/)+src\/(?:testing\/(?=testing\.ts))?([^']+)\.ts'/gu, "'orrery/$1'");
-    writeFileSync(join(folder, name), text);
-    if (name.endsWith('.test.ts')) continue;
+    if (!name.endsWith('.ts') || name.endsWith('.test.ts')) continue;
+    const text = readFileSync(join(folder, name), 'utf8');
     const { code } = await transform(text.replaceAll(/((?:from|import) '\.[^']+)\.ts'/gu, "$1.js'"), { loader: 'ts' });
     mkdirSync(dirname(join(compiled, name)), { recursive: true });
     writeFileSync(join(compiled, name.replace(/\.ts$/u, '.js')), code);

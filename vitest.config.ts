@@ -8,6 +8,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { entrySources } from './test/support/entry-sources.ts';
 import { testSeed } from './test/support/seed.ts';
 import { testFiles } from './test/tiers/files.ts';
 import { CountingReporter } from './test/tiers/reporter.ts';
@@ -52,7 +53,10 @@ export default defineConfig({
         test: { name: 'shared', include: plain.filter((file) => !isLong(file)), isolate: false, ...loadedByNode },
       },
     ],
-    alias: [{ find: /^orrery$/u, replacement: fileURLToPath(new URL('src/index.ts', import.meta.url)) }],
+    alias: [...entrySources].map(([name, url]) => ({
+      find: new RegExp(`^${name}$`, 'u'),
+      replacement: fileURLToPath(url),
+    })),
     env: { ORRERY_TEST_SEED: String(testSeed) },
     setupFiles: ['test/tiers/setup.ts'],
     maxWorkers: 2,

@@ -13,15 +13,23 @@
  * A server leads one operation at a time and leaves other requests waiting. The model and its counts
  * are those of Stateright 0.31.0, examples/linearizable-register.rs: 544 states for two servers and two clients.
  */
-import * as Schema from 'effect/Schema';
-import { act, defineRole, roleSetup, send, type RoleEvent } from '../src/actors/define.ts';
-import { actorModel } from '../src/checker/actors/actor-model.ts';
-import { nodesOf } from '../src/checker/actors/system.ts';
-import { defineModel } from '../src/checker/model-file.ts';
-import { assert } from '../src/kernel/assert.ts';
-import type { Message, StartInput } from '../src/kernel/contract.ts';
-import { compareNodeIds, inIdOrder, type NodeId } from '../src/kernel/ids.ts';
-import { CountSchema, defineMessage, defineProtocol, NodeIdSchema } from '../src/protocols/define.ts';
+import {
+  act,
+  compareNodeIds,
+  Count,
+  defineMessage,
+  defineProtocol,
+  defineRole,
+  inIdOrder,
+  NodeId,
+  roleSetup,
+  Schema,
+  send,
+  type Message,
+  type RoleEvent,
+  type StartInput,
+} from 'orrery';
+import { actorModel, defineModel, nodesOf } from 'orrery/checker';
 import {
   HeldSchema,
   RequestSchema,
@@ -44,7 +52,7 @@ type AbdMessage =
   | { kind: 'Record'; request: string; version: Version; value: Held }
   | { kind: 'Recorded'; request: string };
 
-const VersionSchema = Schema.Struct({ count: CountSchema, writer: NodeIdSchema });
+const VersionSchema = Schema.Struct({ count: Count, writer: NodeId });
 const versioned = { request: RequestSchema, version: VersionSchema, value: HeldSchema };
 
 const abdProtocol = defineProtocol({
@@ -97,7 +105,7 @@ const majorityOf = ({ peers }: ServerContext): number => Math.floor((peers.lengt
 const toPeers = ({ peers }: ServerContext, message: Message) => peers.map((peer) => send(peer, message));
 
 function operationOf({ operation }: ServerContext): Operation {
-  assert(operation !== null, 'a server that leads has an operation');
+  if (operation === null) throw new Error('a server leads without an operation');
   return operation;
 }
 

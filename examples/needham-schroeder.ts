@@ -8,36 +8,35 @@
  * party-00 calls both others, and the intruder has the key of party-02. `orrery check examples/needham-schroeder.ts`
  * finds that it can pose as party-00 to party-01. With `--set fixed=true` it cannot.
  */
-import { Schema, protocol, type MessageOf } from 'orrery';
 import {
   act,
+  ActRefused,
+  agreement,
+  concatBytes,
+  defineAct,
   defineRole,
+  equalBytes,
+  honestPeersAgree,
+  observe,
+  protocol,
+  PublicKeySchema,
   reject,
   roleSetup,
-  send,
-  vault,
-  type IssuedCommand,
-  type RoleEvent,
-} from '../src/actors/define.ts';
-import { nodesOf } from '../src/checker/actors/system.ts';
-import { intruderModel } from '../src/checker/intruder/intruder-model.ts';
-import { defineModel } from '../src/checker/model-file.ts';
-import { ActRefused, defineAct, type ActContext } from '../src/crypto/acts.ts';
-import { scenarioKey } from '../src/crypto/scenario-keys.ts';
-import { concatBytes, equalBytes, toHex } from '../src/kernel/bytes.ts';
-import {
-  PublicKeySchema,
-  agreement,
-  claimAgreement,
-  claimSecret,
-  honestPeersAgree,
-  offerAgreement,
-  ownKey,
+  scenarioKey,
+  Schema,
   sealedSchema,
   secret,
   securityProperties,
-  securityRecords,
-} from '../src/protocols/security.ts';
+  securityObservations,
+  send,
+  toHex,
+  vault,
+  type ActContext,
+  type IssuedCommand,
+  type MessageOf,
+  type RoleEvent,
+} from 'orrery';
+import { defineModel, intruderModel, nodesOf } from 'orrery/checker';
 
 const needhamSchroeder = protocol('needham-schroeder', {
   messages: {
@@ -51,6 +50,7 @@ const needhamSchroeder = protocol('needham-schroeder', {
     },
     Confirm: { ephemeral: PublicKeySchema, sealed: sealedSchema([['nonce']]) },
   },
+  observations: securityObservations,
   options: { fixed: Schema.Boolean },
 });
 
@@ -149,11 +149,11 @@ const readers = {
 
 function* commandsOf(peer: string, { message, run, finished: side }: Said): Generator<IssuedCommand> {
   if (run !== undefined && side !== undefined) {
-    yield claimAgreement({ side, ...run });
+    yield observe('agreement-claimed', { side, ...run });
     // The protocol has no forward secrecy.
-    yield claimSecret({ secret: `nonce as ${side} with ${peer}`, peer: run.peer, destination: 2 });
+    yield observe('secret-claimed', { secret: `nonce as ${side} with ${peer}`, peer: run.peer, destination: 2 });
   }
-  if (run !== undefined && message !== undefined) yield offerAgreement(run);
+  if (run !== undefined && message !== undefined) yield observe('agreement-offered', run);
   if (message !== undefined) yield send(peer, message);
 }
 
@@ -167,7 +167,7 @@ function react({ self, calls, fixed }: Context, event: Event): IssuedCommand[] {
     return [vault(event.from, readers[event.type].call({ self, peer: event.from, fixed, box: event.message }))];
   if (event.type !== 'vaultDone') return event.type === 'vaultRefused' ? [reject(event.reason)] : [];
   return event.ticket === ''
-    ? [ownKey(event.results[0] as string)]
+    ? [observe('key-owned', { key: event.results[0] as string })]
     : [...commandsOf(event.ticket as string, event.results[0] as Said)];
 }
 
@@ -180,7 +180,6 @@ export const party = defineRole({
   knows: ['party'],
   tasks: [],
   acts: [loadKey, call, ...Object.values(readers)],
-  records: securityRecords,
   phrases: securityProperties,
   machine: roleSetup<Context, Event>().createMachine({
     id: 'party',

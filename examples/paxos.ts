@@ -16,15 +16,23 @@
  * and its counts are those of Stateright 0.31.0, examples/paxos.rs: 16,668 states for three servers
  * and two clients.
  */
-import * as Schema from 'effect/Schema';
-import { act, defineRole, roleSetup, send, type RoleEvent } from '../src/actors/define.ts';
-import { actorModel } from '../src/checker/actors/actor-model.ts';
-import { nodesOf } from '../src/checker/actors/system.ts';
-import { defineModel } from '../src/checker/model-file.ts';
-import { present } from '../src/kernel/assert.ts';
-import type { Message, StartInput } from '../src/kernel/contract.ts';
-import { compareNodeIds, inIdOrder, type NodeId } from '../src/kernel/ids.ts';
-import { CountSchema, defineMessage, defineProtocol, NodeIdSchema } from '../src/protocols/define.ts';
+import {
+  act,
+  compareNodeIds,
+  Count,
+  defineMessage,
+  defineProtocol,
+  defineRole,
+  inIdOrder,
+  NodeId,
+  roleSetup,
+  Schema,
+  send,
+  type Message,
+  type RoleEvent,
+  type StartInput,
+} from 'orrery';
+import { actorModel, defineModel, nodesOf } from 'orrery/checker';
 import {
   RequestSchema,
   registerClient,
@@ -48,9 +56,9 @@ type PaxosMessage =
   | { kind: 'Accepted'; round: number; leader: NodeId }
   | { kind: 'Decided'; round: number; leader: NodeId; proposal: Proposal };
 
-const ballotFields = { round: CountSchema, leader: NodeIdSchema };
+const ballotFields = { round: Count, leader: NodeId };
 const ballotKey = ['round', 'leader'];
-const ProposalSchema = Schema.Struct({ request: RequestSchema, client: NodeIdSchema, value: Schema.String });
+const ProposalSchema = Schema.Struct({ request: RequestSchema, client: NodeId, value: Schema.String });
 const AcceptedSchema = Schema.Struct({ ballot: Schema.Struct(ballotFields), proposal: ProposalSchema });
 
 const paxosProtocol = defineProtocol({
@@ -74,6 +82,11 @@ const paxosProtocol = defineProtocol({
 
 function compareBallots(a: Ballot, b: Ballot): number {
   return a.round - b.round || compareNodeIds(a.leader, b.leader);
+}
+
+function present<Value>(value: Value | null, what: string): Value {
+  if (value === null) throw new Error(`${what} is missing`);
+  return value;
 }
 
 // The server.

@@ -5,13 +5,24 @@
  * Client number c puts its letter at server c and gets from server c + 1, counted round the servers, and
  * asks no server twice. It is the client of Stateright's register examples, so that counts can be compared.
  */
-import * as Schema from 'effect/Schema';
-import { act, defineRole, record, roleSetup, send, type RoleDefinition, type RoleEvent } from '../src/actors/define.ts';
-import { linearizableProperty, operationInvoked, operationReturned } from '../src/checker/linearizable-property.ts';
-import type { StartInput } from '../src/kernel/contract.ts';
-import type { NodeId } from '../src/kernel/ids.ts';
-import { satisfied, unmet, type Property } from '../src/kernel/properties.ts';
-import { defineMessage, defineProtocol } from '../src/protocols/define.ts';
+import {
+  act,
+  defineMessage,
+  defineProtocol,
+  defineRole,
+  observe,
+  roleSetup,
+  satisfied,
+  Schema,
+  send,
+  unmet,
+  type NodeId,
+  type Property,
+  type RoleDefinition,
+  type RoleEvent,
+  type StartInput,
+} from 'orrery';
+import { linearizableProperty, operationInvoked, operationReturned } from 'orrery/checker';
 
 // Words.
 
@@ -97,7 +108,7 @@ function begin(context: ClientContext, operation: Operation) {
     operation.kind === 'write' ? { kind: 'Put', request, value: operation.value } : { kind: 'Get', request };
   return {
     context: { operations: begun.operations },
-    commands: [record(operationInvoked, { operation }), send(server, message)],
+    commands: [observe(operationInvoked, { operation }), send(server, message)],
   };
 }
 
@@ -108,7 +119,7 @@ const put = act<ClientContext, ClientEvent>(({ context }) =>
 const get = act<ClientContext, ClientEvent>(({ context }) => begin(context, { kind: 'read' }));
 
 const noteResult = act<ClientContext, ClientEvent>(({ event }) => ({
-  commands: [record(operationReturned, { result: event.type === 'GetDone' ? event.message.value : null })],
+  commands: [observe(operationReturned, { result: event.type === 'GetDone' ? event.message.value : null })],
 }));
 
 function clientChart(servers: string) {

@@ -6,10 +6,8 @@
  * `orrery check examples/single-copy-register.ts --set servers=2` finds it in four deliveries.
  * The model and its counts are those of Stateright 0.31.0, examples/single-copy-register.rs.
  */
-import { act, defineRole, roleSetup, send, type RoleEvent } from '../src/actors/define.ts';
-import { actorModel } from '../src/checker/actors/actor-model.ts';
-import { nodesOf } from '../src/checker/actors/system.ts';
-import { defineModel } from '../src/checker/model-file.ts';
+import { act, defineRole, roleSetup, send, type RoleEvent } from 'orrery';
+import { actorModel, defineModel, nodesOf } from 'orrery/checker';
 import {
   registerClient,
   registerProperties,

@@ -16,8 +16,14 @@
  * 8,832 for five. Termination is not checked: without the coordinator no manager
  * decides anything, and that is what the protocol is known for.
  */
-import { defineModel } from '../src/checker/model-file.ts';
-import type { ActionGroup, Model, ModelProperty, Reduction, Symmetry } from '../src/checker/model.ts';
+import {
+  defineModel,
+  type ActionGroup,
+  type Model,
+  type ModelProperty,
+  type Reduction,
+  type Symmetry,
+} from 'orrery/checker';
 
 /** How far a manager is. Once it is prepared, the decision is no longer its own. */
 const stages = ['working', 'prepared', 'committed', 'aborted'] as const;

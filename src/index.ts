@@ -1,40 +1,59 @@
 /**
- * What `import { … } from 'orrery'` gives; docs/guides/roles.md shows each in use. Helpers for tests are in
- * `orrery/testing`.
+ * Protocols, roles, properties, adversaries and faults of your own. Most roles need only `protocol` and `role`.
+ *
+ * @module orrery
  */
 
-// Protocols, roles, properties and adversaries.
-export { protocol, type MessageOf, type Protocol } from './actors/handlers/protocol.ts';
-export { role } from './actors/handlers/role.ts';
+// Protocols and roles
+export { protocol, type MessageOf, type Protocol, type ProtocolParts } from './actors/handlers/protocol.ts';
+export { role, type RoleParts } from './actors/handlers/role.ts';
 export type { RoleNode } from './actors/handlers/node.ts';
 export { replica } from './actors/handlers/replica.ts';
-export { always, eventually, sometimes } from './actors/handlers/property.ts';
-export { irrelevant, violated, type Fact, type Property } from './kernel/properties.ts';
-export { defineAdversary } from './actors/adversaries/define.ts';
 export type { TaskDefinition } from './kernel/tasks.ts';
 
-// Fields of messages, observations and options.
+// Fields of messages, observations and options
 export { Count, Duration, NodeId, Schema, Share, withDefault } from './actors/handlers/fields.ts';
 
-// Roles that write their own chart.
+// Properties
+export { always, eventually, sometimes } from './actors/handlers/property.ts';
+export { factOf, irrelevant, satisfied, unmet, violated, type Fact, type Property } from './kernel/properties.ts';
+
+// Adversaries and faults
+export { defineAdversary } from './actors/adversaries/define.ts';
+export { defineFault } from './faults/define.ts';
+export type { Selection } from './faults/faults.ts';
+export { addFaultKind } from './faults/registry.ts';
+export { selectorWordsOf } from './faults/selector-words.ts';
+
+// Roles with their own chart
+export { defineRole, roleSetup, raise, stampOf, type RoleDefinition, type RoleEvent } from './actors/define.ts';
+export { stepActions, type EventOf } from './actors/step-actions.ts';
+export { Step } from './kernel/step.ts';
+export type { Message, StartInput } from './kernel/contract.ts';
+export { choose, uniform } from './kernel/draws.ts';
+export { defineMessage, defineProtocol } from './protocols/define.ts';
+
+// Actions that return commands
 export {
   act,
   answer,
   compute,
   decline,
-  defineRole,
   observe,
-  raise,
   reject,
-  roleSetup,
   save,
   send,
   vault,
-  type RoleDefinition,
-  type RoleEvent,
+  type Effects,
+  type IssuedCommand,
 } from './actors/define.ts';
 
-// Secrets (docs/guides/vault.md).
+// Raft in a chart
+export { raftParts } from './actors/raft/raft-parts.ts';
+export { replicaChart } from './actors/raft/replica.ts';
+export { replicated } from './protocols/raft/state-machine.ts';
+
+// Secrets
 export {
   ActRefused,
   defineAct,
@@ -46,7 +65,7 @@ export {
 export { privateHandle, sessionHandle, type PrivateRef } from './kernel/vault.ts';
 export { PrivateRefSchema as Private } from './protocols/define.ts';
 
-// What the checker's intruder attacks (docs/guides/intruder.md).
+// Protocols that the intruder attacks
 export { scenarioKey } from './crypto/scenario-keys.ts';
 export {
   MacSchema,
@@ -60,9 +79,15 @@ export {
   sealedSchema,
   secret,
   securityObservations,
+  securityProperties,
 } from './protocols/security.ts';
 
-// Learning: models, strategies and aggregation rules, with arithmetic that is the same on every engine.
+// Order and bytes
+export { compareNodeIds, inIdOrder } from './kernel/ids.ts';
+export { concatBytes, equalBytes, toHex } from './kernel/bytes.ts';
+export { encode } from './kernel/codec.ts';
+
+// Also in orrery/ml
 export { defineTrainable, type Batch, type Prediction, type Trainable, type Weights } from './ml/models/own-model.ts';
 export { defineStrategy } from './ml/strategies/definition.ts';
 export type { OwnRule, OwnRuleContext } from './ml/rules/own-rule.ts';

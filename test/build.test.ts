@@ -7,14 +7,14 @@ import { temporaryFolder } from './support/temporary-folder.ts';
 import { repositoryRoot } from './tidy/sources.ts';
 
 const packing = { npm_package_resolved: '/somewhere' };
+const example = "import {\n  size,\n} from './own.ts';\nexport const members: number = size;\n";
 
 function checkout(): string {
   const folder = temporaryFolder();
   const files = {
     'node_modules/typescript/bin/tsc': "require('node:fs').mkdirSync('dist', { recursive: true });",
     'tools/release/finish-build.ts': '',
-    'examples/ring/ring.ts':
-      "import { act } from '../../src/actors/define.ts';\nimport { runScenario } from '../../src/testing/testing.ts';\nimport './own.ts';",
+    'examples/ring/ring.ts': example,
   };
   for (const [path, text] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -45,15 +45,12 @@ test.each([
   expect(existsSync(join(folder, 'dist'))).toBe(builds);
 });
 
-test('examples import the package by its name', () => {
+test('an example is shipped as it is written, and compiled for use in place', () => {
   const folder = checkout();
   expect(build(folder, {}).status).toBe(0);
-  const [actors, testing, own] = readFileSync(join(folder, 'dist', 'examples', 'ring', 'ring.ts'), 'utf8').split('\n');
-  expect([actors, testing, own]).toEqual([
-    "import { act } from 'orrery/actors/define';",
-    "import { runScenario } from 'orrery/testing';",
-    "import './own.ts';",
-  ]);
+  const built = (path: string): string => readFileSync(join(folder, 'dist', path), 'utf8');
+  expect(built('examples/ring/ring.ts')).toBe(example);
+  expect(built('compiled-examples/ring/ring.js')).toMatch(/from "\.\/own\.js";\s+export const members = size;/u);
 });
 
 test('without development dependencies an install in the checkout succeeds, and a build says what is missing', () => {

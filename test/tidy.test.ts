@@ -76,16 +76,11 @@ test('files have sizes, names and contents that a reader can live with', () => {
 
 test('every file of src is reached from the command line, and every file of the page from its beginning', () => {
   const testing = [...sources.keys()].filter((path) => path.startsWith('src/testing/'));
-  // What models of systems import, and former import paths (package.json, exports).
+  // What models of systems import, and former import paths (src/former-paths.txt).
   const formerPlaces = [...sources.keys()].filter(
     (path) => path.startsWith('src/worlds/') || path.endsWith('/former-names.ts'),
   );
-  const models = [
-    'src/checker/linearizable-property.ts',
-    'src/checker/model-file.ts',
-    'src/checker/intruder/intruder-model.ts',
-    ...formerPlaces,
-  ];
+  const models = ['src/checker.ts', 'src/ml.ts', ...formerPlaces];
   // What roles of others import, and lists of what ships.
   const roles = [
     'src/index.ts',

@@ -3,8 +3,8 @@
  * falls silent for a whole state, comes late, sends any plausible call out of turn, skips steps, and uses amounts from
  * one token to beyond 2^53.
  */
-import { beaconCall, callsAbout, consentCall, secretOf } from '../../examples/market/calls.ts';
-import { committedIn, firstModel, modelOf, stepsMost, terms, work } from '../../examples/market/work.ts';
+import { beaconCall, callsAbout, consentCall, secretOf } from '../../src/apps/market/models/market/calls.ts';
+import { committedIn, firstModel, modelOf, stepsMost, terms, work } from '../../src/apps/market/models/market/work.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import { fromBigInt, type Unsigned } from '../../src/kernel/integers.ts';
 import { entryAt, type Key } from '../../src/protocols/chain/ledger/entries.ts';

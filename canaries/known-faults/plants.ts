@@ -1,5 +1,11 @@
 /** The thirty known faults (docs/guides/known-faults.md). No role and no property knows which of them is planted. */
-import { altered, lifeCyclePlants, onBooks, withCalls, withParameters } from '../../examples/market/plants.ts';
+import {
+  altered,
+  lifeCyclePlants,
+  onBooks,
+  withCalls,
+  withParameters,
+} from '../../src/apps/market/models/market/plants.ts';
 import { fromHex } from '../../src/kernel/bytes.ts';
 import { fromBigInt, toBigInt } from '../../src/kernel/integers.ts';
 import { least, shareOf } from '../../src/protocols/chain/ledger/amounts.ts';

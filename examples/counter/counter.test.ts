@@ -9,7 +9,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as fc from 'fast-check';
-import { afterAll, describe, expect, it } from 'vitest';
 import {
   actorHarness,
   assertScenario,
@@ -19,7 +18,8 @@ import {
   modelTest,
   type HistoryEvent,
   type ModelStep,
-} from '../../src/testing/testing.ts';
+} from 'orrery/testing';
+import { afterAll, describe, expect, it } from 'vitest';
 import { counter, counterClient, counterProtocol, hastyCounter } from './counter.ts';
 
 const scenario = fileURLToPath(new URL('./counting.yaml', import.meta.url));

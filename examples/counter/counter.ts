@@ -8,22 +8,28 @@
  *
  * In order: messages, properties, the two charts, and the roles. docs/guides/testing.md tests it.
  */
-import * as Schema from 'effect/Schema';
 import {
   act,
+  Count,
+  defineMessage,
+  defineProtocol,
   defineRole,
-  record,
+  Duration,
+  factOf,
+  observe,
   reject,
   roleSetup,
+  satisfied,
   save,
+  Schema,
   send,
+  violated,
+  withDefault,
   type IssuedCommand,
+  type NodeId,
+  type Property,
   type RoleEvent,
-} from '../../src/actors/define.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import { factOf, satisfied, violated, type Property } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { DurationUs, withDefault } from '../../src/protocols/quantities.ts';
+} from 'orrery';
 
 // Words.
 
@@ -36,7 +42,7 @@ const section = {
   about: 'Clients that count on a counter.',
   schema: Schema.Struct({
     increments: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 10_000 })), 3),
-    repeatAfter: withDefault(DurationUs, '300ms'),
+    repeatAfter: withDefault(Duration, '300ms'),
   }),
 };
 
@@ -82,11 +88,8 @@ export const counterProtocol = defineProtocol({
   transport: 'stream',
   tolerates: { crash: 'all: a restarted node continues', byzantine: 'none' },
   messages: [
-    defineMessage('IncrementAsked', { life: CountSchema, request: CountSchema }, ['life', 'request']),
-    defineMessage('IncrementAnswered', { life: CountSchema, request: CountSchema, total: CountSchema }, [
-      'life',
-      'request',
-    ]),
+    defineMessage('IncrementAsked', { life: Count, request: Count }, ['life', 'request']),
+    defineMessage('IncrementAnswered', { life: Count, request: Count, total: Count }, ['life', 'request']),
   ],
   records: {
     'increment-asked': 'a client asked for an increment',
@@ -195,19 +198,19 @@ const askNext = act<ClientContext, ClientEvent>(({ context }) => {
   const request = context.request + 1;
   return {
     context: { request },
-    commands: [record('increment-asked', { life: context.life, request }), ask(context, request)],
+    commands: [observe('increment-asked', { life: context.life, request }), ask(context, request)],
   };
 });
 const askAgain = act<ClientContext, ClientEvent>(({ context }) => ({
   commands: [
-    record('increment-repeated', { life: context.life, request: context.request }),
+    observe('increment-repeated', { life: context.life, request: context.request }),
     ask(context, context.request),
   ],
 }));
 const noteAnswer = act<ClientContext, ClientEvent>(({ event }) => {
   if (event.type !== 'IncrementAnswered') return {};
   const { life, request, total } = event.message;
-  return { commands: [record('increment-answered', { life, request, total })] };
+  return { commands: [observe('increment-answered', { life, request, total })] };
 });
 
 export const counterClient = defineRole({

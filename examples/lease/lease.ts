@@ -7,14 +7,31 @@
  * keeper makes the classic mistake: it lends before its save is acknowledged, and a crash in between
  * makes it lend the same number again. docs/guides/why.md asks why.
  */
-import * as Schema from 'effect/Schema';
-import { act, defineRole, record, roleSetup, save, send, stampOf, type RoleEvent } from '../../src/actors/define.ts';
-import type { StartInput } from '../../src/kernel/contract.ts';
-import { choose, uniform } from '../../src/kernel/draws.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated, type Property } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { DurationUs, withDefault } from '../../src/protocols/quantities.ts';
+import {
+  act,
+  choose,
+  Count,
+  defineMessage,
+  defineProtocol,
+  defineRole,
+  Duration,
+  factOf,
+  irrelevant,
+  observe,
+  roleSetup,
+  satisfied,
+  save,
+  Schema,
+  send,
+  stampOf,
+  uniform,
+  violated,
+  withDefault,
+  type NodeId,
+  type Property,
+  type RoleEvent,
+  type StartInput,
+} from 'orrery';
 
 // Words.
 
@@ -38,9 +55,9 @@ const section = {
   about: 'One lease that goes from hand to hand.',
   schema: Schema.Struct({
     leases: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100_000 })), 20),
-    holdFor: withDefault(DurationUs, '200ms'),
-    lendFor: withDefault(DurationUs, '2s'),
-    chatEvery: withDefault(DurationUs, '100ms'),
+    holdFor: withDefault(Duration, '200ms'),
+    lendFor: withDefault(Duration, '2s'),
+    chatEvery: withDefault(Duration, '100ms'),
     answer: withDefault(Schema.Literals(['afterSaving', 'beforeSaving']), 'afterSaving'),
   }),
 };
@@ -107,11 +124,11 @@ const protocol = defineProtocol({
   transport: 'stream',
   tolerates: { crash: 'all, for as long as disks keep what they acknowledged', byzantine: 'none' },
   messages: [
-    defineMessage('LeaseAsked', { attempt: CountSchema }, ['attempt']),
-    defineMessage('LeaseLent', { lease: CountSchema }, ['lease']),
-    defineMessage('LeaseRefused', { attempt: CountSchema }, ['attempt']),
-    defineMessage('LeaseReturned', { lease: CountSchema }, ['lease']),
-    defineMessage('Chatted', { turn: CountSchema }, ['turn']),
+    defineMessage('LeaseAsked', { attempt: Count }, ['attempt']),
+    defineMessage('LeaseLent', { lease: Count }, ['lease']),
+    defineMessage('LeaseRefused', { attempt: Count }, ['attempt']),
+    defineMessage('LeaseReturned', { lease: Count }, ['lease']),
+    defineMessage('Chatted', { turn: Count }, ['turn']),
   ],
   records: {
     'lease-lent': 'the keeper decided to lend',
@@ -149,7 +166,7 @@ const lend = act<KeeperContext, KeeperEvent>(({ context, event }) => {
   const lent = send(event.from, { kind: 'LeaseLent', lease });
   const early = context.options.answer === 'beforeSaving' ? [lent] : [];
   const kept = save('lease', { lease, borrower: event.from }, `lend lease=${lease}`);
-  return { context: { lease, borrower: event.from }, commands: [record('lease-lent', { lease }), kept, ...early] };
+  return { context: { lease, borrower: event.from }, commands: [observe('lease-lent', { lease }), kept, ...early] };
 });
 
 const handOver = act<KeeperContext, KeeperEvent>(({ context: { lease, borrower, options } }) => ({
@@ -168,7 +185,7 @@ const takeBack = act<KeeperContext, KeeperEvent>(({ context: { lease } }) => ({
 }));
 
 const sayOver = act<KeeperContext, KeeperEvent>(({ context: { lease } }) => ({
-  commands: [record('leases-over', { lease })],
+  commands: [observe('leases-over', { lease })],
 }));
 
 const keeperChart = roleSetup<KeeperContext, KeeperEvent>()
@@ -241,17 +258,17 @@ const ask = act<BorrowerContext, BorrowerEvent>(({ context }) => {
 const hold = act<BorrowerContext, BorrowerEvent>(({ event }) => {
   if (event.type !== 'LeaseLent') return {};
   const { lease } = event.message;
-  return { context: { lease }, commands: [record('lease-held', { lease })] };
+  return { context: { lease }, commands: [observe('lease-held', { lease })] };
 });
 
 const giveBack = act<BorrowerContext, BorrowerEvent>(({ context }) => ({
   commands: [
-    record('lease-returned', { lease: context.lease }),
+    observe('lease-returned', { lease: context.lease }),
     send(context.keeper, { kind: 'LeaseReturned', lease: context.lease }),
   ],
 }));
 
-const sayRefused = act<BorrowerContext, BorrowerEvent>(() => ({ commands: [record('lease-refused', {})] }));
+const sayRefused = act<BorrowerContext, BorrowerEvent>(() => ({ commands: [observe('lease-refused', {})] }));
 
 const chat = act<BorrowerContext, BorrowerEvent>(({ context, event }) => {
   const turn = context.turn + 1;

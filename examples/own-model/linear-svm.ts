@@ -1,10 +1,5 @@
 /** A model of one's own: a linear support vector machine, one class against the rest, with the squared hinge loss. */
-import {
-  defineTrainable,
-  type Batch,
-  type Prediction,
-  type Weights,
-} from '../../src/protocols/learning/training/model.ts';
+import { defineTrainable, type Batch, type Prediction, type Weights } from 'orrery/ml';
 
 /** `slopes` is the gradient of the loss by the predictions. */
 function forward(

@@ -10,24 +10,33 @@
  * It is the load of the benchmarks and the framework's first user, of which the framework knows
  * nothing.
  */
-import * as Schema from 'effect/Schema';
 import {
   act,
+  Count,
+  defineMessage,
+  defineProtocol,
   defineRole,
-  record,
+  Duration,
+  factOf,
+  inIdOrder,
+  irrelevant,
+  observe,
   reject,
   roleSetup,
+  satisfied,
+  Schema,
   send,
+  uniform,
+  unmet,
+  violated,
+  withDefault,
   type Effects,
   type IssuedCommand,
+  type NodeId,
+  type Property,
   type RoleEvent,
-} from '../../src/actors/define.ts';
-import type { StartInput } from '../../src/kernel/contract.ts';
-import { uniform } from '../../src/kernel/draws.ts';
-import { inIdOrder, type NodeId } from '../../src/kernel/ids.ts';
-import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol } from '../../src/protocols/define.ts';
-import { DurationUs, withDefault } from '../../src/protocols/quantities.ts';
+  type StartInput,
+} from 'orrery';
 
 // Words.
 
@@ -45,8 +54,8 @@ const BodySchema = Schema.Uint8Array.check(
 );
 
 const messages = [
-  defineMessage('TokenPassed', { turn: CountSchema, token: CountSchema, hop: CountSchema, body: BodySchema }, ['turn']),
-  defineMessage('TokenAcknowledged', { turn: CountSchema }, ['turn']),
+  defineMessage('TokenPassed', { turn: Count, token: Count, hop: Count, body: BodySchema }, ['turn']),
+  defineMessage('TokenAcknowledged', { turn: Count }, ['turn']),
 ];
 
 /** What a scenario sets under `ring`. */
@@ -56,7 +65,7 @@ const section = {
   schema: Schema.Struct({
     tokens: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100_000 })), 1),
     laps: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 })), 3),
-    repeatAfter: withDefault(DurationUs, '200ms'),
+    repeatAfter: withDefault(Duration, '200ms'),
   }),
   sizes: ['tokens', 'laps'],
 };
@@ -183,7 +192,7 @@ const take = act<RingContext, RingEvent>(({ context, event }) => {
   const { turn, token, hop } = event.message;
   const acknowledge = send(event.from, { kind: 'TokenAcknowledged', turn });
   if (turn <= context.taken) return { commands: [acknowledge] };
-  const commands = [acknowledge, record('token-taken', { token, hop })];
+  const commands = [acknowledge, observe('token-taken', { token, hop })];
   if (hop >= context.members * context.laps) return bringHome(context, turn, token, commands);
   const carried = { token, hop };
   if (context.inHand !== null) return { context: { taken: turn, waiting: [...context.waiting, carried] }, commands };
@@ -199,8 +208,8 @@ function bringHome(
   commands: readonly IssuedCommand[],
 ): Effects<RingContext> {
   const home = context.home + 1;
-  const told = [...commands, record('token-home', { token })];
-  if (home === context.tokens) told.push(record('ring-complete', { tokens: home }));
+  const told = [...commands, observe('token-home', { token })];
+  if (home === context.tokens) told.push(observe('ring-complete', { tokens: home }));
   return { context: { taken: turn, home }, commands: told };
 }
 
@@ -217,7 +226,7 @@ const repeat = act<RingContext, RingEvent>(({ context }) => {
   if (inHand === null) return {};
   return {
     context: { repeats: context.repeats + 1 },
-    commands: [record('token-repeated', { token: inHand.token, hop: inHand.hop }), passing(next, passed, inHand)],
+    commands: [observe('token-repeated', { token: inHand.token, hop: inHand.hop }), passing(next, passed, inHand)],
   };
 });
 

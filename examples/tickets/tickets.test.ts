@@ -3,8 +3,8 @@
  */
 import { fileURLToPath } from 'node:url';
 import * as fc from 'fast-check';
+import { assertScenario, runScenario } from 'orrery/testing';
 import { expect, it } from 'vitest';
-import { assertScenario, runScenario } from '../../src/testing/testing.ts';
 import { hastyOffice } from './tickets.ts';
 
 const scenario = fileURLToPath(new URL('./leader-dies.yaml', import.meta.url));

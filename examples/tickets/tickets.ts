@@ -8,17 +8,28 @@
  * In order: the book, the properties, the offices, the buyers. It is the shortest way to consensus
  * in a protocol of one's own.
  */
-import * as Schema from 'effect/Schema';
-import { act, defineRole, record, roleSetup, send, type RoleEvent } from '../../src/actors/define.ts';
-import { replicaChart } from '../../src/actors/raft/replica.ts';
-import { seatPoints } from '../../src/actors/raft/seat.ts';
-import type { NodeId } from '../../src/kernel/ids.ts';
-import { factOf, satisfied, violated, type Property } from '../../src/kernel/properties.ts';
-import { CountSchema, defineMessage, defineProtocol, NodeIdSchema } from '../../src/protocols/define.ts';
-import { DurationUs, withDefault } from '../../src/protocols/quantities.ts';
-import { raftInvariants, raftObservations, raftPhrases } from '../../src/protocols/raft/invariants.ts';
-import { raftOptionFields } from '../../src/protocols/raft/options.ts';
-import { replicated } from '../../src/protocols/raft/state-machine.ts';
+import {
+  act,
+  Count,
+  defineMessage,
+  defineProtocol,
+  defineRole,
+  Duration,
+  factOf,
+  NodeId,
+  observe,
+  raftParts,
+  replicaChart,
+  replicated,
+  roleSetup,
+  satisfied,
+  Schema,
+  send,
+  violated,
+  withDefault,
+  type Property,
+  type RoleEvent,
+} from 'orrery';
 
 // The book.
 
@@ -29,14 +40,14 @@ type Book = {
   readonly sold: { readonly [who: string]: { readonly request: number; readonly ticket: number } };
 };
 
-const sale = { buyer: NodeIdSchema, life: CountSchema, request: CountSchema };
+const sale = { buyer: NodeId, life: Count, request: Count };
 const whoOf = ({ buyer, life }: Sale): string => `${buyer} in life ${life}`;
 
 const book = replicated<Sale, Book>({
   command: Schema.Struct(sale),
   state: Schema.Struct({
-    last: CountSchema,
-    sold: Schema.Record(Schema.String, Schema.Struct({ request: CountSchema, ticket: CountSchema })),
+    last: Count,
+    sold: Schema.Record(Schema.String, Schema.Struct({ request: Count, ticket: Count })),
   }),
   start: { last: 0, sold: {} },
   apply({ last, sold }, wanted) {
@@ -75,20 +86,20 @@ export const ticketProtocol = defineProtocol({
   messages: [
     ...book.messages,
     defineMessage('TicketWanted', sale, ['life', 'request']),
-    defineMessage('TicketSold', { life: CountSchema, request: CountSchema, ticket: CountSchema }, ['life', 'request']),
+    defineMessage('TicketSold', { life: Count, request: Count, ticket: Count }, ['life', 'request']),
   ],
-  records: { ...raftObservations, 'ticket-bought': 'a buyer was given a ticket' },
+  records: { ...raftParts.observations, 'ticket-bought': 'a buyer was given a ticket' },
   section: {
     key: 'tickets',
     about: 'A ticket machine at several offices.',
     schema: Schema.Struct({
-      ...raftOptionFields,
+      ...raftParts.options,
       each: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 })), 10),
-      repeatAfter: withDefault(DurationUs, '500ms'),
+      repeatAfter: withDefault(Duration, '500ms'),
     }),
   },
-  invariants: [...raftInvariants, eachTicketOnce],
-  phrases: raftPhrases,
+  invariants: [...raftParts.invariants, eachTicketOnce],
+  phrases: raftParts.phrases,
   measures: [],
 });
 
@@ -105,7 +116,7 @@ const officeWith = (machine: typeof book) =>
     knows: ['ticket-office'],
     tasks: [],
     ticks: true,
-    buggifyPoints: seatPoints,
+    buggifyPoints: raftParts.buggifyPoints,
     machine: replicaChart<Sale, Book, Wanted>({
       machine,
       section: 'tickets',
@@ -147,7 +158,7 @@ const ask = act<BuyerContext, BuyerEvent>(({ context: { self: buyer, life, reque
 const take = act<BuyerContext, BuyerEvent>(({ context, event }) => {
   if (event.type !== 'TicketSold') return {};
   const { life, request, ticket } = event.message;
-  return { context: { request: context.request + 1 }, commands: [record('ticket-bought', { life, request, ticket })] };
+  return { context: { request: context.request + 1 }, commands: [observe('ticket-bought', { life, request, ticket })] };
 });
 
 export const ticketBuyer = defineRole({

@@ -8,7 +8,7 @@ export function formerPaths(): ReadonlyMap<string, string> {
   if (table !== undefined) return table;
   const text = readFileSync(new URL('../former-paths.txt', import.meta.url), 'utf8');
   const rows = text.matchAll(/^(orrery\/\S+) +src\/(\S+)\.ts$/gmu);
-  table = new Map(rows.map(([, path, module]) => [path!, module!]));
+  table = new Map(Array.from(rows, ([, path, module]) => [path!, module!]));
   return table;
 }
 

@@ -1,7 +1,6 @@
 /** Whole runs with models of one's own: the layers of docs/learning/models.md, and the file of examples/own-model. */
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
 import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -13,10 +12,7 @@ const shipped = (path: string): string => readFileSync(join(repositoryRoot, path
 const documented = [...shipped('docs/learning/models.md').matchAll(/```yaml\n(?<text>[^`]*)\n```/gu)].map(
   (found) => found.groups!['text']!,
 );
-const svm = shipped('examples/own-model/linear-svm.ts').replaceAll(
-  '../../src',
-  pathToFileURL(join(repositoryRoot, 'src')).href,
-);
+const svm = shipped('examples/own-model/linear-svm.ts');
 const stored = (folder: string): string => join(folder, 'runs', 'small', '1');
 
 /** A scenario over 240 rows of two small integers, and what `label` makes of them. */

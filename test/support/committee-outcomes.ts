@@ -1,8 +1,8 @@
 /** What a small committee can come to, explored whole: for comparisons of the networks that a proof may assume. */
-import type { CommitteeBounds, Network } from '../../examples/round-commit/actions.ts';
-import { Committee, type State } from '../../examples/round-commit/committee.ts';
-import { keyOfMemory } from '../../examples/round-commit/memories.ts';
-import { canonicalSeat, firstSeat } from '../../examples/round-commit/seat.ts';
+import type { CommitteeBounds, Network } from '../../src/apps/learning/models/round-commit/actions.ts';
+import { Committee, type State } from '../../src/apps/learning/models/round-commit/committee.ts';
+import { keyOfMemory } from '../../src/apps/learning/models/round-commit/memories.ts';
+import { canonicalSeat, firstSeat } from '../../src/apps/learning/models/round-commit/seat.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';

@@ -1,6 +1,12 @@
-/** Checks of examples/round-commit, where else they begin, and the bugs that they must find. */
-import { roundCommit, type Alterations, type RoundCommitValues } from '../../examples/round-commit.ts';
-import { blobOf, modelNumber, roundCommand, type Plant, type SeatOptions } from '../../examples/round-commit/seat.ts';
+/** Checks of src/apps/learning/models/round-commit, where else they begin, and the bugs that they must find. */
+import { roundCommit, type Alterations, type RoundCommitValues } from '../../src/apps/learning/models/round-commit.ts';
+import {
+  blobOf,
+  modelNumber,
+  roundCommand,
+  type Plant,
+  type SeatOptions,
+} from '../../src/apps/learning/models/round-commit/seat.ts';
 import { wholeExploration } from '../../src/checker/exploration.ts';
 import { ModelCheck } from '../../src/checker/model-check.ts';
 import { turnOf, type HeldEntry, type Outcome } from '../../src/protocols/learning/round-commit/committee.ts';

@@ -16,7 +16,7 @@ import {
   type Reaction,
   type Seat,
   type SeatOptions,
-} from '../../examples/round-commit/seat.ts';
+} from '../../src/apps/learning/models/round-commit/seat.ts';
 import { assert } from '../../src/kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
 import type { SaveCommand } from '../../src/kernel/contract.ts';

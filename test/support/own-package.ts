@@ -1,9 +1,8 @@
 /**
- * Resolves `orrery` to the sources in tests that Node loads by itself, as the alias of vitest.config.ts does in the
- * others.
+ * Resolves the package's entry points to their sources in tests that Node loads by itself, as the aliases of
+ * vitest.config.ts do in the others.
  */
 import { registerHooks } from 'node:module';
+import { entrySources } from './entry-sources.ts';
 
-const index = new URL('../../src/index.ts', import.meta.url).href;
-
-registerHooks({ resolve: (specifier, context, next) => next(specifier === 'orrery' ? index : specifier, context) });
+registerHooks({ resolve: (specifier, context, next) => next(entrySources.get(specifier) ?? specifier, context) });

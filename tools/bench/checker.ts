@@ -6,11 +6,10 @@
  * buffers together, without what was alive before it, divided by the states visited in the end.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import paxos from '../../examples/paxos.ts';
-import twoPhaseCommit from '../../examples/two-phase-commit.ts';
 import { BreadthFirst } from '../../src/checker/breadth-first.ts';
 import { wholeExploration } from '../../src/checker/exploration.ts';
 import type { Model } from '../../src/checker/model.ts';
+import { paxos, twoPhaseCommit } from './examples.ts';
 import type { Figure } from './figure.ts';
 import { collectGarbage } from './heap-bytes.ts';
 import { spreadOf } from './spread.ts';

@@ -5,13 +5,13 @@
  *
  * A token's hop is two events, its passing and its acknowledgement; all figures are halves of a hop, in processor time.
  */
-import { ringMember, ringProtocol } from '../../examples/ring/ring.ts';
 import { contextAfter, type ActFunction } from '../../src/actors/define.ts';
 import { present } from '../../src/kernel/assert.ts';
 import { encode } from '../../src/kernel/codec.ts';
 import { childKey, drawDice, drawUniform, drawWord, numberedKey, purposes, seedKey } from '../../src/kernel/draws.ts';
 import { EventQueue } from '../../src/kernel/queue.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
+import { ringMember, ringProtocol } from './examples.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 

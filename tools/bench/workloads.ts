@@ -5,9 +5,9 @@
  * is depends on the workload: an input given to an actor, or a state that the checker visits for the
  * first time.
  */
-import twoPhaseCommit from '../../examples/two-phase-commit.ts';
 import { BreadthFirst } from '../../src/checker/breadth-first.ts';
 import { wholeExploration } from '../../src/checker/exploration.ts';
+import { twoPhaseCommit } from './examples.ts';
 import { scenarioRun, type RepeatableRun } from './scenario-runs.ts';
 
 export interface Workload {

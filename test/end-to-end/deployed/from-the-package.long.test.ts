@@ -50,7 +50,7 @@ async function expectToRunAndDeploy(project: Project, scenario: string): Promise
 }
 
 const shipped = (pattern: string): string[] => globSync(pattern, { cwd: repositoryRoot }).sort();
-const isModel = (file: string): boolean => readFileSync(join(repositoryRoot, file), 'utf8').includes('defineModel(');
+const isModel = (file: string): boolean => readFileSync(join(repositoryRoot, file), 'utf8').includes('export default ');
 
 test.for(shipped('examples/**/*.yaml'))('%s runs and deploys', (file) =>
   expectToRunAndDeploy(projectWithExamples(), file),

@@ -6,10 +6,7 @@ import type { Training } from './drawn-trainings.ts';
 export const rounds = 3;
 export const scenarioFile = 'study/drawn.yaml';
 
-const svm = readFileSync(new URL('../../../examples/own-model/linear-svm.ts', import.meta.url), 'utf8').replaceAll(
-  /\.\.\/\.\.\/src\/(.+)\.ts/gu,
-  'orrery/$1',
-);
+const svm = readFileSync(new URL('../../../examples/own-model/linear-svm.ts', import.meta.url), 'utf8');
 
 /** Depends on the order of the updates and on their samples. */
 const rule = `import { damping } from './lib/constants.mjs';

@@ -1,6 +1,6 @@
 /** Checkpoints on disk and from the leader (§7, Figure 13). */
 import { describe, expect, it } from 'vitest';
-import { blobOf, modelNumber, removeKey } from '../../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, removeKey } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import { encode } from '../../../../src/kernel/codec.ts';
 import { committeeLog, saveCheckpoint } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { applyEntry, firstLedger } from '../../../../src/protocols/learning/round-commit/ledger.ts';

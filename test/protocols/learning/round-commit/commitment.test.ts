@@ -1,6 +1,6 @@
 /** When an entry counts as decided: Figure 2, Leaders 4, §5.4.2 with Figure 8, and what followers count. */
 import { describe, expect, it } from 'vitest';
-import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import type { HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { committedAfter } from '../../../../src/protocols/raft/rules.ts';
 import { CommitteeWorld, committeeOf } from '../../../support/committee-world.ts';

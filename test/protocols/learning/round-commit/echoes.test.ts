@@ -4,8 +4,8 @@
  * (in echoes.long.test.ts where that takes longer), and the bugs that other networks show are found.
  */
 import { describe, expect, it } from 'vitest';
-import type { CommitteeBounds } from '../../../../examples/round-commit/actions.ts';
-import type { Plant } from '../../../../examples/round-commit/seat.ts';
+import type { CommitteeBounds } from '../../../../src/apps/learning/models/round-commit/actions.ts';
+import type { Plant } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import { symmetryMistake } from '../../../../src/checker/symmetry-check.ts';
 import { outcomesBeside } from '../../../support/committee-outcomes.ts';
 import { check, committeeModel, commitsAlone, votesBeforeSaving } from '../../../support/committee-proof.ts';

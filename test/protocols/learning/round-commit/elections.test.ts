@@ -1,6 +1,6 @@
 /** Rules of Figure 2 for candidates and RequestVote, and of the dissertation, §9.6, for pre-votes. */
 import { describe, expect, it } from 'vitest';
-import { roundCommand } from '../../../../examples/round-commit/seat.ts';
+import { roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import { giveUpLead, saveCheckpoint } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { firstLedger } from '../../../../src/protocols/learning/round-commit/ledger.ts';
 import type { RoundCommitMessage } from '../../../../src/protocols/learning/round-commit/messages.ts';

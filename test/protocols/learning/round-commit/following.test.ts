@@ -1,6 +1,6 @@
 /** AppendEntries at its receiver: Figure 2, receiver 1 to 5, and the logs of Figure 7. */
 import { describe, expect, it } from 'vitest';
-import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import {
   dispute,
   toVerify,

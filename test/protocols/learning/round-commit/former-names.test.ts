@@ -1,6 +1,6 @@
 /** A program that imports from former modules of round commit calls their functions as it always did. */
 import { expect, it } from 'vitest';
-import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import * as former from '../../../../src/protocols/learning/round-commit/former-names.ts';
 import type { Outcome, RoundCommitState } from '../../../../src/protocols/learning/round-commit/former-names.ts';
 import { firstLedger } from '../../../../src/protocols/learning/round-commit/ledger.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import type { HeldEntry } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import {
   applyEntry,

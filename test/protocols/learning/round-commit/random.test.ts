@@ -4,7 +4,7 @@
  */
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { modelNumber } from '../../../../examples/round-commit/seat.ts';
+import { modelNumber } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
 import { saveCheckpoint, type RoundCommitState } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { applyEntry } from '../../../../src/protocols/learning/round-commit/ledger.ts';

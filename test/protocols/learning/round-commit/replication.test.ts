@@ -1,6 +1,6 @@
 /** The leader's side: what it sends when, what answers change, and when it gives up. */
 import { describe, expect, it } from 'vitest';
-import { blobOf, modelNumber, roundCommand } from '../../../../examples/round-commit/seat.ts';
+import { blobOf, modelNumber, roundCommand } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import { offerEvidence, propose, publish } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import type { EntriesAppended } from '../../../../src/protocols/learning/round-commit/messages.ts';
 import { entriesPerFrameMax } from '../../../../src/protocols/raft/messages.ts';

@@ -1,6 +1,11 @@
 /** Members that may have lost what they had promised (VRR §4.3, and Michael et al., DISC 2017). */
 import { describe, expect, it } from 'vitest';
-import { modelNumber, removeKey, roundCommand, type Plant } from '../../../../examples/round-commit/seat.ts';
+import {
+  modelNumber,
+  removeKey,
+  roundCommand,
+  type Plant,
+} from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
 import { turnOf } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';

@@ -1,6 +1,11 @@
 /** A member and its disk: what is restored, in which order saves count, and what is tried again. */
 import { describe, expect, it } from 'vitest';
-import { blobOf, modelNumber, removeKey, roundCommand } from '../../../../examples/round-commit/seat.ts';
+import {
+  blobOf,
+  modelNumber,
+  removeKey,
+  roundCommand,
+} from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { saveAgain, takeSaved, takeSaveFailed } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';

@@ -1,0 +1,124 @@
+/**
+ * A network of echoes: a message that was sent once may be delivered at any time, any number of times, or never.
+ *
+ * What is on its way is then the set of everything that was ever said, as in D. Ongaro's specification
+ * of Raft in TLA+ and L. Lamport's of Paxos. Members can come to all that they can come to over datagrams
+ * that are late, lost or cut off, and hardly to more; but whether something was heard already makes no
+ * state, and what a member would only say in answer, without changing, counts as said at once.
+ *
+ * Two things may happen at any moment that heartbeats and pre-votes bring about in a run, and that the
+ * other networks leave out or count. They make refusals, and what can only be refused, superfluous (left-out.ts):
+ * - a member is refused something, and hears of a later term by that, or of members that lost their memory;
+ * - a leader hears that a follower lacks some of its entries, and sends them again.
+ *
+ * All of it rests on terms that never go back, which is looked at in every step. So disks have to
+ * keep what they acknowledged, and no property has to remember elections of terms that all members have left.
+ */
+import { assert } from '../../../../kernel/assert.ts';
+import type { CrashVector } from '../../../../protocols/raft/member.ts';
+import type { Committee, State } from './committee.ts';
+import { LeftOut } from './left-out.ts';
+import { PairTable } from './numbering.ts';
+import type { NumberedReaction, Parts } from './parts.ts';
+
+export class Echoes {
+  readonly leftOut: LeftOut;
+  readonly #parts: Parts;
+  /** What a seat says to the messages of a channel without changing: places in the list below. */
+  readonly #answersTo = new PairTable();
+  readonly #answers: (readonly NumberedReaction[])[] = [];
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.leftOut = new LeftOut(parts);
+  }
+
+  /**
+   * What a member may hear at any time: refusals that tell of a later term, or of lives in which others have
+   * lost their memory, as far as any member knows of them.
+   */
+  newsTo(
+    to: number,
+    state: State,
+    committee: Committee,
+  ): readonly { readonly from: number; readonly message: number }[] {
+    const states = Array.from(committee.members.keys(), (place) => committee.seatAt(state, place).state);
+    const { term, crashVector } = states[to]!;
+    const terms = range(term, Math.max(...states.map((one) => one.term)));
+    const vectors = crashVector.reduce<readonly CrashVector[]>(
+      (begun, life, place) => {
+        const lives = place === to ? [life] : range(life, Math.max(...states.map((one) => one.crashVector[place]!)));
+        return begun.flatMap((vector) => lives.map((one) => [...vector, one]));
+      },
+      [[]],
+    );
+    const from = (to + 1) % states.length;
+    const news = terms.flatMap((heard) =>
+      vectors.map((vector) => ({ from, message: this.leftOut.refusalIn(heard, vector) })),
+    );
+    return news.filter(({ message }) => !this.isIdle(state, to, this.#parts.hearing(from, message)));
+  }
+
+  /** Whether nothing comes of an input but what counts as said already. */
+  isIdle(state: State, member: number, input: number): boolean {
+    const { seat, recorded } = this.#parts.react(state[member]!, input);
+    return seat === state[member] && this.#parts.memories.knows(state.at(-2)!, recorded);
+  }
+
+  /** Completes the state `after` a step from `before`; null for a first state. */
+  complete(after: number[], before: State | null, committee: Committee): void {
+    const terms = termsOf(after, committee);
+    const earlier = before === null ? terms : termsOf(before, committee);
+    assert(
+      terms.every((term, place) => term >= earlier[place]!),
+      'a member went back to an earlier term',
+    );
+    for (const place of committee.members.keys()) this.leftOut.see(place, after[place]!);
+    this.#resound(after, before, committee);
+    after[committee.width - 2] = this.#parts.memories.electionsSince(after.at(-2)!, Math.min(...terms));
+  }
+
+  /** Says all that members can say without changing, until nothing is new; what is as it was `before` adds nothing. */
+  #resound(after: number[], before: State | null, committee: Committee): void {
+    const heard = before !== null && after.at(-2) === before.at(-2) ? before.slice() : [];
+    for (let isNew = true; isNew;) {
+      isNew = false;
+      for (const { from, to, at } of committee.channels) {
+        if (heard[at] === after[at] && heard[to] === after[to]) continue;
+        heard[at] = after[at]!;
+        isNew = true;
+        this.#answer(after, from, to, committee);
+      }
+      for (const place of committee.members.keys()) heard[place] = after[place]!;
+    }
+  }
+
+  #answer(after: number[], from: number, to: number, committee: Committee): void {
+    const parts = this.#parts;
+    const outlives = committee.left(after, 'crashes') > 0;
+    for (const { sent, recorded } of this.#answersOf(after[to]!, after[committee.channelAt(from, to)]!, from)) {
+      if (!parts.memories.knows(after.at(-2)!, recorded)) continue;
+      for (const answer of sent) {
+        const at = committee.channelAt(to, answer.to);
+        after[at] = parts.withoutSpent(parts.appended(after[at]!, answer.message), to, after[answer.to]!, outlives);
+      }
+    }
+  }
+
+  #answersOf(seat: number, channel: number, from: number): readonly NumberedReaction[] {
+    const parts = this.#parts;
+    const index = this.#answersTo.get(seat, channel * parts.members.length + from, () => {
+      const heard = [...parts.channel(channel), ...this.leftOut.requestsTo(seat)];
+      const reactions = heard.map((message) => parts.react(seat, parts.hearing(from, message)));
+      return this.#answers.push(reactions.filter((one) => one.seat === seat && one.sent.length > 0)) - 1;
+    });
+    return this.#answers[index]!;
+  }
+}
+
+const range = (first: number, last: number): readonly number[] =>
+  Array.from({ length: last - first + 1 }, (_, more) => first + more);
+
+function termsOf(state: State, committee: Committee): readonly number[] {
+  return Array.from(committee.members.keys(), (place) => committee.seatAt(state, place).state.term);
+}

@@ -1,0 +1,122 @@
+/**
+ * What a network of echoes leaves out, and a check that this is sound.
+ *
+ * A refusal can teach no more than a later term, which lives have lost their memory, or that something
+ * has to be sent again, and all that may be heard at any time there. What can only be refused, now and
+ * for ever, leads to nothing but a refusal. That follows from how the protocol is meant, and a mistake
+ * in the protocol could make it untrue; so every message that is left out is tried on every seat that
+ * its receiver ever has.
+ */
+import { assert } from '../../../../kernel/assert.ts';
+import type { NodeId } from '../../../../kernel/ids.ts';
+import type { RoundCommitState } from '../../../../protocols/learning/round-commit/committee.ts';
+import type { RoundCommitMessage } from '../../../../protocols/learning/round-commit/messages.ts';
+import type { CrashVector } from '../../../../protocols/raft/member.ts';
+import { storedIndex } from '../../../../protocols/raft/rules.ts';
+import type { NumberedReaction, Parts } from './parts.ts';
+
+type TermMessage = Extract<RoundCommitMessage, { readonly term: number }>;
+
+function isRefusal(message: RoundCommitMessage): boolean {
+  return (
+    (message.kind === 'VoteAnswered' && !message.granted) || (message.kind === 'EntriesAnswered' && !message.accepted)
+  );
+}
+
+/** Whether a message from `from` can teach a member nothing, now or later, that it may not hear anyhow. */
+function teachesNothing({ term, votedFor }: RoundCommitState, from: NodeId, message: RoundCommitMessage): boolean {
+  if (isRefusal(message)) return true;
+  // Members ask where others stand, and are told, in any term.
+  if (message.kind === 'StandingRequested' || message.kind === 'StandingTold') return false;
+  // Terms only grow, and no member votes twice in one.
+  const isVotedAway =
+    message.kind === 'VoteRequested' && message.term === term && votedFor !== null && votedFor !== from;
+  return message.term < term || isVotedAway;
+}
+
+export class LeftOut {
+  readonly #parts: Parts;
+  /** By place of a member: its seats so far, and the inputs by which it would have heard what was left out. */
+  readonly #seats: readonly Set<number>[];
+  readonly #inputs: readonly Set<number>[];
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#seats = parts.members.map(() => new Set());
+    this.#inputs = parts.members.map(() => new Set());
+  }
+
+  /** Whether a message on its way to a seat is left out. */
+  has(seat: number, from: number, message: number): boolean {
+    const { state } = this.#parts.seat(seat);
+    if (!teachesNothing(state, this.#parts.members[from]!, this.#parts.message(message))) return false;
+    const place = this.#parts.members.indexOf(state.self);
+    const input = this.#parts.hearing(from, message);
+    if (!this.#inputs[place]!.has(input)) {
+      this.#inputs[place]!.add(input);
+      for (const one of this.#seats[place]!) this.#tryInput(one, input);
+    }
+    return true;
+  }
+
+  /** Registers a member's seat. */
+  see(place: number, seat: number): void {
+    if (this.#seats[place]!.has(seat)) return;
+    this.#seats[place]!.add(seat);
+    for (const input of this.#inputs[place]!) this.#tryInput(seat, input);
+  }
+
+  /** The number of a refusal that tells of a term, and of lives that have lost their memory. */
+  refusalIn(term: number, crashVector: CrashVector): number {
+    return this.#parts.numberMessage({ kind: 'VoteAnswered', term, granted: false, crashVector });
+  }
+
+  /** By which a follower tells the leader in this seat that it lacks an entry: one for each that it may lack. */
+  requestsTo(seat: number): readonly number[] {
+    const { state } = this.#parts.seat(seat);
+    if (state.standing !== 'leader') return [];
+    const { term, crashVector } = state;
+    return Array.from({ length: storedIndex(state) }, (_, place) =>
+      this.#parts.numberMessage({
+        kind: 'EntriesAnswered',
+        term,
+        sequence: 1,
+        accepted: false,
+        index: place + 1,
+        crashVector,
+      }),
+    );
+  }
+
+  /** What a member makes of a message if that teaches it a later term and lives that lost their memory, or nothing. */
+  #expected(seat: number, from: number, message: TermMessage): Pick<NumberedReaction, 'seat' | 'recorded'> {
+    const { term, crashVector } = this.#parts.seat(seat).state;
+    const told = 'crashVector' in message ? message.crashVector : crashVector;
+    const isNews = message.term > term || told.some((life, place) => life > crashVector[place]!);
+    // What comes from a former life is not heard at all.
+    if (!isNews || told[from]! < crashVector[from]!) return { seat, recorded: -1 };
+    const learned = crashVector.map((life, place) => Math.max(life, told[place]!));
+    return this.#parts.react(seat, this.#parts.hearing(from, this.refusalIn(Math.max(term, message.term), learned)));
+  }
+
+  /** Fails where a message that is left out would lead to more than is taken into account. */
+  #tryInput(seat: number, input: number): void {
+    const parts = this.#parts;
+    const { from, message } = parts.heardBy(input);
+    const { state } = parts.seat(seat);
+    if (!('term' in message) || !teachesNothing(state, parts.members[from]!, message)) return;
+    const found = parts.react(seat, input);
+    const expected = this.#expected(seat, from, message);
+    const repeated = this.requestsTo(expected.seat).flatMap(
+      (request) => parts.react(expected.seat, parts.hearing(from, request)).sent,
+    );
+    const isSaid = (sent: number) => isRefusal(parts.message(sent)) || repeated.some((one) => one.message === sent);
+    assert(
+      found.seat === expected.seat &&
+        found.recorded === expected.recorded &&
+        found.sent.every((one) => isSaid(one.message)),
+      () =>
+        `${state.self} in term ${state.term} makes more of ${message.kind} of term ${message.term} than can be left out`,
+    );
+  }
+}

@@ -1,0 +1,229 @@
+/**
+ * The rules of the market (src/protocols/market), for one job: a sponsor, a cheating and an honest worker, two auditors
+ * and a stranger.
+ *
+ *     orrery check examples/market.ts
+ *     orrery check examples/market.ts --set plant=P4
+ *
+ * In each state, each party may send each call, and each deadline may pass. The cheater leaves out the first or the
+ * last step of its lease, and may fall silent or pass the job on. All but the honest worker may send false digests and
+ * witnesses. One initial state audits no lease, and the other audits all.
+ *
+ * To keep the states few, the consent is revoked and the job expires only between leases. After each step, balances,
+ * stakes and the counters that only name a move or a round get their first values again, and a paused or banned member
+ * returns. Left out: several jobs, several calls in one block, members that join or leave, fees, and the ledger's own
+ * sweep, which acts like a claim.
+ */
+import { defineModel } from '../../../checker/model-file.ts';
+import type { Model, ModelProperty } from '../../../checker/model.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { MarketRules } from '../../../protocols/market/books.ts';
+import { defenderOf, owesSecret, turnOf } from '../../../protocols/market/duties.ts';
+import {
+  beaconKey,
+  hasEnded,
+  marketJobKey,
+  memberKey,
+  rosterKey,
+  type JobStatus,
+  type MarketJob,
+  type Member,
+} from '../../../protocols/market/entries.ts';
+import { soundRules } from '../../../protocols/market/rules.ts';
+import { beaconCall, callsAbout } from './market/calls.ts';
+import { lifeCyclePlants } from './market/plants.ts';
+import { jobIn, stepProperties } from './market/properties.ts';
+import {
+  accounts,
+  afterBlock,
+  entryOf,
+  firstEntries,
+  grant,
+  jobId,
+  now,
+  parties,
+  partyOf,
+  type Entries,
+  type Sent,
+} from './market/steps.ts';
+
+/**
+ * `broken` names the property that the last step broke. Equal states are one object, which keeps its actions for the
+ * pass of liveness.
+ */
+type State = {
+  readonly number: number;
+  readonly entries: Entries;
+  readonly broken: string | null;
+  actions?: readonly Action[];
+};
+type Action = { readonly words: string; readonly after: State };
+
+const rulesByPlant: Readonly<Record<string, MarketRules>> = { none: soundRules, ...lifeCyclePlants };
+const segments = 1;
+
+export const model = defineModel({
+  name: 'market',
+  about: 'One job passes through the rules of the market, under every order of calls and deadlines.',
+  parameters: {
+    steps: { about: 'the steps of the job; a dispute bisects them', default: 2, min: 1, max: 4 },
+    failures: { about: 'the unpaid leases after which the job fails', default: 2, min: 1, max: 2 },
+    plant: { about: 'a known fault in the rules', default: 'none', oneOf: Object.keys(rulesByPlant) },
+  },
+  build: ({ steps, failures, plant }) => market(steps, failures, rulesByPlant[plant]!),
+});
+
+function reduced(entries: Entries, first: Entries): Entries {
+  const job = jobIn(entries);
+  const waitsForBeacon = job.lease?.commitment !== null && job.lease?.challenge === null;
+  const challenge = job.lease?.challenge && {
+    ...job.lease.challenge,
+    seed: '',
+    cause: job.lease.challenge.cause && 'rate',
+  };
+  const lease = job.lease && { ...job.lease, challenge: challenge ?? null, review: job.lease.review.toSorted() };
+  return Object.fromEntries(
+    Object.entries(entries).flatMap(([key, value]): [string, Value][] => {
+      if (key.startsWith('reputation/')) return [];
+      if (key.startsWith('account/') || key === 'supply' || key === rosterKey('worker')) return [[key, first[key]!]];
+      if (key === marketJobKey(jobId)) return [[key, { ...job, lease, move: 0 }]];
+      if (waitsForBeacon || !(key === beaconKey || key.startsWith('market/member/'))) return [[key, value]];
+      const { locked, jobs } = value as Member;
+      return [[key, key === beaconKey ? first[key]! : { ...(first[key] as Member), locked, jobs }]];
+    }),
+  );
+}
+
+function callsIn(entries: Entries): (readonly [Sent, string])[] {
+  const [job, beacon] = [jobIn(entries), entryOf(entries, beaconKey)!];
+  const revoke = {
+    call: { type: 'revoke-consent', consent: grant.manifest.hash },
+    words: 'revoke the consent',
+    isFalse: false,
+  } as const;
+  const calls = [...callsAbout(job, segments), ...(job.lease === null ? [revoke] : [])];
+  return parties.flatMap((party) => {
+    const account = accounts[party];
+    const own = calls.filter(({ call, isFalse }) =>
+      party === 'worker' ? !isFalse : isFalse || call.type !== 'commit',
+    );
+    const rounds = owesSecret(beacon, account) ? [beacon.round] : [];
+    const secrets = rounds.map((round) =>
+      beaconCall(account, entryOf(entries, memberKey(account))!.commitments, round),
+    );
+    return [...own, ...secrets.map((call) => ({ call, words: 'give its secret' }))].map(
+      ({ call, words }) => [[party, call], `${party}: ${words}`] as const,
+    );
+  });
+}
+
+function lapsesIn(entries: Entries): (readonly [Entries, string])[] {
+  const [{ deadline, expiresAt, lease }, beacon, past] = [jobIn(entries), entryOf(entries, beaconKey)!, now - 1];
+  const withJob = (changes: Partial<MarketJob>): Entries => ({
+    ...entries,
+    [marketJobKey(jobId)]: { ...jobIn(entries), ...changes },
+  });
+  const lapses: (readonly [Entries, string])[] = [];
+  if (deadline >= now && deadline !== expiresAt) lapses.push([withJob({ deadline: past }), 'the deadline passes']);
+  if (expiresAt >= now && lease === null)
+    lapses.push([withJob({ deadline: past, expiresAt: past }), 'the job expires']);
+  if (beacon.open === null) return lapses;
+  return [
+    ...lapses,
+    [
+      { ...entries, [beaconKey]: { ...beacon, open: { ...beacon.open, deadline: now } } },
+      'the round of the beacon ends',
+    ],
+  ];
+}
+
+function describe({ entries }: State): Record<string, string> {
+  const { status, deadline, escrow, offer, lease, dispute } = jobIn(entries);
+  const seats = lease?.seats.map(({ account, finding }) => `${partyOf(account)} ${finding ?? 'open'}`) ?? [];
+  return {
+    job: `${status}${deadline < now && !hasEnded(status) ? ', overdue' : ''}, escrow ${Number(escrow)}`,
+    worker: partyOf((lease ?? offer)?.worker ?? '') ?? 'none',
+    review: [...seats, ...(lease?.review ?? [])].join(', ') || 'none',
+    dispute:
+      dispute === null
+        ? 'none'
+        : `${partyOf(dispute.challenger)} against ${partyOf(defenderOf(dispute))}, ${dispute.range.steps} steps, ${turnOf(dispute)} is due`,
+  };
+}
+
+const reaches = (status: JobStatus): ModelProperty<State> => ({
+  name: `the job is ${status}`,
+  kind: 'sometimes',
+  holds: ({ entries }) => jobIn(entries).status === status,
+});
+
+const properties: readonly ModelProperty<State>[] = [
+  ...stepProperties.map(([name]) => ({ name, kind: 'always' as const, holds: ({ broken }: State) => broken !== name })),
+  {
+    name: 'the job ends',
+    kind: 'eventually',
+    holds: ({ entries, broken }) => broken !== null || hasEnded(jobIn(entries).status),
+  },
+  ...(['settled', 'expired', 'cancelled', 'failed', 'resolved'] as const).map(reaches),
+  {
+    name: 'an auditor defends a segment',
+    kind: 'sometimes',
+    holds: ({ entries }) => (jobIn(entries).dispute?.lost ?? 0) > 0,
+  },
+];
+
+function market(steps: number, failuresMax: number, rules: MarketRules): Omit<Model<State, Action>, 'name' | 'about'> {
+  const firsts = [0, 10_000].map((auditRateBps) =>
+    firstEntries(
+      {
+        auditRateBps,
+        failuresMax,
+        segments,
+        samples: 1,
+        panel: 2,
+        probationLeases: 0,
+        stakeBps: 50_000,
+        beaconMembers: 2,
+      },
+      steps,
+    ),
+  );
+
+  const states = new Map<string, State>();
+
+  function stateOf(entries: Entries, broken: string | null): State {
+    // A consent's manifest and the parameters are large, and most steps change neither.
+    const changed = Object.keys(entries)
+      .filter((key) => entries[key] !== firsts[0]![key])
+      .toSorted();
+    const text = JSON.stringify([broken, changed.map((key) => [key, entries[key]])]);
+    if (!states.has(text)) states.set(text, { number: states.size, entries, broken });
+    return states.get(text)!;
+  }
+
+  function actionsFrom(before: Entries, start: Entries, sent: Sent | undefined, words: string): Action[] {
+    const stepped = afterBlock(start, sent === undefined ? [] : [sent], rules);
+    if (stepped === undefined) return [];
+    const step = { ...stepped, before, segments, call: sent?.[1], sender: sent && accounts[sent[0]] };
+    const broken = stepProperties.find(([, holds]) => !holds(step))?.[0] ?? null;
+    return [{ words, after: stateOf(reduced(stepped.entries, firsts[0]!), broken) }];
+  }
+
+  const actionsIn = ({ entries, broken }: State): Action[] =>
+    broken !== null || hasEnded(jobIn(entries).status)
+      ? []
+      : [
+          ...callsIn(entries).flatMap(([sent, words]) => actionsFrom(entries, entries, sent, words)),
+          ...lapsesIn(entries).flatMap(([lapsed, words]) => actionsFrom(entries, lapsed, undefined, words)),
+        ];
+
+  return {
+    init: () => firsts.map((entries) => stateOf(entries, null)),
+    actions: (state) => (state.actions ??= actionsIn(state)),
+    fingerprint: ({ number }, words) => words.word(number),
+    next: (_, { after }) => after,
+    properties,
+    actionText: ({ words }) => words,
+    describe,
+  };
+}

@@ -1,0 +1,111 @@
+/**
+ * The calls that the model tries all of, and from which the hunt for the known faults draws. The rules decide which of
+ * them succeed.
+ */
+import { digestOf } from '../../../../protocols/chain/ledger/blocks.ts';
+import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
+import { commitmentTo } from '../../../../protocols/market/beacon.ts';
+import type { Call, CallOf } from '../../../../protocols/market/calls.ts';
+import { firstHalfOf, nextPartOf, revealOf } from '../../../../protocols/market/duties.ts';
+import type { Dispute, Lease, MarketJob } from '../../../../protocols/market/entries.ts';
+import { witnessOf } from '../../../../protocols/market/work-proof/referee.ts';
+import { grantConsent } from '../../../../protocols/personal-data/consent.ts';
+import { rememberedByText } from '../../../../protocols/remembered.ts';
+import { committedIn, modelOf, terms, trainingsOf, work } from './work.ts';
+
+/** `isFalse` marks contents that an honest worker would not send. */
+export type Plausible = { readonly call: Call; readonly words: string; readonly isFalse: boolean };
+
+const plausible = (call: Call, detail = '', isFalse = false): Plausible => ({
+  call,
+  words: `${call.type} ${detail}`.trim(),
+  isFalse,
+});
+
+const witnessOfText = rememberedByText(1_024, (text) =>
+  witnessOf(work, modelOf(text.slice(0, 64)), Number(text.slice(64))),
+);
+
+function movesIn(entry: MarketJob, lease: Lease, { range, subject }: Dispute, segments: number): Plausible[] {
+  const turn = { job: entry.id, move: entry.move };
+  const half = range.first + firstHalfOf(range).steps - lease.first;
+  const middles = new Set(trainingsOf(lease, segments).map(({ digests }) => digests[half]!));
+  const bytes = subject === 'delivery' ? modelOf(range.after) : witnessOfText(`${range.before}${range.first}`);
+  return [
+    ...Array.from(middles, (middle, place) =>
+      plausible({ type: 'split', ...turn, middle }, place > 0 ? 'falsely' : 'truly', place > 0),
+    ),
+    ...(['first', 'second'] as const).map((chosen) =>
+      plausible({ type: 'choose', ...turn, half: chosen }, `the ${chosen} half`),
+    ),
+    plausible(nextPartOf(entry, bytes), 'truly'),
+    plausible(nextPartOf(entry, bytes.subarray(1)), 'falsely', true),
+  ];
+}
+
+/** Every kind of call that names a job, with true and false contents, for any sender and in any state. */
+export function callsAbout(entry: MarketJob, segments: number): Plausible[] {
+  const { id: job, offers: offer, lease, dispute } = entry;
+  const of = { job, lease: entry.leases };
+  const calls = [
+    plausible({ type: 'fund', job, baseFeeMax: 1_000 }),
+    plausible({ type: 'cancel', job }),
+    plausible({ type: 'claim', job }),
+    plausible({ type: 'accept', job, offer }),
+    plausible({ type: 'decline', job, offer }),
+    plausible({ type: 'approve', ...of }),
+    ...(['sound', 'unavailable'] as const).map((finding) => plausible({ type: 'attest', ...of, finding }, finding)),
+    ...([0, 'lease', 'delivery'] as const).map((about) =>
+      plausible({ type: 'dispute', ...of, about }, about === 0 ? 'segment' : about),
+    ),
+  ];
+  if (lease === null) return calls;
+  for (const { root, skipped } of trainingsOf(lease, segments)) {
+    calls.push(
+      plausible(
+        { type: 'commit', ...of, root },
+        skipped === null ? 'truly' : `without step ${skipped}`,
+        skipped !== null,
+      ),
+    );
+  }
+  if (lease.challenge !== null) calls.push(plausible(revealOf(job, lease, committedIn(lease, segments)!.checkpoints)));
+  return dispute === null ? calls : [...calls, ...movesIn(entry, lease, dispute, segments)];
+}
+
+const secretOfText = rememberedByText(1_024, (text) => {
+  const secret = digestOf('example-secret', text);
+  return { secret, commitment: commitmentTo(text.slice(0, 64), secret) };
+});
+
+/**
+ * The secret behind an auditor's commitment of this number. It is public: no participant here tries to foresee the
+ * beacon.
+ */
+export const secretOf = (account: string, number: number): { secret: Digest; commitment: Digest } =>
+  secretOfText(`${account}${number}`);
+
+export const beaconCall = (account: string, commitments: number, round: number): CallOf<'beacon'> => ({
+  type: 'beacon',
+  round,
+  secret: secretOf(account, commitments).secret,
+  next: secretOf(account, commitments + 1).commitment,
+});
+
+const manifestOfText = rememberedByText(1_024, (text) =>
+  grantConsent({
+    subject: text.slice(0, 64),
+    dataProduct: `rows-${text.slice(64)}`,
+    purpose: 'training',
+    retention: { from: '1970-01-01T00:00:00Z', until: '2100-01-01T00:00:00Z' },
+  }),
+);
+
+/** A sponsor that owns its data grants its consent of this number to itself. */
+export const consentCall = (sponsor: string, number: number, until: number): CallOf<'grant-consent'> => ({
+  type: 'grant-consent',
+  manifest: manifestOfText(`${sponsor}${number}`),
+  data: terms.data,
+  sponsor,
+  until,
+});

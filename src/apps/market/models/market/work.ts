@@ -1,0 +1,66 @@
+/**
+ * One tiny job of the VM, and every way in which a worker may do a lease of it: honestly, or with one step left out.
+ */
+import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
+import type { Lease } from '../../../../protocols/market/entries.ts';
+import { rootOfCheckpoints } from '../../../../protocols/market/work-proof/commitments.ts';
+import { makeJob } from '../../../../protocols/market/work-proof/kinds.ts';
+import { segmentCount, segmentOf, stateDigest, termsOf } from '../../../../protocols/market/work-proof/terms.ts';
+import { stateAfter } from '../../../../protocols/market/work-proof/training.ts';
+import { rememberedByText } from '../../../../protocols/remembered.ts';
+
+export const stepsMost = 5;
+
+const { work, state: firstState } = makeJob('surrogate', { seed: 1, stepGas: 1_000_000 });
+export { work };
+export const terms = termsOf(work);
+export const firstModel = stateDigest(firstState);
+
+/**
+ * Each step is taken or left out, so these are all the models that a job can reach. They stand in for the blobs that
+ * nodes exchange.
+ */
+const models = new Map([[firstModel, firstState]]);
+for (let first = 0; first < stepsMost; first += 1) {
+  const reached = Array.from(models.values(), (state) => stateAfter(work, state, { first, steps: 1 }));
+  for (const state of reached) models.set(stateDigest(state), state);
+}
+
+export const modelOf = (digest: Digest): Uint8Array => models.get(digest)!;
+
+/**
+ * `digests` are those of the model before each step of a lease, and after the last. `skipped` is the step that was left
+ * out.
+ */
+type Training = {
+  readonly skipped: number | null;
+  readonly digests: Digest[];
+  readonly checkpoints: Digest[];
+  readonly root: Digest;
+};
+
+const trainingsOfText = rememberedByText(1_024, (text): Training[] => {
+  const [artifact, first, steps, segments] = JSON.parse(text) as [Digest, number, number, number];
+  const span = { first, steps };
+  return Array.from(new Set([null, first, first + steps - 1]), (skipped) => {
+    const digests = [artifact];
+    for (let step = first; step < first + steps; step += 1) {
+      digests.push(
+        stateDigest(stateAfter(work, modelOf(digests.at(-1)!), { first: step, steps: step === skipped ? 0 : 1 })),
+      );
+    }
+    const starts = Array.from(
+      { length: segmentCount(span, segments) },
+      (_, index) => segmentOf(span, segments, index).first - first,
+    );
+    const checkpoints = [...starts, steps].map((done) => digests[done]!);
+    return { skipped, digests, checkpoints, root: rootOfCheckpoints(checkpoints) };
+  });
+});
+
+/** The honest one comes first. */
+export const trainingsOf = ({ artifact, first, steps }: Lease, segments: number): Training[] =>
+  trainingsOfText(JSON.stringify([artifact, first, steps, segments]));
+
+export const committedIn = (lease: Lease, segments: number): Training | undefined =>
+  trainingsOf(lease, segments).find(({ root }) => root === lease.commitment?.root);

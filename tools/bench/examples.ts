@@ -1,0 +1,8 @@
+/** The examples that benchmarks run. They import `orrery` by name, which needs the hook before they are loaded. */
+import { findMovedModules } from '../../src/scenario/moved-modules.ts';
+
+findMovedModules();
+
+export const { default: paxos } = await import('../../examples/paxos.ts');
+export const { default: twoPhaseCommit } = await import('../../examples/two-phase-commit.ts');
+export const { ringMember, ringProtocol } = await import('../../examples/ring/ring.ts');
