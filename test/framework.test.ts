@@ -1,5 +1,5 @@
 /**
- * The framework without any system: its source alone, in a folder of its own, type-checks and runs a role that somebody
+ * The framework without src/ml and without any system: its source alone type-checks and runs a role that somebody
  * brings, in the simulator, in the checker and live. And nothing in it is named after anything of a system.
  */
 import { execFileSync } from 'node:child_process';
@@ -10,30 +10,11 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systems } from '../src/actors/systems.ts';
 import { securityProperties, securityRecords } from '../src/protocols/security.ts';
+import { isFramework, registryFiles } from './tidy/folders.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/**
- * What belongs to systems: their roles, protocols, live sides and verbs, and the package's entry point, which offers
- * Raft.
- */
-const ofSystems = new RegExp(
-  `^src/(?:${[
-    String.raw`index\.ts`,
-    String.raw`live/client/node-client\.ts`,
-    String.raw`scenario/systems-on-demand\.ts`,
-    'apps',
-    String.raw`actors/(?:asynchronous|chain|learning|gossip|inference|market|mesh|mixnet|peers|raft|swarm|tunnels|handlers/replica\.ts)`,
-    'protocols/[a-z-]+',
-  ].join('|')})(?:$|/)`,
-  'u',
-);
-
-const emptyList = (name: string): string =>
-  `export const ${name}: readonly import('../actors/system.ts').SystemDefinition[] = [];\n`;
-const noProvenance = `import type { OpenProvenance } from '../protocols/provenance.ts';
-export const provenanceOf = async (_role: string): Promise<OpenProvenance | undefined> => undefined;
-`;
+const frameworkFiles = globSync('src/**/*.*', { cwd: root }).filter(isFramework);
 
 describe('without any system', () => {
   const folder = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-framework-'));
@@ -48,20 +29,17 @@ describe('without any system', () => {
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   beforeAll(() => {
-    for (const path of ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'bin', 'reports', 'src']) {
-      cpSync(join(root, path), join(folder, path), {
-        recursive: true,
-        filter: (from) => !ofSystems.test(from.slice(root.length)),
-      });
+    const around = ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'bin', 'reports', 'tools/reference'];
+    for (const path of [...around, ...frameworkFiles]) {
+      cpSync(join(root, path), join(folder, path), { recursive: true });
     }
     for (const name of ['register-client.ts', 'single-copy-register.ts']) {
       cpSync(join(root, 'examples', name), join(folder, 'examples', name));
     }
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-    writeFileSync(join(folder, 'src/actors/systems.ts'), emptyList('systems'));
-    writeFileSync(join(folder, 'src/scenario/systems-on-demand.ts'), emptyList('systemsOnDemand') + noProvenance);
-    const verbs = 'export const systemVerbs: Record<string, (...parts: unknown[]) => void> = {};\n';
-    writeFileSync(join(folder, 'src/cli/system-verbs.ts'), verbs);
+    const noSystems = "export const systems: readonly import('./system.ts').SystemDefinition[] = [];";
+    writeFileSync(join(folder, 'src/actors/systems.ts'), noSystems);
+    run('tools/reference/write-system-lists.ts');
     writeFileSync(
       join(folder, 'register.yaml'),
       `name: register
@@ -120,10 +98,7 @@ it('the framework names no role, message, observation, promise, measure or adver
     ].filter((name) => !otherwiseUsed.has(name)),
   );
   expect(names.size).toBeGreaterThan(100);
-  // The verbs about data sets speak of who learns from them.
-  const files = globSync('src/**/*.{ts,tsx}', { cwd: root }).filter(
-    (file) => !ofSystems.test(file) && !/^src\/(?:ml\/|cli\/verbs\/data-)/u.test(file),
-  );
+  const files = frameworkFiles.filter((file) => /\.tsx?$/u.test(file) && !registryFiles.includes(file));
   const found = files.flatMap((file) =>
     readFileSync(join(root, file), 'utf8')
       .split('\n')

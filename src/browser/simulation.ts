@@ -9,15 +9,13 @@
 import { systems } from '../actors/systems.ts';
 import { InlineRunner } from '../compute/inline-runner.ts';
 import { TaskCache } from '../compute/task-cache.ts';
-import { Accelerator } from '../compute/webgpu/accelerator.ts';
-import { HeldDevice } from '../compute/webgpu/held-device.ts';
 import { sha256Pure } from '../crypto/digest.ts';
 import { useStepper } from '../host/step.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import { PlacementTally } from '../judge/acceleration.ts';
+import { present } from '../kernel/assert.ts';
 import { BlobStore } from '../kernel/blobs.ts';
-import { BackendUnavailable, DeviceFailure, numerics, startBackend, webGpuNumerics } from '../ml/backend.ts';
-import { modelRequestOf } from '../ml/transformer/model-names.ts';
+import { BackendUnavailable } from '../kernel/tasks.ts';
 import { SectionRefused } from '../protocols/define.ts';
 import { execute } from '../run/execute.ts';
 import type { RunRecorder } from '../run/recorder.ts';
@@ -27,9 +25,10 @@ import { problemText } from '../scenario/problems.ts';
 import { createRegistry } from '../scenario/registry.ts';
 import { openScenario, resolveScenario } from '../scenario/resolve.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { Accelerator } from '../scenario/services.ts';
 import { nodeAt, type SourceNode } from '../scenario/source.ts';
 import type { FromSimulator, SimulationEnd, ToSimulator } from './messages.ts';
-import { tinyModelFile } from './tiny-model.ts';
+import { systemServices } from './system-services.ts';
 
 type RunRequest = Extract<ToSimulator, { kind: 'run' }>;
 
@@ -54,7 +53,7 @@ export type OpenedHere =
 
 export class Simulation {
   readonly registry = createRegistry(systems);
-  readonly #cache = new TaskCache({ sha256: sha256Pure, numerics, bytesMax: cacheBytesMax });
+  readonly #cache = new TaskCache({ sha256: sha256Pure, bytesMax: cacheBytesMax });
 
   /** Reads the text of a scenario, and reports what it needs and a browser lacks. */
   open(text: string): OpenedHere {
@@ -78,8 +77,9 @@ export class Simulation {
   ): Promise<SimulationEnd> {
     const opened = this.open(request.scenario);
     if (opened.kind === 'refused') return opened;
-    const accelerator = request.accelerator && new Accelerator(() => new HeldDevice(gpuOfBrowser));
+    let accelerator: Accelerator | undefined;
     try {
+      accelerator = request.accelerator && createAccelerator();
       const supplies = await this.suppliesOf(opened.scenario);
       await accelerator?.open(
         prepareSections(opened.scenario, this.registry, supplies, new BlobStore(sha256Pure)),
@@ -98,7 +98,10 @@ export class Simulation {
   /** The data files of a scenario that was opened. Rejects with `SectionRefused`. */
   async suppliesOf(scenario: ResolvedScenario): Promise<typeof withoutFiles> {
     const files = new Map<string, Uint8Array>();
-    for (const name of this.#filesOf(scenario)) files.set(name, await tinyModelFile(modelRequestOf(name)!.precision));
+    for (const name of this.#filesOf(scenario)) {
+      const read = present(readerOf(name), `the bundled file ${name}`);
+      files.set(name, await read());
+    }
     return { ...withoutFiles, files };
   }
 
@@ -110,7 +113,7 @@ export class Simulation {
 
   /** Rejects with `BackendUnavailable` where this browser cannot train. The address of a binary is ignored. */
   async warmUp(_binary?: string): Promise<void> {
-    await startBackend();
+    for (const { backend } of systemServices) await backend?.start();
   }
 
   async #execute(
@@ -123,11 +126,11 @@ export class Simulation {
   ): Promise<SimulationEnd> {
     await this.warmUp();
     useStepper('compiled');
-    const placements = new PlacementTally(webGpuNumerics);
+    const placements = accelerator && new PlacementTally(accelerator.numerics);
     const executed = await execute(scenario, this.registry, {
       ...(await this.suppliesOf(scenario)),
       runnerFor: (blobs) =>
-        accelerator?.beside(this.#runner(blobs), blobs, (placement) => placements.add('browser', placement)) ??
+        accelerator?.beside(this.#runner(blobs), blobs, (placement) => placements?.add('browser', placement)) ??
         this.#runner(blobs),
       wallSeconds: () => performance.now() / 1_000,
       yieldTurn,
@@ -140,7 +143,7 @@ export class Simulation {
       pure: false,
       ...(recorder === undefined ? {} : { recorder }),
     });
-    const execution = accelerator === undefined ? executed : { ...executed, acceleration: placements.acceleration };
+    const execution = placements === undefined ? executed : { ...executed, acceleration: placements.acceleration };
     const verdict = verdictFileOf(scenario, execution, { id: '-', replayLine });
     recorder?.finish(verdict, execution.hashes);
     return { kind: 'done', verdict, report: reportOf(scenario, execution, verdict, null) };
@@ -156,17 +159,21 @@ export class Simulation {
   #missingHere(scenario: ResolvedScenario): string | undefined {
     const { world, recording } = scenario;
     if (world !== 'sim') return `its nodes run in the world ${world}, and a browser has no such network`;
-    const files = this.#filesOf(scenario).filter((name) => modelRequestOf(name)?.model !== 'tiny');
+    const files = this.#filesOf(scenario).filter((name) => readerOf(name) === undefined);
     if (recording !== undefined || files.length > 0) return 'it reads files, which a browser does not have';
     return undefined;
   }
 }
 
-function gpuOfBrowser(): GPU {
-  if ('gpu' in navigator) return navigator.gpu;
-  throw new DeviceFailure(
-    'this browser does not offer it here: it needs a recent browser, and a page from https or localhost',
-  );
+/** The reader of a data file, if a system bundles it with the page. */
+function readerOf(name: string): (() => Promise<Uint8Array>) | undefined {
+  return systemServices.flatMap(({ bundledFile }) => bundledFile?.(name) ?? []).at(0);
+}
+
+function createAccelerator(): Accelerator {
+  const [create] = systemServices.flatMap(({ accelerator }) => accelerator ?? []);
+  if (create === undefined) throw new BackendUnavailable('no system computes through WebGPU: run without it');
+  return create();
 }
 
 function namesRoleFiles(root: SourceNode): boolean {

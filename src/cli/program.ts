@@ -11,7 +11,6 @@ import { parseFixedPort } from '../terminal/port-option.ts';
 import type { DoctorFlags, ReplayFlags, RunFlags, Surroundings } from '../terminal/surroundings.ts';
 import { addCheck } from './check-command.ts';
 import { addCompletion } from './completion-command.ts';
-import { addData } from './data-command.ts';
 import { addDeploy } from './deploy-command.ts';
 import { addExport } from './export-command.ts';
 import { addHunt } from './hunt-command.ts';
@@ -135,7 +134,6 @@ export function createProgram(
   addVerify(program, surroundings, end);
 
   program.commandsGroup(helpGroups.systems);
-  addData(program, surroundings, end);
   for (const [verb, add] of Object.entries(systemVerbs)) {
     add(program, surroundings, end, argv === undefined || argv.includes(verb) || argv.includes('completion'));
   }

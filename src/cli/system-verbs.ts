@@ -1,5 +1,6 @@
 /** The verbs that belong to a system. The command line works with any other list, the empty one included. */
 // Written by `npm run reference` from src/actors/systems.ts and the folders of the systems. Do not edit.
+import { verbs as dataVerbs } from '../apps/learning/cli/data/commands.ts';
 import { verbs as privacyVerbs } from '../apps/learning/cli/privacy/commands.ts';
 import { verbs as peerVerbs } from '../apps/peers/cli/commands.ts';
 import { verbs as chainVerbs } from '../apps/chain/cli/commands.ts';
@@ -14,6 +15,7 @@ import { verbs as readyVerbs } from '../apps/launch/command.ts';
 import type { Verbs } from '../terminal/verbs.ts';
 
 export const systemVerbs: Verbs = {
+  ...dataVerbs,
   ...privacyVerbs,
   ...peerVerbs,
   ...chainVerbs,

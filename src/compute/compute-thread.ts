@@ -8,16 +8,15 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { present } from '../kernel/assert.ts';
 import { BlobStore, forEachBlobRef, type BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
+import { BackendUnavailable } from '../kernel/tasks.ts';
 import { UserMistake } from '../kernel/user-calls.ts';
-import { BackendUnavailable } from '../ml/backend.ts';
-import { useDenseModule } from '../ml/training/kernel-memory.ts';
-import { startBackendOnNode } from '../platform/backend.ts';
 import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { loadSystems } from '../scenario/needed-systems.ts';
 import { createRegistry, type Registry } from '../scenario/registry.ts';
 import { importKnownFiles } from '../scenario/role-files.ts';
 import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
+import { startBackends } from './backends.ts';
 import { BlobGarbage, computeThreadIntervals } from './blob-garbage.ts';
 import { demandBlob } from './blobs-on-demand.ts';
 import { runTask } from './inline-runner.ts';
@@ -32,16 +31,15 @@ import {
 } from './thread-messages.ts';
 
 const port = present(parentPort, 'the port of a compute thread');
-const { roleFiles, roleNames, servesOneNode = false, line, servesSimulations, denseModule } = workerData as ThreadData;
+const { roleFiles, roleNames, servesOneNode = false, line, servesSimulations, modules } = workerData as ThreadData;
 const tell = (message: FromThread): void => port.postMessage(message);
 // Standard output is for results, so what a user's task prints goes to standard error.
 if (roleFiles.length > 0) Object.assign(console, new console.Console(process.stderr));
 const garbage = new BlobGarbage(computeThreadIntervals);
-if (denseModule !== undefined) useDenseModule(denseModule);
 
 async function loadTasks(ofRoles?: readonly string[]): Promise<Registry['tasks']> {
+  await startBackends(modules);
   const own = await importKnownFiles(roleFiles);
-  await startBackendOnNode();
   return createRegistry(await loadSystems(systems, ofRoles), own).tasks;
 }
 

@@ -7,13 +7,13 @@
  */
 import type { TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
-import { startBackendOnNode } from '../platform/backend.ts';
+import { startBackends } from './backends.ts';
 import { runTask } from './inline-runner.ts';
 import { inlineRunnerOfOneNode } from './task-runners.ts';
 import type { ThreadPool } from './threads.ts';
 
 /**
- * Makes runners that put results into the blob store of their caller. The learning backend is checked with the
+ * Makes runners that put results into the blob store of their caller. The backends are started with the
  * first large task.
  */
 export function ownThreadRunners(pool: ThreadPool): (blobs: BlobStore) => TaskRunner {
@@ -25,7 +25,7 @@ export function ownThreadRunners(pool: ThreadPool): (blobs: BlobStore) => TaskRu
         if (task.small(input)) return inline.begin(task, input);
         if (task.isResident === true) return pool.runner(blobs).begin(task, input);
         let answer: TaskAnswer | undefined;
-        started ??= startBackendOnNode();
+        started ??= startBackends();
         const done = started.then(() => {
           answer = runTask(task, input, blobs);
         });

@@ -13,12 +13,12 @@ import { encode, type Value } from '../kernel/codec.ts';
 import { counted } from '../kernel/plain-words.ts';
 import { withProgram, type ProgramAnswer, type ProgramCall, type ProgramRequest } from '../kernel/programs.ts';
 import { TaskRefused, type TaskDefinition } from '../kernel/tasks.ts';
-import { startBackendOnNode } from '../platform/backend.ts';
 import type { Answers } from '../platform/programs/kept-answers.ts';
 import { stopIdlePrograms } from '../platform/programs/program-pool.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { Program } from '../scenario/programs.ts';
+import { startBackends } from './backends.ts';
 import { runTask } from './inline-runner.ts';
 import { ThreadFailure } from './thread-messages.ts';
 
@@ -108,7 +108,7 @@ export class ProgramRunner {
   }
 
   async #compute(task: TaskDefinition, input: Value, given: ReadonlyMap<string, Uint8Array>): Promise<Computed> {
-    await startBackendOnNode();
+    await startBackends();
     const answers: ProgramAnswer[] = [];
     for (;;) {
       const reached = attempt(task, input, given, answers);

@@ -1,9 +1,8 @@
 /**
  * Caches task answers by content, so that the same work is done once.
  *
- * The key is the task's name, version and function, the numerics tag of the backend, and the input, whose
- * blobs are named by their hashes. A cache hit does not change the trace. The size is bounded; the least
- * recently used answers go first.
+ * The key is the task's name, version and function, and the input, whose blobs are named by their hashes. A cache hit
+ * does not change the trace. The size is bounded; the least recently used answers go first.
  */
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { assert } from '../kernel/assert.ts';
@@ -32,8 +31,6 @@ const underWayMax = 8;
 
 export interface TaskCacheOptions {
   readonly sha256: Sha256;
-  /** Names the library and backend that determine the bits of results. */
-  readonly numerics: string;
   readonly bytesMax: number;
 }
 
@@ -71,9 +68,7 @@ export class TaskCache {
     return {
       begin: (task, input) => {
         if (task.isResident === true) return runner.begin(task, input);
-        const key = toHex(
-          this.#options.sha256(encode([task.name, task.version, numberOf(task.run), this.#options.numerics, input])),
-        );
+        const key = toHex(this.#options.sha256(encode([task.name, task.version, numberOf(task.run), input])));
         let shared = this.#finished(key) ?? underWay.get(key);
         if (shared === undefined) {
           this.misses += 1;

@@ -4,7 +4,6 @@
  */
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
-import { numerics } from '../ml/backend.ts';
 import { availableMemoryBytes } from '../platform/memory.ts';
 import { ownModule } from '../platform/own-processes.ts';
 import { sha256Node } from '../platform/sha256.ts';
@@ -67,7 +66,7 @@ export function borrowThreads(
 
 /** The cache of task answers for one run, or for several in sequence. */
 export function taskMemory(bytesMax: number = cacheBytesMax): TaskCache {
-  return new TaskCache({ sha256: sha256Node, numerics, bytesMax });
+  return new TaskCache({ sha256: sha256Node, bytesMax });
 }
 
 /** Makes runners that put results into the blob store of their caller. All of them share one cache of results. */

@@ -15,11 +15,14 @@ export interface ThreadSetup {
   readonly servesOneNode?: boolean;
 }
 
+/** For each backend, its kernels if they were compiled for wide vectors (compute/backends). */
+export type WideModules = readonly (WebAssembly.Module | undefined)[];
+
 export interface ThreadData extends ThreadSetup {
   readonly line: BlobLine;
   /** See `ThreadPool.serveSimulations`. */
   readonly servesSimulations: boolean;
-  readonly denseModule: WebAssembly.Module | undefined;
+  readonly modules: WideModules;
 }
 
 /** Bytes with their name, so that they are hashed once. */

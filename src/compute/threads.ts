@@ -10,9 +10,8 @@ import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
-import { denseKernels } from '../ml/training/dense-kernels.ts';
 import { startOwnThread } from '../platform/own-processes.ts';
-import { compileWide } from '../platform/wide-vectors.ts';
+import { wideModules } from './backends.ts';
 import { BlobGarbage, eventLoopIntervals } from './blob-garbage.ts';
 import { openBlobLine, supplyBlob, type BlobLine } from './blobs-on-demand.ts';
 import {
@@ -51,9 +50,6 @@ const aheadPerThread = 2;
 /** A resident task gets blobs up to this size in advance: copying one takes less time than asking for it. */
 const sentAlongBytesMax = 32 * 1024;
 
-/** The dense kernels for all threads of this process that serve simulations. */
-let wideDenseModule: WebAssembly.Module | undefined;
-
 export class ThreadPool {
   readonly #setup: ThreadSetup;
   readonly #entry: URL;
@@ -76,7 +72,7 @@ export class ThreadPool {
   }
 
   /**
-   * Puts throughput before short pauses: most blobs are shared, garbage is collected on purpose, and the dense kernels
+   * Puts throughput before short pauses: most blobs are shared, garbage is collected on purpose, and the kernels
    * are compiled ahead, for wide vectors. Call it before the first task.
    */
   serveSimulations(): void {
@@ -166,8 +162,8 @@ export class ThreadPool {
   #start(): Worker {
     const { near, far: line } = openBlobLine();
     const servesSimulations = this.#servesSimulations;
-    const denseModule = servesSimulations ? (wideDenseModule ??= compileWide(denseKernels)) : undefined;
-    const workerData: ThreadData = { ...this.#setup, line, servesSimulations, denseModule };
+    const modules = servesSimulations ? wideModules() : [];
+    const workerData: ThreadData = { ...this.#setup, line, servesSimulations, modules };
     const thread = startOwnThread(this.#entry, { workerData, transferList: [line.port] });
     this.#threads.set(thread, new Set());
     thread.on('message', (message: FromThread) => this.#answered(thread, near, message));

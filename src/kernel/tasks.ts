@@ -72,3 +72,11 @@ export class TaskRefused extends Error {
     this.message = this.message.toWellFormed();
   }
 }
+
+/**
+ * This machine or installation cannot run the kernels of tasks, or has no device for them; the message says what to do.
+ */
+export class BackendUnavailable extends Error {
+  static override readonly name = 'BackendUnavailable';
+  override readonly name = 'BackendUnavailable';
+}

@@ -5,9 +5,8 @@ import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { limits } from '../kernel/limits.ts';
 import { programFileName } from '../kernel/programs.ts';
-import { modelRequestOf } from '../ml/transformer/model-names.ts';
 import { AnswersInFolder, openingKey } from '../platform/programs/kept-answers.ts';
-import { knownDataFile } from '../scenario/data/data-catalogue.ts';
+import { dataSourceOf, isModel, isPublishedFile } from '../scenario/data/data-sources.ts';
 import { withRolesSeenFrom } from '../scenario/load.ts';
 import { programOf } from '../scenario/programs.ts';
 import type { Registry } from '../scenario/registry.ts';
@@ -25,7 +24,7 @@ function hasModelBeside(
   scenarioFile: string,
   files: RunOptions['files'],
 ): boolean {
-  const models = [...files.keys()].flatMap((name) => modelRequestOf(name)?.model ?? []);
+  const models = [...files.keys()].filter(isModel).map((name) => dataSourceOf(name).name);
   return models.some((model) => !isAbsolute(model) && existsSync(resolve(dirname(scenarioFile), named, model)));
 }
 
@@ -50,8 +49,8 @@ export function keepInputs(
   // Published data files are not copied, since they can be downloaded again. Nor are language models, which the trace
   // names by digest.
   const own = [...files]
-    .filter(([name]) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined)
-    .filter(([name]) => modelRequestOf(name) === undefined);
+    .filter(([name]) => name !== recordingName && name !== programFileName)
+    .filter(([name]) => !isPublishedFile(name) && !isModel(name));
   const isSmall = own.reduce((sum, [, bytes]) => sum + bytes.length, 0) <= limits.storedDataBytesMax;
   // The originals may be personal data that git ignores.
   if (isSmall && own.length > 0) folder.writeInput(`${dataFolder}/.gitignore`, Buffer.from('*\n'));

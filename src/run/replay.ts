@@ -10,10 +10,10 @@ import type { SystemDefinition } from '../actors/system.ts';
 import { firstDifference } from '../judge/first-difference.ts';
 import { lacksOnlyNotes } from '../judge/notes.ts';
 import { verdictOf, inOrderOfWeight, type Finding } from '../judge/verdict.ts';
-import { modelRequestOf } from '../ml/transformer/model-names.ts';
 import { temporaryPlace } from '../platform/guard.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { dataSourceOf } from '../scenario/data/data-sources.ts';
 import { digestOfFile } from '../scenario/prepare.ts';
 import { findingOfDifference } from './difference.ts';
 import { firstUnfoldedRecord } from './fold-trace.ts';
@@ -56,10 +56,10 @@ export async function replayFolder(
 function requireSameModels({ trace, observations }: OpenRun, { files }: StoredScenario, folder: string): void {
   const digests = (trace ?? observations)?.reader.header.data;
   for (const [name, bytes] of files) {
-    const request = modelRequestOf(name);
-    if (request === undefined || digests === undefined || digests[name] === digestOfFile(bytes, sha256Node)) continue;
+    const source = dataSourceOf(name);
+    if (source.kind !== 'model' || digests === undefined || digests[name] === digestOfFile(bytes, sha256Node)) continue;
     const advice = `restore it, or run the scenario with the model as it is now: ${againLine(folder)}`;
-    throw new FolderRefused(`the model ${request.model} has changed since this run was made; ${advice}`, folder);
+    throw new FolderRefused(`the model ${source.name} has changed since this run was made; ${advice}`, folder);
   }
 }
 

@@ -13,7 +13,6 @@ import type { TaskRunner } from '../host/task-runner.ts';
 import { failureShape, shapeDepth, type FailureShape } from '../judge/failure-shape.ts';
 import { inOrderOfWeight, verdictOf, type Finding, type VerdictClass } from '../judge/verdict.ts';
 import { blobBytesIn, type BlobStore } from '../kernel/blobs.ts';
-import { numerics } from '../ml/backend.ts';
 import { ed25519Node } from '../platform/ed25519.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { primitivesNode } from '../platform/primitives.ts';
@@ -66,7 +65,7 @@ export interface TrialOptions {
 
 /** Executes scenarios with shared caches of prepared sections and task results. */
 export class TrialRunner {
-  readonly #cache = new TaskCache({ sha256: sha256Node, numerics, bytesMax: cacheBytesMax });
+  readonly #cache = new TaskCache({ sha256: sha256Node, bytesMax: cacheBytesMax });
   readonly #answers = new AnswersInMemory();
   readonly #sections = new SectionCache();
   /** By registry, of which each scenario of a hunt and each mutant has its own. */

@@ -14,10 +14,9 @@ import { limits } from '../kernel/limits.ts';
 import { isModulePath } from '../kernel/modules.ts';
 import { programFileName } from '../kernel/programs.ts';
 import { encodingOf } from '../kernel/text-encoding.ts';
-import { modelRequestOf } from '../ml/transformer/model-names.ts';
 import { recordingName } from '../simulator/recording.ts';
 import { builtInName } from './beside-own.ts';
-import { knownDataFile } from './data/data-catalogue.ts';
+import { isPublishedFile, isShipped } from './data/data-sources.ts';
 import { folderWords, otherKind } from './file-kinds.ts';
 import { nearestWord } from './nearest-word.ts';
 import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
@@ -388,8 +387,8 @@ export function withRolesSeenFrom(
   };
   const { recording, dataFolder, programFolder } = scenario;
   const ownFiles = [...files.keys()]
-    .filter((name) => name !== recordingName && name !== programFileName && knownDataFile(name) === undefined)
-    .filter((name) => modelRequestOf(name)?.model !== 'tiny');
+    .filter((name) => name !== recordingName && name !== programFileName)
+    .filter((name) => !isPublishedFile(name) && !isShipped(name));
   return {
     ...scenario,
     roles: Object.fromEntries(Object.entries(scenario.roles).map(([name, path]) => [name, seenFrom(originalOf(path))])),

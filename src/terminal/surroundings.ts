@@ -91,37 +91,6 @@ export interface DoctorFlags {
   readonly schema?: boolean | string;
 }
 
-/** Flags of `data fetch`. */
-export interface DataFetchFlags {
-  readonly from?: string;
-  readonly to?: string;
-}
-
-/** Flags of `data show`, as unparsed text. */
-export interface DataShowFlags {
-  readonly workers?: string;
-  readonly partition: 'iid' | 'dirichlet' | 'similarity' | 'sorted' | 'column' | 'files';
-  readonly alpha: string;
-  readonly gamma: string;
-  readonly seed: string;
-  readonly label?: readonly string[];
-  readonly predict?: 'classes' | 'numbers';
-  readonly targets?: 'standardised' | 'raw';
-  readonly features?: 'standardised' | 'raw' | 'tokens';
-  readonly testData?: string;
-  readonly testLabel?: string;
-  readonly inputs?: string;
-  readonly channels?: 'first' | 'last';
-  readonly imageSize?: string;
-  readonly colour?: 'grey' | 'rgb';
-  readonly partitionBy?: string;
-  readonly ignore: readonly string[];
-  readonly categories: readonly string[];
-  readonly decimal?: 'point' | 'comma';
-  readonly missing?: 'skip' | 'refuse';
-  readonly json?: boolean;
-}
-
 /** Flags of `study`. */
 export interface StudyFlags {
   readonly out?: string;

@@ -1,5 +1,5 @@
 /** Starts the learning backend inside a test process, only where some role trains. */
-import { startBackendOnNode } from '../platform/backend.ts';
+import { startBackends } from '../compute/backends.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
@@ -11,5 +11,5 @@ export async function startLearning({ nodes }: ResolvedScenario, { roles }: Regi
   const computes = Object.entries(nodes).some(
     ([role, indices]) => indices.length > 0 && (roles.get(role)?.tasks.length ?? 0) > 0,
   );
-  if (computes) await startBackendOnNode();
+  if (computes) await startBackends();
 }

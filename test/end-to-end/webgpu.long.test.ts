@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { entriesOf } from '../../src/live/node/storage/merged-journals.ts';
 import { floatsOfBytes } from '../../src/ml/floats.ts';
 import { stepsBySpeed } from '../../src/protocols/swarm/rules.ts';
-import { distance } from '../compute/webgpu/agreement.ts';
+import { distance } from '../apps/learning/webgpu/agreement.ts';
 import { writeLiveNetwork } from '../support/live-network-folder.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { hasSwiftShader, useSwiftShader, vulkanDriver } from '../support/swiftshader.ts';
@@ -165,7 +165,9 @@ describe.skipIf(!hasSwiftShader)('with a WebGPU device (needs SwiftShader)', () 
     const speeds = trained.map((ofPeer) => ofPeer[1]!.speed);
     expect(trained.map((ofPeer) => ofPeer[2]!.steps)).toEqual(speeds.map((speed) => stepsBySpeed(20, speed, speeds)));
   });
+});
 
+describe.skipIf(!hasSwiftShader)('in a deployment with a WebGPU device (needs SwiftShader)', () => {
   it('a deployed node shows its numerics in its log and status, and goes on when the driver crashes', async () => {
     const { folder } = await writeLiveNetwork(temporaryFolder(), { workers: 1 });
     const { run } = folderWith(rounds().replace('worker: 2', 'worker: 1'), folder);

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { BackendUnavailable, startBackend } from '../../src/ml/backend.ts';
+import { BackendUnavailable } from '../../src/kernel/tasks.ts';
+import { startBackend } from '../../src/ml/backend.ts';
 
 test('the backend starts without any file', async () => {
   await expect(startBackend()).resolves.toBeUndefined();

@@ -4,12 +4,12 @@ import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
+import { readModelFile } from '../../src/apps/inference/models/model-data-file.ts';
 import { modelFileName } from '../../src/ml/transformer/model-names.ts';
 import { trialEnd, TrialRunner } from '../../src/run/trial.ts';
 import { readDataFiles } from '../../src/scenario/data/data-files.ts';
-import { readModelFile } from '../../src/scenario/language-models/model-data-file.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
-import { file, serve, status } from '../scenario/data/fetch/file-server.ts';
+import { file, serve, status } from '../platform/download/file-server.ts';
 import { alterModel, modelProject } from '../support/model-project.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 

@@ -7,9 +7,9 @@ import { idleFrameworkKeys } from '../../src/scenario/idle-framework-keys.ts';
 import { problemText } from '../../src/scenario/problems.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { runScenario, scenarioOf, type ScenarioRun } from '../../src/testing/run-scenario.ts';
+import { fixtures as folder, folderWith } from '../apps/learning/data/own-data.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { fixtures as folder, folderWith } from './data/own-data.ts';
 import { idleCases } from './idle-key-cases.ts';
 
 /** These observations only repeat a node's options. */

@@ -123,7 +123,7 @@ describe('a task', () => {
 });
 
 describe('a task cache', () => {
-  const cacheOf = (bytesMax: number) => new TaskCache({ sha256: sha256Node, numerics: 'none', bytesMax });
+  const cacheOf = (bytesMax: number) => new TaskCache({ sha256: sha256Node, bytesMax });
   const lives = upTo(1).map(() =>
     upTo(8).map((index) => ({ afterMs: 600, commands: [compute(`k${index}`, index % 3)] })),
   );

@@ -10,7 +10,7 @@ import type { LedgerEntry } from '../../src/analysis/results/entry.ts';
 import { planStudy } from '../../src/analysis/study/plan.ts';
 import { readStudy } from '../../src/analysis/study/study-file.ts';
 import { summarize } from '../../src/analysis/study/summary.ts';
-import { startBackendOnNode } from '../../src/platform/backend.ts';
+import { startBackends } from '../../src/compute/backends.ts';
 import { estimatesTable } from '../../src/report/study/tables.ts';
 import { csvOf } from '../../src/report/table.ts';
 import { readDataFiles } from '../../src/scenario/data/data-files.ts';
@@ -25,7 +25,7 @@ export async function smallTable(study: string): Promise<string> {
   const planned = await planStudy(read.study, { file, grid: 'small', systems, dataFolder: undefined });
   if (planned.kind === 'refused') throw new Error(planned.messages.join('\n'));
   const { plan } = planned;
-  await startBackendOnNode();
+  await startBackends();
   const maker = new RunMaker();
   const registry = createRegistry(systems);
   // The tiny language model ships with Orrery, and is read as a data file.

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
-import { gpuOfNode } from '../../src/platform/webgpu.ts';
+import { gpuOfNode } from '../../src/apps/learning/webgpu/node-gpu.ts';
 
 const folder = process.env['ORRERY_SWIFTSHADER'] ?? '/usr/lib/chromium';
 const driver = join(folder, 'vk_swiftshader_icd.json');

@@ -6,14 +6,14 @@
  */
 
 /** What decides and computes: no clock, no chance of its own, no machine. */
-const pure = ['src/kernel', 'src/crypto', 'src/ml', 'src/protocols', 'src/actors'];
+const pure = ['src/kernel', 'src/crypto', 'src/protocols', 'src/actors'];
 const hosts = [...pure, 'src/host', 'src/faults'];
 const upToScenario = [...hosts, 'src/platform', 'src/simulator', 'src/checker', 'src/judge', 'src/scenario'];
 const live = ['src/live/node', 'src/live/client', 'src/live/service'];
 const upToRun = [...upToScenario, 'src/compute', ...live, 'src/run'];
 const upToAnalysis = [...upToRun, 'src/analysis'];
 const upToTerminal = [...upToAnalysis, 'src/report', 'src/explorer', 'src/deploy', 'src/terminal'];
-const everySource = [...upToTerminal, 'src/browser', 'src/testing', 'src/apps', 'src/cli'];
+const everySource = [...upToTerminal, 'src/ml', 'src/browser', 'src/testing', 'src/apps', 'src/cli'];
 
 /**
  * Each folder with the folders that it may import; a folder may always import itself. No import points up in this list.
@@ -46,8 +46,8 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   ['src/browser', upToAnalysis],
   ['src/testing', upToAnalysis],
   ['src/terminal', upToTerminal],
-  ['src/apps', upToTerminal],
-  ['src/cli', [...upToTerminal, 'src/apps']],
+  ['src/apps', [...upToTerminal, 'src/ml']],
+  ['src/cli', upToTerminal],
   ['page', ['src/kernel', 'src/judge', 'src/report', 'src/explorer', 'page/simulator']],
   ['page/simulator', [...upToAnalysis, 'src/browser', 'src/report', 'src/explorer']],
   ['page/chat', ['src/kernel', 'page']],
@@ -69,6 +69,32 @@ export function folderOf(path: string): string | undefined {
   return found;
 }
 
+/** The registry of systems, and the lists that `npm run reference` derives from it. */
+export const registryFiles: readonly string[] = [
+  'src/actors/systems.ts',
+  'src/browser/system-services.ts',
+  'src/cli/system-verbs.ts',
+  'src/scenario/system-services.ts',
+  'src/scenario/systems-on-demand.ts',
+];
+
+/** The parts of src that the framework does without, and reaches only through `registryFiles`. */
+const outsideFramework: readonly RegExp[] = [
+  /^src\/(?:ml|apps)\//u,
+  // The systems, and what several of them share. The loose files of these two folders are the framework's.
+  /^src\/protocols\/[^/]+\//u,
+  /^src\/actors\/(?!(?:adversaries|chart|handlers)\/)[^/]+\//u,
+  // `replica()` makes a role of Raft.
+  /^src\/actors\/handlers\/replica\.ts$/u,
+  // The entry points of the package that offer parts of ml or of a system.
+  /^src\/[^/]+\.ts$/u,
+  /^src\/live\/client\/node-client\.ts$/u,
+];
+
+export function isFramework(path: string): boolean {
+  return path.startsWith('src/') && !outsideFramework.some((pattern) => pattern.test(path));
+}
+
 /** Threads of Node are one file; others are handed its functions through a port. */
 export const threadsFile = 'src/compute/threads.ts';
 
@@ -81,6 +107,7 @@ export const browserEntries: readonly string[] = ['src/run/execute.ts', 'page/si
 /** Paths that import no node:*, because they decide, judge, or run in a browser. */
 export const withoutNode: readonly string[] = [
   ...pure,
+  'src/ml',
   'src/host',
   'src/checker',
   'src/faults',
@@ -125,7 +152,7 @@ export const libraryRules: readonly LibraryRule[] = [
   },
   {
     pattern: /^@jsquash\//u,
-    allowedIn: ['src/scenario/data/image-decoding.ts'],
+    allowedIn: ['src/apps/learning/data/image-decoding.ts'],
     instead: 'decode there, so that it is loaded late',
   },
   {
@@ -194,7 +221,11 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/platform/sodium.ts'],
     instead: 'load it there, because it may be absent',
   },
-  { pattern: /^webgpu$/u, allowedIn: ['src/platform/webgpu.ts'], instead: 'load it there, because it may be absent' },
+  {
+    pattern: /^webgpu$/u,
+    allowedIn: ['src/apps/learning/webgpu/node-gpu.ts'],
+    instead: 'load it there, because it may be absent',
+  },
   {
     pattern: /^undici$/u,
     allowedIn: ['src/platform/outgoing-http.ts'],

@@ -3,7 +3,16 @@
  * folders, whole relative paths, no barrels. The tables that they read are in folders.ts.
  */
 import type { Finding } from './finding.ts';
-import { libraryRules, pageBuilder, folderOf, folders, threadsFile, withoutNode } from './folders.ts';
+import {
+  libraryRules,
+  pageBuilder,
+  folderOf,
+  folders,
+  isFramework,
+  registryFiles,
+  threadsFile,
+  withoutNode,
+} from './folders.ts';
 import { isNodeModule, resolveImport } from './import-graph.ts';
 import type { ImportFact, ParsedSource } from './syntax.ts';
 
@@ -28,7 +37,16 @@ function checkDirection({ path }: ParsedSource, { specifier, line }: ImportFact,
   const from = folderOf(path);
   const to = folderOf(target);
   const findings: Finding[] = [];
-  if (from !== undefined && from !== to && !folders.get(from)!.includes(to ?? '')) {
+  const leavesFramework = isFramework(path) && target.startsWith('src/') && !isFramework(target);
+  if (leavesFramework && registryFiles.includes(path)) return findings;
+  if (leavesFramework) {
+    findings.push({
+      file: path,
+      line,
+      what: `the framework imports ${target}`,
+      instead: 'move this code to its system, and reach it through SystemDefinition or src/scenario/services.ts',
+    });
+  } else if (from !== undefined && from !== to && !folders.get(from)!.includes(to ?? '')) {
     const allowed = folders.get(from)!;
     findings.push({
       file: path,

@@ -30,7 +30,7 @@ function plant(files: Readonly<Record<string, string>>): Map<string, ParsedSourc
 /** Each row: where, what is written there, and what must be said about it. */
 const planted: readonly (readonly [path: string, text: string, said: RegExp])[] = [
   // Directions between folders, for every kind of import.
-  ['src/kernel/a.ts', "import { x } from '../ml/x.ts';", /:1: src\/kernel imports .* from src\/ml/u],
+  ['src/kernel/a.ts', "import { x } from '../crypto/x.ts';", /:1: src\/kernel imports .* from src\/crypto/u],
   ['src/protocols/a.ts', "import type { X } from '../actors/x.ts';", /src\/protocols imports .* from src\/actors/u],
   ['src/actors/a.ts', "const x = await import('../host/step.ts');", /src\/actors imports .* from src\/host/u],
   ['src/actors/a.ts', "let x: import('../run/result.ts').X;", /src\/actors imports .* from src\/run/u],
@@ -45,6 +45,16 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/run/a.ts', "import { x } from '../../test/support/x.ts';", /src\/run imports .* from test\/support/u],
   ['src/run/a.ts', "import x from '../../scenarios/x.ts';", /src\/run imports .* from outside of every folder/u],
   ['src/run/a.ts', "import { x } from './x';", /\.\/x has no ending/u],
+  // The framework reaches neither ml nor a system.
+  ['src/run/a.ts', "import { x } from '../ml/x.ts';", /:1: the framework imports src\/ml\/x\.ts; instead: move/u],
+  ['src/protocols/a.ts', "import type { X } from '../ml/x.ts';", /the framework imports src\/ml/u],
+  ['src/actors/a.ts', "export { x } from '../ml/x.ts';", /the framework imports src\/ml/u],
+  ['src/actors/adversaries/a.ts', "let x: import('../../ml/x.ts').X;", /the framework imports src\/ml/u],
+  ['src/scenario/a.ts', "const x = await import('../ml/x.ts');", /the framework imports src\/ml/u],
+  ['src/protocols/a.ts', "import { x } from './learning/x.ts';", /the framework imports src\/protocols\/learning/u],
+  ['src/host/a.ts', "import { x } from '../actors/new/x.ts';", /the framework imports src\/actors\/new/u],
+  ['src/cli/a.ts', "import { x } from '../apps/chain/x.ts';", /the framework imports src\/apps/u],
+  ['src/testing/a.ts', "import { x } from '../index.ts';", /the framework imports src\/index\.ts/u],
   // Node, and libraries out of their folders.
   ['src/host/a.ts', "import { x } from 'node:fs';", /node:fs in a folder without Node/u],
   ['src/run/execute.ts', "import { x } from 'node:fs';", /node:fs in a folder without Node/u],

@@ -16,7 +16,7 @@ import { RunMaker } from '../../src/analysis/processes/make-run.ts';
 import { PreparedSource } from '../../src/analysis/processes/prepared-source.ts';
 import type { LedgerEntry } from '../../src/analysis/results/entry.ts';
 import { Ledger } from '../../src/analysis/results/ledger.ts';
-import { startBackendOnNode } from '../../src/platform/backend.ts';
+import { startBackends } from '../../src/compute/backends.ts';
 import { installNodeTripwires } from '../../src/platform/tripwires.ts';
 import type { Figure } from './figure.ts';
 import { collectGarbage } from './heap-bytes.ts';
@@ -106,7 +106,7 @@ async function longRunPace(folder: string): Promise<number> {
 /** A process as a hunt has it, without its parent. */
 async function processOf(overrides: readonly string[]): Promise<(seed: number) => Promise<void>> {
   installNodeTripwires();
-  await startBackendOnNode();
+  await startBackends();
   const source = await PreparedSource.load(
     { roleFiles: [], text: readFileSync(file, 'utf8'), file, overrides },
     undefined,

@@ -3,8 +3,8 @@
  * folder.
  */
 import { join } from 'node:path';
+import { openModel } from '../../src/apps/inference/models/open-model.ts';
 import { precisions } from '../../src/ml/transformer/shape.ts';
-import { openModel } from '../../src/scenario/language-models/open-model.ts';
 import { agreementOf, realModels, referenceOf } from '../../test/support/reference-logits.ts';
 import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';

@@ -2,7 +2,7 @@
  * Local training through WebGPU beside the WebAssembly kernels, on the device that this machine has. Without one there
  * is no figure.
  */
-import { DeviceProcess } from '../../src/compute/webgpu/device-process.ts';
+import { DeviceProcess } from '../../src/apps/learning/webgpu/device-process.ts';
 import { DeviceFailure } from '../../src/ml/backend.ts';
 import { drawDigits } from '../../src/ml/data/digits.ts';
 import { firstWeights } from '../../src/ml/models/first-weights.ts';

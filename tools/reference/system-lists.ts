@@ -1,5 +1,5 @@
 /**
- * Derives two source files from the registry, src/actors/systems.ts, and from the folders of the systems.
+ * Derives source files from the registry, src/actors/systems.ts, and from the folders of the systems.
  *
  * One module cannot serve all readers: `systems` is a synchronous list, a command loads only the roles of its scenario,
  * `--help` loads none, and a browser bundle must reach no verb.
@@ -9,6 +9,7 @@
  * - actors/name/outline.ts exports `nameOutline`, its SystemOutline.
  * - actors/name/provenance.ts exports `provenance`, if its deployed nodes keep a model.
  * - each commands.ts or command.ts below apps/name exports `verbs`.
+ * - apps/name/services.ts and browser.ts export `services`, if it has any in Node or in a web page (scenario/services).
  */
 import { existsSync, globSync } from 'node:fs';
 import { join, sep } from 'node:path';
@@ -24,6 +25,8 @@ export async function systemLists(systems: readonly SystemDefinition[]): Promise
   return new Map([
     ['src/scenario/systems-on-demand.ts', await onDemandSource(systems)],
     ['src/cli/system-verbs.ts', await verbsSource(systems)],
+    ['src/scenario/system-services.ts', await servicesSource(systems, inNode)],
+    ['src/browser/system-services.ts', await servicesSource(systems, inBrowser)],
   ]);
 }
 
@@ -119,5 +122,29 @@ ${linesOf(imports)}import type { Verbs } from '../terminal/verbs.ts';
 
 export const systemVerbs: Verbs = {
 ${linesOf(spreads)}};
+`;
+}
+
+const inNode = { where: 'Node', file: 'services.ts', type: 'SystemServices', typeFrom: './services.ts' };
+const inBrowser = {
+  where: 'a web page',
+  file: 'browser.ts',
+  type: 'BrowserServices',
+  typeFrom: '../scenario/services.ts',
+};
+
+async function servicesSource(
+  systems: readonly SystemDefinition[],
+  { where, file, type, typeFrom }: typeof inNode,
+): Promise<string> {
+  const names = systems.map(({ name }) => name).filter((name) => existsSync(join(root, 'src/apps', name, file)));
+  for (const name of names) await exportOf(`src/apps/${name}/${file}`, 'services');
+  const imports = names.map((name) => `import { services as ${identifierOf(name)} } from '../apps/${name}/${file}';`);
+  return `/** The services of the systems in ${where}. The framework works with any other list, the empty one included. */
+${notice}
+${linesOf(imports)}import type { ${type} } from '${typeFrom}';
+
+export const systemServices: readonly ${type}[] = [
+${linesOf(names.map((name) => `  ${identifierOf(name)},`))}];
 `;
 }

@@ -6,8 +6,8 @@
  * ignores them: the parent decides how to react, and would count a worker that exits by itself as a lost run.
  * Everything that a run needs arrives in messages; nothing is written here.
  */
+import { startBackends } from '../../compute/backends.ts';
 import { assert, present } from '../../kernel/assert.ts';
-import { startBackendOnNode } from '../../platform/backend.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { logToParent } from '../../platform/user-logs.ts';
 import { RunMaker } from './make-run.ts';
@@ -28,7 +28,7 @@ async function prepareProcess(setup: ProcessSetup): Promise<Ready> {
   const sources = await Promise.all(
     setup.scenarios.map((source) => PreparedSource.load(source, setup.dataFolder ?? undefined)),
   );
-  await startBackendOnNode();
+  await startBackends();
   return { setup, sources };
 }
 

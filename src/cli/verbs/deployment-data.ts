@@ -5,13 +5,11 @@ import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { summaryBytes } from '../../live/service/data-summary.ts';
 import { needsOf, type LoadedScenario } from '../../live/service/node-needs.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
-import { folderRequestOf } from '../../ml/data/packed-folder.ts';
-import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
 import { SectionRefused } from '../../protocols/define.ts';
-import { knownDataFile } from '../../scenario/data/data-catalogue.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf, splitFolders } from '../../scenario/data/data-folders.ts';
+import { dataSourceOf, isShipped } from '../../scenario/data/data-sources.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { DeployFlags } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
@@ -57,7 +55,7 @@ export async function findData(
   const uses = needs
     .filter(({ summary }) => summary === undefined || read.summary === undefined)
     .flatMap(({ files, node }) => files.map((name) => ({ name, node })))
-    .filter(({ name }) => modelRequestOf(name)?.model !== 'tiny' && read.files?.has(name) !== false);
+    .filter(({ name }) => !isShipped(name) && read.files?.has(name) !== false);
   const items = [...Map.groupBy(uses, ({ name }) => name)].map(([name, all]) => ({
     ...locate(name, loaded, file, dataFolders),
     nodes: [...new Set(all.map(({ node }) => node))],
@@ -93,15 +91,12 @@ function locate(
   file: string,
   dataFolders: string | undefined,
 ): Omit<DataItem, 'nodes'> {
-  const model = modelRequestOf(request)?.model;
-  const name = model ?? folderRequestOf(request)?.path ?? request;
+  const { kind, name } = dataSourceOf(request);
   const firstIn = (...folders: readonly string[]): string | undefined =>
     folders.map((folder) => resolve(folder, name)).find(existsSync);
   const named = scenario.dataFolder === undefined ? [] : [resolve(dirname(file), scenario.dataFolder)];
-  if (model !== undefined) return { name, kind: 'model', path: firstIn(...named, dirname(file), '.') };
-  if (knownDataFile(name) !== undefined) {
-    return { name, kind: 'published', path: firstIn(...splitFolders(dataFolders)) };
-  }
+  if (kind === 'model') return { name, kind, path: firstIn(...named, dirname(file), '.') };
+  if (kind === 'published') return { name, kind, path: firstIn(...splitFolders(dataFolders)) };
   return { name, kind: 'own', path: firstIn(...named, ...splitFolders(dataFolders), dirname(file)) };
 }
 

@@ -2,8 +2,9 @@
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { isPublished, knownDataFiles, type KnownDataFile } from '../../scenario/data/data-catalogue.ts';
 import { dataFoldersOf, fetchedDataFolder, splitFolders } from '../../scenario/data/data-folders.ts';
+import { publishedFiles } from '../../scenario/data/data-sources.ts';
+import type { PublishedFile } from '../../scenario/services.ts';
 
 export interface MachineCheck {
   readonly name: string;
@@ -103,7 +104,7 @@ export async function checkDataFolders(
     checks.push({ name: 'Data folder', state: 'absent', words: 'ORRERY_DATA is not set; generated data need none' });
   checks.push(await checkFetchedFolder(fetched));
   const folders = splitFolders(dataFoldersOf(environment));
-  const files = knownDataFiles.flatMap((file) => folders.map((folder) => checkDataFile(join(folder, file.name), file)));
+  const files = publishedFiles.flatMap((file) => folders.map((folder) => checkDataFile(join(folder, file.name), file)));
   return [...checks, ...(await Promise.all(files)).filter((check) => check !== undefined)];
 }
 
@@ -115,9 +116,9 @@ async function checkFetchedFolder(folder: string | undefined): Promise<MachineCh
 }
 
 /** Whether a file has the published contents; undefined when there is none. */
-async function checkDataFile(path: string, file: KnownDataFile): Promise<MachineCheck | undefined> {
+async function checkDataFile(path: string, file: PublishedFile): Promise<MachineCheck | undefined> {
   const bytes = await readFile(path).catch(() => undefined);
   if (bytes === undefined) return undefined;
-  if (isPublished(file, bytes)) return { name: file.name, state: 'ok', words: 'as published' };
+  if (file.matches(bytes)) return { name: file.name, state: 'ok', words: 'as published' };
   return { name: file.name, state: 'missing', words: `${path} has another checksum than the published file` };
 }

@@ -1,7 +1,7 @@
 /** `orrery run SCENARIO`: loads and executes a scenario, and prints its verdict. */
 import { reasonForReference } from '../../host/step.ts';
 import { counted } from '../../kernel/plain-words.ts';
-import { BackendUnavailable } from '../../ml/backend.ts';
+import { BackendUnavailable } from '../../kernel/tasks.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { defaultPlace } from '../../run/folder/place.ts';

@@ -13,10 +13,10 @@ import { removalWords } from '../../analysis/shrink/removals.ts';
 import { shrinkScenario, type ScenarioSize, type Shrunk } from '../../analysis/shrink/shrink.ts';
 import type { Origin } from '../../analysis/shrink/story.ts';
 import { ShrinkingCut } from '../../analysis/shrink/trials.ts';
+import { startBackends } from '../../compute/backends.ts';
 import { shapeText } from '../../judge/failure-shape.ts';
 import { counted, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
-import { startBackendOnNode } from '../../platform/backend.ts';
 import { refuseForeignFile } from '../../platform/own-files.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
@@ -80,7 +80,7 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
   if (flags.out !== undefined) refuseForeignFile(flags.out, shrunkKind);
   const asked: ShrinkRequest = { name: opened.scenario.name, flags, terminal, fromMs };
   installNodeTripwires();
-  await startBackendOnNode();
+  await startBackends();
   try {
     return await shrinkOpened(opened, originOf(run, opened, flags), asked, loaded);
   } catch (error) {

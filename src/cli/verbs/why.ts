@@ -16,10 +16,10 @@ import { inevitability, type Inevitability } from '../../analysis/explain/inevit
 import { Redraws } from '../../analysis/explain/redraws.ts';
 import { expectsViolation, findSubject, withBreaksAsFailures, type Subject } from '../../analysis/explain/subject.ts';
 import { whyLines } from '../../analysis/explain/words.ts';
+import { startBackends } from '../../compute/backends.ts';
 import { faultWords } from '../../faults/naming.ts';
 import { counted, printableJson } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
-import { startBackendOnNode } from '../../platform/backend.ts';
 import { writeOwnFiles, type OwnFile } from '../../platform/own-files.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { SectionRefused } from '../../protocols/define.ts';
@@ -126,7 +126,7 @@ async function answerOf(
     terminal.words(`Running ${scenario.name} with seed ${scenario.seed} again to explain its failure.`);
   const lines = new PacedLines(terminal, flags.quiet ?? false);
   installNodeTripwires();
-  await startBackendOnNode();
+  await startBackends();
   try {
     return await explain({
       scenario,

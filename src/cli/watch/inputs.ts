@@ -5,9 +5,9 @@ import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { dirname, extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { folderRequestOf } from '../../ml/data/packed-folder.ts';
 import { dataFileNames } from '../../scenario/data/data-files.ts';
 import { splitFolders } from '../../scenario/data/data-folders.ts';
+import { dataSourceOf, isModel } from '../../scenario/data/data-sources.ts';
 import { readText } from '../../scenario/load.ts';
 import { namedProgram, programOf } from '../../scenario/programs.ts';
 import { openScenario } from '../../scenario/resolve.ts';
@@ -72,9 +72,9 @@ export function dataPaths(
   dataFolders: string | undefined,
 ): string[] {
   const folders = [resolve(dirname(file), scenario.dataFolder ?? '.'), ...splitFolders(dataFolders), dirname(file)];
-  return dataFileNames(scenario, registry).flatMap((name) =>
-    folders.map((folder) => resolve(folder, folderRequestOf(name)?.path ?? name)),
-  );
+  return dataFileNames(scenario, registry)
+    .filter((name) => !isModel(name))
+    .flatMap((name) => folders.map((folder) => resolve(folder, dataSourceOf(name).name)));
 }
 
 /** The files in the command of the trainer, and those that it reported when `files` were read. */

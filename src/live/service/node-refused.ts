@@ -1,5 +1,5 @@
 /** The error for a live node that cannot start, where the person who runs it can fix the cause. */
-import { BackendUnavailable } from '../../ml/backend.ts';
+import { BackendUnavailable } from '../../kernel/tasks.ts';
 import { NodeFolderRefused } from '../node/storage/refused.ts';
 import type { ControlAddress } from './node-words.ts';
 

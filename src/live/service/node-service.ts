@@ -5,18 +5,17 @@
  * a training. Actors get no operation for that: each request begins a new life of the client with that purpose.
  */
 import type { WorkDefinition } from '../../actors/system.ts';
+import { createAccelerator } from '../../compute/backends.ts';
 import { ProgramRunner } from '../../compute/program-runner.ts';
 import { computeThreads, runnersOfOneNode } from '../../compute/task-runners.ts';
-import { Accelerator } from '../../compute/webgpu/accelerator.ts';
-import { DeviceProcess } from '../../compute/webgpu/device-process.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { OperationOutcome } from '../../host/operations.ts';
 import type { BlobStore } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Placement } from '../../kernel/tasks.ts';
-import { webGpuNumerics } from '../../ml/backend.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
+import type { Accelerator } from '../../scenario/services.ts';
 import type { NodeStatus } from '../node/control/answers.ts';
 import { unconducted, type NodeReport } from '../node/host/orders.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
@@ -53,7 +52,7 @@ export class NodeService {
   readonly #parts: NodeServiceParts;
   readonly #pool;
   readonly #program: ProgramRunner;
-  readonly #accelerator: Accelerator | undefined;
+  #accelerator: Accelerator | undefined;
   readonly #runnerFor;
   /** Must be among the watchers of the node. */
   readonly models: ModelKeeper;
@@ -73,11 +72,6 @@ export class NodeService {
     this.#pool = computeThreads(1, parts.loaded.ownRoles, true, Object.keys(parts.loaded.network.scenario.nodes));
     this.#program = new ProgramRunner(parts.loaded.program);
     const exact = this.#program.beside(runnersOfOneNode(this.#pool));
-    const data = { numerics: webGpuNumerics };
-    const logChange = (placement: Placement): void =>
-      parts.log.say('device' in placement ? 'info' : 'warn', `trains on ${placementWords(placement)}`, { data });
-    const trains = parts.configuration.accelerator !== undefined && !parts.loaded.isWithoutData;
-    this.#accelerator = trains ? new Accelerator(() => new DeviceProcess(), logChange) : undefined;
     this.#runnerFor = (blobs: BlobStore) => this.#accelerator?.beside(exact(blobs), blobs) ?? exact(blobs);
     const {
       loaded: {
@@ -101,7 +95,7 @@ export class NodeService {
   get acceleration(): Pick<NodeStatus, 'numerics' | 'trainsOn'> {
     return this.#accelerator === undefined
       ? {}
-      : { numerics: webGpuNumerics, trainsOn: placementWords(this.#accelerator.placement) };
+      : { numerics: this.#accelerator.numerics, trainsOn: placementWords(this.#accelerator.placement) };
   }
 
   get phase(): NodeStatus['phase'] {
@@ -132,10 +126,7 @@ export class NodeService {
     const rests = start !== 'now';
     if (start !== 'demand') this.#next = 'takePart';
     try {
-      const { sections, registry } = this.#parts.loaded.network;
-      await this.#accelerator
-        ?.open(sections, registry)
-        .catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
+      await this.#openAccelerator().catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
       for (;;) {
         const purpose = await this.#asked(signal);
         if (purpose === undefined) return { how: 'stopped', words: '' };
@@ -146,6 +137,18 @@ export class NodeService {
     } finally {
       this.#phase = 'ended';
     }
+  }
+
+  /** Takes a device, if the node is configured with one and has data to train on. */
+  async #openAccelerator(): Promise<void> {
+    const { configuration, loaded, log } = this.#parts;
+    if (configuration.accelerator === undefined || loaded.isWithoutData) return;
+    const accelerator = await createAccelerator((placement) => {
+      const level = 'device' in placement ? 'info' : 'warn';
+      log.say(level, `trains on ${placementWords(placement)}`, { data: { numerics: accelerator.numerics } });
+    });
+    this.#accelerator = accelerator;
+    await accelerator.open(loaded.network.sections, loaded.network.registry);
   }
 
   /** Waits for the purpose of the next life; undefined when the node must shut down. */

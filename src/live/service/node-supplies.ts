@@ -3,9 +3,9 @@ import { dirname, resolve } from 'node:path';
 import { present } from '../../kernel/assert.ts';
 import { encode } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import type { SectionDefinition } from '../../protocols/define.ts';
 import { readDataFiles, readNamedFiles, type DataFiles } from '../../scenario/data/data-files.ts';
+import { isModel } from '../../scenario/data/data-sources.ts';
 import { hasProgramChanged, programOf, programOfNodes, type Program } from '../../scenario/programs.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { changedSince, readSummary, summaryFile, type DataSummary } from './data-summary.ts';
@@ -76,7 +76,7 @@ async function takesSummary(
 ): Promise<boolean> {
   if (need.summary === undefined || summary.sections[need.key] === undefined) return false;
   // Looking for a language model would download it.
-  if (need.files.some((name) => modelRequestOf(name) !== undefined)) return true;
+  if (need.files.some(isModel)) return true;
   const beside = dirname(file);
   const named = scenario.dataFolder === undefined ? undefined : resolve(beside, scenario.dataFolder);
   const expected = need.files.filter((name) => Object.hasOwn(summary.dataDigests, name));

@@ -3,7 +3,7 @@
  *
  * A dataset states the files it needs; the caller passes their bytes, packed or not, and a port
  * that unpacks gzip. Adding a dataset is one entry in the table below. Sources and checksums of the
- * files are in scenario/data/data-catalogue.ts.
+ * files are in apps/learning/data/data-catalogue.ts.
  */
 import { DatasetRefused, fileOf, type DatasetSplit, type NamedFile, type PixelDataset } from './dataset.ts';
 import { drawDigits } from './digits.ts';

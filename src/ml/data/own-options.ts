@@ -1,5 +1,5 @@
 /** The scenario options for a user's data set, and the files that they refer to. */
-import { packedFolderName } from './packed-folder.ts';
+import { packedFolderName } from './folder-names.ts';
 import type { TableOptions } from './table/reading.ts';
 
 export const ownFormats = ['csv', 'numpy', 'safetensors', 'images'] as const;

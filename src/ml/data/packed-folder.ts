@@ -1,20 +1,12 @@
 /**
  * A folder of data as one file, so that it has one digest and is stored, replayed and compared like any data file.
  *
- * The name says which folder is meant and how it is read: `pets.orrery-images-32x32`. Images are in it as pixels, so a
- * stored run does not depend on a decoder. Layout: "ORDF", u32 version, u32 length of the index, the index as JSON, the
- * contents.
+ * Images are in it as pixels, so a stored run does not depend on a decoder. Layout: "ORDF", u32 version, u32 length of
+ * the index, the index as JSON, the contents.
  */
 import * as Schema from 'effect/Schema';
 import { DatasetRefused, type NamedFile } from './dataset.ts';
-import type { ImageSize, OwnFormat } from './own-options.ts';
-
-export interface FolderRequest {
-  readonly path: string;
-  readonly format: OwnFormat;
-  /** The size that images are scaled to; undefined where the images decide. */
-  readonly size: ImageSize | undefined;
-}
+import type { ImageSize } from './own-options.ts';
 
 /** A file by its path in the folder. */
 export interface FolderEntry extends NamedFile {
@@ -24,18 +16,6 @@ export interface FolderEntry extends NamedFile {
   readonly bits?: 16;
   /** Why an image cannot be decoded. */
   readonly problem?: string;
-}
-
-export function packedFolderName({ path, format, size }: FolderRequest): string {
-  return `${path}.orrery-${format}${size === undefined ? '' : `-${size.height}x${size.width}`}`;
-}
-
-/** Parses a name made by `packedFolderName`; undefined for an ordinary file name. */
-export function folderRequestOf(name: string): FolderRequest | undefined {
-  const match = /^(.+)\.orrery-(csv|numpy|safetensors|images)(?:-([1-9]\d{0,3})x([1-9]\d{0,3}))?$/u.exec(name);
-  if (match === null) return undefined;
-  const size = match[3] === undefined ? undefined : { height: Number(match[3]), width: Number(match[4]) };
-  return { path: match[1]!, format: match[2] as OwnFormat, size };
 }
 
 const markOf = (version: number): readonly number[] => [0x4f, 0x52, 0x44, 0x46, version, 0, 0, 0];

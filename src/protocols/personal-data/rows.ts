@@ -30,7 +30,7 @@ import {
   writtenNumber,
   type Decimal,
 } from '../../ml/data/table/values.ts';
-import { ownOptionsOf } from '../data-words.ts';
+import { ownOptionsOf } from '../data-sets/words.ts';
 import type { PrepareInput } from '../define.ts';
 import { loadParts } from '../learning/training/data.ts';
 

@@ -1,7 +1,6 @@
 /** Hosts live nodes in this process: all nodes in the world `memory`, a subset in the world `tcp`. */
 import { join } from 'node:path';
-import { Accelerator } from '../../compute/webgpu/accelerator.ts';
-import { DeviceProcess } from '../../compute/webgpu/device-process.ts';
+import { createAccelerator } from '../../compute/backends.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';
@@ -12,6 +11,7 @@ import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { keepingBestModel } from '../../live/service/best-model.ts';
 import { beginLife, type Life, type LifeOptions } from '../../live/service/life.ts';
 import { castOf, type LiveNetwork } from '../../live/service/live-network.ts';
+import type { Accelerator } from '../../scenario/services.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 
 export interface LocalLauncherOptions {
@@ -33,7 +33,8 @@ export class LocalLauncher implements Launcher {
   readonly #lives = new Map<NodeId, Life>();
   /** Node starts in progress, each until it succeeds or fails. */
   readonly #beginning = new Set<Promise<void>>();
-  readonly #accelerator = new Accelerator(() => new DeviceProcess());
+  /** The nodes that use WebGPU share one accelerator, which the first of them creates. */
+  #accelerator: Promise<Accelerator> | undefined;
 
   constructor(options: LocalLauncherOptions) {
     this.#options = options;
@@ -46,14 +47,18 @@ export class LocalLauncher implements Launcher {
     return begun;
   }
 
+  async #acceleratedRunners(id: NodeId): Promise<LocalLauncherOptions['runnerFor']> {
+    const { runnerFor: exact, hear } = this.#options;
+    this.#accelerator ??= createAccelerator();
+    const accelerator = await this.#accelerator;
+    accelerator.warmUp();
+    return (blobs) => accelerator.beside(exact(blobs), blobs, (placement) => hear(id, { kind: 'trained', placement }));
+  }
+
   async #begin(id: NodeId, standing: Standing): Promise<void> {
     const { network, folder, secrets, runnerFor: exact, hear } = this.#options;
     const usesWebGpu = network.webGpu?.includes(id) === true;
-    if (usesWebGpu) this.#accelerator.warmUp();
-    const runnerFor = usesWebGpu
-      ? (blobs: BlobStore) =>
-          this.#accelerator.beside(exact(blobs), blobs, (placement) => hear(id, { kind: 'trained', placement }))
-      : exact;
+    const runnerFor = usesWebGpu ? await this.#acceleratedRunners(id) : exact;
     let started: NodeReport | undefined;
     const specification = present(this.#cast.get(id), `the node ${id}`);
     const life = await beginLife(network, {
@@ -128,7 +133,8 @@ export class LocalLauncher implements Launcher {
     // Wait for pending starts: a node that came up later would keep running, with nothing to stop it.
     await Promise.allSettled(this.#beginning);
     await Promise.all([...this.#lives.keys()].map((id) => this.stop(id)));
-    await this.#accelerator.close();
+    const accelerator = await this.#accelerator;
+    await accelerator?.close();
     await this.#options.closed?.();
   }
 }

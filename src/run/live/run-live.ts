@@ -7,10 +7,9 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { createAccelerator } from '../../compute/backends.ts';
 import { ProgramRunner } from '../../compute/program-runner.ts';
 import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
-import { Accelerator } from '../../compute/webgpu/accelerator.ts';
-import { DeviceProcess } from '../../compute/webgpu/device-process.ts';
 import { secretBytes } from '../../crypto/identity.ts';
 import { PlacementTally } from '../../judge/acceleration.ts';
 import { concludedWords, type Finding } from '../../judge/verdict.ts';
@@ -28,7 +27,6 @@ import { lastLogLines, withLastLines } from '../../live/service/last-lines.ts';
 import { attachedFor, castOf, runClock, type LiveNetwork } from '../../live/service/live-network.ts';
 import { writeNetwork } from '../../live/service/network-file.ts';
 import { nodeIdsOf, rosterText } from '../../live/service/roster.ts';
-import { webGpuNumerics } from '../../ml/backend.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
@@ -144,7 +142,6 @@ class LiveRun {
   readonly #began = performance.now();
   /** What was done to nodes, in order of time. */
   readonly #events: InjectorEvent[] = [];
-  readonly #placements = new PlacementTally(webGpuNumerics);
   #haveAllStarted = false;
 
   constructor(
@@ -164,14 +161,15 @@ class LiveRun {
 
   async run({ mayChooseAgain }: { readonly mayChooseAgain: boolean }): Promise<FinishedRun | 'portTaken'> {
     const { webGpu = [], sections, registry } = this.#network;
-    const trial = webGpu.length === 0 ? undefined : new Accelerator(() => new DeviceProcess());
+    const trial = webGpu.length === 0 ? undefined : await createAccelerator();
     await trial?.open(sections, registry).finally(() => trial.close());
+    const placements = trial && new PlacementTally(trial.numerics);
     const place = join(this.#folder.writtenPath, nodesFolder);
     // The public keys suffice to rebuild the nodes' configuration; ports mean nothing after the run.
     this.#folder.writeRoster(rosterText(this.#network.peers.map((peer) => ({ ...peer, addresses: [] }))));
     const progress = new LiveProgress(this.#network, this.#options);
     const hear: HearReport = (node, report) => {
-      if (report.kind === 'trained') return this.#placements.add(node, report.placement);
+      if (report.kind === 'trained') return placements?.add(node, report.placement);
       progress.hear(node, report, () => ({ nodesUp: injector.nodesUp(), activeFaults: injector.activeFaults() }));
       injector.hear(node, report);
     };
@@ -203,7 +201,7 @@ class LiveRun {
     for (const node of this.#secrets.keys()) rmSync(join(place, node, 'identity.pem'), { force: true });
     rmSync(join(place, 'network.cbor'), { force: true });
     rmSync(join(place, conductedFile), { force: true });
-    return webGpu.length === 0 ? finished : { ...finished, acceleration: this.#placements.acceleration };
+    return placements === undefined ? finished : { ...finished, acceleration: placements.acceleration };
   }
 
   /** Whether the start failed and a port is in use, although all processes of the run have ended. */

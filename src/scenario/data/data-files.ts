@@ -15,17 +15,15 @@ import { open, readFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { equalBytes } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { folderRequestOf } from '../../ml/data/packed-folder.ts';
-import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { decodeRecording, recordingName } from '../../simulator/recording.ts';
-import type { ModelPlaces } from '../language-models/model-data-file.ts';
 import type { KeyPath, Problem } from '../problems.ts';
 import { openProgram, warningsOfProgram, type OpenOptions } from '../programs.ts';
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
-import { isPublished, knownDataFile } from './data-catalogue.ts';
+import type { FoundFile, ModelPlaces } from '../services.ts';
 import { splitFolders } from './data-folders.ts';
+import { dataSourceOf, isModel, isPublishedFile } from './data-sources.ts';
 
 export type DataFiles =
   | {
@@ -43,19 +41,6 @@ export function dataFileNames({ sections, recording }: ResolvedScenario, registr
   );
   return recording === undefined ? names : [...names, recordingName];
 }
-
-/**
- * The same as a person names them: those of one's own, and the published ones, which are only read from a data folder.
- */
-export function shownDataFiles(scenario: ResolvedScenario, registry: Registry): { own: string[]; published: string[] } {
-  const names = [...new Set(dataFileNames(scenario, registry))]
-    .filter((name) => !isModel(name))
-    .map((name) => (name === recordingName ? scenario.recording! : name));
-  const isOwn = (name: string): boolean => knownDataFile(name) === undefined;
-  return { own: names.filter(isOwn).map(shownName), published: names.filter((name) => !isOwn(name)) };
-}
-
-const isModel = (name: string): boolean => modelRequestOf(name) !== undefined;
 
 interface ReadOptions
   extends OpenOptions, Pick<DataPlaces, 'mounted'>, Pick<ModelPlaces, 'isForeign' | 'isOffline' | 'tell'> {
@@ -84,10 +69,11 @@ export async function readDataFiles(
     const definition = registry.sections.get(key);
     const ofNode = node === undefined ? undefined : definition?.filesOfNode?.(section, node, scenario.nodes);
     const names = ofNode ?? definition?.files?.(section) ?? [];
-    for (const name of names.filter(isModel)) {
-      const { readModelFile } = await import('../language-models/model-data-file.ts');
+    for (const name of names) {
+      const source = dataSourceOf(name);
+      if (source.kind !== 'model') continue;
       const bases = named === undefined ? [own] : [named, own];
-      const model = await readModelFile(name, ofNode === undefined, {
+      const model = await source.read(ofNode === undefined, {
         bases,
         isForeign,
         isOffline,
@@ -146,12 +132,6 @@ export interface DataPlaces {
   readonly beside: string;
 }
 
-export interface FoundFile {
-  readonly bytes: Uint8Array;
-  /** What the user should know of where it was found, and of what is left out of a folder. */
-  readonly notes: readonly string[];
-}
-
 /**
  * The files of some names, and of each that cannot be read why, in words that begin with its name. `optional` ones may
  * be missing.
@@ -182,13 +162,13 @@ export async function readNamedFiles(
 }
 
 /** A file or folder as the scenario names it. */
-const shownName = (name: string): string => folderRequestOf(name)?.path ?? name;
+const shownName = (name: string): string => dataSourceOf(name).name;
 
 function notesOf(files: ReadonlyMap<string, Uint8Array>): string[] {
   return [...files].flatMap(([name, bytes]) => {
-    const known = knownDataFile(name);
-    if (known === undefined || isPublished(known, bytes)) return [];
-    return [`${name} is not the published file (${known.about}): its checksum differs.`];
+    const source = dataSourceOf(name);
+    if (source.kind !== 'published' || source.matches(bytes)) return [];
+    return [`${name} is not the published file (${source.about}): its checksum differs.`];
   });
 }
 
@@ -212,7 +192,7 @@ async function readDataFile(
     return read ?? (isOptional ? undefined : `which is not in ${mounted.folder}`);
   }
   const dataFolders = splitFolders(folders);
-  const isOwn = knownDataFile(name) === undefined;
+  const isOwn = !isPublishedFile(name);
   const [first, last] = [isOwn && named !== undefined ? [named] : [], isOwn ? [beside] : []];
   for (const folder of [...first, ...dataFolders, ...last]) {
     const read = await readUnder(folder, name);
@@ -239,10 +219,8 @@ async function readDataFile(
 async function readUnder(folder: string, name: string): Promise<FoundFile | string | undefined> {
   const bytes = await readRegularFile(join(folder, name));
   if (bytes !== undefined) return typeof bytes === 'string' ? bytes : { bytes, notes: [] };
-  const request = folderRequestOf(name);
-  if (request === undefined) return undefined;
-  const { readFolder } = await import('./folder-reading.ts');
-  return readFolder(folder, request);
+  const source = dataSourceOf(name);
+  return source.kind === 'folder' ? source.pack(folder) : undefined;
 }
 
 /** Larger files are refused before they fill the memory. */
@@ -271,10 +249,9 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
   }
 }
 
-/** How to get a published file: with the largest dataset of which every file is wanted. */
+/** How to get a published file, as the end of a sentence; empty for any other. */
 async function fetchAdvice(name: string, wanted: readonly string[]): Promise<string> {
-  const { datasets } = await import('../../ml/data/datasets.ts');
-  const whole = datasets.filter(({ files }) => files.includes(name) && files.every((file) => wanted.includes(file)));
-  const [largest] = whole.toSorted((a, b) => b.files.length - a.files.length);
-  return largest === undefined ? '' : `; \`orrery data fetch ${largest.name}\` downloads it`;
+  const source = dataSourceOf(name);
+  const command = source.kind === 'published' ? await source.fetchCommand(wanted) : undefined;
+  return command === undefined ? '' : `; \`${command}\` downloads it`;
 }

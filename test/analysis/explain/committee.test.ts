@@ -8,7 +8,7 @@ import { builtinRoles } from '../../../src/actors/registry.ts';
 import { systems } from '../../../src/actors/systems.ts';
 import { explain, type Explanation } from '../../../src/analysis/explain/explain.ts';
 import { findSubject } from '../../../src/analysis/explain/subject.ts';
-import { startBackendOnNode } from '../../../src/platform/backend.ts';
+import { startBackends } from '../../../src/compute/backends.ts';
 import { TrialRunner } from '../../../src/run/trial.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 import { writeScenario } from '../../end-to-end/scenario-files.ts';
@@ -59,7 +59,7 @@ async function firstFailure(): Promise<Explanation> {
 }
 
 it('the late update is in the cut, with the round that it was made for, and the cut is a small share', async () => {
-  await startBackendOnNode();
+  await startBackends();
   const { finding, cut, ancestors } = await firstFailure();
   expect(finding.property).toBe('every counted update was sent for that round by an admitted worker, once');
   const counting = cut.steps.find(({ step, detail }) => {

@@ -8,12 +8,12 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { ApiError } from '../../../src/apps/inference/api-error.ts';
 import { endpointLimits, serveEndpoint } from '../../../src/apps/inference/endpoint.ts';
 import { generateHere } from '../../../src/apps/inference/local-model.ts';
+import { openModel } from '../../../src/apps/inference/models/open-model.ts';
 import type { Generate } from '../../../src/apps/inference/served-model.ts';
 import { generate } from '../../../src/ml/language/generation.ts';
 import { greedy } from '../../../src/ml/transformer/sampling.ts';
 import { Transformer } from '../../../src/ml/transformer/transformer.ts';
 import { standardLimits } from '../../../src/platform/http/limits.ts';
-import { openModel } from '../../../src/scenario/language-models/open-model.ts';
 
 const { shape, tokenizer, endTokens, weights } = await openModel('tiny', { environment: {} });
 const transformer = new Transformer(shape, 'float32', await weights('float32'));

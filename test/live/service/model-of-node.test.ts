@@ -3,6 +3,7 @@ import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
+import { packModel } from '../../../src/apps/inference/models/model-data-file.ts';
 import { decode, encode, type ValueMap } from '../../../src/kernel/codec.ts';
 import { loadNode, preparedFileName } from '../../../src/live/service/load-node.ts';
 import { readNodeConfiguration } from '../../../src/live/service/node-configuration.ts';
@@ -10,7 +11,6 @@ import { rosterText } from '../../../src/live/service/roster.ts';
 import { weightBlobs } from '../../../src/ml/transformer/manifest.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { inferenceOptionsOf } from '../../../src/protocols/inference/options.ts';
-import { packModel } from '../../../src/scenario/language-models/model-data-file.ts';
 import { secretOf } from '../../support/live-nodes.ts';
 import { alterModel, modelProject } from '../../support/model-project.ts';
 

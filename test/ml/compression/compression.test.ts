@@ -11,7 +11,7 @@ import {
   type Compression,
 } from '../../../src/ml/compression/compression.ts';
 import { counterOf, roundingNoise } from '../../../src/ml/compression/vectors.ts';
-import { compressionOf } from '../../../src/protocols/compression-options.ts';
+import { compressionOf } from '../../../src/protocols/learning/compression-options.ts';
 
 const method = (name: Compression['name'], options = {}) => compressionOf({ compression: { name, ...options } })!;
 const names = ['top-k', 'qsgd', 'sign', 'int8', 'ternary'] as const;

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
+import { openModel } from '../../../src/apps/inference/models/open-model.ts';
 import { runTask } from '../../../src/compute/inline-runner.ts';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import { encode } from '../../../src/kernel/codec.ts';
 import type { DecodeResult } from '../../../src/ml/transformer/task-inputs.ts';
 import { inferenceTasks } from '../../../src/ml/transformer/tasks.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { openModel } from '../../../src/scenario/language-models/open-model.ts';
 
 const blobs = new BlobStore(sha256Node);
 const model = await openModel('tiny', { environment: {} });

@@ -3,6 +3,7 @@ import { expect, onTestFinished } from 'vitest';
 import { trainingWork } from '../../../src/actors/learning/training-work.ts';
 import { loadModel, type LoadedModel } from '../../../src/analysis/check/load-model.ts';
 import { serveEndpoint } from '../../../src/apps/inference/endpoint.ts';
+import { openModel } from '../../../src/apps/inference/models/open-model.ts';
 import { serveApi } from '../../../src/apps/peers/api-server.ts';
 import { readControl } from '../../../src/apps/peers/folder.ts';
 import { serveStatus, type View } from '../../../src/apps/tunnels/cli/tunnel/status.ts';
@@ -12,7 +13,6 @@ import { serveModel } from '../../../src/explorer/model-server.ts';
 import type { ControlledNode } from '../../../src/live/node/control/answers.ts';
 import { serveControl } from '../../../src/live/node/control/control-server.ts';
 import type { GatingOptions } from '../../../src/platform/http/gated-server.ts';
-import { openModel } from '../../../src/scenario/language-models/open-model.ts';
 import type { Asked } from '../../../tools/bench/abuse/loads.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 

@@ -1,5 +1,5 @@
 /** Workers that forge their updates. The arithmetic of each attack is src/ml/attacks. */
-import type { CompressionWords } from '../../../protocols/compression-options.ts';
+import type { CompressionWords } from '../../../protocols/learning/compression-options.ts';
 import type { AdversaryDefinition, Wrapped } from '../../adversaries/define.ts';
 import { forging } from './forging.ts';
 

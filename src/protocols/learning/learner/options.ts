@@ -11,9 +11,9 @@ import { parameterCount } from '../../../ml/models/models.ts';
 import { faultOfSchedule } from '../../../ml/strategies/schedules.ts';
 import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
-import { compressionOf, compressionWords } from '../../compression-options.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { described, withDefault } from '../../quantities.ts';
+import { compressionOf, compressionWords } from '../compression-options.ts';
 import { idleLearningKeys } from '../training/idle-keys.ts';
 import {
   learningAdvice,

@@ -2,8 +2,8 @@
 import { limits } from '../../../kernel/limits.ts';
 import { compressionName, type Compression } from '../../../ml/compression/compression.ts';
 import { updateBytes, type UpdateForm } from '../../../ml/tasks/compressed-updates.ts';
-import { compressionOf, type CompressionWords } from '../../compression-options.ts';
 import { SectionRefused } from '../../define.ts';
+import { compressionOf, type CompressionWords } from '../compression-options.ts';
 import { sumsSecurely } from '../private-training/options.ts';
 
 /** What a prepared section has in place of the key: both fields, or neither. */

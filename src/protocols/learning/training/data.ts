@@ -9,7 +9,7 @@ import { ownName } from '../../../ml/data/own-options.ts';
 import type { Partition } from '../../../ml/data/partitions.ts';
 import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
-import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-words.ts';
+import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
 import {
   earlierMarks,
@@ -29,7 +29,7 @@ export {
   requireFittingWords,
   tableAdvice,
   type ReadingWords,
-} from '../../data-words.ts';
+} from '../../data-sets/words.ts';
 
 type DataWords = WrittenData & StartWords & { readonly seed: number; readonly model: unknown };
 

@@ -14,7 +14,7 @@ import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import type { Model } from '../../../ml/models/models.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
-import { dataWords, filePath } from '../../data-words.ts';
+import { dataWords, filePath } from '../../data-sets/words.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { withDefault } from '../../quantities.ts';
 import { dataFiles, prepareData, type DataOptions } from './data.ts';
@@ -22,7 +22,7 @@ import { modelFor, ModelWord } from './model.ts';
 import { withMisfit } from './provenance.ts';
 import { modelOfTrainer } from './trainer.ts';
 
-export { partitionAdvice, tableAdvice } from '../../data-words.ts';
+export { partitionAdvice, tableAdvice } from '../../data-sets/words.ts';
 export { notesOnData } from './data.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));

@@ -11,9 +11,9 @@ import { parseNodeId } from '../../../kernel/ids.ts';
 import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
-import { compressionWords } from '../../compression-options.ts';
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../../quantities.ts';
+import { compressionWords } from '../compression-options.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
   isPrivate,

@@ -7,7 +7,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import { ledgerOptionsOf } from '../../chain/ledger/options.ts';
 import { simplexOptionsOf, simplexSection } from '../../chain/simplex/options.ts';
-import { dataWords } from '../../data-words.ts';
+import { dataWords } from '../../data-sets/words.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { idleIf, valueAt } from '../../idle-keys.ts';
 import { dataFiles, loadParts, notesOnData } from '../../learning/training/data.ts';

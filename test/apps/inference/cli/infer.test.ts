@@ -4,8 +4,8 @@ import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
 import { main } from '../../../../src/cli/main.ts';
 import type { Terminal } from '../../../../src/terminal/terminal.ts';
-import { modelFolder, tinyFolder } from '../../../scenario/language-models/model-folders.ts';
 import { referenceOf } from '../../../support/reference-logits.ts';
+import { modelFolder, tinyFolder } from '../models/model-folders.ts';
 
 async function infer(parameters: readonly string[], changes: Partial<Terminal> = {}) {
   const [pieces, words]: [string[], string[]] = [[], []];

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import OpenAI from 'openai';
 import { expect, it, onTestFinished } from 'vitest';
+import { openModel } from '../../../../src/apps/inference/models/open-model.ts';
 import { main } from '../../../../src/cli/main.ts';
 import { ended, listening } from '../../../../src/explorer/loopback.ts';
-import { openModel } from '../../../../src/scenario/language-models/open-model.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 

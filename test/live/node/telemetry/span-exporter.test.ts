@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { openSpanExporter } from '../../../../src/live/node/telemetry/span-exporter.ts';
-import { serve, status } from '../../../scenario/data/fetch/file-server.ts';
+import { serve, status } from '../../../platform/download/file-server.ts';
 import { patienceMs, patiently } from '../../../support/patience.ts';
 
 it('repeats a request to a busy collector, and names each kind of failure once', async () => {

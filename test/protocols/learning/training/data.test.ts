@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { requireFittingWords, tableAdvice, type ReadingWords } from '../../../../src/protocols/data-words.ts';
+import { requireFittingWords, tableAdvice, type ReadingWords } from '../../../../src/protocols/data-sets/words.ts';
 import type { PrepareInput } from '../../../../src/protocols/define.ts';
 import { dataFiles, prepareData } from '../../../../src/protocols/learning/training/data.ts';
 

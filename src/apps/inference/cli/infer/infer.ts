@@ -8,11 +8,11 @@ import { counted, grouped, printableJson, printableLines } from '../../../../ker
 import { generate } from '../../../../ml/language/generation.ts';
 import type { Sampling } from '../../../../ml/transformer/sampling.ts';
 import type { Precision } from '../../../../ml/transformer/shape.ts';
-import type { LanguageModel } from '../../../../scenario/language-models/open-model.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
 import { localNow } from '../../local-now.ts';
+import type { LanguageModel } from '../../models/open-model.ts';
 import { loadModel, openNamedModel, withModelErrors } from './local-model.ts';
 
 export interface InferFlags extends Sampling {

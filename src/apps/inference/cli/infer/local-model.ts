@@ -4,11 +4,11 @@ import { grouped } from '../../../../kernel/plain-words.ts';
 import { ModelRefused } from '../../../../ml/models/model-refused.ts';
 import { layerBytes, layerCount, type Precision } from '../../../../ml/transformer/shape.ts';
 import { Transformer } from '../../../../ml/transformer/transformer.ts';
-import { DownloadInterrupted } from '../../../../scenario/data/fetch/download.ts';
-import { openModel, type LanguageModel } from '../../../../scenario/language-models/open-model.ts';
+import { DownloadInterrupted } from '../../../../platform/download/download.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
+import { openModel, type LanguageModel } from '../../models/open-model.ts';
 
 /** Runs a verb, and ends it as the command line does when a model is refused or a download is interrupted. */
 export async function withModelErrors(terminal: Terminal, verb: () => Promise<number>): Promise<number> {

@@ -1,0 +1,107 @@
+/** Declares `orrery data`. Each subcommand imports its implementation when it runs. */
+import { Option, type Command } from 'commander';
+import { examples } from '../../../../terminal/examples.ts';
+import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import type { Verbs } from '../../../../terminal/verbs.ts';
+import type { DataFetchFlags, DataShowFlags } from './flags.ts';
+
+const partitionOption = (): Option =>
+  new Option('--partition <name>', 'how samples are divided among workers')
+    .choices(['iid', 'dirichlet', 'similarity', 'sorted', 'column', 'files'])
+    .default('iid');
+
+const collected = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
+
+export const verbs: Verbs = { data: addData };
+
+function addData(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
+  const data = program.command('data').description('list, inspect and download data sets').helpCommand(false);
+  data.addHelpText(
+    'after',
+    examples(['list the data sets', 'orrery data list'], ['download MNIST', 'orrery data fetch mnist']),
+  );
+  addList(data, surroundings, end);
+  addShow(data, surroundings, end);
+  addFetch(data, surroundings, end);
+}
+
+function addList(data: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
+  data
+    .command('list')
+    .description('list the data sets and whether their files are present')
+    .addHelpText(
+      'after',
+      examples(
+        ['show which data sets are on this machine', 'orrery data list'],
+        ['show only those that have not been downloaded', 'orrery data list | grep absent'],
+      ),
+    )
+    .action(async () => {
+      const { listData } = await import('./data.ts');
+      end(await listData(surroundings));
+    });
+}
+
+function addShow(data: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
+  data
+    .command('show')
+    .description('show how a data set is parsed, and how its samples are divided among workers')
+    .argument('<name>', 'a data set, a file or folder, or csv:FILE, numpy:FILE, safetensors:FILE, images:FOLDER')
+    .option('--workers <n>', 'number of workers (default: 10, or one per client in the data)')
+    .addOption(partitionOption())
+    .option('--alpha <number>', 'concentration of the dirichlet partition', '0.5')
+    .option('--gamma <number>', 'fraction of samples that the similarity partition assigns at random', '0.5')
+    .option('--seed <n>', 'the training seed', '1')
+    .option('--label <column>', 'the column, array or .npy file to predict; may be repeated for regression', collected)
+    .option('--ignore <column>', 'a column to exclude from the features; may be repeated', collected, [])
+    .option('--categories <column>', 'CSV: a categorical column; may be repeated', collected, [])
+    .addOption(new Option('--decimal <mark>', 'CSV: the decimal separator').choices(['point', 'comma']))
+    .addOption(
+      new Option('--missing <way>', 'how to handle incomplete samples and damaged images').choices(['skip', 'refuse']),
+    )
+    .addOption(new Option('--predict <what>', 'classification or regression').choices(['classes', 'numbers']))
+    .addOption(new Option('--targets <way>', 'how regression targets are scaled').choices(['standardised', 'raw']))
+    .addOption(new Option('--features <way>', 'how features are scaled').choices(['standardised', 'raw', 'tokens']))
+    .option('--partition-by <column>', 'the column, array or .npy file that names the client of each sample')
+    .option('--test-data <path>', 'a file or folder of test data')
+    .option('--test-label <array>', 'arrays: the array or .npy file with the labels of the test data')
+    .option('--inputs <array>', 'arrays: the array that holds the samples')
+    .addOption(new Option('--channels <place>', 'arrays: the position of the channel axis').choices(['first', 'last']))
+    .option('--image-size <size>', 'images: resize to this side length, or to HEIGHTxWIDTH')
+    .addOption(new Option('--colour <mode>', 'images: one channel or three').choices(['grey', 'rgb']))
+    .addOption(new Option('--json', 'print the result as one line of JSON'))
+    .addHelpText(
+      'after',
+      examples(
+        [
+          'show a non-IID partition among 20 workers',
+          'orrery data show digits --workers 20 --partition dirichlet --alpha 0.1',
+        ],
+        ['show how a CSV file is read', 'orrery data show patients.csv --label diagnosis --ignore id'],
+      ),
+    )
+    .action(async (name: string, flags: DataShowFlags) => {
+      const { showData } = await import('./data-show.ts');
+      end(await showData(name, flags, surroundings));
+    });
+}
+
+function addFetch(data: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
+  data
+    .command('fetch')
+    .description('fetch the files of data sets, checked against their published checksums')
+    .argument('<names...>', 'names of data sets')
+    .option('--from <url>', 'download from this mirror, which must use the same file names')
+    .option('--to <dir>', "the download folder (default: orrery/data in the user's cache folder)")
+    .addHelpText(
+      'after',
+      examples(
+        ['download MNIST into the cache folder', 'orrery data fetch mnist'],
+        ['download it into a folder of the project', 'orrery data fetch mnist --to data'],
+      ),
+    )
+    .action(async (names: readonly string[], flags: DataFetchFlags) => {
+      const { fetchData } = await import('./data.ts');
+      end(await fetchData(names, flags, surroundings));
+    });
+}

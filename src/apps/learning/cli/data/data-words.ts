@@ -1,0 +1,79 @@
+/**
+ * Turns the argument and flags of `orrery data show` into the settings of a scenario, whose paths all lie under one
+ * folder.
+ */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { dirname, relative, resolve, sep } from 'node:path';
+import { datasets } from '../../../../ml/data/datasets.ts';
+import { fileEndings, isArrayFile, ownFormats, ownName, type OwnFormat } from '../../../../ml/data/own-options.ts';
+import { imageSideMax, type ReadingWords } from '../../../../protocols/data-sets/words.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import type { DataShowFlags } from './flags.ts';
+
+/** A file or folder may be given by any path, with its format before it or without. Throws `CommandRefused`. */
+export function dataWordsOf(
+  given: string,
+  flags: DataShowFlags,
+): { readonly words: ReadingWords; readonly folder: string } {
+  const { imageSize, label: labels, ignore, categories, ...same } = flags;
+  const label = flags.predict === 'numbers' ? labels : labels?.slice(-1);
+  const words: ReadingWords = {
+    ...same,
+    dataset: given,
+    ...(label && { label }),
+    ...(ignore.length > 0 && { ignore }),
+    ...(categories.length > 0 && { categories }),
+    ...(imageSize !== undefined && { imageSize: sizeOf(imageSize) }),
+  };
+  const path = ownName(given)?.path ?? given;
+  if (datasets.some(({ name }) => name === given) || !existsSync(path)) return { words, folder: '.' };
+  const { testData, testLabel, partitionBy } = flags;
+  const others = [testData ?? [], [label, testLabel, partitionBy].flat().filter(isArrayFile)].flat();
+  // Other files are seen from the working folder, or else from that of the data set.
+  const places = new Map(
+    [path, ...others].map((one) => [one, existsSync(one) ? resolve(one) : resolve(dirname(path), one)]),
+  );
+  let folder = dirname(resolve(path));
+  const found = [...places].filter(([, place]) => existsSync(place));
+  for (const [, place] of found)
+    while (relative(folder, dirname(place)).split(sep)[0] === '..') folder = dirname(folder);
+  const inFolder = (place: string): string =>
+    relative(folder, place).split(sep).join('/') + (statSync(place).isDirectory() ? '/' : '');
+  const paths = new Map(found.map(([one, place]) => [one, inFolder(place)]));
+  const moved = (word: string): string => (others.includes(word) ? (paths.get(word) ?? word) : word);
+  return {
+    folder,
+    words: {
+      ...words,
+      dataset: `${ownName(given)?.format ?? formatOf(path)}:${paths.get(path)}`,
+      ...(label && { label: label.map(moved) }),
+      ...(testData !== undefined && { testData: moved(testData) }),
+      ...(testLabel !== undefined && { testLabel: moved(testLabel) }),
+      ...(partitionBy !== undefined && { partitionBy: moved(partitionBy) }),
+    },
+  };
+}
+
+/**
+ * The format of a file by its extension, and of a folder by most of what is in it: inner folders count as those of
+ * images.
+ */
+function formatOf(path: string): OwnFormat {
+  const ofName = (name: string): OwnFormat | undefined => ownFormats.find((format) => fileEndings[format].test(name));
+  if (!statSync(path).isDirectory()) return ofName(path) ?? (/\.(?:pth?|pkl)$/iu.test(path) ? 'safetensors' : 'csv');
+  try {
+    const entries = readdirSync(path, { withFileTypes: true }).filter(({ name }) => !name.startsWith('.'));
+    const formats = entries.map((entry) => (entry.isDirectory() ? 'images' : ofName(entry.name)));
+    const count = (format: OwnFormat): number => formats.filter((one) => one === format).length;
+    return ownFormats.reduce<OwnFormat>((best, format) => (count(format) > count(best) ? format : best), 'images');
+  } catch (error) {
+    throw new CommandRefused(`${path} cannot be read (${(error as NodeJS.ErrnoException).code})`);
+  }
+}
+
+function sizeOf(text: string): readonly [number, number] {
+  const [, height, width = height] = /^(\d+)(?:[x,](\d+))?$/u.exec(text) ?? [];
+  const sides = [Number(height), Number(width)] as const;
+  if (sides.every((side) => side >= 1 && side <= imageSideMax)) return sides;
+  throw new CommandRefused(`--image-size is a side or HEIGHTxWIDTH, from 1 to ${imageSideMax} each, not ${text}`);
+}

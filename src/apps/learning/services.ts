@@ -1,0 +1,53 @@
+/** The data sets, kernels and accelerator of the system `learning`, in Node. */
+import { folderRequestOf } from '../../ml/data/folder-names.ts';
+import { denseKernels } from '../../ml/training/dense-kernels.ts';
+import type { FolderSource, PublishedFile, SystemServices } from '../../scenario/services.ts';
+import { isPublished, knownDataFiles, type KnownDataFile } from './data/data-catalogue.ts';
+
+export const services: SystemServices = {
+  publishedFiles: knownDataFiles.map(publishedFileOf),
+  dataSource: folderSourceOf,
+  backend: {
+    wideKernels: denseKernels,
+    async start(compiled) {
+      const { startBackend } = await import('../../ml/backend.ts');
+      await startBackend(compiled);
+    },
+  },
+  async accelerator(changed) {
+    const { WebGpuAccelerator } = await import('./webgpu/accelerator.ts');
+    const { DeviceProcess } = await import('./webgpu/device-process.ts');
+    return new WebGpuAccelerator(() => new DeviceProcess(), changed);
+  },
+};
+
+function publishedFileOf(file: KnownDataFile): PublishedFile {
+  return {
+    kind: 'published',
+    name: file.name,
+    about: file.about,
+    matches: (bytes) => isPublished(file, bytes),
+    fetchCommand: (wanted) => fetchCommandOf(file.name, wanted),
+  };
+}
+
+/** The command names the largest data set that has this file, and of which every file is wanted. */
+async function fetchCommandOf(name: string, wanted: readonly string[]): Promise<string | undefined> {
+  const { datasets } = await import('../../ml/data/datasets.ts');
+  const whole = datasets.filter(({ files }) => files.includes(name) && files.every((file) => wanted.includes(file)));
+  const [largest] = whole.toSorted((a, b) => b.files.length - a.files.length);
+  return largest === undefined ? undefined : `orrery data fetch ${largest.name}`;
+}
+
+function folderSourceOf(name: string): FolderSource | undefined {
+  const request = folderRequestOf(name);
+  if (request === undefined) return undefined;
+  return {
+    kind: 'folder',
+    name: request.path,
+    async pack(parent) {
+      const { readFolder } = await import('./data/folder-reading.ts');
+      return readFolder(parent, request);
+    },
+  };
+}

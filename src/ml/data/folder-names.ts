@@ -1,0 +1,24 @@
+/**
+ * How a section asks for a packed folder among its data files. The name says which folder is meant and how it is read:
+ * `pets.orrery-images-32x32`.
+ */
+import type { ImageSize, OwnFormat } from './own-options.ts';
+
+export interface FolderRequest {
+  readonly path: string;
+  readonly format: OwnFormat;
+  /** The size that images are scaled to; undefined where the images decide. */
+  readonly size: ImageSize | undefined;
+}
+
+export function packedFolderName({ path, format, size }: FolderRequest): string {
+  return `${path}.orrery-${format}${size === undefined ? '' : `-${size.height}x${size.width}`}`;
+}
+
+/** Parses a name made by `packedFolderName`; undefined for an ordinary file name. */
+export function folderRequestOf(name: string): FolderRequest | undefined {
+  const match = /^(.+)\.orrery-(csv|numpy|safetensors|images)(?:-([1-9]\d{0,3})x([1-9]\d{0,3}))?$/u.exec(name);
+  if (match === null) return undefined;
+  const size = match[3] === undefined ? undefined : { height: Number(match[3]), width: Number(match[4]) };
+  return { path: match[1]!, format: match[2] as OwnFormat, size };
+}

@@ -1,0 +1,207 @@
+/** Scenario options for training data and their partition among workers (docs/learning/data.md). */
+import * as Schema from 'effect/Schema';
+import { classesMax, sampleSideMax } from '../../ml/data/dataset.ts';
+import { datasets } from '../../ml/data/datasets.ts';
+import { ownFormats, ownName, type OwnFormat, type OwnOptions } from '../../ml/data/own-options.ts';
+import { alphaBounds } from '../../ml/data/partitions.ts';
+import { SectionRefused } from '../define.ts';
+import { withDefault } from '../quantities.ts';
+
+const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
+const about = (text: string) => ({ description: text });
+
+/** A path below a folder: names of any script, with "/" between them, and no ".." that would lead out of it. */
+export const filePath = String.raw`(?!\/)(?!(?:.*\/)?\.\.(?:\/|$))[^\s\p{Cc}](?:[^\p{Cc}]*[^\s\p{Cc}])?`;
+const pathForm = 'a path under the folder of the scenario or of the data';
+const ownForm = `csv:FILE, numpy:FILE, safetensors:FILE or images:FOLDER with ${pathForm}`;
+
+const matching = (pattern: string, form: string): Schema.String =>
+  Schema.String.annotate({ expected: form, description: form }).check(
+    Schema.isPattern(new RegExp(pattern, 'u'), { expected: form }),
+  );
+const OwnDataset = matching(`^(?:${ownFormats.join('|')}):${filePath}$`, ownForm);
+export const imageSideMax = 1_024;
+const Side = integer(1, imageSideMax);
+/** A column by its name, or by its number from 1 where the columns have none. */
+const Column = Schema.Union([Schema.String, integer(1, sampleSideMax)]);
+const Columns = Schema.Array(Column).check(Schema.isMinLength(1), Schema.isMaxLength(classesMax));
+
+/** Options for user-supplied data; omitted ones are inferred. */
+const ownWords = {
+  label: Schema.optionalKey(Schema.Union([...Column.members, Columns])).annotateKey(
+    about('What is learned: a column, an array or a .npy file; several where numbers are predicted.'),
+  ),
+  ignore: Schema.optionalKey(Schema.Array(Column)).annotateKey(about('Columns that nothing is learned from.')),
+  categories: Schema.optionalKey(Schema.Array(Column)).annotateKey(
+    about('Of a CSV file: columns whose values are names, although some look like numbers.'),
+  ),
+  decimal: Schema.optionalKey(Schema.Literals(['point', 'comma'])).annotateKey(
+    about('Of a CSV file: what marks decimals.'),
+  ),
+  missing: Schema.optionalKey(Schema.Literals(['skip', 'refuse'])).annotateKey(
+    about('Whether samples without a value and damaged images are left out, or the data are refused.'),
+  ),
+  predict: Schema.optionalKey(Schema.Literals(['classes', 'numbers'])).annotateKey(
+    about('What the labels are; numbers is regression.'),
+  ),
+  targets: Schema.optionalKey(Schema.Literals(['standardised', 'raw'])).annotateKey(
+    about('Whether numbers to predict are brought to mean 0 and deviation 1.'),
+  ),
+  features: Schema.optionalKey(Schema.Literals(['standardised', 'raw', 'tokens'])).annotateKey(
+    about(
+      'Whether features are brought to mean 0 and deviation 1, stay as they are, or are token ids for an embedding.',
+    ),
+  ),
+  testData: Schema.optionalKey(matching(`^${filePath}$`, pathForm)).annotateKey(
+    about(
+      'A file or folder of test data in the format of the data set; without it a fifth of the samples is for testing.',
+    ),
+  ),
+  testLabel: Schema.optionalKey(Column).annotateKey(
+    about('Of arrays: the array or .npy file with the labels of the test data.'),
+  ),
+  inputs: Schema.optionalKey(Schema.String).annotateKey(about('Of arrays: the one that holds the samples.')),
+  channels: Schema.optionalKey(Schema.Literals(['first', 'last'])).annotateKey(
+    about('Of arrays: where the channels of an image stand.'),
+  ),
+  imageSize: Schema.optionalKey(Schema.Union([Side, Schema.Tuple([Side, Side])])).annotateKey(
+    about('Of images in folders: the side, or [height, width], that all are scaled to.'),
+  ),
+  colour: Schema.optionalKey(Schema.Literals(['grey', 'rgb'])).annotateKey(
+    about('Of images in folders: one channel or three.'),
+  ),
+  partitionBy: Schema.optionalKey(Column).annotateKey(
+    about('The column, array or .npy file that names the client of each sample.'),
+  ),
+} as const;
+
+/** Which options apply to which formats. */
+export const wordsOfFormats: readonly {
+  what: string;
+  formats: readonly OwnFormat[];
+  words: readonly (keyof typeof ownWords)[];
+}[] = [
+  { what: 'a CSV file', formats: ['csv'], words: ['categories', 'decimal'] },
+  {
+    what: 'a table or arrays',
+    formats: ['csv', 'numpy', 'safetensors'],
+    words: ['label', 'ignore', 'predict', 'targets', 'partitionBy'],
+  },
+  { what: 'arrays', formats: ['numpy', 'safetensors'], words: ['inputs', 'testLabel', 'channels'] },
+  { what: 'images in folders', formats: ['images'], words: ['imageSize', 'colour'] },
+  { what: 'data of your own', formats: ownFormats, words: ['missing', 'features', 'testData'] },
+];
+
+/** The part of the section `training` that is about data. */
+export const dataWords = {
+  dataset: withDefault(
+    Schema.Union([Schema.Literals(datasets.map(({ name }) => name)), OwnDataset]),
+    'digits',
+  ).annotateKey(about('The data set; the quadratic model needs none.')),
+  ...ownWords,
+  partition: withDefault(
+    Schema.Literals(['iid', 'dirichlet', 'similarity', 'sorted', 'column', 'files']),
+    'iid',
+  ).annotateKey(
+    about(
+      'How samples are divided among workers: at random, by label, by the column partitionBy, or one file a worker.',
+    ),
+  ),
+  alpha: withDefault(Schema.Finite.check(Schema.isBetween(alphaBounds)), 0.5).annotateKey(
+    about('Concentration of the dirichlet partition: the smaller, the more unlike the workers.'),
+  ),
+  gamma: withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.5).annotateKey(
+    about('Share of the samples that the similarity partition divides at random.'),
+  ),
+} as const;
+
+export type WrittenData = Schema.Struct<typeof dataWords>['Type'];
+/** The options that decide how data are read. */
+export type ReadingWords = Pick<WrittenData, 'dataset'> &
+  Partial<Pick<WrittenData, keyof typeof ownWords | 'partition'>>;
+
+/** The options for reading user-supplied data. */
+export function ownOptionsOf(words: ReadingWords): OwnOptions {
+  const {
+    label,
+    imageSize,
+    partition,
+    decimal,
+    missing,
+    predict,
+    targets,
+    features,
+    testData,
+    inputs,
+    channels,
+    colour,
+  } = words;
+  const sides = typeof imageSize === 'number' ? ([imageSize, imageSize] as const) : imageSize;
+  return {
+    decimal,
+    missing,
+    predict,
+    targets,
+    features,
+    testData,
+    inputs,
+    channels,
+    colour,
+    label: typeof label === 'object' ? label.map(String) : label?.toString(),
+    ignore: words.ignore?.map(String),
+    categories: words.categories?.map(String),
+    testLabel: words.testLabel?.toString(),
+    partitionBy: words.partitionBy?.toString(),
+    given: partition === 'column' || partition === 'files' ? partition : undefined,
+    imageSize: sides && { height: sides[0], width: sides[1] },
+  };
+}
+
+/** Throws `SectionRefused` for incompatible options. */
+export function requireFittingWords({
+  dataset,
+  partition,
+  partitionBy,
+  label,
+  predict,
+  testData = '',
+}: ReadingWords): void {
+  const format = ownName(dataset)?.format;
+  if (format === undefined && (partition === 'column' || partition === 'files')) {
+    throw new SectionRefused(`the partition "${partition}" needs data of your own, and ${dataset} names no clients`, [
+      'partition',
+    ]);
+  }
+  if (format === undefined) return;
+  if (partition === 'column' && partitionBy === undefined) {
+    throw new SectionRefused(
+      'the partition "column" needs training.partitionBy: the column or array that names clients',
+      ['partition'],
+    );
+  }
+  if (typeof label === 'object' && label.length > 1 && predict !== 'numbers') {
+    throw new SectionRefused('a sample has one class: name one label, or say training.predict: numbers', ['label']);
+  }
+  if ((ownName(testData)?.format ?? format) !== format) {
+    throw new SectionRefused(`test data have the format of the training data, which is ${format}`, ['testData']);
+  }
+}
+
+/** Warns of an option that has no effect on this data set or partition. */
+export function tableAdvice(said: ReadingWords): readonly string[] {
+  const { dataset } = said;
+  for (const { what, formats, words } of wordsOfFormats) {
+    const idle = words.find((word) => said[word] !== undefined);
+    if (idle === undefined || formats.some((format) => format === ownName(dataset)?.format)) continue;
+    return [`training.${idle} applies to ${what}, but training.dataset is ${dataset}: it changes nothing.`];
+  }
+  return partitionAdvice(said);
+}
+
+/** Warns of a column of clients that is only left out of the features. */
+export function partitionAdvice({ partition, partitionBy }: ReadingWords): readonly string[] {
+  if (partitionBy === undefined || partition === 'column') return [];
+  return [
+    `training.partition is ${partition}, so ${partitionBy} does not divide the samples: training.partition: column does that.`,
+  ];
+}

@@ -1,0 +1,50 @@
+/** The key `compression`, which the section of every way of training has. The methods are in src/ml/compression. */
+import * as Schema from 'effect/Schema';
+import { QsgdLevels, type Compression } from '../../ml/compression/compression.ts';
+import { SectionRefused } from '../define.ts';
+import { Share } from '../quantities.ts';
+
+const Name = Schema.Literals(['off', 'top-k', 'qsgd', 'sign', 'int8', 'ternary']);
+
+const WithOptions = Schema.Struct({
+  name: Name.annotateKey({ description: 'The method.' }),
+  keep: Schema.optionalKey(Share).annotateKey({
+    description: 'Share of the coordinates that top-k sends; 1% unless it is set.',
+  }),
+  levels: Schema.optionalKey(QsgdLevels).annotateKey({
+    description: 'Steps of qsgd between 0 and the norm; 7 unless it is set.',
+  }),
+  errorFeedback: Schema.optionalKey(Schema.Boolean).annotateKey({
+    description: 'Whether a sender adds the error of one vector to its next; by default with top-k, sign and ternary.',
+  }),
+});
+
+export const compressionWords = {
+  compression: Schema.optionalKey(Schema.Union([Name, WithOptions])).annotateKey({
+    description: 'How vectors are compressed: top-k, qsgd, sign, int8 or ternary, as in { name: top-k, keep: 5% }.',
+  }),
+} as const;
+
+export type CompressionWords = Schema.Struct.Type<typeof compressionWords>;
+
+/** The method with its defaults, or null for plain float32. Throws `SectionRefused`. */
+export function compressionOf({ compression = 'off' }: CompressionWords): Compression | null {
+  const words: typeof WithOptions.Type = typeof compression === 'string' ? { name: compression } : compression;
+  const { name, keep = 0.01, levels = 7, errorFeedback = name !== 'qsgd' && name !== 'int8' } = words;
+  if (name === 'off') return null;
+  for (const [key, owner] of [
+    ['keep', 'top-k'],
+    ['levels', 'qsgd'],
+  ] as const) {
+    if (words[key] === undefined || name === owner) continue;
+    throw new SectionRefused(`${key} is an option of ${owner}, and ${name} has no use for it: leave it out`, [
+      'compression',
+      key,
+    ]);
+  }
+  if (!(keep > 0 && keep <= 1)) {
+    throw new SectionRefused('top-k keeps more than 0% of the coordinates, and at most 100%', ['compression', 'keep']);
+  }
+  if (name === 'top-k') return { name, keep, errorFeedback };
+  return name === 'qsgd' ? { name, levels, errorFeedback } : { name, errorFeedback };
+}

@@ -1,0 +1,105 @@
+/**
+ * What a system does outside of its actors: it supplies data files, and computes with kernels or on a device.
+ *
+ * A SystemDefinition is pure, so this part is in the system's folder of src/apps: services.ts for Node, and browser.ts
+ * for a web page. The services apply to every scenario, because a user's role may use a system's sections and tasks
+ * without its roles. Every run loads services.ts, which should therefore import its work on demand.
+ */
+import type { TaskRunner } from '../host/task-runner.ts';
+import type { BlobStore } from '../kernel/blobs.ts';
+import type { ValueMap } from '../kernel/codec.ts';
+import type { Placement } from '../kernel/tasks.ts';
+import type { Registry } from './registry.ts';
+
+export interface SystemServices {
+  readonly publishedFiles?: readonly PublishedFile[];
+  /** Recognises a name in a section's `files` that stands for something other than one file. */
+  readonly dataSource?: (name: string) => FolderSource | ModelSource | undefined;
+  readonly backend?: Backend;
+  /** `changed` is called when a device was taken, or has failed. */
+  readonly accelerator?: (changed?: (placement: Placement) => void) => Promise<Accelerator>;
+}
+
+export interface BrowserServices {
+  /** The reader of a data file that is bundled with the page. It rejects with `SectionRefused`. */
+  readonly bundledFile?: (name: string) => (() => Promise<Uint8Array>) | undefined;
+  readonly backend?: Pick<Backend, 'start'>;
+  readonly accelerator?: () => Accelerator;
+}
+
+/** A file that anyone can download. It is read from data folders alone, and a run folder gets no copy of it. */
+export interface PublishedFile {
+  readonly kind: 'published';
+  /** Its path under a data folder. */
+  readonly name: string;
+  readonly about: string;
+  /** Whether these bytes have a published checksum. */
+  readonly matches: (bytes: Uint8Array) => boolean;
+  /** The command that downloads it, given all files that its section asks for. */
+  readonly fetchCommand: (wanted: readonly string[]) => Promise<string | undefined>;
+}
+
+/** A folder of the user that is packed into one file, and then stored and compared like any other. */
+export interface FolderSource {
+  readonly kind: 'folder';
+  /** Its path as the scenario writes it. */
+  readonly name: string;
+  /** Gives undefined if `parent` has no such folder. A text says why it cannot be read, and goes on from its name. */
+  readonly pack: (parent: string) => Promise<FoundFile | string | undefined>;
+}
+
+export interface FoundFile {
+  readonly bytes: Uint8Array;
+  /** What the user should know of where it was found, and of what is left out of a folder. */
+  readonly notes: readonly string[];
+}
+
+/** A model that its system finds or downloads. It is too large to copy, so a run folder has only its digest. */
+export interface ModelSource {
+  readonly kind: 'model';
+  /** Its folder or its name on a hub, as the scenario writes it. */
+  readonly name: string;
+  /** Whether it is part of Orrery, and thus on every machine. */
+  readonly isShipped: boolean;
+  /** Gives its file, with or without its blobs (kernel/attached-blobs), or a sentence on why there is none. */
+  readonly read: (attachesBlobs: boolean, places: ModelPlaces) => Promise<Uint8Array | string>;
+}
+
+export interface ModelPlaces {
+  /** A relative path starts from the first of these folders that has it, or else from the working directory. */
+  readonly bases: readonly string[];
+  /** Whether another machine sent the scenario. It then starts no download, and names no folder outside of those. */
+  readonly isForeign?: boolean;
+  /** Whether a model of the hub is read only from the cache. */
+  readonly isOffline?: boolean;
+  /** Is told the progress of downloads. */
+  readonly tell?: ((line: string) => void) | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The WebAssembly kernels with which a system's tasks compute. */
+export interface Backend {
+  /** A module in base64. A simulating process compiles it once for all its threads (platform/wide-vectors). */
+  readonly wideKernels: string;
+  /**
+   * Prepares this thread for large tasks, with the compiled `wideKernels` if there are any. May be called again.
+   * Rejects with `BackendUnavailable`.
+   */
+  readonly start: (compiled?: WebAssembly.Module) => Promise<void>;
+}
+
+/** Computes some tasks on a WebGPU device. Their results are not bit-exact. */
+export interface Accelerator {
+  /** The tag by which verdicts and the status of a node mark such results. */
+  readonly numerics: string;
+  /** Where the next task will be tried, as far as is known. */
+  readonly placement: Placement;
+  /** Takes a device. Rejects with `BackendUnavailable` if there is none, or the prepared sections give it no work. */
+  open(sections: Readonly<Record<string, ValueMap>>, registry: Registry): Promise<void>;
+  /** Asks for a device in the background, so that the first task need not wait for it. */
+  warmUp(): void;
+  /** A runner that leaves to `others` what the device cannot do. `placed` is called for each task meant for it. */
+  beside(others: TaskRunner, blobs: BlobStore, placed?: (placement: Placement) => void): TaskRunner;
+  /** Ends the task under way, and releases the device. */
+  close(): Promise<void>;
+}

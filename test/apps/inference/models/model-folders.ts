@@ -1,0 +1,24 @@
+/** Folders of models that a test may spoil. */
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fixtures } from '../../../support/reference-logits.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
+
+export const tinyFolder = join(import.meta.dirname, '../../../../models/tiny');
+
+/** Null removes a file, and an object replaces keys of a JSON file. */
+export type Changes = Readonly<Record<string, null | string | Uint8Array | Readonly<Record<string, unknown>>>>;
+
+/** A copy of `tiny`, or of one of the random models with the tokenizer of `tiny`. */
+export function modelFolder(name: string, changes: Changes = {}): string {
+  const folder = temporaryFolder();
+  cpSync(join(tinyFolder, 'tokenizer.json'), join(folder, 'tokenizer.json'));
+  cpSync(name === 'tiny' ? tinyFolder : join(fixtures, name), folder, { recursive: true });
+  for (const [file, change] of Object.entries(changes)) {
+    const path = join(folder, file);
+    if (change === null) rmSync(path);
+    else if (typeof change === 'string' || change instanceof Uint8Array) writeFileSync(path, change);
+    else writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), ...change }));
+  }
+  return folder;
+}
