@@ -2,16 +2,18 @@
  * The parameter server. It takes updates one by one: it checks one, and saves it in the buffer or saves the model that
  * the full buffer makes. Only then does the sender get its verdict. Evaluation runs beside that.
  */
+import { Step } from '../../kernel/step.ts';
 import { deviceFailed } from '../../kernel/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';
 import { applyBufferTask, checkUpdateTask, readTallyTask } from '../../protocols/asynchronous/tasks.ts';
-import { defineRole, observe, reject, roleSetup, send } from '../define.ts';
+import { defineRole, roleSetup } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { learnerTasks } from '../learning/learner-role.ts';
+import { stepActions } from '../step-actions.ts';
 import * as serving from './serving.ts';
 import type { Server } from './serving.ts';
-import { stepOf, type AsynchronousEvent, type EventOf } from './steps.ts';
+import type { EventOf, AsynchronousEvent, AsynchronousStep } from './step.ts';
 
 type Given = { readonly context: Server; readonly event: AsynchronousEvent };
 
@@ -32,6 +34,10 @@ const pausingIf = <const Guard extends string>(guard: Guard) =>
   ({ guard, target: '.pausing', actions: 'noteFailure' }) as const;
 const fromWorkers = <const Action extends string>(action: Action) =>
   [{ guard: 'isFromWorker', actions: action }, { actions: 'rejectStranger' }] as const;
+
+const { actions } = stepActions(
+  (state: Server, event: AsynchronousEvent): AsynchronousStep<Server> => new Step({ ...state }, event),
+);
 
 const machine = roleSetup<Server, AsynchronousEvent>()
   .extend({
@@ -57,36 +63,36 @@ const machine = roleSetup<Server, AsynchronousEvent>()
       isLastEvaluation: (given) =>
         isOf('evaluation')(given) && given.context.evaluated!.version >= given.context.options.rounds,
     },
-    actions: {
-      restore: stepOf(serving.restore),
-      load: stepOf(serving.load),
-      begin: stepOf(serving.begin),
-      answerRequest: stepOf(serving.answerRequest),
-      takeBack: stepOf(serving.takeBack),
-      release: stepOf(serving.release),
-      answerQuery: stepOf(serving.answerQuery),
-      receive: stepOf(serving.receive),
-      sift: stepOf(serving.sift),
-      check: stepOf(serving.check),
-      discardChecked: stepOf(serving.discardChecked),
-      saveEntry: stepOf(serving.saveEntry),
-      keepEntry: stepOf(serving.keepEntry),
-      applyBuffer: stepOf(serving.applyBuffer),
-      holdNext: stepOf(serving.holdNext),
-      saveModel: stepOf(serving.saveModel),
-      publish: stepOf(serving.publish),
-      evaluate: stepOf(serving.evaluate),
-      report: stepOf(serving.report),
-      watch: stepOf(serving.watch),
-      noteFailure: stepOf(serving.noteFailure),
-      noteDivergence: stepOf(serving.noteDivergence),
-      dismiss: stepOf(serving.dismiss),
-      finish: stepOf<Server>(({ commands }) => commands.push(observe('parameter-server-finished', {}))),
-      dismissSender: stepOf<Server, EventOf<'ResultQueried'>>(({ commands }, { from }) => {
-        commands.push(send(from, { kind: 'AssignmentsEnded' }));
-      }),
-      rejectStranger: stepOf<Server>(({ commands }) => commands.push(reject('notAWorker'))),
-    },
+    actions: actions({
+      restore: serving.restore,
+      load: serving.load,
+      begin: serving.begin,
+      answerRequest: serving.answerRequest,
+      takeBack: serving.takeBack,
+      release: serving.release,
+      answerQuery: serving.answerQuery,
+      receive: serving.receive,
+      sift: serving.sift,
+      check: serving.check,
+      discardChecked: serving.discardChecked,
+      saveEntry: serving.saveEntry,
+      keepEntry: serving.keepEntry,
+      applyBuffer: serving.applyBuffer,
+      holdNext: serving.holdNext,
+      saveModel: serving.saveModel,
+      publish: serving.publish,
+      evaluate: serving.evaluate,
+      report: serving.report,
+      watch: serving.watch,
+      noteFailure: serving.noteFailure,
+      noteDivergence: serving.noteDivergence,
+      dismiss: serving.dismiss,
+      finish: (step) => step.observe('parameter-server-finished', {}),
+      dismissSender: (step, { from }: EventOf<'ResultQueried'>) => {
+        step.send(from, { kind: 'AssignmentsEnded' });
+      },
+      rejectStranger: (step) => step.reject('notAWorker'),
+    }),
   })
   .createMachine({
     id: 'parameter-server',

@@ -39,9 +39,8 @@ import {
 } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { mergeFields } from '../../protocols/learning/training/strategy.ts';
-import { compute, observe, reject, save, send } from '../define.ts';
 import { without } from '../handlers/node.ts';
-import type { EventOf, Step } from './steps.ts';
+import type { EventOf, AsynchronousStep } from './step.ts';
 
 export interface Server {
   readonly options: AsynchronousOptions;
@@ -74,7 +73,7 @@ export interface Server {
   unfit: Readonly<Record<NodeId, number>>;
 }
 
-type Serving = Step<Server>;
+export type ServerStep = AsynchronousStep<Server>;
 
 export function serverOf({ config, incarnation }: StartInput): Server {
   const options = asynchronousOptionsOf(config);
@@ -108,144 +107,146 @@ const taskInput = (input: object): ValueMap => input as ValueMap;
 
 // Starting
 
-export function restore({ context }: Serving, { records }: EventOf<'restored'>): void {
-  ({ model: context.model, entries: context.buffer } = serverStateIn(records, context.options.buffer));
+export function restore(step: ServerStep, { records }: EventOf<'restored'>): void {
+  const { model, entries } = serverStateIn(records, step.state.options.buffer);
+  step.set({ model, buffer: entries });
 }
 
-export function load({ context: { options, model }, commands }: Serving): void {
-  if (model === null) commands.push(firstWeightsCommand(options, 'load'));
-  else
-    commands.push(
-      compute(readTallyTask.name, 'load', {
-        model: options.model,
-        workers: options.learners.count,
-        tally: model.tally,
-      }),
-    );
+export function load(step: ServerStep): void {
+  const { options, model } = step.state;
+  if (model === null) return step.issue(firstWeightsCommand(options, 'load'));
+  step.compute(readTallyTask.name, 'load', {
+    model: options.model,
+    workers: options.learners.count,
+    tally: model.tally,
+  });
 }
 
-export function begin({ context, commands }: Serving, { result }: EventOf<'computed'>): void {
-  const tally = context.model === null ? [] : (result as readonly number[]);
-  context.model ??= {
+export function begin(step: ServerStep, { result }: EventOf<'computed'>): void {
+  const { state } = step;
+  const tally = state.model === null ? [] : (result as readonly number[]);
+  const model = state.model ?? {
     version: 0,
     weights: (result as { weights: BlobRef }).weights,
     before: null,
     state: null,
     tally: null,
   };
-  const last = Object.fromEntries(learnersOf(context.options).map((worker, index) => [worker, tally[index] ?? 0]));
-  for (const { worker, assignment } of context.buffer) last[worker] = Math.max(last[worker] ?? 0, assignment);
-  context.counted = last;
-  const { version } = context.model;
-  commands.push(observe('parameter-server-started', { version, buffered: context.buffer.length }));
-  if (!isComplete(context)) commands.push(roundOpened(version + 1));
+  const last = Object.fromEntries(learnersOf(state.options).map((worker, index) => [worker, tally[index] ?? 0]));
+  for (const { worker, assignment } of state.buffer) last[worker] = Math.max(last[worker] ?? 0, assignment);
+  step.set({ model, counted: last });
+  const { version } = model;
+  step.observe('parameter-server-started', { version, buffered: state.buffer.length });
+  if (!isComplete(state)) step.issue(roundOpened(version + 1));
 }
 
 // Assignments
 
 /** Gives the model to those who wait, as far as there are places. */
-function assign({ context, commands, mono }: Serving): void {
-  if (context.waiting.length === 0 || isComplete(context)) return;
-  const { options, model, incarnation } = context;
-  const training = Object.fromEntries(Object.entries(context.training).filter(([, untilUs]) => untilUs > mono));
-  const chosen = context.waiting
-    .filter((worker) => !hasHadItsTurn(context, worker))
+function assign(step: ServerStep): void {
+  const { state } = step;
+  if (state.waiting.length === 0 || isComplete(state)) return;
+  const { options, model, incarnation } = state;
+  const training = Object.fromEntries(Object.entries(state.training).filter(([, untilUs]) => untilUs > step.mono));
+  const chosen = state.waiting
+    .filter((worker) => !hasHadItsTurn(state, worker))
     .slice(0, options.concurrency - Object.keys(training).length);
   if (chosen.length === 0) return;
-  const [{ version, weights }, latest] = [model!, { ...context.latest }];
+  const [{ version, weights }, latest] = [model!, { ...state.latest }];
   for (const worker of chosen) {
     const number = Math.max(latest[worker]?.number ?? 0, assignmentsAbove(incarnation)) + 1;
     latest[worker] = { number, version, isOpen: true };
-    training[worker] = mono + options.patience;
-    commands.push(send(worker, { kind: 'AssignmentGiven', assignment: number, version, weights }));
+    training[worker] = step.mono + options.patience;
+    step.send(worker, { kind: 'AssignmentGiven', assignment: number, version, weights });
   }
-  [context.latest, context.training] = [latest, training];
-  context.waiting = context.waiting.filter((worker) => !Object.hasOwn(training, worker));
+  step.set({ latest, training, waiting: state.waiting.filter((worker) => !Object.hasOwn(training, worker)) });
 }
 
-function close({ context }: Serving, worker: NodeId, { number, version }: Omit<Assignment, 'isOpen'>): void {
-  context.latest = { ...context.latest, [worker]: { number, version, isOpen: false } };
-  context.training = without(context.training, worker);
-  context.waiting = context.waiting.filter((other) => other !== worker);
+function close(step: ServerStep, worker: NodeId, { number, version }: Omit<Assignment, 'isOpen'>): void {
+  const { state } = step;
+  step.set({
+    latest: { ...state.latest, [worker]: { number, version, isOpen: false } },
+    training: without(state.training, worker),
+    waiting: state.waiting.filter((other) => other !== worker),
+  });
 }
 
-export function answerRequest(step: Serving, { from, message: { after } }: EventOf<'AssignmentRequested'>): void {
-  const { context, commands } = step;
-  const latest = context.latest[from];
+export function answerRequest(step: ServerStep, { from, message: { after } }: EventOf<'AssignmentRequested'>): void {
+  const { state } = step;
+  const latest = state.latest[from];
   if (latest?.isOpen === true) {
-    if (latest.number !== after)
-      return void commands.push(send(from, { kind: 'AssignmentPending', assignment: latest.number }));
+    if (latest.number !== after) return step.send(from, { kind: 'AssignmentPending', assignment: latest.number });
     close(step, from, latest);
   }
-  if (!context.waiting.includes(from) && !holds(context.inbox, from)) context.waiting = [...context.waiting, from];
+  if (!state.waiting.includes(from) && !holds(state.inbox, from)) step.set({ waiting: [...state.waiting, from] });
   assign(step);
 }
 
-export function takeBack(step: Serving, { from, message }: EventOf<'AssignmentReturned'>): void {
-  const latest = step.context.latest[from];
+export function takeBack(step: ServerStep, { from, message }: EventOf<'AssignmentReturned'>): void {
+  const latest = step.state.latest[from];
   if (latest?.isOpen === true && latest.number === message.assignment) close(step, from, latest);
   assign(step);
 }
 
 /** The worker may be dead, so another gets its place. Its assignment stays open, in case only the link was. */
-export function release(step: Serving, { peer }: EventOf<'linkDown'>): void {
-  const { context } = step;
-  context.training = without(context.training, peer);
-  context.waiting = context.waiting.filter((worker) => worker !== peer);
+export function release(step: ServerStep, { peer }: EventOf<'linkDown'>): void {
+  step.set({
+    training: without(step.state.training, peer),
+    waiting: step.state.waiting.filter((worker) => worker !== peer),
+  });
   assign(step);
 }
 
 // Updates
 
-const verdict = (worker: NodeId, assignment: number, isCounted: boolean): ReturnType<typeof send> =>
-  send(worker, { kind: 'ResultJudged', assignment, isCounted });
-
 /** Repeats the verdict on an update that the server no longer awaits. One in the inbox gets its verdict later. */
-function judgeAgain({ context, commands }: Serving, worker: NodeId, assignment: number): void {
-  if (context.inbox.some((entry) => entry.worker === worker && entry.assignment === assignment)) return;
-  commands.push(verdict(worker, assignment, context.counted[worker] === assignment));
+function judgeAgain(step: ServerStep, worker: NodeId, assignment: number): void {
+  if (step.state.inbox.some((entry) => entry.worker === worker && entry.assignment === assignment)) return;
+  step.send(worker, { kind: 'ResultJudged', assignment, isCounted: step.state.counted[worker] === assignment });
 }
 
-export function answerQuery(step: Serving, { from, message: { assignment, copies } }: EventOf<'ResultQueried'>): void {
-  if (awaits(step.context, from, assignment))
-    step.commands.push(send(from, { kind: 'ResultMissed', assignment, copies }));
+export function answerQuery(
+  step: ServerStep,
+  { from, message: { assignment, copies } }: EventOf<'ResultQueried'>,
+): void {
+  if (awaits(step.state, from, assignment)) step.send(from, { kind: 'ResultMissed', assignment, copies });
   else judgeAgain(step, from, assignment);
 }
 
-function tell({ commands }: Serving, { worker, assignment }: Submission, { reason, words }: Refusal): void {
+function tell(step: ServerStep, { worker, assignment }: Submission, { reason, words }: Refusal): void {
   const sentence = `The update of ${worker} was discarded: ${words}.`;
-  commands.push(
-    observe('result-discarded', { worker, assignment, reason, words: sentence }),
-    reject(reason, { from: worker }),
-  );
+  step.observe('result-discarded', { worker, assignment, reason, words: sentence });
+  step.reject(reason, { from: worker });
 }
 
 /** The sender of a judged update is idle, so it need not ask for the next assignment. */
-function settle({ context, commands }: Serving, { worker, assignment }: Submission, isCounted: boolean): void {
-  commands.push(verdict(worker, assignment, isCounted));
-  context.inbox = context.inbox.filter((entry) => entry.worker !== worker);
-  context.waiting = [...context.waiting, worker];
+function settle(step: ServerStep, { worker, assignment }: Submission, isCounted: boolean): void {
+  step.send(worker, { kind: 'ResultJudged', assignment, isCounted });
+  step.set({
+    inbox: step.state.inbox.filter((entry) => entry.worker !== worker),
+    waiting: [...step.state.waiting, worker],
+  });
 }
 
-function discard(step: Serving, submission: Submission, refusal: Refusal): void {
+function discard(step: ServerStep, submission: Submission, refusal: Refusal): void {
   tell(step, submission, refusal);
   settle(step, submission, false);
 }
 
 export function receive(
-  step: Serving,
+  step: ServerStep,
   { from, message: { assignment, version, update } }: EventOf<'ResultSubmitted'>,
 ): void {
-  const { context } = step;
-  const [submission, latest] = [{ worker: from, assignment, version, update }, context.latest[from]];
-  if (!awaits(context, from, assignment)) {
-    const isRepeated = assignment === context.counted[from] || assignment === latest?.number;
+  const { state } = step;
+  const [submission, latest] = [{ worker: from, assignment, version, update }, state.latest[from]];
+  if (!awaits(state, from, assignment)) {
+    const isRepeated = assignment === state.counted[from] || assignment === latest?.number;
     if (!isRepeated)
       tell(step, submission, { reason: 'notAssigned', words: `the worker has no open assignment ${assignment}` });
     return judgeAgain(step, from, assignment);
   }
   close(step, from, { number: assignment, version: latest?.version ?? version });
-  context.inbox = [...context.inbox, submission];
+  step.set({ inbox: [...state.inbox, submission] });
   assign(step);
 }
 
@@ -259,10 +260,9 @@ function refusalOfEntry(server: Server, { worker, version }: Submission): Refusa
  * Staleness is judged here and not on arrival, because the model cannot change between this step and the update's
  * verdict.
  */
-export function sift(step: Serving): void {
-  const { context } = step;
-  for (const submission of context.inbox) {
-    const refusal = refusalOfEntry(context, submission);
+export function sift(step: ServerStep): void {
+  for (const submission of step.state.inbox) {
+    const refusal = refusalOfEntry(step.state, submission);
     if (refusal === undefined) break;
     discard(step, submission, refusal);
   }
@@ -272,14 +272,17 @@ export function sift(step: Serving): void {
 export const isNextRefused = (server: Server): boolean =>
   server.inbox.length > 0 && refusalOfEntry(server, server.inbox[0]!) !== undefined;
 
-export function check({ context: { options, inbox }, commands }: Serving): void {
-  commands.push(compute(checkUpdateTask.name, 'update', taskInput({ ...formOf(options), update: inbox[0]!.update })));
+export function check(step: ServerStep): void {
+  const { options, inbox } = step.state;
+  step.compute(checkUpdateTask.name, 'update', taskInput({ ...formOf(options), update: inbox[0]!.update }));
 }
 
-export function discardChecked(step: Serving, { result }: EventOf<'computed'>): void {
-  const [{ context }, submission, refusal] = [step, step.context.inbox[0]!, result as Refusal];
+export function discardChecked(step: ServerStep, { result }: EventOf<'computed'>): void {
+  const { state } = step;
+  const submission = state.inbox[0]!;
+  const refusal = result as Refusal;
   const { worker } = submission;
-  if (refusal.reason === 'badValues') context.unfit = { ...context.unfit, [worker]: (context.unfit[worker] ?? 0) + 1 };
+  if (refusal.reason === 'badValues') step.set({ unfit: { ...state.unfit, [worker]: (state.unfit[worker] ?? 0) + 1 } });
   discard(step, submission, refusal);
   assign(step);
 }
@@ -300,74 +303,71 @@ function nextEntry({ inbox, buffer, model }: Server): Entry {
   return { ...inbox[0]!, place, beside: nameOfModel(model) };
 }
 
-export function saveEntry({ context, commands }: Serving): void {
-  const entry = nextEntry(context);
-  commands.push(save(entryKey(entry.place), entry));
+export function saveEntry(step: ServerStep): void {
+  const entry = nextEntry(step.state);
+  step.save(entryKey(entry.place), entry);
 }
 
-function acknowledge(step: Serving): void {
-  const { context, commands } = step;
-  const submission = context.inbox[0]!;
+function acknowledge(step: ServerStep): void {
+  const { state } = step;
+  const submission = state.inbox[0]!;
   const { worker, assignment } = submission;
-  [context.counted, context.unfit] = [{ ...context.counted, [worker]: assignment }, {}];
-  commands.push(
-    observe('result-counted', { worker, assignment, version: context.model!.version, buffered: context.buffer.length }),
-  );
+  step.set({ counted: { ...state.counted, [worker]: assignment }, unfit: {} });
+  step.observe('result-counted', { worker, assignment, version: state.model!.version, buffered: state.buffer.length });
   settle(step, submission, true);
   assign(step);
 }
 
-export function keepEntry(step: Serving): void {
-  step.context.buffer = [...step.context.buffer, nextEntry(step.context)];
+export function keepEntry(step: ServerStep): void {
+  step.set({ buffer: [...step.state.buffer, nextEntry(step.state)] });
   acknowledge(step);
 }
 
 const fullBuffer = ({ buffer, inbox }: Server): Submission[] =>
   [...buffer, inbox[0]!].map(({ worker, assignment, version, update }) => ({ worker, assignment, version, update }));
 
-export function applyBuffer({ context, commands }: Serving): void {
-  const [{ options }, { version, weights, before, state, tally }] = [context, context.model!];
-  commands.push(
-    compute(
-      applyBufferTask.name,
-      'update',
-      taskInput({
-        ...formOf(options),
-        ...mergeFields(options, version + 1, state),
-        round: version + 1,
-        weights,
-        before,
-        tally,
-        workers: options.learners.count,
-        rule: options.aggregate,
-        exponent: options.stalenessExponent,
-        updates: fullBuffer(context),
-        ...(options.learners.indices !== undefined && { indices: options.learners.indices }),
-      }),
-    ),
+export function applyBuffer(step: ServerStep): void {
+  const { options, model } = step.state;
+  const { version, weights, before, state, tally } = model!;
+  step.compute(
+    applyBufferTask.name,
+    'update',
+    taskInput({
+      ...formOf(options),
+      ...mergeFields(options, version + 1, state),
+      round: version + 1,
+      weights,
+      before,
+      tally,
+      workers: options.learners.count,
+      rule: options.aggregate,
+      exponent: options.stalenessExponent,
+      updates: fullBuffer(step.state),
+      ...(options.learners.indices !== undefined && { indices: options.learners.indices }),
+    }),
   );
 }
 
-export function holdNext({ context }: Serving, { result }: EventOf<'computed'>): void {
-  context.next = result as SavedModel;
+export function holdNext(step: ServerStep, { result }: EventOf<'computed'>): void {
+  step.set({ next: result as SavedModel });
 }
 
-export const saveModel = ({ context: { next }, commands }: Serving): void =>
-  void commands.push(save(modelKey(next!.version), next));
+export function saveModel(step: ServerStep): void {
+  const { next } = step.state;
+  step.save(modelKey(next!.version), next);
+}
 
 /** Workers see a version only once it is on the disk, so that no restart takes one back. */
-export function publish(step: Serving): void {
-  const { context, commands } = step;
-  const [{ stalenessMax, aggregate }, round] = [context.options, context.next!.version];
-  const updates = fullBuffer(context).map(({ worker, assignment, version }) => ({ worker, assignment, version }));
+export function publish(step: ServerStep): void {
+  const { state } = step;
+  const [{ stalenessMax, aggregate }, round] = [state.options, state.next!.version];
+  const updates = fullBuffer(state).map(({ worker, assignment, version }) => ({ worker, assignment, version }));
   const staleness = updates.reduce((sum, { version }) => sum + round - 1 - version, 0) / updates.length;
   const applied: BufferApplied = { round, updates, staleness, stalenessMax, takesOneEach: takesOneEach(aggregate) };
-  [context.model, context.next, context.buffer, context.idlePeriods] = [context.next, null, [], 0];
-  commands.push(
-    observe('buffer-applied', applied),
-    roundFinished(round),
-    ...(isComplete(context) ? [] : [roundOpened(round + 1)]),
-  );
+  step.set({ model: state.next, next: null, buffer: [], idlePeriods: 0 });
+  step.observe('buffer-applied', applied);
+  step.issue(roundFinished(round));
+  if (!isComplete(state)) step.issue(roundOpened(round + 1));
   acknowledge(step);
 }
 
@@ -381,53 +381,51 @@ export function isEvaluationDue(server: Server): boolean {
   );
 }
 
-export function evaluate({ context, commands }: Serving): void {
-  const { version, weights } = context.model!;
-  context.evaluated = { version, weights };
-  commands.push(evaluateCommand(context.options, 'evaluation', weights));
+export function evaluate(step: ServerStep): void {
+  const { version, weights } = step.state.model!;
+  step.set({ evaluated: { version, weights } });
+  step.issue(evaluateCommand(step.state.options, 'evaluation', weights));
 }
 
-export function report({ context, commands }: Serving, { result }: EventOf<'computed'>): void {
-  const { version, weights } = context.evaluated!;
-  context.reported = weights;
-  commands.push(roundEvaluated(version, weights, result));
+export function report(step: ServerStep, { result }: EventOf<'computed'>): void {
+  const { version, weights } = step.state.evaluated!;
+  step.set({ reported: weights });
+  step.issue(roundEvaluated(version, weights, result));
 }
 
 /** Says once for each version why the next one is overdue. */
-export function watch(step: Serving): void {
-  const { context, commands } = step;
+export function watch(step: ServerStep): void {
+  const { state } = step;
   assign(step);
-  context.idlePeriods += 1;
-  if (context.idlePeriods !== 2 || isComplete(context)) return;
-  const { options, buffer, model, inbox } = context;
+  step.set({ idlePeriods: state.idlePeriods + 1 });
+  if (state.idlePeriods !== 2 || isComplete(state)) return;
+  const { options, buffer, model, inbox } = state;
   const held = `its buffer holds ${buffer.length} of ${counted(options.buffer, 'update')}`;
   const wanted = takesOneEach(options.aggregate) ? 'workers that have not contributed to it' : 'its workers';
   const cause = inbox.length > 0 ? 'its own device or disk' : wanted;
-  const senders = Object.keys(context.unfit).length;
+  const senders = Object.keys(state.unfit).length;
   const unfit = senders === 0 ? '' : ` Since an update last counted, ${counted(senders, 'worker')} sent bad values.`;
   const words = `The server has been at version ${model!.version} for longer than its patience: ${held}, and it waits for ${cause}.`;
-  commands.push(observe('parameter-server-waiting', { version: model!.version, words: words + unfit }));
+  step.observe('parameter-server-waiting', { version: model!.version, words: words + unfit });
 }
 
 const roundOf = ({ model }: Server): number => (model?.version ?? 0) + 1;
 
-function noteStop({ context, commands }: Serving, reason: string): void {
-  const round = roundOf(context);
-  commands.push(
-    observe('parameter-server-stopped', { round, words: `the server stopped in round ${round}: ${reason}` }),
-  );
+function noteStop(step: ServerStep, reason: string): void {
+  const round = roundOf(step.state);
+  step.observe('parameter-server-stopped', { round, words: `the server stopped in round ${round}: ${reason}` });
 }
 
-export function noteFailure(step: Serving, { task, reason }: EventOf<'computeFailed'>): void {
-  step.commands.push(taskFailed(task, reason, roundOf(step.context)));
+export function noteFailure(step: ServerStep, { task, reason }: EventOf<'computeFailed'>): void {
+  step.issue(taskFailed(task, reason, roundOf(step.state)));
   if (reason !== deviceFailed) noteStop(step, reason);
 }
 
-export function noteDivergence(step: Serving): void {
+export function noteDivergence(step: ServerStep): void {
   const found = `the last ${unfitMax} updates of every worker had bad values, so the training has diverged`;
   noteStop(step, `${found}; lower asynchronous.rate, momentum or serverRate`);
 }
 
-export function dismiss({ context, commands }: Serving): void {
-  for (const worker of learnersOf(context.options)) commands.push(send(worker, { kind: 'AssignmentsEnded' }));
+export function dismiss(step: ServerStep): void {
+  for (const worker of learnersOf(step.state.options)) step.send(worker, { kind: 'AssignmentsEnded' });
 }

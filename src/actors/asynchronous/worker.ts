@@ -7,8 +7,8 @@ import type { BlobRef } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { Step } from '../../kernel/step.ts';
 import type { TrainResult } from '../../ml/tasks/local-training.ts';
-import type { AssignmentGiven } from '../../protocols/asynchronous/messages.ts';
 import { asynchronousOptionsOf, type AsynchronousOptions } from '../../protocols/asynchronous/options.ts';
 import { asynchronousProtocol } from '../../protocols/asynchronous/protocol.ts';
 import { resultIn, resultKey, type Carried, type SavedResult } from '../../protocols/asynchronous/records.ts';
@@ -20,11 +20,12 @@ import {
   type OwnShard,
 } from '../../protocols/learning/learner/commands.ts';
 import { taskFailed } from '../../protocols/learning/learner/observations.ts';
-import { defineRole, observe, roleSetup, save, send } from '../define.ts';
+import { defineRole, roleSetup } from '../define.ts';
 import { retryDelayMs } from '../delays.ts';
 import { learnerTasks } from '../learning/learner-role.ts';
+import { stepActions } from '../step-actions.ts';
 import { spoilUpdateTask } from './adversaries.ts';
-import { stepOf, type AsynchronousEvent, type EventOf, type Step } from './steps.ts';
+import type { EventOf, AsynchronousEvent, AsynchronousStep } from './step.ts';
 
 export interface Worker {
   readonly self: NodeId;
@@ -46,7 +47,7 @@ export interface Worker {
   failures: number;
 }
 
-type Working = Step<Worker>;
+type WorkerStep = AsynchronousStep<Worker>;
 type Given = { readonly context: Worker; readonly event: AsynchronousEvent };
 
 /** A worker whose training keeps failing fetches a model at most once in this many of its longest waits. */
@@ -70,103 +71,89 @@ function workerOf({ self, config }: StartInput): Worker {
   };
 }
 
-function restore({ context }: Working, { records }: EventOf<'restored'>): void {
+function restore(step: WorkerStep, { records }: EventOf<'restored'>): void {
   const result = resultIn(records);
-  if (result !== null) [context.result, context.turn, context.assignment] = [result, result.turn, result.assignment];
+  if (result !== null) step.set({ result, turn: result.turn, assignment: result.assignment });
 }
 
-function request({ context, commands }: Working): void {
-  context.questions += 1;
-  commands.push(send(context.server, { kind: 'AssignmentRequested', after: context.assignment }));
+function request(step: WorkerStep): void {
+  const { state } = step;
+  step.set({ questions: state.questions + 1 });
+  step.send(state.server, { kind: 'AssignmentRequested', after: state.assignment });
 }
 
-function train({ context, commands }: Working, { message }: { readonly message: AssignmentGiven }): void {
-  const [
-    { assignment, version, weights },
-    {
-      options,
-      self: worker,
-      shard,
-      turn,
-      carried: { state },
-    },
-  ] = [message, context];
-  [context.assignment, context.version] = [assignment, version];
+function train(step: WorkerStep, { message }: EventOf<'AssignmentGiven'>): void {
+  const { assignment, version, weights } = message;
+  const { options, self: worker, shard, turn, carried } = step.state;
+  const { state } = carried;
+  step.set({ assignment, version });
   const command = trainCommand(options, 'train', { worker, weights, shard, round: version + 1, turn: turn + 1 });
   const ofStrategy = { ...(options.strategy && { strategy: options.strategy }), ...(state && { kept: { state } }) };
-  commands.push(observe('assignment-taken', { assignment, version }), {
-    ...command,
-    input: { ...(command.input as ValueMap), ...ofStrategy },
-  });
+  step.observe('assignment-taken', { assignment, version });
+  step.compute(command.task, command.key, { ...(command.input as ValueMap), ...ofStrategy });
 }
 
-function holdResult({ context }: Working, event: EventOf<'computed'>): void {
-  const [{ update, kept }, { assignment, version, turn, carried }] = [event.result as TrainResult, context];
+function holdResult(step: WorkerStep, event: EventOf<'computed'>): void {
+  const { update, kept } = event.result as TrainResult;
+  const { assignment, version, turn, carried } = step.state;
   const ifCounted = { ...carried, state: kept?.state ?? null };
-  context.result = { assignment, version, update, turn: turn + 1, ifCounted, ifDiscarded: carried };
+  step.set({ result: { assignment, version, update, turn: turn + 1, ifCounted, ifDiscarded: carried } });
 }
 
-function compress({
-  context: {
-    options,
-    self: worker,
-    result,
-    carried: { residual },
-  },
-  commands,
-}: Working): void {
-  commands.push(
-    compressCommand(options, 'compress', { update: result!.update, residual, worker, round: result!.turn }),
-  );
+function compress(step: WorkerStep): void {
+  const { options, self: worker, result, carried } = step.state;
+  const { residual } = carried;
+  step.issue(compressCommand(options, 'compress', { update: result!.update, residual, worker, round: result!.turn }));
 }
 
-function holdCompressed({ context }: Working, event: EventOf<'computed'>): void {
-  const [{ update, residual = null }, result] = [event.result as Compressed, context.result!];
-  context.result = { ...result, update, ifCounted: { ...result.ifCounted, residual } };
+function holdCompressed(step: WorkerStep, event: EventOf<'computed'>): void {
+  const { update, residual = null } = event.result as Compressed;
+  const result = step.state.result!;
+  step.set({ result: { ...result, update, ifCounted: { ...result.ifCounted, residual } } });
 }
 
-function submit({ context, commands }: Working): void {
-  const { assignment, version, update } = context.result!;
-  [context.copies, context.questions] = [context.copies + 1, 0];
-  commands.push(send(context.server, { kind: 'ResultSubmitted', assignment, version, update }));
+function submit(step: WorkerStep): void {
+  const { state } = step;
+  const { assignment, version, update } = state.result!;
+  step.set({ copies: state.copies + 1, questions: 0 });
+  step.send(state.server, { kind: 'ResultSubmitted', assignment, version, update });
 }
 
-function announce({ context, commands }: Working): void {
-  const { assignment, version, turn, ifCounted, ifDiscarded } = context.result!;
-  [context.turn, context.copies, context.failures] = [turn, 0, 0];
+function announce(step: WorkerStep): void {
+  const { assignment, version, turn, ifCounted, ifDiscarded } = step.state.result!;
+  step.set({ turn, copies: 0, failures: 0 });
   const residuals = ifCounted.residual && {
     residualBefore: ifDiscarded.residual?.blob ?? null,
     residualAfter: ifCounted.residual.blob,
   };
-  commands.push(observe('result-submitted', { assignment, version, ...residuals }));
+  step.observe('result-submitted', { assignment, version, ...residuals });
 }
 
-function query({ context, commands }: Working): void {
-  context.questions += 1;
-  commands.push(
-    send(context.server, { kind: 'ResultQueried', assignment: context.result!.assignment, copies: context.copies }),
-  );
+function query(step: WorkerStep): void {
+  const { state } = step;
+  step.set({ questions: state.questions + 1 });
+  step.send(state.server, { kind: 'ResultQueried', assignment: state.result!.assignment, copies: state.copies });
 }
 
 /**
  * The server follows a first verdict with an assignment. After a query this one may be a repetition, which nothing
  * follows.
  */
-function settle(step: Working, { message: { isCounted } }: EventOf<'ResultJudged'>): void {
-  const { context } = step;
-  const [result, hasQueried] = [context.result!, context.questions > 0];
-  [context.carried, context.result, context.questions] = [isCounted ? result.ifCounted : result.ifDiscarded, null, 0];
+function settle(step: WorkerStep, { message: { isCounted } }: EventOf<'ResultJudged'>): void {
+  const result = step.state.result!;
+  const hasQueried = step.state.questions > 0;
+  step.set({ carried: isCounted ? result.ifCounted : result.ifDiscarded, result: null, questions: 0 });
   if (hasQueried) request(step);
 }
 
-function noteFailure({ context, commands }: Working, { task, reason }: EventOf<'computeFailed'>): void {
-  context.failures += 1;
-  commands.push(taskFailed(task, reason, context.version + 1));
+function noteFailure(step: WorkerStep, { task, reason }: EventOf<'computeFailed'>): void {
+  step.set({ failures: step.state.failures + 1 });
+  step.issue(taskFailed(task, reason, step.state.version + 1));
 }
 
-function giveBack({ context, commands }: Working): void {
-  [context.result, context.questions] = [null, 0];
-  commands.push(send(context.server, { kind: 'AssignmentReturned', assignment: context.assignment }));
+function giveBack(step: WorkerStep): void {
+  step.set({ result: null, questions: 0 });
+  step.send(step.state.server, { kind: 'AssignmentReturned', assignment: step.state.assignment });
 }
 
 const isFromServer = ({ context, event }: Given): boolean => 'from' in event && event.from === context.server;
@@ -179,6 +166,8 @@ const isOfResult = (given: Given): boolean => assignmentIn(given) === given.cont
 
 const failing = { target: 'resting', actions: ['noteFailure', 'giveBack'] } as const;
 const submitting = { target: 'submitted', actions: ['announce', 'submit'] } as const;
+
+const { actions } = stepActions((state: Worker, event: AsynchronousEvent): WorkerStep => new Step({ ...state }, event));
 
 const machine = roleSetup<Worker, AsynchronousEvent>()
   .extend({
@@ -197,33 +186,25 @@ const machine = roleSetup<Worker, AsynchronousEvent>()
       hasResult: ({ context }) => context.result !== null,
       compresses: ({ context }) => context.options.compression !== null,
     },
-    actions: {
-      restore: stepOf(restore),
-      request: stepOf(request),
-      train: stepOf<Worker, EventOf<'AssignmentGiven'>>(train),
-      holdResult: stepOf(holdResult),
-      compress: stepOf(compress),
-      holdCompressed: stepOf(holdCompressed),
-      announce: stepOf(announce),
-      submit: stepOf(submit),
-      query: stepOf(query),
-      settle: stepOf(settle),
-      noteFailure: stepOf(noteFailure),
-      giveBack: stepOf(giveBack),
-      cut: stepOf<Worker>(({ context, commands }) =>
-        commands.push(shardCommand(context.options, 'shard', context.self)),
-      ),
-      holdShard: stepOf<Worker, EventOf<'computed'>>(
-        ({ context }, { result }) => (context.shard = (result as OwnShard).shard),
-      ),
-      noteEmptyShard: stepOf<Worker>(({ commands }) =>
-        commands.push(taskFailed('learning/cut-shard', 'its share of the data is empty', 1)),
-      ),
-      giveUp: stepOf<Worker, EventOf<'AssignmentPending'>>(
-        ({ context }, { message }) => (context.assignment = message.assignment),
-      ),
-      saveResult: stepOf<Worker>(({ context, commands }) => commands.push(save(resultKey, context.result))),
-    },
+    actions: actions({
+      restore,
+      request,
+      train,
+      holdResult,
+      compress,
+      holdCompressed,
+      announce,
+      submit,
+      query,
+      settle,
+      noteFailure,
+      giveBack,
+      cut: (step) => step.issue(shardCommand(step.state.options, 'shard', step.state.self)),
+      holdShard: (step, { result }: EventOf<'computed'>) => step.set({ shard: (result as OwnShard).shard }),
+      noteEmptyShard: (step) => step.issue(taskFailed('learning/cut-shard', 'its share of the data is empty', 1)),
+      giveUp: (step, { message }: EventOf<'AssignmentPending'>) => step.set({ assignment: message.assignment }),
+      saveResult: (step) => step.save(resultKey, step.state.result),
+    }),
   })
   .createMachine({
     id: 'async-worker',

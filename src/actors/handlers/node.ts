@@ -1,16 +1,17 @@
 /**
- * What a handler can read and do. Its calls are collected as the context and the commands of one step, so the role
- * stays a fold.
+ * What a handler of `role` can read and do: a step (kernel/step) that checks each call, and guards the values that pass
+ * through it against later changes.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import type { ArmCommand, CancelCommand, Stamp } from '../../kernel/contract.ts';
+import type { Stamp } from '../../kernel/contract.ts';
 import { choose, uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { copyOf } from '../../kernel/plain-values.ts';
+import type { Step, StepCommand } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { dimensions, readQuantity } from '../../kernel/units.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
-import { answer, compute, decline, reject, save, vault, type IssuedCommand } from '../define.ts';
+import { reject, type IssuedCommand } from '../define.ts';
 import { checkKeys, frozen, unknownName } from './mistakes.ts';
 import type { CheckedCommands, DataArgument, Kinds } from './protocol.ts';
 
@@ -139,18 +140,14 @@ export interface RoleFacts {
   readonly keep: typeof frozen;
 }
 
-/** A step under way. Its context is a copy of the one before. */
-export interface Draft {
-  readonly context: HandlerContext;
-  readonly commands: (IssuedCommand | CancelCommand | Omit<ArmCommand, 'generation'>)[];
-}
+export type HandlerStep = Step<HandlerContext>;
 
 export function without<Item>(table: Readonly<Record<string, Item>>, key: string): Record<string, Item> {
   const { [key]: _, ...others } = table;
   return others;
 }
 
-export function speakerInto(commands: Draft['commands'], checked: CheckedCommands): Speaker<Kinds, Kinds> {
+export function speakerInto(commands: StepCommand[], checked: CheckedCommands): Speaker<Kinds, Kinds> {
   return {
     send(to, kind, data?: object) {
       for (const one of Array.isArray(to) ? to : [to]) commands.push(checked.send(one, kind, data));
@@ -176,9 +173,9 @@ const stateField: PropertyDescriptor = {
 type Origin = { readonly from?: NodeId | undefined; readonly session?: string | undefined };
 
 /** The functions are closures, so that a handler can take them out of the node. */
-export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): RoleNode<RoleTypes> {
-  const { context, commands } = draft;
-  const { send, observe } = speakerInto(commands, role.checked);
+export function nodeOf(role: RoleFacts, step: HandlerStep, event: Stamp & Origin): RoleNode<RoleTypes> {
+  const context = step.state;
+  const { send, observe } = speakerInto(step.commands, role.checked);
   let draws = 0;
   // A context that was read from a checkpoint is not frozen yet.
   const node: Omit<RoleNode<RoleTypes>, 'state'> & Origin & WithContext = {
@@ -194,37 +191,37 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): Ro
       if (typeof changes !== 'object')
         throw new Error('set takes the fields that change, as in set({ count: state.count + 1 })');
       checkKeys(`the state of ${role.owner} has no field`, changes, Object.keys(context.state));
-      context.state = frozen({ ...context.state, ...changes }, 'state');
+      step.set({ state: frozen({ ...context.state, ...changes }, 'state') });
     },
-    after: (delay, timer) => startTimer(role, draft, timer, delay, false),
-    every: (period, timer) => startTimer(role, draft, timer, period, true),
-    cancel: (timer) => void cancelTimer(role, draft, timer),
-    save: (key, value) => saveRecord(role, draft, key, value),
-    compute: (task, key, input) => void commands.push(compute(task, key, copyOf(input))),
+    after: (delay, timer) => startTimer(role, step, timer, delay, false),
+    every: (period, timer) => startTimer(role, step, timer, period, true),
+    cancel: (timer) => void cancelTimer(role, step, timer),
+    save: (key, value) => saveRecord(role, step, key, value),
+    compute: (task, key, input) => step.compute(task, key, copyOf(input)),
     vault(ticket, ...calls) {
       if (calls.length === 0 || calls.some((call) => typeof call?.act !== 'string')) {
         throw new Error("vault takes a ticket and calls of acts, as in vault('key', makeKey.call({}))");
       }
-      commands.push(vault(role.keep(ticket, 'ticket'), ...role.keep(calls, 'input')));
+      step.vault(role.keep(ticket, 'ticket'), ...role.keep(calls, 'input'));
     },
     sendSealed(to, session, kind, data?: object) {
       if (typeof session !== 'string' || typeof kind !== 'string')
         throw new Error('sendSealed takes a node, a session, a kind and fields');
-      commands.push({ ...role.checked.send(to, kind, data), session });
+      step.send(to, role.checked.send(to, kind, data).message, session);
     },
-    answer: (id, result) => void commands.push(answer(id, role.keep(result, 'result'))),
-    decline: (id, reason) => void commands.push(decline(id, reason)),
-    reject: (reason, data) => void commands.push(reject(reason, data)),
+    answer: (id, result) => step.answer(id, role.keep(result, 'result')),
+    decline: (id, reason) => step.decline(id, reason),
+    reject: (reason, data) => step.issue(reject(reason, data)),
     pick(items) {
       if (!(items?.length > 0)) throw new Error('pick needs a list with at least one item');
-      return items[choose(event.dice, `pick ${(draws += 1)}`, items.length)]!;
+      return items[choose(step.dice, `pick ${(draws += 1)}`, items.length)]!;
     },
-    random: () => uniform(event.dice, `random ${(draws += 1)}`),
-    now: () => event.at,
-    mono: () => event.mono,
+    random: () => uniform(step.dice, `random ${(draws += 1)}`),
+    now: () => step.at,
+    mono: () => step.mono,
     finish() {
       if (!role.concludes) throw new Error(`${role.owner} calls finish(): add \`concludes: true\` to it`);
-      context.finished = true;
+      step.set({ finished: true });
     },
     [contextKey]: context,
   };
@@ -232,35 +229,35 @@ export function nodeOf(role: RoleFacts, draft: Draft, event: Stamp & Origin): Ro
 }
 
 /** Gives the id of the timer. */
-export function cancelTimer({ owner, timers }: RoleFacts, { context, commands }: Draft, timer: string): string {
+export function cancelTimer({ owner, timers }: RoleFacts, step: HandlerStep, timer: string): string {
   const id = timers.get(timer);
   if (id === undefined) throw unknownName(`${owner} has no timer`, timer, [...timers.keys()]);
-  if (Object.hasOwn(context.periods, timer)) context.periods = without(context.periods, timer);
-  commands.push({ type: 'cancel', id });
+  if (Object.hasOwn(step.state.periods, timer)) step.set({ periods: without(step.state.periods, timer) });
+  step.cancel(id);
   return id;
 }
 
-function startTimer(role: RoleFacts, draft: Draft, timer: string, delay: string | number, repeats: boolean): void {
+function startTimer(role: RoleFacts, step: HandlerStep, timer: string, delay: string | number, repeats: boolean): void {
   const delayUs = typeof delay === 'number' ? Math.round(delay) : readQuantity(String(delay), dimensions.duration);
   if (delayUs === undefined || !Number.isSafeInteger(delayUs) || delayUs < (repeats ? 1 : 0)) {
     throw new Error(
       `a timer cannot wait for "${delay}": write the duration and then the name, as in after('100ms', 'retry')`,
     );
   }
-  const id = cancelTimer(role, draft, timer);
-  if (repeats) draft.context.periods = { ...draft.context.periods, [timer]: delayUs };
-  draft.commands.push({ type: 'arm', id, delayUs, event: id });
+  const id = cancelTimer(role, step, timer);
+  if (repeats) step.set({ periods: { ...step.state.periods, [timer]: delayUs } });
+  step.arm(id, delayUs);
 }
 
-function saveRecord(role: RoleFacts, { context, commands }: Draft, key: string, value: Value): AfterSave<Kinds, Kinds> {
+function saveRecord(role: RoleFacts, step: HandlerStep, key: string, value: Value): AfterSave<Kinds, Kinds> {
   const { owner, disk, checked, keep } = role;
   if (!Object.hasOwn(disk, key)) throw unknownName(`the \`disk\` of ${owner} has no record`, key, Object.keys(disk));
   // The lowest free number: a counter would give the checker states without end.
   let number = 1;
-  while (`save-${number}` in context.saving) number += 1;
+  while (`save-${number}` in step.state.saving) number += 1;
   const pending: PendingSave = { value: keep(value, key), commands: [] };
-  context.saving = { ...context.saving, [`save-${number}`]: pending };
-  commands.push(save(key, keep(value, key), `save-${number}`));
+  step.set({ saving: { ...step.state.saving, [`save-${number}`]: pending } });
+  step.save(key, keep(value, key), `save-${number}`);
   const later = speakerInto(pending.commands, checked);
   const afterSave: AfterSave<Kinds, Kinds> = {
     thenSend(to, kind, ...data) {

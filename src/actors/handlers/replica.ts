@@ -9,7 +9,7 @@ import { copyOf, frozenWithOwnBytes } from '../../kernel/plain-values.ts';
 import type { Property } from '../../kernel/properties.ts';
 import { anObject, checkedAnswer } from '../../kernel/user-calls.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { defineProtocol } from '../../protocols/define.ts';
+import { defineProtocol, type ProtocolDefinition } from '../../protocols/define.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../../protocols/raft/invariants.ts';
 import { raftOptionFields } from '../../protocols/raft/options.ts';
 import { raftRecovery } from '../../protocols/raft/recovery.ts';
@@ -59,6 +59,26 @@ const fieldsOf = (request: Message): ValueMap => frozenWithOwnBytes(without(requ
 
 const raftSection = sectionOf('raft', raftOptionFields);
 
+function raftProtocolOf(
+  name: string,
+  version: ProtocolDefinition['version'],
+  messages: ProtocolDefinition['messages'],
+): ProtocolDefinition {
+  return defineProtocol({
+    name: `${name}-raft`,
+    about: `Raft among the nodes of ${name}.`,
+    version,
+    transport: 'stream',
+    tolerates: { crash: 'fewer than half of the replicas at one time', byzantine: 'none' },
+    messages,
+    records: raftObservations,
+    invariants: raftInvariants,
+    phrases: raftPhrases,
+    measures: [],
+    ...raftSection,
+  });
+}
+
 /** Defines a role whose nodes form one Raft group. A scenario sets its timing under `raft`. */
 export function replica<Messages extends Kinds, Observations extends Kinds, State extends Fields>(
   name: string,
@@ -97,19 +117,7 @@ export function replica<Messages extends Kinds, Observations extends Kinds, Stat
       }
     },
   });
-  const raft = defineProtocol({
-    name: `${name}-raft`,
-    about: `Raft among the nodes of ${name}.`,
-    version: protocol.version,
-    transport: 'stream',
-    tolerates: { crash: 'fewer than half of the replicas at one time', byzantine: 'none' },
-    messages: machine.messages,
-    records: raftObservations,
-    invariants: raftInvariants,
-    phrases: raftPhrases,
-    measures: [],
-    ...raftSection,
-  });
+  const raft = raftProtocolOf(name, protocol.version, machine.messages);
   const checked = commandsOf(protocol);
   return defineRole({
     name,

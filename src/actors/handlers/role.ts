@@ -12,14 +12,17 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { copyOf, frozenWithOwnBytes } from '../../kernel/plain-values.ts';
 import type { Property } from '../../kernel/properties.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
+import { Step } from '../../kernel/step.ts';
 import { isPromise } from '../../kernel/user-calls.ts';
-import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../define.ts';
+import { timerId } from '../alarms.ts';
+import { defineRole, roleSetup, type RoleAction, type RoleDefinition } from '../define.ts';
+import { stepActions } from '../step-actions.ts';
 import { asyncHandler, checkCall, checkHandlers, checkKeys, explained, frozen } from './mistakes.ts';
 import {
   cancelTimer,
   nodeOf,
   without,
-  type Draft,
+  type HandlerStep,
   type Frozen,
   type HandlerContext,
   type RoleFacts,
@@ -119,7 +122,7 @@ export interface RoleParts<
 
 type AnyParts = RoleParts<Protocol, object, object, Fields, string, string, RoleTypes>;
 type AnyEvent = Stamp & { readonly type: string } & ValueMap;
-type Handle = (node: RoleNode<RoleTypes>, event: AnyEvent, draft: Draft) => unknown;
+type Handle = (node: RoleNode<RoleTypes>, event: AnyEvent, step: HandlerStep) => unknown;
 
 const partNames = [
   'protocol',
@@ -207,7 +210,7 @@ function checkParts(
 
 function chartOf(name: string, parts: AnyParts): AnyStateMachine {
   const { protocol, disk = {}, timers = {}, concludes = false, start } = parts;
-  const events = new Map(Object.keys(timers).map((timer) => [timer, `xstate.after.${timer}.${name}.running`]));
+  const events = new Map(Object.keys(timers).map((timer) => [timer, timerId(name, timer)]));
   const keep = parts.immutable === true ? frozen : frozenWithOwnBytes;
   const checked = commandsOf(protocol, keep);
   const facts: RoleFacts = { owner: `the role "${name}"`, checked, timers: events, disk, concludes, keep };
@@ -268,41 +271,41 @@ function* handlesOf(
     }
   }
   for (const type of parts.disk === undefined ? [] : diskEvents) {
-    yield [
-      type,
-      type,
-      (node, { key, ticket, reason }, { context, commands }) => {
-        const pending = context.saving[ticket as string];
-        if (pending === undefined) return undefined;
-        context.saving = without(context.saving, ticket as string);
-        if (type === 'saved') commands.push(...pending.commands);
-        if (context.finished) return undefined;
-        return on[type]?.({ key, value: pending.value, ...(reason === undefined ? {} : { reason }) }, node);
-      },
-    ];
+    const endSave: Handle = (node, { key, ticket, reason }, step) => {
+      const { saving, finished } = step.state;
+      const pending = saving[ticket as string];
+      if (pending === undefined) return undefined;
+      step.set({ saving: without(saving, ticket as string) });
+      if (type === 'saved') step.issue(...pending.commands);
+      if (finished) return undefined;
+      return on[type]?.({ key, value: pending.value, ...(reason === undefined ? {} : { reason }) }, node);
+    };
+    yield [type, type, endSave];
   }
   for (const [timer, id] of timers) {
-    yield [
-      id,
-      timer,
-      (node, _, { context: { periods }, commands }) => {
-        if (Object.hasOwn(periods, timer)) commands.push({ type: 'arm', id, delayUs: periods[timer]!, event: id });
-        return parts.timers![timer]!(node);
-      },
-    ];
+    const fire: Handle = (node, _, step) => {
+      const { periods } = step.state;
+      if (Object.hasOwn(periods, timer)) step.arm(id, periods[timer]!);
+      return parts.timers![timer]!(node);
+    };
+    yield [id, timer, fire];
   }
 }
 
-function actionOf(facts: RoleFacts, handler: string, handle: Handle): ReturnType<typeof act<HandlerContext, AnyEvent>> {
-  return act<HandlerContext, AnyEvent>(({ context, event }) => {
+const { action } = stepActions(
+  (context: HandlerContext, event: AnyEvent): HandlerStep => new Step({ ...context }, event),
+);
+
+function actionOf(facts: RoleFacts, handler: string, handle: Handle): RoleAction<HandlerContext, AnyEvent> {
+  return action((step, event) => {
+    const context = step.state;
     // After `finish` a node only waits for its saves.
-    if (context.finished && !diskEvents.includes(event.type)) return {};
-    const draft: Draft = { context: { ...context }, commands: [] };
+    if (context.finished && !diskEvents.includes(event.type)) return;
     // Bytes cannot be frozen, so each step gets its own.
-    draft.context.state = facts.keep(context.state, 'state');
+    step.set({ state: facts.keep(context.state, 'state') });
     let returned: unknown;
     try {
-      returned = handle(nodeOf(facts, draft, event), event, draft);
+      returned = handle(nodeOf(facts, step, event), event, step);
     } catch (error) {
       throw explained(error, 'give new values to set({ … }) and send');
     }
@@ -312,7 +315,6 @@ function actionOf(facts: RoleFacts, handler: string, handle: Handle): ReturnType
         `the handler "${handler}" returns an object, which has no effect: call set, send or observe of its node`,
       );
     }
-    if (draft.context.finished) for (const timer of facts.timers.keys()) cancelTimer(facts, draft, timer);
-    return { wholeContext: draft.context, commands: draft.commands as IssuedCommand[] };
+    if (context.finished) for (const timer of facts.timers.keys()) cancelTimer(facts, step, timer);
   });
 }

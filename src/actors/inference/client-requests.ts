@@ -1,4 +1,5 @@
 /** The life of a request: it waits for its turn, runs, releases verified tokens, and ends. */
+import { Step } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { layerCount } from '../../ml/transformer/shape.ts';
 import type { DecodeResult } from '../../ml/transformer/task-inputs.ts';
@@ -6,12 +7,12 @@ import { isComplete, type Ending } from '../../protocols/inference/observations.
 import { whyNoRoute } from '../../protocols/inference/placement/routes.ts';
 import type { PlannedRequest } from '../../protocols/inference/requests.ts';
 import { draftOf, startTranscript, verifiedTokens, type Stage } from '../../protocols/inference/transcript.ts';
-import { compute, type RoleEvent } from '../define.ts';
+import type { EventOf } from '../step-actions.ts';
+import type { InferencePart } from './chart.ts';
 import { closeSeat, placesOf, routeOf, staff } from './client-seats.ts';
-import { nextName, type Client, type ClientTurn, type Request } from './client-state.ts';
+import { nextName, type Client, type ClientStep, type Request } from './client-state.ts';
 import { endsAtToken, isWhole, relieve, sendSteps } from './client-steps.ts';
 import { noteEnd } from './receipts/client.ts';
-import { note, type Part } from './turn.ts';
 
 /** A request fails once it has lost this many servers without releasing a token. */
 const setbacksMax = 100;
@@ -21,90 +22,90 @@ export const hasRoom = ({ running, waiting, options }: Client): boolean =>
 
 /** `text` is null for a request of the owner. Returns the request's name. */
 export function begin(
-  turn: ClientTurn,
+  step: ClientStep,
   asked: Omit<PlannedRequest, 'at' | 'client' | 'text'> & { readonly text: string | null },
 ): string {
-  const { node, now } = turn;
+  const { state } = step;
   const { prompt, tokensMax, sampling, text, expected } = asked;
-  const id = nextName(turn);
-  node.waiting = [
-    ...node.waiting,
-    {
-      ...startTranscript(`${node.self} ${id}`, prompt, layerCount(node.options.manifest.shape)),
-      id,
-      isPrivate: text === null,
-      promptTokens: prompt.length,
-      tokensMax,
-      sampling,
-      begunAt: now,
-      firstTokenAt: null,
-      lastTokenAt: now,
-      longestPauseUs: 0,
-      advancedAt: now,
-      setbacks: 0,
-      isHurried: true,
-    },
-  ];
-  note(turn, 'inference-begun', { request: id, promptTokens: prompt.length, tokensMax, prompt: text, expected });
+  const id = nextName(step);
+  const request: Request = {
+    ...startTranscript(`${state.self} ${id}`, prompt, layerCount(state.options.manifest.shape)),
+    id,
+    isPrivate: text === null,
+    promptTokens: prompt.length,
+    tokensMax,
+    sampling,
+    begunAt: step.mono,
+    firstTokenAt: null,
+    lastTokenAt: step.mono,
+    longestPauseUs: 0,
+    advancedAt: step.mono,
+    setbacks: 0,
+    isHurried: true,
+  };
+  step.set({ waiting: [...state.waiting, request] });
+  step.observe('inference-begun', { request: id, promptTokens: prompt.length, tokensMax, prompt: text, expected });
   return id;
 }
 
 export const releasedOf = ({ tokens, promptTokens, settled }: Request): readonly number[] =>
   tokens.slice(promptTokens, settled);
 
-export function endRequest(turn: ClientTurn, request: Request, end: Ending, words = ''): void {
-  const { node, now } = turn;
+export function endRequest(step: ClientStep, request: Request, end: Ending, words = ''): void {
+  const { state } = step;
   const { id, begunAt, firstTokenAt, longestPauseUs } = request;
   const tokens = releasedOf(request);
-  for (const place of placesOf([request])) closeSeat(turn, place);
-  noteEnd(turn, request);
-  if (node.running.includes(request)) node.isCrowded = false;
-  node.running = node.running.filter((other) => other !== request);
-  node.waiting = node.waiting.filter((other) => other !== request);
-  if (request.isPrivate) node.ended = [...node.ended, { id, tokens, end, words, at: now }];
-  note(turn, 'inference-ended', { request: id, end, words, tokens: tokens.length });
+  for (const place of placesOf([request])) closeSeat(step, place);
+  noteEnd(step, request);
+  if (state.running.includes(request)) step.set({ isCrowded: false });
+  step.set({
+    running: state.running.filter((other) => other !== request),
+    waiting: state.waiting.filter((other) => other !== request),
+  });
+  if (request.isPrivate) step.set({ ended: [...state.ended, { id, tokens, end, words, at: step.mono }] });
+  step.observe('inference-ended', { request: id, end, words, tokens: tokens.length });
   if (!isComplete(end) || firstTokenAt === null) return;
-  note(turn, 'inference-timed', {
+  step.observe('inference-timed', {
     request: id,
     firstTokenSeconds: (firstTokenAt - begunAt) / 1e6,
     longestPauseSeconds: longestPauseUs / 1e6,
-    tokensPerSecond: (1e6 * tokens.length) / Math.max(1, now - begunAt),
+    tokensPerSecond: (1e6 * tokens.length) / Math.max(1, step.mono - begunAt),
   });
 }
 
 /** Releases the tokens before `end`. */
-function release(turn: ClientTurn, request: Request, end: number): void {
-  const { node, now } = turn;
+function release(step: ClientStep, request: Request, end: number): void {
   const { id, isPrivate, promptTokens, settled, firstTokenAt } = request;
   for (const [offset, token] of request.tokens.slice(settled, end).entries()) {
-    note(turn, 'inference-token', {
+    step.observe('inference-token', {
       request: id,
       index: settled + offset - promptTokens,
       token: isPrivate ? null : token,
     });
   }
-  if (firstTokenAt !== null) request.longestPauseUs = Math.max(request.longestPauseUs, now - request.lastTokenAt);
+  if (firstTokenAt !== null) request.longestPauseUs = Math.max(request.longestPauseUs, step.mono - request.lastTokenAt);
   Object.assign(request, {
     settled: end,
-    firstTokenAt: firstTokenAt ?? now,
-    lastTokenAt: now,
+    firstTokenAt: firstTokenAt ?? step.mono,
+    lastTokenAt: step.mono,
     setbacks: 0,
     isHurried: false,
   });
   if (isPrivate) return;
   const [key, index] = [`text ${id} ${settled}`, settled - promptTokens];
-  node.decodings = [...node.decodings, { key, request: id, index }];
-  const input = { tokenizer: node.options.tokenizer, tokens: request.tokens.slice(0, end), from: settled };
-  turn.commands.push(compute('inference/decode', key, input));
+  step.set({ decodings: [...step.state.decodings, { key, request: id, index }] });
+  const input = { tokenizer: step.state.options.tokenizer, tokens: request.tokens.slice(0, end), from: settled };
+  step.compute('inference/decode', key, input);
 }
 
 const layersOf = ({ from, to }: Stage): string => (to === from + 1 ? `layer ${from}` : `layers ${from} to ${to - 1}`);
 
-function failureOf(turn: ClientTurn, request: Request): readonly [Ending, string] {
-  const { options, placement } = turn.node;
+function failureOf(step: ClientStep, request: Request): readonly [Ending, string] {
+  const { options, placement } = step.state;
+  const afterAllRests: ClientStep = new Step(step.state, { mono: Infinity });
   const unserved = request.stages.find((stage) => stage.worker === null && stage.dissent.length === 0);
   if (unserved !== undefined) {
-    const isOffered = routeOf({ ...turn, now: Infinity }, unserved, () => false) !== null;
+    const isOffered = routeOf(afterAllRests, unserved, () => false) !== null;
     const why = isOffered ? 'the servers that hold them refuse or fail' : whyNoRoute(placement);
     return ['noRoute', `no route leads through ${layersOf(unserved)}: ${why}`];
   }
@@ -117,8 +118,7 @@ function failureOf(turn: ClientTurn, request: Request): readonly [Ending, string
     ];
   }
   if (unchecked !== undefined) {
-    const isOffered =
-      routeOf({ ...turn, now: Infinity }, unchecked, (server) => server === unchecked.worker?.server) !== null;
+    const isOffered = routeOf(afterAllRests, unchecked, (server) => server === unchecked.worker?.server) !== null;
     const why = isOffered ? 'the others that hold them refuse or fail' : 'add one, or set inference.verifyEvery to off';
     return ['noSecondOpinion', `no second server checks ${layersOf(unchecked)}: ${why}`];
   }
@@ -132,34 +132,34 @@ function failureOf(turn: ClientTurn, request: Request): readonly [Ending, string
   return ['noProgress', `the request stands still: ${why}`];
 }
 
-function advance(turn: ClientTurn, request: Request): void {
-  const { node, now } = turn;
+function advance(step: ClientStep, request: Request): void {
+  const { state } = step;
   const verified = verifiedTokens(request);
-  const isOver = verified === request.tokens.length && isWhole(node, request);
-  const isAtEndToken = isOver && endsAtToken(node, request);
+  const isOver = verified === request.tokens.length && isWhole(state, request);
+  const isAtEndToken = isOver && endsAtToken(state, request);
   const end = verified - (isAtEndToken ? 1 : 0);
-  if (end > request.settled) release(turn, request, end);
-  if (isOver) return endRequest(turn, request, isAtEndToken ? 'end' : 'length');
-  if (request.advancedAt + node.options.patience <= now || request.setbacks >= setbacksMax) {
-    return endRequest(turn, request, ...failureOf(turn, request));
+  if (end > request.settled) release(step, request, end);
+  if (isOver) return endRequest(step, request, isAtEndToken ? 'end' : 'length');
+  if (request.advancedAt + state.options.patience <= step.mono || request.setbacks >= setbacksMax) {
+    return endRequest(step, request, ...failureOf(step, request));
   }
-  relieve(turn, request);
-  staff(turn, request);
-  sendSteps(turn, request);
+  relieve(step, request);
+  staff(step, request);
+  sendSteps(step, request);
 }
 
-function settle(turn: ClientTurn): void {
-  const { node, now } = turn;
-  node.settledAt = now;
-  for (const request of node.running) advance(turn, request);
-  while (node.planned.length > 0 && node.planned[0]!.at <= now) {
-    begin(turn, node.planned[0]!);
-    node.planned = node.planned.slice(1);
+function settle(step: ClientStep): void {
+  const { state } = step;
+  step.set({ settledAt: step.mono });
+  for (const request of state.running) advance(step, request);
+  while (state.planned.length > 0 && state.planned[0]!.at <= step.mono) {
+    begin(step, state.planned[0]!);
+    step.set({ planned: state.planned.slice(1) });
   }
-  while (node.waiting.length > 0 && !node.isCrowded && node.running.length < node.options.concurrency) {
-    const request = { ...draftOf(node.waiting[0]!), advancedAt: now };
-    Object.assign(node, { waiting: node.waiting.slice(1), running: [...node.running, request] });
-    advance(turn, request);
+  while (state.waiting.length > 0 && !state.isCrowded && state.running.length < state.options.concurrency) {
+    const request = { ...draftOf(state.waiting[0]!), advancedAt: step.mono };
+    step.set({ waiting: state.waiting.slice(1), running: [...state.running, request] });
+    advance(step, request);
   }
 }
 
@@ -178,15 +178,17 @@ function dueAt({ planned, running, experience, options, settledAt }: Client): Mi
   );
 }
 
-function takeText(
-  turn: ClientTurn,
-  event: Extract<RoleEvent, { readonly type: 'computed' | 'computeFailed' }> & { key: string },
-): void {
-  const decoding = turn.node.decodings.find(({ key }) => key === event.key);
+function takeText(step: ClientStep, event: EventOf<'computed' | 'computeFailed'>): void {
+  const decoding = step.state.decodings.find(({ key }) => key === event.key);
   if (decoding === undefined) return;
-  turn.node.decodings = turn.node.decodings.filter((other) => other !== decoding);
+  step.set({ decodings: step.state.decodings.filter((other) => other !== decoding) });
   const { request, index } = decoding;
-  if ('result' in event) note(turn, 'inference-text', { request, index, texts: (event.result as DecodeResult).texts });
+  if ('result' in event)
+    step.observe('inference-text', { request, index, texts: (event.result as DecodeResult).texts });
 }
 
-export const clientRequests: Part<Client> = { on: { computed: takeText, computeFailed: takeText }, settle, dueAt };
+export const clientRequests: InferencePart<Client> = {
+  on: { computed: takeText, computeFailed: takeText },
+  settle,
+  dueAt,
+};

@@ -11,8 +11,8 @@ import type { InferenceOptions } from '../../protocols/inference/options.ts';
 import type { Watch } from '../../protocols/inference/placement/view.ts';
 import type { PlannedRequest } from '../../protocols/inference/requests.ts';
 import type { Transcript } from '../../protocols/inference/transcript.ts';
+import type { InferenceStep } from './chart.ts';
 import type { ClientReceipts } from './receipts/client.ts';
-import type { Turn } from './turn.ts';
 
 export interface Request extends Transcript {
   readonly id: string;
@@ -66,10 +66,11 @@ export interface Client extends ClientReceipts {
   settledAt: Micros;
 }
 
-export type ClientTurn = Turn<Client>;
+export type ClientStep = InferenceStep<Client>;
 
 /** A name that no earlier incarnation has used. */
-export function nextName({ node }: ClientTurn): string {
-  node.named += 1;
-  return `${node.incarnation}.${node.named}`;
+export function nextName(step: ClientStep): string {
+  const { state } = step;
+  step.set({ named: state.named + 1 });
+  return `${state.incarnation}.${state.named}`;
 }

@@ -16,7 +16,8 @@ import {
   type Conviction,
   type Row,
 } from '../../protocols/inference/transcript.ts';
-import { reject, send, type RoleEvent } from '../define.ts';
+import type { EventOf } from '../step-actions.ts';
+import type { InferencePart } from './chart.ts';
 import {
   convict,
   deferYoungest,
@@ -32,11 +33,8 @@ import {
   spanOf,
   type Place,
 } from './client-seats.ts';
-import type { Client, ClientTurn, Request } from './client-state.ts';
+import type { Client, ClientStep, Request } from './client-state.ts';
 import { noteAnswer } from './receipts/client.ts';
-import { note, type Part } from './turn.ts';
-
-type Happened<Type> = Extract<RoleEvent<InferenceMessage>, { readonly type: Type }>;
 
 /**
  * After this share of its patience, a client tells placement that a server is silent, so that others take its layers.
@@ -60,7 +58,7 @@ export const isWhole = (client: Client, request: Request): boolean =>
   request.tokens.length === request.promptTokens + request.tokensMax || endsAtToken(client, request);
 
 /** The step that a seat has under way. */
-function stepOf({ options }: Client, { request, stage, duty }: Place): LayerStep {
+function layerStepOf({ options }: Client, { request, stage, duty }: Place): LayerStep {
   const { session, steps, position, pending } = stage[duty]!;
   const end = position + pending!.count;
   return {
@@ -82,26 +80,26 @@ function stepOf({ options }: Client, { request, stage, duty }: Place): LayerStep
  * take. A spare may lie about its speed to push honest servers out. So one that has just failed does not count, and
  * each setback doubles the least bound.
  */
-function allowedUs(turn: ClientTurn, { request, stage }: Place, count: number, ownUs: Micros): Micros {
-  const { node } = turn;
-  const { deadlineMin, patience } = node.options;
+function allowedUs(step: ClientStep, { request, stage }: Place, count: number, ownUs: Micros): Micros {
+  const { state } = step;
+  const { deadlineMin, patience } = state.options;
   const leastUs = backOff(deadlineMin, request.setbacks);
   const isNoSpare = (server: NodeId): boolean => {
-    const { failures, restsUntil } = experienceOf(node, server);
-    return involvedIn(stage).includes(server) || (failures > 0 && turn.now < restsUntil + lateShare * patience);
+    const { failures, restsUntil } = experienceOf(state, server);
+    return involvedIn(stage).includes(server) || (failures > 0 && step.mono < restsUntil + lateShare * patience);
   };
-  const spare = ownUs > leastUs ? routeOf(turn, stage, isNoSpare) : null;
+  const spare = ownUs > leastUs ? routeOf(step, stage, isNoSpare) : null;
   const spareUs = spare?.reduce(
-    (sum, hop) => sum + experienceOf(node, hop.server).ratio * hopUs(node.placement, hop, count),
+    (sum, hop) => sum + experienceOf(state, hop.server).ratio * hopUs(state.placement, hop, count),
     0,
   );
   return Math.ceil(Math.min(ownUs, lateShare * patience, Math.max(leastUs, spareFactor * (spareUs ?? Infinity))));
 }
 
-export function sendSteps(turn: ClientTurn, request: Request): void {
-  const { node, now } = turn;
-  const { verifyEvery, chunkTokens, deadlineMin } = node.options;
-  const pace = { window: verifyEvery ?? 1, isWhole: isWhole(node, request), isHurried: request.isHurried };
+export function sendSteps(step: ClientStep, request: Request): void {
+  const { state } = step;
+  const { verifyEvery, chunkTokens, deadlineMin } = state.options;
+  const pace = { window: verifyEvery ?? 1, isWhole: isWhole(state, request), isHurried: request.isHurried };
   for (const place of placesOf([request])) {
     const { stage, duty } = place;
     const seat = stage[duty]!;
@@ -111,14 +109,14 @@ export function sendSteps(turn: ClientTurn, request: Request): void {
       stage === request.stages.at(-1) ? Math.max(0, Math.min(count, seat.position + count + 1 - request.settled)) : 0;
     // Placement may have lost sight of a server that still answers.
     const expectedUs =
-      hopUs(node.placement, { server: seat.server, from: stage.from, to: stage.to }, count) || deadlineMin;
+      hopUs(state.placement, { server: seat.server, from: stage.from, to: stage.to }, count) || deadlineMin;
     const lateAt =
-      now + allowedUs(turn, place, count, deadlineUs(experienceOf(node, seat.server), expectedUs, deadlineMin));
+      step.mono + allowedUs(step, place, count, deadlineUs(experienceOf(state, seat.server), expectedUs, deadlineMin));
     Object.assign(seat, {
       steps: seat.steps + 1,
-      pending: { count, drawn, sentAt: now, expectedUs, lateAt, repeatAt: lateAt },
+      pending: { count, drawn, sentAt: step.mono, expectedUs, lateAt, repeatAt: lateAt },
     });
-    turn.commands.push(send(seat.server, stepOf(node, place)));
+    step.send(seat.server, layerStepOf(state, place));
   }
 }
 
@@ -126,30 +124,31 @@ export function sendSteps(turn: ClientTurn, request: Request): void {
  * Replaces servers that are late or want to leave, where others can take their layers. Otherwise it repeats a late
  * step.
  */
-export function relieve(turn: ClientTurn, request: Request): void {
-  const { node, now } = turn;
+export function relieve(step: ClientStep, request: Request): void {
+  const { state } = step;
   for (const place of placesOf([request])) {
     const seat = place.stage[place.duty]!;
     const { server, pending } = seat;
-    const isLate = pending !== null && pending.lateAt <= now;
-    if (costFactorOfServer(node.receipts, server) === Infinity) {
-      dismiss(turn, place, 'unsigned');
+    const isLate = pending !== null && pending.lateAt <= step.mono;
+    if (costFactorOfServer(state.receipts, server) === Infinity) {
+      dismiss(step, place, 'unsigned');
       continue;
     }
-    if (!isLate && !isLeaving(node, server)) continue;
+    if (!isLate && !isLeaving(state, server)) continue;
     const involved = involvedIn(place.stage);
     // A server that wants to leave would soon hand the layers back, so it replaces only one that seems gone.
     const isGone =
-      isLate && (!(server in node.placement.view) || now - pending.sentAt >= goneShare * node.options.patience);
+      isLate && (!(server in state.placement.view) || step.mono - pending.sentAt >= goneShare * state.options.patience);
     if (
-      routeOf(turn, place.stage, (other) => involved.includes(other) || (!isGone && isLeaving(node, other))) !== null
+      routeOf(step, place.stage, (other) => involved.includes(other) || (!isGone && isLeaving(state, other))) !== null
     ) {
-      if (isLate) learn(turn, server, afterMiss(experienceOf(node, server), pending.expectedUs, now - pending.sentAt));
-      dismiss(turn, place, isLate ? 'slow' : 'leaving');
-    } else if (isLate && pending.repeatAt <= now) {
-      seat.pending = { ...pending, repeatAt: 2 * now - pending.sentAt };
-      turn.commands.push(send(server, stepOf(node, place)));
-      if (now - pending.sentAt >= silentShare * node.options.patience) doubtServer(turn, server, 'silent');
+      if (isLate)
+        learn(step, server, afterMiss(experienceOf(state, server), pending.expectedUs, step.mono - pending.sentAt));
+      dismiss(step, place, isLate ? 'slow' : 'leaving');
+    } else if (isLate && pending.repeatAt <= step.mono) {
+      seat.pending = { ...pending, repeatAt: 2 * step.mono - pending.sentAt };
+      step.send(server, layerStepOf(state, place));
+      if (step.mono - pending.sentAt >= silentShare * state.options.patience) doubtServer(step, server, 'silent');
     }
   }
 }
@@ -167,58 +166,59 @@ function placeOf(
 }
 
 /** Enters well-formed rows into the transcript. */
-function takeRows(turn: ClientTurn, place: Place, rows: readonly Row[]): readonly Conviction[] {
+function takeRows(step: ClientStep, place: Place, rows: readonly Row[]): readonly Conviction[] {
   const { request, stage, duty } = place;
   const seat = stage[duty]!;
   const guess = request.tokens;
-  const convictions = accept(request, stage, seat, rows, turn.node.options.verifyEvery !== null);
+  const convictions = accept(request, stage, seat, rows, step.state.options.verifyEvery !== null);
   const last = request.tokens.length - 1;
   const isRolledBack = last < guess.length && request.tokens[last] !== guess[last];
-  if (isRolledBack) note(turn, 'inference-rolled-back', { request: request.id, tokens: guess.length - last });
+  if (isRolledBack) step.observe('inference-rolled-back', { request: request.id, tokens: guess.length - last });
   if (stage.dissent.some(({ server }) => server === seat.server)) {
     const servers = [stage.author!, ...stage.dissent.map(({ server }) => server)];
-    note(turn, 'inference-disputed', { ...spanOf(place), position: stage.verified, servers });
-    dismiss(turn, place, 'dissent');
+    step.observe('inference-disputed', { ...spanOf(place), position: stage.verified, servers });
+    dismiss(step, place, 'dissent');
   }
   return convictions;
 }
 
-function takeResult(turn: ClientTurn, { from: server, message }: Happened<'LayerStepDone'>): void {
-  const { node, now } = turn;
-  const place = placeOf(node, server, message);
+function takeResult(step: ClientStep, { from: server, message }: EventOf<'LayerStepDone', InferenceMessage>): void {
+  const { state } = step;
+  const place = placeOf(state, server, message);
   if (place === undefined) return;
   const { request, stage, duty } = place;
   const { count, drawn, expectedUs, sentAt } = stage[duty]!.pending!;
-  const { shape } = node.options.manifest;
+  const { shape } = state.options.manifest;
   const isHead = stage === request.stages.at(-1);
   if (positionsIn(shape, message, isHead) !== (isHead ? drawn : count)) {
-    turn.commands.push(reject('malformedResult', { server }));
-    return convict(turn, place, { server, reason: 'malformed' });
+    step.reject('malformedResult', { server });
+    return convict(step, place, { server, reason: 'malformed' });
   }
-  learn(turn, server, afterResult(experienceOf(node, server), expectedUs, now - sentAt));
-  request.advancedAt = now;
-  noteAnswer(turn, request, stage, stage[duty]!, message);
+  learn(step, server, afterResult(experienceOf(state, server), expectedUs, step.mono - sentAt));
+  request.advancedAt = step.mono;
+  noteAnswer(step, request, stage, stage[duty]!, message);
   const rows = [...Array.from({ length: isHead ? count - drawn : 0 }, () => undrawn), ...rowsOf(shape, message)];
-  for (const conviction of takeRows(turn, place, rows)) convict(turn, place, conviction);
+  for (const conviction of takeRows(step, place, rows)) convict(step, place, conviction);
 }
 
 /** A refusal convicts no server: a false row from an earlier span can make an honest one overflow. */
-function takeRefusal(turn: ClientTurn, { from: server, message }: Happened<'LayerStepRefused'>): void {
-  const place = placeOf(turn.node, server, message);
+function takeRefusal(step: ClientStep, { from: server, message }: EventOf<'LayerStepRefused', InferenceMessage>): void {
+  const { state } = step;
+  const place = placeOf(state, server, message);
   if (place === undefined) return;
-  dismiss(turn, place, message.reason);
-  if (message.reason === 'full' && place.request.setbacks >= crowdedSetbacks && turn.node.running.length > 1)
-    deferYoungest(turn);
+  dismiss(step, place, message.reason);
+  if (message.reason === 'full' && place.request.setbacks >= crowdedSetbacks && state.running.length > 1)
+    deferYoungest(step);
   if (message.reason === 'notHeld')
-    turn.node.placement = noteDenial(turn.node.placement, server, place.stage, turn.now);
-  if (message.reason === 'failed' || message.reason === 'otherModel') doubtServer(turn, server, 'refuses');
+    step.set({ placement: noteDenial(state.placement, server, place.stage, step.mono) });
+  if (message.reason === 'failed' || message.reason === 'otherModel') doubtServer(step, server, 'refuses');
 }
 
-export const clientSteps: Part<Client> = {
+export const clientSteps: InferencePart<Client, InferenceMessage> = {
   on: {
     LayerStepDone: takeResult,
     LayerStepRefused: takeRefusal,
-    linkDown: (turn, { peer }: Happened<'linkDown'>) => dismissEverywhere(turn, peer, 'linkDown'),
+    linkDown: (step, { peer }) => dismissEverywhere(step, peer, 'linkDown'),
   },
   dueAt: ({ running }) =>
     Math.min(...placesOf(running).map(({ stage, duty }) => stage[duty]!.pending?.repeatAt ?? Infinity)),

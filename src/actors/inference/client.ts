@@ -8,6 +8,7 @@ import { inferenceProtocol } from '../../protocols/inference/protocol.ts';
 import { clientReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
 import { draftOf } from '../../protocols/inference/transcript.ts';
 import { defineRole } from '../define.ts';
+import { machineOf } from './chart.ts';
 import { clientOperations } from './client-operations.ts';
 import { clientRequests } from './client-requests.ts';
 import type { Client } from './client-state.ts';
@@ -15,7 +16,6 @@ import { clientSteps } from './client-steps.ts';
 import { clientPlacement, startClientPlacement } from './placement.ts';
 import { areReceiptsDone, clientReceiptActs, clientReceipts, startClientReceipts } from './receipts/client.ts';
 import { receiptNeeds } from './receipts/terms.ts';
-import { machineOf } from './turn.ts';
 
 function start(input: StartInput): Client {
   const { self, incarnation, config } = input;

@@ -17,7 +17,7 @@ import {
   type WatchSetup,
 } from '../../protocols/inference/placement/view.ts';
 import { settingsProblem } from '../../protocols/inference/placement/words.ts';
-import type { Part, Turn } from './turn.ts';
+import type { InferencePart, InferenceStep } from './chart.ts';
 
 type Configuration = {
   readonly inference: InferenceOptions;
@@ -64,20 +64,20 @@ export function whyServerUnfit(config: StartInput['config'], self: NodeId, memor
 }
 
 function partOf<State extends Watch, Input extends PlacementInput>(
-  step: (state: State, input: Input | WatchInput, now: Micros) => Stepped<State>,
+  advance: (state: State, input: Input | WatchInput, now: Micros) => Stepped<State>,
   kinds: readonly string[],
   events: readonly Input['type'][],
-): Part<{ placement: State }> {
-  const take = (turn: Turn<{ placement: State }>, input: Input | WatchInput): void => {
-    const { state, commands } = step(turn.node.placement, input, turn.now);
-    turn.node.placement = state;
-    turn.commands.push(...commands);
+): InferencePart<{ placement: State }> {
+  const take = (step: InferenceStep<{ placement: State }>, input: Input | WatchInput): void => {
+    const { state, commands } = advance(step.state.placement, input, step.mono);
+    step.set({ placement: state });
+    step.issue(...commands);
   };
   const hear = (
-    turn: Turn<{ placement: State }>,
+    step: InferenceStep<{ placement: State }>,
     { from, message }: Stamp & { from: NodeId; message: PlacementMessage },
-  ): void => take(turn, { type: 'message', from, message });
-  const beat = (turn: Turn<{ placement: State }>): void => take(turn, { type: 'beat' });
+  ): void => take(step, { type: 'message', from, message });
+  const beat = (step: InferenceStep<{ placement: State }>): void => take(step, { type: 'beat' });
   return {
     on: {
       restored: beat,

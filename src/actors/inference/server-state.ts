@@ -6,8 +6,8 @@ import type { LayerStep, LayerStepDone } from '../../protocols/inference/message
 import type { InferenceOptions } from '../../protocols/inference/options.ts';
 import type { Placement } from '../../protocols/inference/placement/state.ts';
 import type { Earnings } from '../../protocols/inference/receipts/earnings.ts';
+import type { InferenceStep } from './chart.ts';
 import type { Settling } from './receipts/settling.ts';
-import type { Turn } from './turn.ts';
 
 export type Session = {
   readonly client: NodeId;
@@ -40,4 +40,4 @@ export interface Server {
   batches: number;
 }
 
-export type ServerTurn = Turn<Server>;
+export type ServerStep = InferenceStep<Server>;

@@ -16,34 +16,32 @@ import {
 } from '../../protocols/inference/messages.ts';
 import { positionsIn, stepTokensOf } from '../../protocols/inference/payloads.ts';
 import { servedSpan } from '../../protocols/inference/placement/placement.ts';
-import { compute, reject, send, type RoleEvent } from '../define.ts';
+import type { EventOf } from '../step-actions.ts';
+import type { InferencePart } from './chart.ts';
 import { admitsClient, chargeStep } from './receipts/server.ts';
-import type { Job, Server, ServerTurn, Session } from './server-state.ts';
-import { note, type Part } from './turn.ts';
-
-type Happened<Type> = Extract<RoleEvent<InferenceMessage>, { readonly type: Type }>;
+import type { Job, Server, ServerStep, Session } from './server-state.ts';
 
 const batchKey = ({ batches }: Server): string => `batch ${batches}`;
 
 const sessionOf = ({ sessions }: Server, client: NodeId, id: string): Session | undefined =>
   sessions.find((session) => session.id === id && session.client === client);
 
-function keep({ node }: ServerTurn, session: Session): void {
-  node.sessions = [
-    ...node.sessions.filter(({ client, id }) => id !== session.id || client !== session.client),
-    session,
-  ];
+function keep(step: ServerStep, session: Session): void {
+  const others = step.state.sessions.filter(({ client, id }) => id !== session.id || client !== session.client);
+  step.set({ sessions: [...others, session] });
 }
 
-function close({ node }: ServerTurn, isClosed: (session: Session) => boolean): void {
-  node.sessions = node.sessions.filter((session) => !isClosed(session));
-  node.queue = node.queue.filter(({ client, step }) => sessionOf(node, client, step.session) !== undefined);
+function close(step: ServerStep, isClosed: (session: Session) => boolean): void {
+  const { state } = step;
+  step.set({ sessions: state.sessions.filter((session) => !isClosed(session)) });
+  step.set({ queue: state.queue.filter((job) => sessionOf(state, job.client, job.step.session) !== undefined) });
 }
 
 /** A refusal ends the session. */
-function refuse(turn: ServerTurn, client: NodeId, { session, step }: LayerStep, reason: RefusalReason): void {
-  close(turn, (each) => each.client === client && each.id === session);
-  turn.commands.push(send(client, { kind: 'LayerStepRefused', session, step, reason }), reject(reason, { client }));
+function refuse(step: ServerStep, client: NodeId, { session, step: number }: LayerStep, reason: RefusalReason): void {
+  close(step, (each) => each.client === client && each.id === session);
+  step.send(client, { kind: 'LayerStepRefused', session, step: number, reason });
+  step.reject(reason, { client });
 }
 
 function isHeld({ placement }: Server, { from, to }: LayerStep): boolean {
@@ -52,9 +50,9 @@ function isHeld({ placement }: Server, { from, to }: LayerStep): boolean {
 }
 
 /** Whether the session fits beside the others, with `tokens` in each of its layers. */
-function hasRoom({ sessions, options }: Server, client: NodeId, step: LayerStep, tokens: number): boolean {
-  const others = sessions.filter((session) => session.id !== step.session || session.client !== client);
-  const overlapping = others.filter(({ from, to }) => from < step.to && step.from < to);
+function hasRoom({ sessions, options }: Server, client: NodeId, layerStep: LayerStep, tokens: number): boolean {
+  const others = sessions.filter((session) => session.id !== layerStep.session || session.client !== client);
+  const overlapping = others.filter(({ from, to }) => from < layerStep.to && layerStep.from < to);
   return (
     others.length < options.sessions &&
     others.filter((session) => session.client === client).length < options.sessionsPerClient &&
@@ -64,39 +62,54 @@ function hasRoom({ sessions, options }: Server, client: NodeId, step: LayerStep,
 
 function reasonToRefuse(
   server: Server,
-  { client, step, count }: Job,
+  { client, step: layerStep, count }: Job,
   session: Session | undefined,
 ): RefusalReason | null {
   const { digest, shape } = server.options.manifest;
-  if (step.model !== digest) return 'otherModel';
-  if (!isHeld(server, step)) return 'notHeld';
-  if (session === undefined && step.position > 0) return 'unknownSession';
-  const mostDrawn = step.to === layerCount(shape) ? count : 0;
-  const fits = count > 0 && count <= stepTokensOf(shape) && step.position + count <= shape.contextTokens;
-  const isSound = fits && step.from < step.to && (step.draw?.last ?? 0) <= mostDrawn;
-  if (!isSound || (session !== undefined && (session.from !== step.from || session.to !== step.to))) return 'badStep';
-  return hasRoom(server, client, step, step.position + count) ? null : 'full';
+  if (layerStep.model !== digest) return 'otherModel';
+  if (!isHeld(server, layerStep)) return 'notHeld';
+  if (session === undefined && layerStep.position > 0) return 'unknownSession';
+  const mostDrawn = layerStep.to === layerCount(shape) ? count : 0;
+  const fits = count > 0 && count <= stepTokensOf(shape) && layerStep.position + count <= shape.contextTokens;
+  const isSound = fits && layerStep.from < layerStep.to && (layerStep.draw?.last ?? 0) <= mostDrawn;
+  if (!isSound || (session !== undefined && (session.from !== layerStep.from || session.to !== layerStep.to)))
+    return 'badStep';
+  return hasRoom(server, client, layerStep, layerStep.position + count) ? null : 'full';
 }
 
-function takeStep(turn: ServerTurn, { from: client, message: step }: Happened<'LayerStep'>): void {
-  const { node, now } = turn;
-  const session = sessionOf(node, client, step.session);
-  if (session !== undefined && step.step <= session.step) {
-    if (step.step === session.step && session.result !== null) turn.commands.push(send(client, session.result));
-    return keep(turn, { ...session, heardAt: now });
+function takeStep(
+  step: ServerStep,
+  { from: client, message: layerStep }: EventOf<'LayerStep', InferenceMessage>,
+): void {
+  const { state } = step;
+  const session = sessionOf(state, client, layerStep.session);
+  if (session !== undefined && layerStep.step <= session.step) {
+    if (layerStep.step === session.step && session.result !== null) step.send(client, session.result);
+    return keep(step, { ...session, heardAt: step.mono });
   }
-  const job = { client, step, count: positionsIn(node.options.manifest.shape, step, step.from === 0) ?? 0 };
-  const reason = reasonToRefuse(node, job, session) ?? (admitsClient(turn, client) ? null : 'noCredit');
-  if (reason !== null) return refuse(turn, client, step, reason);
-  const { session: id, from, to, position } = step;
+  const count = positionsIn(state.options.manifest.shape, layerStep, layerStep.from === 0) ?? 0;
+  const job = { client, step: layerStep, count };
+  const reason = reasonToRefuse(state, job, session) ?? (admitsClient(step, client) ? null : 'noCredit');
+  if (reason !== null) return refuse(step, client, layerStep, reason);
+  const { session: id, from, to, position } = layerStep;
   const past = session?.past ?? null;
-  keep(turn, { client, id, from, to, step: step.step, tokens: position + job.count, past, result: null, heardAt: now });
-  node.queue = [...node.queue.filter((other) => other.step.session !== id || other.client !== client), job];
+  keep(step, {
+    client,
+    id,
+    from,
+    to,
+    step: layerStep.step,
+    tokens: position + job.count,
+    past,
+    result: null,
+    heardAt: step.mono,
+  });
+  step.set({ queue: [...state.queue.filter((other) => other.step.session !== id || other.client !== client), job] });
 }
 
-function requestOf(server: Server, { client, step }: Job): StepRequest {
-  const { from, position, prefix, tokens, activations, draw } = step;
-  const { past } = sessionOf(server, client, step.session)!;
+function requestOf(server: Server, { client, step: layerStep }: Job): StepRequest {
+  const { from, position, prefix, tokens, activations, draw } = layerStep;
+  const { past } = sessionOf(server, client, layerStep.session)!;
   return {
     past,
     position,
@@ -107,31 +120,30 @@ function requestOf(server: Server, { client, step }: Job): StepRequest {
 }
 
 /** A batch is the first step of the queue, and those of the same layers that fit beside it. */
-function beginBatch(turn: ServerTurn): void {
-  const { node } = turn;
-  if (node.batch.length > 0) return;
-  for (const { client, step } of node.queue) if (!isHeld(node, step)) refuse(turn, client, step, 'notHeld');
-  if (node.queue.length === 0) return;
-  const { from, to } = node.queue[0]!.step;
+function beginBatch(step: ServerStep): void {
+  const { state } = step;
+  if (state.batch.length > 0) return;
+  for (const { client, step: layerStep } of state.queue)
+    if (!isHeld(state, layerStep)) refuse(step, client, layerStep, 'notHeld');
+  if (state.queue.length === 0) return;
+  const { from, to } = state.queue[0]!.step;
   let tokens = 0;
-  node.batch = node.queue.filter(({ step, count }) => {
-    const fits = step.from === from && step.to === to && (tokens === 0 || tokens + count <= node.options.batchTokens);
+  const batch = state.queue.filter(({ step: layerStep, count }) => {
+    const fits =
+      layerStep.from === from && layerStep.to === to && (tokens === 0 || tokens + count <= state.options.batchTokens);
     if (fits) tokens += count;
     return fits;
   });
-  node.queue = node.queue.filter((job) => !node.batch.includes(job));
-  node.batches += 1;
-  const [span, requests] = [
-    spanWeights(node.options.manifest, from, to),
-    node.batch.map((job) => requestOf(node, job)),
-  ];
-  turn.commands.push(compute('inference/forward', batchKey(node), { span, requests, inlineBytesMax: stepBytesMax }));
-  if (requests.length > 1) note(turn, 'inference-batch', { from, to, steps: requests.length, tokens });
+  step.set({ batch, queue: state.queue.filter((job) => !batch.includes(job)), batches: state.batches + 1 });
+  const span = spanWeights(state.options.manifest, from, to);
+  const requests = batch.map((job) => requestOf(state, job));
+  step.compute('inference/forward', batchKey(state), { span, requests, inlineBytesMax: stepBytesMax });
+  if (requests.length > 1) step.observe('inference-batch', { from, to, steps: requests.length, tokens });
 }
 
 function answerStep(
-  turn: ServerTurn,
-  { client, step, count }: Job,
+  step: ServerStep,
+  { client, step: layerStep, count }: Job,
   session: Session,
   { past, tokens, activations }: StepResult,
 ): void {
@@ -139,48 +151,46 @@ function answerStep(
   const result: LayerStepDone = {
     kind: 'LayerStepDone',
     session: session.id,
-    step: step.step,
+    step: layerStep.step,
     tokens,
     activations: activations as Chunks,
   };
-  keep(turn, { ...session, past, result, heardAt: turn.now });
-  turn.commands.push(send(client, result));
-  chargeStep(turn, client, step, count, result);
+  keep(step, { ...session, past, result, heardAt: step.mono });
+  step.send(client, result);
+  chargeStep(step, client, layerStep, count, result);
 }
 
 /** `steps` is null if the task failed. */
-function endBatch(turn: ServerTurn, key: string, steps: ForwardResult['steps'] | null): void {
-  const { node } = turn;
-  if (key !== batchKey(node)) return;
-  for (const [index, job] of node.batch.entries()) {
-    const [session, result] = [sessionOf(node, job.client, job.step.session), steps?.[index]];
+function endBatch(step: ServerStep, key: string, steps: ForwardResult['steps'] | null): void {
+  const { state } = step;
+  if (key !== batchKey(state)) return;
+  for (const [index, job] of state.batch.entries()) {
+    const [session, result] = [sessionOf(state, job.client, job.step.session), steps?.[index]];
     // The client may have closed the session or rolled it back meanwhile.
     if (session?.step !== job.step.step) continue;
     if (result === undefined || 'refused' in result)
-      refuse(turn, job.client, job.step, result === undefined ? 'failed' : 'badStep');
-    else answerStep(turn, job, session, result);
+      refuse(step, job.client, job.step, result === undefined ? 'failed' : 'badStep');
+    else answerStep(step, job, session, result);
   }
   // Clients take turns, so that one with many sessions delays the others by one batch.
-  const wasFirst = ({ client }: Job): boolean => client === node.batch[0]?.client;
-  node.queue = [...node.queue.filter((job) => !wasFirst(job)), ...node.queue.filter(wasFirst)];
-  node.batch = [];
+  const wasFirst = ({ client }: Job): boolean => client === state.batch[0]?.client;
+  step.set({ queue: [...state.queue.filter((job) => !wasFirst(job)), ...state.queue.filter(wasFirst)], batch: [] });
 }
 
-function expire(turn: ServerTurn): void {
-  const isSilent = ({ heardAt }: Session): boolean => heardAt + turn.node.options.sessionTimeout <= turn.now;
-  for (const { client } of turn.node.sessions.filter(isSilent)) note(turn, 'inference-session-expired', { client });
-  close(turn, isSilent);
+function expire(step: ServerStep): void {
+  const isSilent = ({ heardAt }: Session): boolean => heardAt + step.state.options.sessionTimeout <= step.mono;
+  for (const { client } of step.state.sessions.filter(isSilent)) step.observe('inference-session-expired', { client });
+  close(step, isSilent);
 }
 
-export const serverSteps: Part<Server> = {
+export const serverSteps: InferencePart<Server, InferenceMessage> = {
   on: {
     LayerStep: takeStep,
-    LayerSessionClosed: (turn, { from, message }: Happened<'LayerSessionClosed'>) =>
-      close(turn, ({ client, id }) => client === from && id === message.session),
-    linkDown: (turn, { peer }: Happened<'linkDown'>) => close(turn, ({ client }) => client === peer),
-    computed: (turn, { key, result }: Happened<'computed'>) =>
-      endBatch(turn, key, (result as ForwardResult | null)?.steps ?? null),
-    computeFailed: (turn, { key }: Happened<'computeFailed'>) => endBatch(turn, key, null),
+    LayerSessionClosed: (step, { from, message }) =>
+      close(step, ({ client, id }) => client === from && id === message.session),
+    linkDown: (step, { peer }) => close(step, ({ client }) => client === peer),
+    computed: (step, { key, result }) => endBatch(step, key, (result as ForwardResult | null)?.steps ?? null),
+    computeFailed: (step, { key }) => endBatch(step, key, null),
   },
   settle: beginBatch,
   dueAt: ({ sessions, options }) => Math.min(...sessions.map(({ heardAt }) => heardAt)) + options.sessionTimeout,

@@ -6,13 +6,13 @@ import { placementProtocol } from '../../protocols/inference/placement/protocol.
 import { inferenceProtocol } from '../../protocols/inference/protocol.ts';
 import { serverReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
 import { defineRole } from '../define.ts';
+import { machineOf } from './chart.ts';
 import { serverPlacement, startServerPlacement, whyServerUnfit } from './placement.ts';
 import { serverReceiptActs, serverReceipts, startServerReceipts } from './receipts/server.ts';
 import { serverSettling, startSettling } from './receipts/settling.ts';
 import { receiptNeeds } from './receipts/terms.ts';
 import type { Server } from './server-state.ts';
 import { serverSteps } from './server-steps.ts';
-import { machineOf } from './turn.ts';
 
 function start(input: StartInput): Server {
   return {

@@ -3,61 +3,58 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { bounds } from '../../protocols/mesh/bounds.ts';
 import { packetId, packetTypes, type Packet } from '../../protocols/mesh/packet.ts';
 import { duplicatesThatCancel, fanOut, withSeen } from '../../protocols/mesh/rules.ts';
-import { observe } from '../define.ts';
-import { refuse, transmit, type Arrival, type Relay, type Turn } from './turn.ts';
+import { transmit, type Arrival, type Relay, type PhoneStep } from './step.ts';
 
 /** Sends a packet of its own to all neighbours. */
-export function flood(turn: Turn, packet: Packet): void {
-  const { phone, now } = turn;
-  const { ttl } = phone.options;
-  phone.seen = withSeen(phone.seen, { id: packetId(packet), ttl, at: now });
+export function flood(step: PhoneStep, packet: Packet): void {
+  const { state } = step;
+  const { ttl } = state.options;
+  step.set({ seen: withSeen(state.seen, { id: packetId(packet), ttl, at: step.mono }) });
   transmit(
-    turn,
-    phone.neighbours.map(({ node }) => node),
+    step,
+    state.neighbours.map(({ node }) => node),
     { ...packet, ttl },
   );
 }
 
 /** Queues a relay. One of the same packet that still waits is replaced. */
-export function queueRelay(turn: Turn, relay: Relay): void {
-  const { phone } = turn;
-  const earlier = phone.relays.find(({ id }) => id === relay.id);
-  if (earlier !== undefined) phone.relays = phone.relays.map((one) => (one === earlier ? relay : one));
-  else if (phone.relays.length >= bounds.relays) refuse(turn, 'tooManyRelays');
-  else phone.relays = [...phone.relays, relay];
+export function queueRelay(step: PhoneStep, relay: Relay): void {
+  const { state } = step;
+  const earlier = state.relays.find(({ id }) => id === relay.id);
+  if (earlier !== undefined) step.set({ relays: state.relays.map((one) => (one === earlier ? relay : one)) });
+  else if (state.relays.length >= bounds.relays) step.reject('tooManyRelays');
+  else step.set({ relays: [...state.relays, relay] });
 }
 
 /** The TTL with which a packet goes on. A post that came by sync is new around here, and sets out again. */
-export function onwardTtl({ phone }: Turn, { type, ttl, isResponse }: Packet): number {
-  return type === packetTypes.post && isResponse ? phone.options.ttl : Math.min(ttl, phone.options.ttl) - 1;
+export function onwardTtl(step: PhoneStep, { type, ttl, isResponse }: Packet): number {
+  return type === packetTypes.post && isResponse ? step.state.options.ttl : Math.min(ttl, step.state.options.ttl) - 1;
 }
 
 /** Remembers a flooded packet, and passes it on if it may. */
-export function takeFlood(turn: Turn, { id, packet, from }: Arrival, isRelayed: boolean): void {
-  const { phone, now, commands } = turn;
-  const ttl = onwardTtl(turn, packet);
-  phone.seen = withSeen(phone.seen, { id, ttl, at: now });
-  commands.push(
-    observe('mesh-flood-taken', { packet: id.slice(0, 16), from: ttl === phone.options.ttl ? null : from }),
-  );
-  if (isRelayed && ttl > 0) queueRelay(turn, { id, packet: { ...packet, ttl, isResponse: false }, holders: [from] });
+export function takeFlood(step: PhoneStep, { id, packet, from }: Arrival, isRelayed: boolean): void {
+  const ttl = onwardTtl(step, packet);
+  step.set({ seen: withSeen(step.state.seen, { id, ttl, at: step.mono }) });
+  step.observe('mesh-flood-taken', { packet: id.slice(0, 16), from: ttl === step.state.options.ttl ? null : from });
+  if (isRelayed && ttl > 0) queueRelay(step, { id, packet: { ...packet, ttl, isResponse: false }, holders: [from] });
 }
 
 /** A neighbour has sent a packet whose relay may still wait. */
-export function noteDuplicate({ phone }: Turn, id: string, from: NodeId): void {
-  if (phone.relays.length === 0) return;
-  phone.relays = phone.relays.map((one) =>
-    one.id === id && !one.holders.includes(from) ? { ...one, holders: [...one.holders, from] } : one,
-  );
+export function noteDuplicate(step: PhoneStep, id: string, from: NodeId): void {
+  if (step.state.relays.length === 0) return;
+  step.set({
+    relays: step.state.relays.map((one) =>
+      one.id === id && !one.holders.includes(from) ? { ...one, holders: [...one.holders, from] } : one,
+    ),
+  });
 }
 
 /** Sync repairs what a post misses, so only posts are cancelled or sent to a subset. */
-export function sendRelays(turn: Turn): void {
-  const { phone } = turn;
-  for (const { id, packet, holders } of phone.relays) {
-    const others = phone.neighbours.map(({ node }) => node).filter((node) => !holders.includes(node));
-    if (packet.type !== packetTypes.post) transmit(turn, others, packet);
-    else if (holders.length <= duplicatesThatCancel) transmit(turn, fanOut(others, id), packet);
+export function sendRelays(step: PhoneStep): void {
+  for (const { id, packet, holders } of step.state.relays) {
+    const others = step.state.neighbours.map(({ node }) => node).filter((node) => !holders.includes(node));
+    if (packet.type !== packetTypes.post) transmit(step, others, packet);
+    else if (holders.length <= duplicatesThatCancel) transmit(step, fanOut(others, id), packet);
   }
-  phone.relays = [];
+  step.set({ relays: [] });
 }

@@ -9,49 +9,52 @@ import { buildFilter, readFilter } from '../../protocols/mesh/filter.ts';
 import { packetOf, packetTypes, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf } from '../../protocols/mesh/rules.ts';
 import { handOver, receiptPacket } from './couriers.ts';
-import { admits, ownId, refuse, transmit, type Neighbour, type Turn } from './turn.ts';
+import { admits, ownId, transmit, type Neighbour, type PhoneStep } from './step.ts';
 
-export function forgetExpired({ phone, nowMs }: Turn): void {
-  const lives = ({ timestampMs }: Packet): boolean => ageRefusal(timestampMs, nowMs, phone.options) !== 'expired';
-  phone.posts = phone.posts.filter(({ packet }) => lives(packet));
-  phone.carried = phone.carried.filter(({ packet }) => lives(packet));
-  phone.outbox = phone.outbox.filter(({ envelope }) => lives(envelope));
+export function forgetExpired(step: PhoneStep): void {
+  const { state } = step;
+  const lives = ({ timestampMs }: Packet): boolean => ageRefusal(timestampMs, step.wallMs, state.options) !== 'expired';
+  step.set({
+    posts: state.posts.filter(({ packet }) => lives(packet)),
+    carried: state.carried.filter(({ packet }) => lives(packet)),
+    outbox: state.outbox.filter(({ envelope }) => lives(envelope)),
+  });
 }
 
-export function requestSync(turn: Turn, neighbours: readonly Neighbour[]): void {
-  const { phone, nowMs } = turn;
-  if (phone.options.syncEvery === null || neighbours.length === 0) return;
-  const keys = [...phone.posts, ...phone.carried].map(({ key }) => key);
-  for (const { receipt, lockKey } of phone.carried) if (receipt !== null) keys.push(lockKey);
-  const filter = buildFilter(keys, nowMs);
+export function requestSync(step: PhoneStep, neighbours: readonly Neighbour[]): void {
+  const { state } = step;
+  if (state.options.syncEvery === null || neighbours.length === 0) return;
+  const keys = [...state.posts, ...state.carried].map(({ key }) => key);
+  for (const { receipt, lockKey } of state.carried) if (receipt !== null) keys.push(lockKey);
+  const filter = buildFilter(keys, step.wallMs);
   for (const wants of [0, 1]) {
     const receivers = neighbours
-      .filter(({ tagsDay }) => Number(tagsDay !== dayOf(nowMs)) === wants)
+      .filter(({ tagsDay }) => Number(tagsDay !== dayOf(step.wallMs)) === wants)
       .map(({ node }) => node);
     transmit(
-      turn,
+      step,
       receivers,
-      packetOf(packetTypes.sync, ownId(turn), nowMs, concatBytes(Uint8Array.of(wants), filter)),
+      packetOf(packetTypes.sync, ownId(step), step.wallMs, concatBytes(Uint8Array.of(wants), filter)),
     );
   }
 }
 
-export function answerSync(turn: Turn, neighbour: Neighbour, { payload, timestampMs }: Packet): void {
-  const { phone } = turn;
+export function answerSync(step: PhoneStep, neighbour: Neighbour, { payload, timestampMs }: Packet): void {
+  const { state } = step;
   const to = [neighbour.node];
-  if (!admits(turn, neighbour.node, 'syncs')) return;
+  if (!admits(step, neighbour.node, 'syncs')) return;
   const holds = readFilter(payload.subarray(1), timestampMs);
-  if (holds === undefined) return refuse(turn, 'badFilter');
-  forgetExpired(turn);
-  let frames = payload[0] === 1 ? transmit(turn, to, phone.announce!) : 0;
-  for (const entry of phone.carried) {
+  if (holds === undefined) return step.reject('badFilter');
+  forgetExpired(step);
+  let frames = payload[0] === 1 ? transmit(step, to, state.announce!) : 0;
+  for (const entry of state.carried) {
     if (frames >= responseFramesMax) break;
-    if (entry.receipt === null) frames += holds(entry.key) ? 0 : handOver(turn, entry, neighbour);
+    if (entry.receipt === null) frames += holds(entry.key) ? 0 : handOver(step, entry, neighbour);
     else if (!holds(entry.lockKey) && holds(entry.key))
-      frames += transmit(turn, to, receiptPacket(turn, entry.receipt));
+      frames += transmit(step, to, receiptPacket(step, entry.receipt));
   }
-  for (const { key, packet } of phone.posts) {
+  for (const { key, packet } of state.posts) {
     if (frames < responseFramesMax && !holds(key))
-      frames += transmit(turn, to, { ...packet, ttl: 1, isResponse: true });
+      frames += transmit(step, to, { ...packet, ttl: 1, isResponse: true });
   }
 }

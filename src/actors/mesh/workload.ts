@@ -6,11 +6,10 @@ import { write, type Written } from '../../protocols/mesh/acts.ts';
 import { bounds } from '../../protocols/mesh/bounds.ts';
 import type { MeshOptions } from '../../protocols/mesh/options.ts';
 import { packetId } from '../../protocols/mesh/packet.ts';
-import { observe, vault } from '../define.ts';
 import { attempt } from './couriers.ts';
 import { flood } from './flooding.ts';
 import { keepPost } from './receiving.ts';
-import { refuse, type Planned, type Turn } from './turn.ts';
+import type { Planned, PhoneStep } from './step.ts';
 
 /** A phone's share of the workload, in the order of time. A restarted phone sends nothing. */
 export function drawPlan({ self, incarnation, config, dice }: StartInput, options: MeshOptions): Planned[] {
@@ -32,22 +31,22 @@ export function drawPlan({ self, incarnation, config, dice }: StartInput, option
   return plan.sort((a, b) => a.at - b.at);
 }
 
-export function writeNext(turn: Turn): void {
-  const { phone, commands, nowMs } = turn;
-  const { to, bytes } = phone.plan[0]!;
-  phone.plan = phone.plan.slice(1);
-  if (to !== null && phone.outbox.length >= bounds.outbox) return refuse(turn, 'outboxFull');
-  const text = new TextEncoder().encode(`${phone.plan.length} more from ${phone.self}`.padEnd(bytes, '.'));
-  commands.push(vault({ to }, write.call({ to, text, nowMs })));
+export function writeNext(step: PhoneStep): void {
+  const { state } = step;
+  const { to, bytes } = state.plan[0]!;
+  step.set({ plan: state.plan.slice(1) });
+  if (to !== null && state.outbox.length >= bounds.outbox) return step.reject('outboxFull');
+  const text = new TextEncoder().encode(`${state.plan.length} more from ${state.self}`.padEnd(bytes, '.'));
+  step.vault({ to }, write.call({ to, text, nowMs: step.wallMs }));
 }
 
-export function sendWritten(turn: Turn, to: NodeId | null, { message, packet, recipient }: Written): void {
-  const { phone, commands } = turn;
-  commands.push(observe('mesh-sent', { message, to, lifetime: phone.options.lifetime }));
+export function sendWritten(step: PhoneStep, to: NodeId | null, { message, packet, recipient }: Written): void {
+  step.observe('mesh-sent', { message, to, lifetime: step.state.options.lifetime });
   if (recipient === null) {
-    keepPost(turn, packetId(packet), packet);
-    flood(turn, packet);
+    keepPost(step, packetId(packet), packet);
+    flood(step, packet);
   } else {
-    phone.outbox = [...phone.outbox, attempt(turn, { message, recipient, envelope: packet, attempts: 0, dueAt: null })];
+    const outgoing = attempt(step, { message, recipient, envelope: packet, attempts: 0, dueAt: null });
+    step.set({ outbox: [...step.state.outbox, outgoing] });
   }
 }

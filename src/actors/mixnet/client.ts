@@ -11,6 +11,7 @@ import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { choose } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { Step } from '../../kernel/step.ts';
 import { keyName, sphinxKeyRecovery, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
 import type { Pieces } from '../../protocols/mixnet/messages.ts';
 import { workloadSection, type Workload } from '../../protocols/mixnet/options.ts';
@@ -24,9 +25,11 @@ import {
 } from '../../protocols/mixnet/packet-acts.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
 import { appendTag, emptyLog, keepKeys, type TagLog } from '../../protocols/mixnet/tag-log.ts';
-import { defineRole, observe, reject, roleSetup } from '../define.ts';
+import { repeating } from '../alarms.ts';
+import { defineRole, roleSetup } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { without } from '../handlers/node.ts';
+import { stepActions } from '../step-actions.ts';
 import {
   ask,
   countRefusal,
@@ -38,20 +41,16 @@ import {
   memberOf,
   noText,
   openPacket,
-  repeating,
   routeTo,
   sendLoop,
   settleProbe,
   startProbe,
-  stepOf,
   takeAnswer,
   turn,
-  type EventOf,
   type Member,
-  type MixnetEvent,
-  type Step,
   type Ticket,
 } from './member.ts';
+import type { EventOf, MixnetEvent, MixnetStep } from './step.ts';
 
 /** `born` is 0 before the first attempt. */
 type Unanswered = { readonly to: NodeId; readonly text: Uint8Array; readonly born: number; readonly attempts: number };
@@ -83,39 +82,39 @@ function clientOf(input: StartInput): Client {
   return { ...member, workload, contacts, written: 0, outbox: {}, queue: [], tags: emptyLog, received: emptyLog };
 }
 
-function enqueue(step: Step<Client>, item: Queued): void {
-  step.context.queue = [...step.context.queue, item];
-  if (step.context.options.sendEvery === null) sendNext(step);
+function enqueue(step: MixnetStep<Client>, item: Queued): void {
+  step.set({ queue: [...step.state.queue, item] });
+  if (step.state.options.sendEvery === null) sendNext(step);
 }
 
-function write(step: Step<Client>): void {
-  const { context, commands, dice } = step;
-  context.written += 1;
-  if (Object.keys(context.outbox).length >= context.options.queueMax) return void commands.push(reject('outboxFull'));
-  const [id, text] = [drawId(dice), drawBytes(dice, 'text', textBytes)];
-  const to = context.contacts[choose(dice, 'receiver', context.contacts.length)]!;
-  context.outbox = { ...context.outbox, [id]: { to, text, born: 0, attempts: 0 } };
-  commands.push(observe('mix-message-written', { id, to, text: toHex(text) }));
+function write(step: MixnetStep<Client>): void {
+  const { state } = step;
+  step.set({ written: state.written + 1 });
+  if (Object.keys(state.outbox).length >= state.options.queueMax) return step.reject('outboxFull');
+  const [id, text] = [drawId(step.dice), drawBytes(step.dice, 'text', textBytes)];
+  const to = state.contacts[choose(step.dice, 'receiver', state.contacts.length)]!;
+  step.set({ outbox: { ...state.outbox, [id]: { to, text, born: 0, attempts: 0 } } });
+  step.observe('mix-message-written', { id, to, text: toHex(text) });
   enqueue(step, id);
 }
 
 /** False if there is no route. The message then waits as if the attempt were lost, but no mix is blamed. */
-function attempt(step: Step<Client>, id: string): boolean {
-  const { context } = step;
+function attempt(step: MixnetStep<Client>, id: string): boolean {
+  const { state } = step;
   const {
     self,
     geometry,
     epoch,
     options: { patience, sendEvery },
-  } = context;
-  const before = context.outbox[id]!;
+  } = state;
+  const before = state.outbox[id]!;
   const [route, back] = [routeTo(step, before.to, `${id} out`), routeTo(step, self, `${id} back`)];
   if (route === undefined || back === undefined) {
     startProbe(step, id, [], 0);
     return false;
   }
   const message = { ...before, born: before.born || epoch, attempts: before.attempts + 1 };
-  context.outbox = { ...context.outbox, [id]: message };
+  step.set({ outbox: { ...state.outbox, [id]: message } });
   // The reply waits for its turn in the receiver's stream. Patience grows, so that a long queue there is not fed with
   // copies.
   startProbe(step, id, [route, back], (patience + 4 * (sendEvery ?? 0)) * Math.min(1 + before.attempts / 4, 4));
@@ -126,20 +125,20 @@ function attempt(step: Step<Client>, id: string): boolean {
 }
 
 /** Sends the first item of the queue that can be sent, and says whether there was one. */
-function sendNext(step: Step<Client>): boolean {
-  const { context } = step;
-  for (let [item] = context.queue; item !== undefined; [item] = context.queue) {
-    context.queue = context.queue.slice(1);
+function sendNext(step: MixnetStep<Client>): boolean {
+  const { state } = step;
+  for (let [item] = state.queue; item !== undefined; [item] = state.queue) {
+    step.set({ queue: state.queue.slice(1) });
     if (typeof item !== 'string')
-      ask(step, { for: 'sending', carries: 'reply' }, wrapAnswer.call({ geometry: context.geometry, ...item }));
+      ask(step, { for: 'sending', carries: 'reply' }, wrapAnswer.call({ geometry: state.geometry, ...item }));
     if (typeof item !== 'string' || attempt(step, item)) return true;
   }
   return false;
 }
 
-function takeTurn(step: Step<Client>): void {
+function takeTurn(step: MixnetStep<Client>): void {
   if (sendNext(step)) return;
-  const { clients, published, geometry, epoch } = step.context;
+  const { clients, published, geometry, epoch } = step.state;
   const listed = clients.filter((client) => published[client] !== undefined);
   const route =
     listed.length === 0 ? undefined : routeTo(step, listed[choose(step.dice, 'drop at', listed.length)]!, 'drop');
@@ -148,34 +147,31 @@ function takeTurn(step: Step<Client>): void {
   ask(step, { for: 'sending', carries: 'drop' }, wrapLetter.call({ geometry, route, letter }));
 }
 
-function close(step: Step<Client>, id: string): void {
-  const { context } = step;
-  context.outbox = without(context.outbox, id);
-  context.queue = context.queue.filter((item) => item !== id);
+function close(step: MixnetStep<Client>, id: string): void {
+  step.set({ outbox: without(step.state.outbox, id), queue: step.state.queue.filter((item) => item !== id) });
   ask(step, { for: 'forgetting' }, forgetReplies.call({ id }));
 }
 
-function retransmit(step: Step<Client>): void {
-  const { context } = step;
+function retransmit(step: MixnetStep<Client>): void {
+  const { state } = step;
   for (const id of keepUp(step)) {
-    const message = context.outbox[id];
+    const message = state.outbox[id];
     if (message === undefined) continue;
-    if (message.born === 0 || context.epoch <= message.born + context.options.lifetime) {
+    if (message.born === 0 || state.epoch <= message.born + state.options.lifetime) {
       enqueue(step, id);
     } else {
-      step.commands.push(observe('mix-message-abandoned', { id }));
+      step.observe('mix-message-abandoned', { id });
       close(step, id);
     }
   }
 }
 
 /** New keys may give a route to the messages that had none. */
-function resume(step: Step<Client>): void {
-  const { context } = step;
-  for (const id of Object.keys(context.probes)
-    .filter((one) => context.probes[one]!.mixes.length === 0)
-    .sort()) {
-    context.probes = without(context.probes, id);
+function resume(step: MixnetStep<Client>): void {
+  const { state } = step;
+  const withoutRoute = Object.keys(state.probes).filter((id) => state.probes[id]!.mixes.length === 0);
+  for (const id of withoutRoute.sort()) {
+    step.set({ probes: without(state.probes, id) });
     enqueue(step, id);
   }
 }
@@ -185,48 +181,54 @@ const birthsOf = ({ epoch, options: { lifetime } }: Client): string[] =>
   epoch === 0 ? [] : Array.from({ length: lifetime + 2 }, (_, age) => String(epoch + 1 - age));
 
 /** Every new packet is answered, since the earlier reply may be lost. Only the first one of a message is delivered. */
-function receive(step: Step<Client>, { key, tag, letter, block }: Extract<Opened, { kind: 'letter' }>): void {
-  const { context, commands } = step;
-  const { tagsMax, queueMax } = context.options;
-  const refuse = (reason: string): void => void commands.push(reject(reason));
-  if (!birthsOf(context).includes(String(letter.born))) return refuse('messageExpired');
-  if (context.queue.length >= queueMax) return refuse('queueFull');
-  const tags = appendTag(context.tags, key, tag, tagsMax);
-  if (typeof tags === 'string') return refuse(tags);
-  const received = appendTag(context.received, String(letter.born), letter.id, tagsMax);
-  if (received === 'tagsFull') return refuse(received);
-  context.tags = { ...tags, changed: {} };
+function receive(step: MixnetStep<Client>, { key, tag, letter, block }: Extract<Opened, { kind: 'letter' }>): void {
+  const { state } = step;
+  const { tagsMax, queueMax } = state.options;
+  if (!birthsOf(state).includes(String(letter.born))) return step.reject('messageExpired');
+  if (state.queue.length >= queueMax) return step.reject('queueFull');
+  const tags = appendTag(state.tags, key, tag, tagsMax);
+  if (typeof tags === 'string') return step.reject(tags);
+  const received = appendTag(state.received, String(letter.born), letter.id, tagsMax);
+  if (received === 'tagsFull') return step.reject(received);
+  step.set({ tags: { ...tags, changed: {} } });
   if (received !== 'replayed') {
-    context.received = { ...received, changed: {} };
-    commands.push(observe('mix-message-received', { id: letter.id, text: toHex(letter.text.subarray(0, textBytes)) }));
+    step.set({ received: { ...received, changed: {} } });
+    step.observe('mix-message-received', { id: letter.id, text: toHex(letter.text.subarray(0, textBytes)) });
   }
   enqueue(step, { letter: { ...letter, kind: 'reply' }, block });
 }
 
-function read(step: Step<Client>, opened: Opened): void {
-  if (opened.kind === 'forward') return void step.commands.push(reject('badNextHop'));
+function read(step: MixnetStep<Client>, opened: Opened): void {
+  const { state } = step;
+  if (opened.kind === 'forward') return step.reject('badNextHop');
   const { kind, id, text } = opened.letter;
-  const isOwnMessage = Object.hasOwn(step.context.outbox, id);
+  const isOwnMessage = Object.hasOwn(state.outbox, id);
   if (kind === 'message') receive(step, opened);
   if (kind === 'loop' && !isOwnMessage) settleProbe(step, id, 'returned');
   if (kind !== 'reply') return;
-  step.commands.push(observe('mix-message-answered', { id, text: toHex(text.subarray(0, textBytes)) }));
+  step.observe('mix-message-answered', { id, text: toHex(text.subarray(0, textBytes)) });
   // A reply to an earlier attempt says nothing about the mixes of the latest.
-  if (step.context.outbox[id]?.attempts === 1) settleProbe(step, id, 'returned');
-  else step.context.probes = without(step.context.probes, id);
+  if (state.outbox[id]?.attempts === 1) settleProbe(step, id, 'returned');
+  else step.set({ probes: without(state.probes, id) });
   close(step, id);
 }
 
-function answered(step: Step<Client>, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
-  const { context } = step;
+function answered(step: MixnetStep<Client>, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
+  const { state } = step;
   const asked = ticket as Ticket;
   if (asked.for === 'opening') return read(step, result as Opened);
   takeAnswer(step, asked, result as Value);
   if (asked.for === 'verifying') resume(step);
   if (asked.for !== 'keys') return;
-  context.tags = keepKeys(context.tags, context.own.map(keyName)).log;
-  context.received = keepKeys(context.received, birthsOf(context)).log;
+  step.set({
+    tags: keepKeys(state.tags, state.own.map(keyName)).log,
+    received: keepKeys(state.received, birthsOf(state)).log,
+  });
 }
+
+const { actions } = stepActions(
+  (state: Client, event: MixnetEvent): MixnetStep<Client> => new Step({ ...state }, event),
+);
 
 const machine = roleSetup<Client, MixnetEvent>()
   .extend({
@@ -237,17 +239,17 @@ const machine = roleSetup<Client, MixnetEvent>()
         gapMs(written < workload.messages && contacts.length > 0 ? workload.writeEvery : null, event.dice, 'thought'),
       upkeep: ({ context }) => periodMs(context.options.announceEvery),
     },
-    actions: {
-      restore: stepOf<Client>(turn),
-      answered: stepOf(answered),
-      write: stepOf(write),
-      takeTurn: stepOf(takeTurn),
-      open: stepOf<Client, EventOf<'MixPacket'>>((step, { message }) => openPacket(step, message.packet)),
-      hearDirectory: stepOf<Client, EventOf<'MixKeysPublished'>>(hearDirectory),
-      countRefusal: stepOf<Client, EventOf<'vaultRefused'>>(countRefusal),
-      loop: stepOf<Client>((step) => sendLoop(step, step.context.layers)),
-      retransmit: stepOf(retransmit),
-    },
+    actions: actions({
+      restore: turn,
+      answered,
+      write,
+      takeTurn,
+      open: (step, { message }: EventOf<'MixPacket'>) => openPacket(step, message.packet),
+      hearDirectory,
+      countRefusal,
+      loop: (step) => sendLoop(step, step.state.layers),
+      retransmit,
+    }),
   })
   .createMachine({
     id: 'mix-client',

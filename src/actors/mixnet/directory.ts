@@ -6,13 +6,17 @@
 import type { StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { asItWas } from '../../kernel/recovery.ts';
+import { Step } from '../../kernel/step.ts';
 import { verifyKeys } from '../../protocols/mixnet/key-acts.ts';
 import { revisionOf, type Announcement, type MixKeysPublished } from '../../protocols/mixnet/messages.ts';
 import type { MixnetOptions } from '../../protocols/mixnet/options.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
-import { defineRole, observe, reject, roleSetup, save, send, vault } from '../define.ts';
+import { repeating } from '../alarms.ts';
+import { defineRole, roleSetup } from '../define.ts';
 import { periodMs } from '../delays.ts';
-import { memberOf, repeating, stepOf, type EventOf, type MixnetEvent, type Step } from './member.ts';
+import { stepActions } from '../step-actions.ts';
+import { memberOf } from './member.ts';
+import type { EventOf, MixnetEvent, MixnetStep } from './step.ts';
 
 interface Directory {
   readonly options: MixnetOptions;
@@ -45,62 +49,67 @@ const published = ({ epoch, keys }: Directory): MixKeysPublished => ({
   keys: keys.filter((key) => key.epoch === epoch),
 });
 
-const propose = ({ commands }: Step<Directory>, epoch: number): void =>
-  void commands.push(save(epochRecord, epoch, String(epoch)));
+const propose = (step: MixnetStep<Directory>, epoch: number): void => step.save(epochRecord, epoch, String(epoch));
 
-function publish({ context, commands }: Step<Directory>): void {
-  const message = published(context);
-  for (const member of context.members) commands.push(send(member, message));
-  context.hasNews = false;
+function publish(step: MixnetStep<Directory>): void {
+  const message = published(step.state);
+  for (const member of step.state.members) step.send(member, message);
+  step.set({ hasNews: false });
 }
 
-function begin(step: Step<Directory>, epoch: number): void {
-  const { context, commands } = step;
-  if (epoch <= context.epoch) return;
-  context.epoch = epoch;
-  context.keys = context.keys.filter((key) => key.epoch >= epoch);
-  const { layers, delay, mixLoopEvery } = context.options;
-  commands.push(observe('mix-epoch-began', { epoch, layers, delay, mixLoopEvery }));
+function begin(step: MixnetStep<Directory>, epoch: number): void {
+  const { state } = step;
+  if (epoch <= state.epoch) return;
+  step.set({ epoch, keys: state.keys.filter((key) => key.epoch >= epoch) });
+  const { layers, delay, mixLoopEvery } = state.options;
+  step.observe('mix-epoch-began', { epoch, layers, delay, mixLoopEvery });
   publish(step);
 }
 
-function restore(step: Step<Directory>, { records }: EventOf<'restored'>): void {
+function restore(step: MixnetStep<Directory>, { records }: EventOf<'restored'>): void {
   const epoch = records[epochRecord];
   if (typeof epoch === 'number') begin(step, epoch);
   else propose(step, 1);
 }
 
 /** A directory that has lost its record goes on from the epoch that most mixes have reached. */
-function catchUp(step: Step<Directory>, mix: NodeId, epoch: number): void {
-  const { context } = step;
-  context.reported = { ...context.reported, [mix]: epoch };
-  const ofMajority = Object.values(context.reported).sort((a, b) => b - a)[Math.floor(context.mixes.length / 2)] ?? 0;
-  if (ofMajority > context.epoch) propose(step, ofMajority);
+function catchUp(step: MixnetStep<Directory>, mix: NodeId, epoch: number): void {
+  const { state } = step;
+  step.set({ reported: { ...state.reported, [mix]: epoch } });
+  const ofMajority = Object.values(state.reported).sort((a, b) => b - a)[Math.floor(state.mixes.length / 2)] ?? 0;
+  if (ofMajority > state.epoch) propose(step, ofMajority);
 }
 
-function hear(step: Step<Directory>, { from, message }: EventOf<'MixKeysAnnounced'>): void {
-  const { context, commands } = step;
-  const isOwn = context.members.includes(from) && message.keys.every(({ node }) => node === from);
-  if (!isOwn) return void commands.push(reject('badAnnouncement'));
-  if (message.epoch > context.epoch && context.mixes.includes(from)) catchUp(step, from, message.epoch);
-  if (context.epoch === 0) return;
+function hear(step: MixnetStep<Directory>, { from, message }: EventOf<'MixKeysAnnounced'>): void {
+  const { state } = step;
+  const isOwn = state.members.includes(from) && message.keys.every(({ node }) => node === from);
+  if (!isOwn) return step.reject('badAnnouncement');
+  if (message.epoch > state.epoch && state.mixes.includes(from)) catchUp(step, from, message.epoch);
+  if (state.epoch === 0) return;
   const isKnown = ({ epoch, serial }: Announcement): boolean =>
-    context.keys.some((key) => key.node === from && key.epoch === epoch && key.serial >= serial);
-  const keys = message.keys.filter((key) => [context.epoch, context.epoch + 1].includes(key.epoch) && !isKnown(key));
-  if (keys.length > 0) commands.push(vault(keys.length, verifyKeys.call({ keys })));
-  const current = published(context);
-  const isBehind = message.epoch < context.epoch || (message.revision !== revisionOf(current.keys) && !context.hasNews);
-  if (isBehind) commands.push(send(from, current));
+    state.keys.some((key) => key.node === from && key.epoch === epoch && key.serial >= serial);
+  const keys = message.keys.filter((key) => [state.epoch, state.epoch + 1].includes(key.epoch) && !isKnown(key));
+  if (keys.length > 0) step.vault(keys.length, verifyKeys.call({ keys }));
+  const current = published(state);
+  const isBehind = message.epoch < state.epoch || (message.revision !== revisionOf(current.keys) && !state.hasNews);
+  if (isBehind) step.send(from, current);
 }
 
-function list({ context, commands }: Step<Directory>, { ticket, results }: EventOf<'vaultDone'>): void {
+function list(step: MixnetStep<Directory>, { ticket, results }: EventOf<'vaultDone'>): void {
+  const { state } = step;
   const verified = results[0] as readonly Announcement[];
-  if (verified.length !== ticket) commands.push(reject('badAnnouncement'));
+  if (verified.length !== ticket) step.reject('badAnnouncement');
   for (const key of verified) {
-    context.keys = [...context.keys.filter(({ node, epoch }) => node !== key.node || epoch !== key.epoch), key];
-    context.hasNews ||= key.epoch === context.epoch;
+    step.set({
+      keys: [...state.keys.filter(({ node, epoch }) => node !== key.node || epoch !== key.epoch), key],
+      hasNews: state.hasNews || key.epoch === state.epoch,
+    });
   }
 }
+
+const { actions } = stepActions(
+  (state: Directory, event: MixnetEvent): MixnetStep<Directory> => new Step({ ...state }, event),
+);
 
 const machine = roleSetup<Directory, MixnetEvent>()
   .extend({
@@ -108,17 +117,17 @@ const machine = roleSetup<Directory, MixnetEvent>()
       epoch: ({ context }) => periodMs(context.options.epoch),
       news: ({ context }) => periodMs(context.options.announceEvery, newsPerPeriod),
     },
-    actions: {
-      restore: stepOf(restore),
-      hear: stepOf(hear),
-      list: stepOf(list),
-      propose: stepOf<Directory>((step) => propose(step, step.context.epoch + 1)),
-      begin: stepOf<Directory, EventOf<'saved'>>((step, { ticket }) => begin(step, Number(ticket))),
-      tell: stepOf<Directory>((step) => {
-        if (step.context.epoch === 0) propose(step, 1);
-        if (step.context.hasNews) publish(step);
-      }),
-    },
+    actions: actions({
+      restore,
+      hear,
+      list,
+      propose: (step) => propose(step, step.state.epoch + 1),
+      begin: (step, { ticket }: EventOf<'saved'>) => begin(step, Number(ticket)),
+      tell: (step) => {
+        if (step.state.epoch === 0) propose(step, 1);
+        if (step.state.hasNews) publish(step);
+      },
+    }),
   })
   .createMachine({
     id: 'mix-directory',

@@ -4,18 +4,13 @@
  */
 import { toHex } from '../../kernel/bytes.ts';
 import type { Value } from '../../kernel/codec.ts';
-import type { Stamp, StartInput } from '../../kernel/contract.ts';
+import type { StartInput } from '../../kernel/contract.ts';
 import { expand, exponential, uniform, type Dice } from '../../kernel/draws.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { VaultCall } from '../../kernel/vault.ts';
 import { keyName, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
-import {
-  revisionOf,
-  type Announcement,
-  type MixKeysPublished,
-  type MixnetMessage,
-  type Pieces,
-} from '../../protocols/mixnet/messages.ts';
+import { revisionOf, type Announcement, type Pieces } from '../../protocols/mixnet/messages.ts';
 import type { MixnetOptions } from '../../protocols/mixnet/options.ts';
 import {
   geometryFor,
@@ -26,44 +21,9 @@ import {
 } from '../../protocols/mixnet/packet-acts.ts';
 import { drawRoute, layersOf, type Layers, type Route } from '../../protocols/mixnet/routes.ts';
 import type { Geometry } from '../../protocols/mixnet/sphinx/geometry.ts';
-import { act, observe, reject, send, vault, type IssuedCommand, type RoleAction, type RoleEvent } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { without } from '../handlers/node.ts';
-
-export type MixnetEvent = RoleEvent<MixnetMessage>;
-export type EventOf<Type extends MixnetEvent['type']> = Extract<MixnetEvent, { type: Type }>;
-
-/**
- * A step under way. `context` is a shallow copy of the one before: a step replaces its fields, and changes nothing
- * inside them.
- */
-export interface Step<Context> extends Stamp {
-  readonly context: Context;
-  readonly commands: IssuedCommand[];
-}
-
-/** An action for the events of one type, or for a timer. */
-export function stepOf<Context extends object, Event extends MixnetEvent = MixnetEvent>(
-  take: (step: Step<Context>, event: Event) => void,
-): RoleAction<Context, MixnetEvent> {
-  return act<Context, MixnetEvent>(({ context, event }) => {
-    const step: Step<Context> = {
-      context: { ...context },
-      commands: [],
-      at: event.at,
-      mono: event.mono,
-      dice: event.dice,
-    };
-    take(step, event as Event);
-    return { wholeContext: step.context, commands: step.commands };
-  });
-}
-
-/** A region of a chart that runs an action after each delay. */
-export function repeating<const Delay extends string, const Action extends string>(delay: Delay, action: Action) {
-  const again = { target: 'waiting', reenter: true, actions: action } as const;
-  return { initial: 'waiting', states: { waiting: { after: { [delay]: again } as Record<Delay, typeof again> } } };
-}
+import type { EventOf, MixnetStep } from './step.ts';
 
 export interface Member {
   readonly self: NodeId;
@@ -94,8 +54,9 @@ export type Ticket =
   | { readonly for: 'verifying'; readonly epoch: number; readonly count: number }
   | { readonly for: 'sending'; readonly carries: Letter['kind']; readonly attempt?: number };
 
-export function ask(step: Step<Member>, ticket: Ticket, call: Parameters<typeof vault>[1]): void {
-  step.commands.push(vault(ticket, call));
+/** `step.vault`, for a ticket that the answer's handlers know. */
+export function ask(step: MixnetStep<Member>, ticket: Ticket, call: VaultCall): void {
+  step.vault(ticket, call);
 }
 
 export function memberOf({ self, incarnation, config }: StartInput): Member {
@@ -133,35 +94,31 @@ export const drawId = (dice: Dice): string => toHex(drawBytes(dice, 'id', 8));
 
 // Keys
 
-export function turn(step: Step<Member>): void {
-  const { self: node, incarnation: serial, epoch, overlapEndsAt, retired } = step.context;
-  step.context.isBehind = true;
+export function turn(step: MixnetStep<Member>): void {
+  const { self: node, incarnation: serial, epoch, overlapEndsAt, retired } = step.state;
+  step.set({ isBehind: true });
   ask(step, { for: 'keys' }, turnKeys.call({ node, serial, epoch, keepsPrevious: step.mono < overlapEndsAt, retired }));
 }
 
-function announce({ context: { directory, epoch, own, published }, commands }: Step<Member>): void {
+function announce(step: MixnetStep<Member>): void {
+  const { directory, epoch, own, published } = step.state;
   const keys = own.filter((key) => key.epoch >= epoch).slice(0, 3);
-  commands.push(
-    send(directory, { kind: 'MixKeysAnnounced', epoch, revision: revisionOf(Object.values(published)), keys }),
-  );
+  step.send(directory, { kind: 'MixKeysAnnounced', epoch, revision: revisionOf(Object.values(published)), keys });
 }
 
-function takeOwnKeys(step: Step<Member>, own: readonly Announcement[]): void {
-  const { context, commands } = step;
+function takeOwnKeys(step: MixnetStep<Member>, own: readonly Announcement[]): void {
+  const { state } = step;
   const kept = new Set(own.map(keyName));
-  for (const key of [...context.own.map(keyName), ...context.retired]) {
-    if (!kept.has(key)) commands.push(observe('mix-key-erased', { key, isRetired: context.retired.includes(key) }));
+  for (const key of [...state.own.map(keyName), ...state.retired]) {
+    if (!kept.has(key)) step.observe('mix-key-erased', { key, isRetired: state.retired.includes(key) });
   }
-  Object.assign(context, { own, retired: [], isBehind: false });
+  step.set({ own, retired: [], isBehind: false });
   announce(step);
 }
 
-export function hearDirectory(
-  step: Step<Member>,
-  { from, message }: { from: NodeId; message: MixKeysPublished },
-): void {
-  const { directory, epoch, published, layers, clients } = step.context;
-  if (from !== directory) return void step.commands.push(reject('notTheDirectory'));
+export function hearDirectory(step: MixnetStep<Member>, { from, message }: EventOf<'MixKeysPublished'>): void {
+  const { directory, epoch, published, layers, clients } = step.state;
+  if (from !== directory) return step.reject('notTheDirectory');
   if (message.epoch < epoch || message.epoch === 0) return;
   const isMember = (node: NodeId): boolean => clients.includes(node) || layers.some((layer) => layer.includes(node));
   const isNew = ({ node, serial }: Announcement): boolean =>
@@ -170,18 +127,19 @@ export function hearDirectory(
   ask(step, { for: 'verifying', epoch: message.epoch, count: keys.length }, verifyKeys.call({ keys }));
 }
 
-function takePublished(step: Step<Member>, epoch: number, keys: readonly Announcement[]): void {
-  const { context } = step;
-  const isNewEpoch = epoch > context.epoch;
-  context.published = {
-    ...(isNewEpoch ? {} : context.published),
-    ...Object.fromEntries(keys.map((key) => [key.node, key])),
-  };
+function takePublished(step: MixnetStep<Member>, epoch: number, keys: readonly Announcement[]): void {
+  const { state } = step;
+  const isNewEpoch = epoch > state.epoch;
+  step.set({
+    published: {
+      ...(isNewEpoch ? {} : state.published),
+      ...Object.fromEntries(keys.map((key) => [key.node, key])),
+    },
+  });
   if (!isNewEpoch) return;
   // Without loops, only this gives a suspected mix another chance.
-  if (context.options.loopEvery === null) context.losses = {};
-  context.epoch = epoch;
-  context.overlapEndsAt = step.mono + context.options.overlap;
+  if (state.options.loopEvery === null) step.set({ losses: {} });
+  step.set({ epoch, overlapEndsAt: step.mono + state.options.overlap });
   turn(step);
 }
 
@@ -189,8 +147,8 @@ function takePublished(step: Step<Member>, epoch: number, keys: readonly Announc
  * Announces the node's keys, erases the previous one after its overlap, and returns the ids of the probes that are
  * overdue.
  */
-export function keepUp(step: Step<Member>): readonly string[] {
-  const { own, epoch, overlapEndsAt, isBehind, probes } = step.context;
+export function keepUp(step: MixnetStep<Member>): readonly string[] {
+  const { own, epoch, overlapEndsAt, isBehind, probes } = step.state;
   if (isBehind || (step.mono >= overlapEndsAt && own.some((key) => key.epoch < epoch))) turn(step);
   else announce(step);
   const overdue = Object.keys(probes)
@@ -202,74 +160,67 @@ export function keepUp(step: Step<Member>): readonly string[] {
 
 // Packets
 
-export function openPacket(step: Step<Member>, packet: Pieces): void {
-  const { geometry, own } = step.context;
+export function openPacket(step: MixnetStep<Member>, packet: Pieces): void {
+  const { geometry, own } = step.state;
   ask(step, { for: 'opening' }, unwrapPacket.call({ geometry, keys: own.map(keyName), packet }));
 }
 
 /** Handles the answers of the vault that mean the same to mixes and clients. */
-export function takeAnswer(step: Step<Member>, ticket: Ticket, result: Value): void {
+export function takeAnswer(step: MixnetStep<Member>, ticket: Ticket, result: Value): void {
   if (ticket.for === 'keys') takeOwnKeys(step, result as readonly Announcement[]);
   if (ticket.for === 'verifying') {
     const keys = result as readonly Announcement[];
-    if (keys.length < ticket.count) step.commands.push(reject('badAnnouncement'));
+    if (keys.length < ticket.count) step.reject('badAnnouncement');
     takePublished(step, ticket.epoch, keys);
   }
   if (ticket.for === 'sending') {
     const { to, name, packet } = result as Outgoing;
     const { carries, attempt = 1 } = ticket;
     // A reply block comes from outside, and may name any first hop.
-    if (carries === 'reply' && !step.context.layers[0]!.includes(to))
-      return void step.commands.push(reject('badReplyBlock'));
-    step.commands.push(
-      send(to, { kind: 'MixPacket', packet }),
-      observe('mix-packet-sent', { packet: name, to, carries, attempt }),
-    );
+    if (carries === 'reply' && !step.state.layers[0]!.includes(to)) return step.reject('badReplyBlock');
+    step.send(to, { kind: 'MixPacket', packet });
+    step.observe('mix-packet-sent', { packet: name, to, carries, attempt });
   }
 }
 
-export const countRefusal = (step: Step<Member>, { reason }: EventOf<'vaultRefused'>): void =>
-  void step.commands.push(reject(reason));
+export const countRefusal = (step: MixnetStep<Member>, { reason }: EventOf<'vaultRefused'>): void =>
+  step.reject(reason);
 
 // Probes
 
 /** A route through all layers that avoids suspected mixes. */
-export function routeTo({ context, dice }: Step<Member>, to: NodeId, purpose: string): Route | undefined {
-  const { layers, published, losses, options } = context;
+export function routeTo(step: MixnetStep<Member>, to: NodeId, purpose: string): Route | undefined {
+  const { layers, published, losses, options } = step.state;
   const avoided = Object.keys(losses).filter((mix) => losses[mix]! >= options.suspectAfter);
-  return drawRoute({ through: layers, to, keys: published, avoided, meanDelay: options.delay }, dice, purpose);
+  return drawRoute({ through: layers, to, keys: published, avoided, meanDelay: options.delay }, step.dice, purpose);
 }
 
 /** Expects something to come back over these routes, within their delays and `waitUs`. */
-export function startProbe(
-  { context, mono }: Step<Member>,
-  id: string,
-  routes: readonly Route[],
-  waitUs: Micros,
-): void {
+export function startProbe(step: MixnetStep<Member>, id: string, routes: readonly Route[], waitUs: Micros): void {
   const mixes = inIdOrder(new Set(routes.flatMap((route) => route.slice(0, -1).map(({ node }) => node))));
-  const dueAt = routes.flat().reduce((sum, { delay }) => sum + delay, mono + waitUs);
-  context.probes = { ...context.probes, [id]: { mixes, dueAt } };
+  const dueAt = routes.flat().reduce((sum, { delay }) => sum + delay, step.mono + waitUs);
+  step.set({ probes: { ...step.state.probes, [id]: { mixes, dueAt } } });
 }
 
 /** A loss counts against every mix of a probe, since any may have caused it. A return clears them all. */
-export function settleProbe({ context, commands }: Step<Member>, id: string, fate: 'lost' | 'returned'): void {
-  const { suspectAfter } = context.options;
-  for (const mix of context.probes[id]?.mixes ?? []) {
-    const before = context.losses[mix] ?? 0;
-    if (fate === 'lost') context.losses = { ...context.losses, [mix]: before + 1 };
-    else if (before > 0) context.losses = without(context.losses, mix);
-    if (fate === 'lost' && before + 1 === suspectAfter) commands.push(observe('mix-suspected', { mix }));
-    if (fate === 'returned' && before >= suspectAfter) commands.push(observe('mix-trusted-again', { mix }));
+export function settleProbe(step: MixnetStep<Member>, id: string, fate: 'lost' | 'returned'): void {
+  const { state } = step;
+  const { suspectAfter } = state.options;
+  for (const mix of state.probes[id]?.mixes ?? []) {
+    const before = state.losses[mix] ?? 0;
+    if (fate === 'lost') step.set({ losses: { ...state.losses, [mix]: before + 1 } });
+    else if (before > 0) step.set({ losses: without(state.losses, mix) });
+    if (fate === 'lost' && before + 1 === suspectAfter) step.observe('mix-suspected', { mix });
+    if (fate === 'returned' && before >= suspectAfter) step.observe('mix-trusted-again', { mix });
   }
-  context.probes = without(context.probes, id);
+  step.set({ probes: without(state.probes, id) });
 }
 
 export const noText = new Uint8Array(0);
 
 /** Sends a packet to the node itself. Loops avoid no mix, so they also find one that works again. */
-export function sendLoop(step: Step<Member>, through: Layers): void {
-  const { self, published, options, geometry, epoch } = step.context;
+export function sendLoop(step: MixnetStep<Member>, through: Layers): void {
+  const { self, published, options, geometry, epoch } = step.state;
   const route = drawRoute(
     { through, to: self, keys: published, avoided: [], meanDelay: options.delay },
     step.dice,

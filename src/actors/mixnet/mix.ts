@@ -6,14 +6,17 @@
  */
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
+import { Step } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { keyName, sphinxKeyRecovery, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
 import { unwrapPacket, wrapLetter, type Opened, type Outgoing } from '../../protocols/mixnet/packet-acts.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
 import { longestDelay } from '../../protocols/mixnet/routes.ts';
 import { appendTag, emptyLog, keepKeys, restoreLog, takePages, type TagLog } from '../../protocols/mixnet/tag-log.ts';
-import { defineRole, observe, reject, roleSetup, save, send, type RoleDefinition } from '../define.ts';
+import { repeating } from '../alarms.ts';
+import { defineRole, roleSetup, type RoleDefinition } from '../define.ts';
 import { periodMs } from '../delays.ts';
+import { stepActions } from '../step-actions.ts';
 import {
   countRefusal,
   gapMs,
@@ -21,18 +24,14 @@ import {
   keepUp,
   memberOf,
   openPacket,
-  repeating,
   sendLoop,
   settleProbe,
-  stepOf,
   takeAnswer,
   turn,
-  type EventOf,
   type Member,
-  type MixnetEvent,
-  type Step,
   type Ticket,
 } from './member.ts';
+import type { EventOf, MixnetEvent, MixnetStep } from './step.ts';
 
 /** `name` is that under which the packet arrived. */
 type Held = { readonly name: string; readonly onward: Outgoing; readonly leavesAt: Micros };
@@ -56,23 +55,22 @@ function mixOf(input: StartInput): Mix {
 }
 
 /** The mix has no key until the vault has erased those whose tags are damaged. */
-function restore(step: Step<Mix>, { records, damaged }: EventOf<'restored'>): void {
+function restore(step: MixnetStep<Mix>, { records, damaged }: EventOf<'restored'>): void {
   const { log, unsafe } = restoreLog(records, damaged);
-  step.context.tags = log;
-  step.context.retired = unsafe;
-  step.commands.push(observe('mix-tags-restored', { keys: Object.keys(log.keys).length - unsafe.length }));
+  step.set({ tags: log, retired: unsafe });
+  step.observe('mix-tags-restored', { keys: Object.keys(log.keys).length - unsafe.length });
   turn(step);
 }
 
-function answered(step: Step<Mix>, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
+function answered(step: MixnetStep<Mix>, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
   const asked = ticket as Ticket;
   if (asked.for === 'opening') return admit(step, result as Opened);
   takeAnswer(step, asked, result as Value);
   if (asked.for !== 'keys') return;
   // The vault has answered, so the erasure of these keys is durable.
-  const { log, removed } = keepKeys(step.context.tags, step.context.own.map(keyName));
-  step.context.tags = log;
-  for (const record of removed) step.commands.push(save(record, null, 'removal'));
+  const { log, removed } = keepKeys(step.state.tags, step.state.own.map(keyName));
+  step.set({ tags: log });
+  for (const record of removed) step.save(record, null, 'removal');
 }
 
 function refusalOf(
@@ -88,90 +86,87 @@ function refusalOf(
   return unsaved.length + saving.length + pool.length >= options.queueMax ? 'mixFull' : undefined;
 }
 
-function admit(step: Step<Mix>, opened: Opened): void {
-  const { context, commands } = step;
+function admit(step: MixnetStep<Mix>, opened: Opened): void {
+  const { state } = step;
   if (opened.kind === 'letter') {
-    return opened.letter.kind === 'loop'
-      ? settleProbe(step, opened.letter.id, 'returned')
-      : void commands.push(reject('badLetter'));
+    if (opened.letter.kind !== 'loop') return step.reject('badLetter');
+    return settleProbe(step, opened.letter.id, 'returned');
   }
   const { key, tag, name, delay, onward } = opened;
-  const tags = refusalOf(context, delay, onward) ?? appendTag(context.tags, key, tag, context.options.tagsMax);
-  if (typeof tags === 'string') return void commands.push(reject(tags));
-  context.tags = tags;
-  context.unsaved = [...context.unsaved, { name, onward, leavesAt: step.mono + delay }];
-  if (context.pagesDue === 0) write(step);
+  const tags = refusalOf(state, delay, onward) ?? appendTag(state.tags, key, tag, state.options.tagsMax);
+  if (typeof tags === 'string') return step.reject(tags);
+  step.set({ tags, unsaved: [...state.unsaved, { name, onward, leavesAt: step.mono + delay }] });
+  if (state.pagesDue === 0) write(step);
 }
 
-function write({ context, commands }: Step<Mix>): void {
-  const { log, pages } = takePages(context.tags);
-  for (const [record, bytes] of pages) commands.push(save(record, bytes, 'page'));
+function write(step: MixnetStep<Mix>): void {
+  const { log, pages } = takePages(step.state.tags);
+  for (const [record, bytes] of pages) step.save(record, bytes, 'page');
   // Without a page, the keys of all these packets have been erased meanwhile, and the packets end with them.
-  Object.assign(context, {
+  step.set({
     tags: log,
-    saving: pages.length > 0 ? context.unsaved : [],
+    saving: pages.length > 0 ? step.state.unsaved : [],
     unsaved: [],
     pagesDue: pages.length,
   });
 }
 
-function written(step: Step<Mix>, { type, ticket }: EventOf<'saved' | 'saveFailed'>): void {
-  const { context, commands } = step;
+function written(step: MixnetStep<Mix>, { type, ticket }: EventOf<'saved' | 'saveFailed'>): void {
+  const { state } = step;
   if (ticket !== 'page') return;
   if (type === 'saveFailed') {
-    commands.push(...context.saving.map(() => reject('tagNotSaved')));
-    context.saving = [];
+    for (const _ of state.saving) step.reject('tagNotSaved');
+    step.set({ saving: [] });
   }
-  context.pagesDue -= 1;
-  if (context.pagesDue > 0) return;
-  context.pool = [...context.pool, ...context.saving].sort((a, b) => a.leavesAt - b.leavesAt);
+  step.set({ pagesDue: state.pagesDue - 1 });
+  if (state.pagesDue > 0) return;
+  step.set({ pool: [...state.pool, ...state.saving].sort((a, b) => a.leavesAt - b.leavesAt) });
   write(step);
   release(step);
 }
 
-function release({ context, commands, mono }: Step<Mix>): void {
-  const due = context.pool.findLastIndex(({ leavesAt }) => leavesAt <= mono) + 1;
-  for (const {
-    name,
-    onward: { to, packet, name: as },
-  } of context.pool.slice(0, due)) {
-    commands.push(send(to, { kind: 'MixPacket', packet }), observe('mix-forwarded', { packet: name, as, to }));
+function release(step: MixnetStep<Mix>): void {
+  const { state } = step;
+  const due = state.pool.findLastIndex(({ leavesAt }) => leavesAt <= step.mono) + 1;
+  for (const { name, onward } of state.pool.slice(0, due)) {
+    step.send(onward.to, { kind: 'MixPacket', packet: onward.packet });
+    step.observe('mix-forwarded', { packet: name, as: onward.name, to: onward.to });
   }
-  context.pool = context.pool.slice(due);
+  step.set({ pool: state.pool.slice(due) });
 }
 
-function loop(step: Step<Mix>): void {
-  const { layers, layer } = step.context;
+function loop(step: MixnetStep<Mix>): void {
+  const { layers, layer } = step.state;
   sendLoop(step, [...layers.slice(layer + 1), ...layers.slice(0, layer)]);
 }
 
 /** The steps that keep replay tags. */
 export const mixSteps = { restore, answered, written };
 
+const { actions } = stepActions((state: Mix, event: MixnetEvent): MixnetStep<Mix> => new Step({ ...state }, event));
+
 function chartOf(steps: typeof mixSteps): RoleDefinition['machine'] {
   return roleSetup<Mix, MixnetEvent>()
     .extend({
       delays: {
-        departure: ({
-          context: {
-            pool: [first],
-          },
-          event,
-        }) => periodMs(first === undefined ? null : Math.max(1, first.leavesAt - event.mono)),
+        departure({ context, event }) {
+          const [first] = context.pool;
+          return periodMs(first === undefined ? null : Math.max(1, first.leavesAt - event.mono));
+        },
         loop: ({ context, event }) => gapMs(context.options.mixLoopEvery, event.dice, 'loop'),
         upkeep: ({ context }) => periodMs(context.options.announceEvery),
       },
-      actions: {
-        restore: stepOf(steps.restore),
-        answered: stepOf(steps.answered),
-        written: stepOf(steps.written),
-        release: stepOf(release),
-        open: stepOf<Mix, EventOf<'MixPacket'>>((step, { message }) => openPacket(step, message.packet)),
-        hearDirectory: stepOf<Mix, EventOf<'MixKeysPublished'>>(hearDirectory),
-        countRefusal: stepOf<Mix, EventOf<'vaultRefused'>>(countRefusal),
-        loop: stepOf(loop),
-        keepUp: stepOf<Mix>(keepUp),
-      },
+      actions: actions({
+        restore: steps.restore,
+        answered: steps.answered,
+        written: steps.written,
+        release,
+        open: (step, { message }: EventOf<'MixPacket'>) => openPacket(step, message.packet),
+        hearDirectory,
+        countRefusal,
+        loop,
+        keepUp,
+      }),
     })
     .createMachine({
       id: 'mix',

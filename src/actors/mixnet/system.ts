@@ -8,9 +8,9 @@ import type { SystemDefinition } from '../system.ts';
 import { mixnetAdversaries } from './adversaries.ts';
 import { mixClient } from './client.ts';
 import { mixDirectory } from './directory.ts';
-import type { MixnetEvent } from './member.ts';
 import { mix } from './mix.ts';
 import { mixnetOutline } from './outline.ts';
+import type { MixnetEvent } from './step.ts';
 
 const mixObserver = defineRole({
   name: 'mix-observer',

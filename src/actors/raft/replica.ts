@@ -9,13 +9,14 @@
 import { encode, type Value } from '../../kernel/codec.ts';
 import type { Message, StartInput } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import type { Micros } from '../../kernel/time.ts';
+import { Step } from '../../kernel/step.ts';
 import type { Outcome, RaftOptions } from '../../protocols/raft/member.ts';
 import type { RaftMessage } from '../../protocols/raft/messages.ts';
 import { committedAfter } from '../../protocols/raft/rules.ts';
 import type { AppliedState, Replicated, ReplicaState } from '../../protocols/raft/state-machine.ts';
-import { act, reject, roleSetup, send, stampOf, type IssuedCommand, type RoleEvent } from '../define.ts';
+import { roleSetup, stampOf, type IssuedCommand, type RoleEvent } from '../define.ts';
 import { retryDelayMs } from '../delays.ts';
+import { stepActions, type EventOf } from '../step-actions.ts';
 import { diskRegion, seatDelays, seatGuards, seatRegion } from './seat.ts';
 
 export interface Replica<Command extends Value, State extends Value, Asked extends Message> {
@@ -99,64 +100,63 @@ function actionsOf<Command extends Value, State extends Value, Asked extends Mes
 ) {
   type Context = ReplicaContext<Command, State>;
   const { raft } = replica.machine;
-  /** Makes an action from a Raft input. Commands that it commits are applied at once, and answered by the leader. */
-  const step = (input: (context: Context, event: ReplicaEvent, nowUs: Micros) => Outcome<Context['member']>) =>
-    act<Context, ReplicaEvent>(({ context, event }) => {
-      const { state, commands } = input(context, event, stampOf(event).mono);
-      const { applied, answers } = applyDecided(replica, state, context.applied);
-      const isTime = applied.index >= state.checkpoint.index + entriesPerCheckpoint;
-      const kept = isTime ? raft.saveCheckpoint(state, applied) : { state, commands: [] };
-      const failedSaves = event.type === 'saveFailed' ? context.failedSaves + 1 : context.failedSaves;
-      return {
-        context: { member: kept.state, applied, failedSaves },
-        commands: [...commands, ...answers, ...kept.commands],
-      };
-    });
-  const unchanged = (state: Context['member'], commands: Outcome['commands'] = []) => ({ state, commands });
-  return {
-    restoreSeat: step(({ member, options }, event, nowUs) =>
-      event.type === 'restored'
-        ? raft.restoreMember(member, event.records, event.damaged, options, nowUs)
-        : unchanged(member),
-    ),
-    hearCommittee: step(({ member, options }, event, nowUs) =>
-      'from' in event ? raft.receive(member, event.from, event.message, options, nowUs) : unchanged(member),
-    ),
-    standForElection: step(({ member }) => raft.electionTimedOut(member)),
-    askWhereAllStand: step(({ member }) => raft.askStandings(member)),
-    beatAsLeader: step(({ member, options }, _, nowUs) => raft.heartbeatDue(member, options, nowUs)),
-    takeSave: step(({ member }, event, nowUs) =>
-      event.type === 'saved' ? raft.takeSaved(member, event.key, event.ticket, nowUs) : unchanged(member),
-    ),
-    noteFailedSave: step(({ member }, event) =>
-      event.type === 'saveFailed' ? raft.takeSaveFailed(member, event.key, event.ticket) : unchanged(member),
-    ),
-    tryToSaveAgain: step(({ member }) => raft.saveAgain(member)),
-    hearClient: step(({ member }, event) => {
-      if (!('from' in event)) return unchanged(member);
+  const { actions } = stepActions(
+    (context: Context, event: ReplicaEvent) => new Step({ ...context }, stampOf(event)),
+    (step) => applyCommitted(replica, step),
+  );
+  return actions({
+    restoreSeat(step, { records, damaged }: EventOf<'restored'>) {
+      adopt(step, raft.restoreMember(step.state.member, records, damaged, step.state.options, step.mono));
+    },
+    hearCommittee(step, { from, message }: EventOf<RaftMessage['kind'], RaftMessage>) {
+      adopt(step, raft.receive(step.state.member, from, message, step.state.options, step.mono));
+    },
+    standForElection: (step) => adopt(step, raft.electionTimedOut(step.state.member)),
+    askWhereAllStand: (step) => adopt(step, raft.askStandings(step.state.member)),
+    beatAsLeader: (step) => adopt(step, raft.heartbeatDue(step.state.member, step.state.options, step.mono)),
+    takeSave(step, { key, ticket }: EventOf<'saved'>) {
+      adopt(step, raft.takeSaved(step.state.member, key, ticket, step.mono));
+    },
+    noteFailedSave(step, { key, ticket }: EventOf<'saveFailed'>) {
+      step.set({ failedSaves: step.state.failedSaves + 1 });
+      adopt(step, raft.takeSaveFailed(step.state.member, key, ticket));
+    },
+    tryToSaveAgain: (step) => adopt(step, raft.saveAgain(step.state.member)),
+    hearClient(step, event) {
+      if (!('from' in event)) return;
+      const { member } = step.state;
       const asked = event.message as unknown as Asked;
       const commandFor = replica.asks[asked.kind as Asked['kind']] as (message: Asked) => Command;
       const command = commandFor(asked);
-      if (encode(command).length > commandBytesMax)
-        return unchanged(member, [reject('requestTooLarge', { from: event.from })]);
-      if (member.standing === 'leader') return raft.propose(member, { command });
-      const isHandedOn = member.leader !== null && !member.members.includes(event.from);
-      return unchanged(member, isHandedOn ? [send(member.leader!, asked)] : []);
-    }),
-  };
+      if (encode(command).length > commandBytesMax) return step.reject('requestTooLarge', event.from);
+      if (member.standing === 'leader') return adopt(step, raft.propose(member, { command }));
+      if (member.leader !== null && !member.members.includes(event.from)) step.send(member.leader, asked);
+    },
+  });
 }
 
-function applyDecided<Command extends Value, State extends Value>(
+/** Takes over what Raft has decided. */
+function adopt<Command extends Value, State extends Value>(
+  step: Step<ReplicaContext<Command, State>>,
+  { state, commands }: Outcome<ReplicaState<Command, State>>,
+): void {
+  step.set({ member: state });
+  step.issue(...commands);
+}
+
+/** Applies the commands that a step has committed. The leader answers them. */
+function applyCommitted<Command extends Value, State extends Value>(
   { machine, answer }: Pick<Replica<Command, State, never>, 'machine' | 'answer'>,
-  member: ReplicaState<Command, State>,
-  before: AppliedState<State>,
-): { readonly applied: AppliedState<State>; readonly answers: readonly IssuedCommand[] } {
+  step: Step<ReplicaContext<Command, State>>,
+): void {
+  const { member, applied: before } = step.state;
   // Commands covered by a leader's checkpoint are not answered here: other members have done that.
   let applied = member.checkpoint.index > before.index ? member.checkpoint : before;
-  const answers: IssuedCommand[] = [];
   for (const entry of committedAfter(member, applied.index)) {
     applied = machine.applyEntry(applied, entry);
-    if (entry.command !== null && member.standing === 'leader') answers.push(...answer(entry.command, applied.state));
+    if (entry.command !== null && member.standing === 'leader') step.issue(...answer(entry.command, applied.state));
   }
-  return { applied, answers };
+  step.set({ applied });
+  const isCheckpointDue = applied.index >= member.checkpoint.index + entriesPerCheckpoint;
+  if (isCheckpointDue) adopt(step, machine.raft.saveCheckpoint(member, applied));
 }

@@ -1,6 +1,7 @@
 /** Which answers of servers a client takes as work. */
 import { expect, it } from 'vitest';
 import { noteAnswer } from '../../../src/actors/inference/receipts/client.ts';
+import { Step } from '../../../src/kernel/step.ts';
 import { startTranscript } from '../../../src/protocols/inference/transcript.ts';
 import { Pair, server } from '../../protocols/inference/receipts/pair.ts';
 
@@ -14,6 +15,6 @@ it.each([
   const pending = { count: 4, drawn: 3, sentAt: 0, expectedUs: 1, lateAt: 1, repeatAt: 1 };
   const seat = { server, session: 'session', position: 0, steps: 1, pending };
   const node = { receipts: new Pair().dues, genesis: null, staysUntil: null, running: [request] };
-  noteAnswer({ node, commands: [], now: 0, dice: 0 }, request, request.stages[0]!, seat, { tokens, activations: [] });
+  noteAnswer(new Step(node, { mono: 0 }), request, request.stages[0]!, seat, { tokens, activations: [] });
   expect(node.receipts.shares).toHaveLength(shares);
 });

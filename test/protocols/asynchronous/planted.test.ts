@@ -3,7 +3,9 @@ import { expect, it } from 'vitest';
 import { parameterServer } from '../../../src/actors/asynchronous/server.ts';
 import * as serving from '../../../src/actors/asynchronous/serving.ts';
 import type { Server } from '../../../src/actors/asynchronous/serving.ts';
-import { stepOf, type EventOf, type Step } from '../../../src/actors/asynchronous/steps.ts';
+import type { AsynchronousEvent, EventOf } from '../../../src/actors/asynchronous/step.ts';
+import { stepActions } from '../../../src/actors/step-actions.ts';
+import { Step } from '../../../src/kernel/step.ts';
 import { withActions } from '../../support/altered-actions.ts';
 import { asynchronousRun } from '../../support/asynchronous-runs.ts';
 
@@ -25,10 +27,14 @@ const oneFast = {
   faults: [{ id: 'slow', at: '0s', slow: { nodes: { 'async-worker': '1..3' }, factor: 20 } }],
 };
 
+const { action } = stepActions(
+  (state: Server, event: AsynchronousEvent): serving.ServerStep => new Step({ ...state }, event),
+);
+
 const afterStart = (change: (context: Server) => void): Record<string, unknown> => ({
-  begin: stepOf((step: Step<Server>, event: EventOf<'computed'>) => {
+  begin: action((step, event: EventOf<'computed'>) => {
     serving.begin(step, event);
-    change(step.context);
+    change(step.state);
   }),
 });
 
@@ -36,28 +42,27 @@ const forgetsTally = afterStart((context) => {
   context.counted = Object.fromEntries(Object.keys(context.counted).map((worker) => [worker, 0]));
 });
 const forgetsBuffer = {
-  restore: stepOf((step: Step<Server>, event: EventOf<'restored'>) => {
+  restore: action((step, event: EventOf<'restored'>) => {
     serving.restore(step, event);
-    step.context.buffer = [];
+    step.set({ buffer: [] });
   }),
 };
 /** It takes a worker's earlier update in the buffer for another's. */
 const forgetsSenders = {
-  keepEntry: stepOf((step: Step<Server>) => {
-    const { context } = step;
-    const { options } = context;
-    Object.assign(context, { options: { ...options, aggregate: { name: 'mean' } } });
+  keepEntry: action((step) => {
+    const { options } = step.state;
+    step.set({ options: { ...options, aggregate: { name: 'mean' } } });
     serving.keepEntry(step);
-    Object.assign(context, { options });
+    step.set({ options });
   }),
 };
 const refusesNone = { isNextRefused: () => false };
 
 it('the server holds on to the model that was evaluated last, for a run that stops during the next evaluation', async () => {
   const held: string[] = [];
-  const evaluate = stepOf((step: Step<Server>) => {
+  const evaluate = action((step) => {
     serving.evaluate(step);
-    held.push(JSON.stringify(step.context));
+    held.push(JSON.stringify(step.state));
   });
   const run = await asynchronousRun({
     asynchronous: { evaluateEvery: 4 },

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import type { RoleAction, RoleDefinition } from '../../../src/actors/define.ts';
 import { phone } from '../../../src/actors/mesh/phone.ts';
-import type { Phone } from '../../../src/actors/mesh/turn.ts';
+import type { Phone } from '../../../src/actors/mesh/step.ts';
 import { read } from '../../../src/protocols/mesh/acts.ts';
 import { packetTypes } from '../../../src/protocols/mesh/packet.ts';
 import { sometimes } from '../../../src/protocols/sometimes.ts';

@@ -3,7 +3,7 @@ import { choose } from '../../../kernel/draws.ts';
 import { signReceipt, type Signable } from '../../../protocols/inference/receipts/acts.ts';
 import type { ServerQuestion } from '../../../protocols/inference/receipts/earnings.ts';
 import type { Receipt } from '../../../protocols/inference/receipts/receipt.ts';
-import { receiptsTicket } from '../../../protocols/inference/receipts/turn.ts';
+import { receiptsTicket } from '../../../protocols/inference/receipts/step.ts';
 import { defineAdversary } from '../../adversaries/define.ts';
 import { vault } from '../../define.ts';
 import { questionIn } from './terms.ts';

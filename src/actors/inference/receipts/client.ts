@@ -29,8 +29,8 @@ import type { ReceiptMessage } from '../../../protocols/inference/receipts/messa
 import { clientStatus } from '../../../protocols/inference/receipts/operations.ts';
 import { forgetServer } from '../../../protocols/inference/receipts/reputation.ts';
 import { inputsOf, type Seat, type Stage, type Transcript } from '../../../protocols/inference/transcript.ts';
-import { answer, decline, reject, vault, type RoleEvent } from '../../define.ts';
-import type { Part, Turn } from '../turn.ts';
+import type { EventOf } from '../../step-actions.ts';
+import type { InferencePart, InferenceStep } from '../chart.ts';
 import { questionIn, termsOf, withReceipts, workOf } from './terms.ts';
 
 type Request = Transcript & { readonly id: string };
@@ -47,7 +47,6 @@ export interface ClientReceipts {
 }
 
 type Node = ClientReceipts & { readonly running: readonly Request[] };
-type Happened<Type> = Extract<RoleEvent<ReceiptMessage>, { readonly type: Type }>;
 
 export const clientReceiptActs = [drawSalt, countersignReceipt, openChain];
 
@@ -61,23 +60,29 @@ export const areReceiptsDone = ({ receipts, staysUntil }: ClientReceipts): boole
   receipts.shares.length === 0 && staysUntil === null;
 
 /** Call it before the transcript takes the answer to the seat's pending step. */
-export function noteAnswer(turn: Turn<Node>, request: Request, stage: Stage, seat: Seat, output: Payload): void {
+export function noteAnswer(
+  step: InferenceStep<Node>,
+  request: Request,
+  stage: Stage,
+  seat: Seat,
+  output: Payload,
+): void {
   const [{ server, session, position }, { count }] = [seat, seat.pending!];
   // The transcript does not compare a token that was released meanwhile. A false one earns nothing all the same.
   const released = request.tokens.slice(position + count + 1 - output.tokens.length, request.settled);
   if (output.tokens.some((token, index) => token !== (released[index] ?? token))) return;
   const input = payloadOf(inputsOf(request, stage, position, position + count));
   const work = workOf({ session, from: stage.from, to: stage.to, position }, count, input, output);
-  withReceipts(turn, (own) => see(own, server, request.id, work));
+  withReceipts(step, (own) => see(own, server, request.id, work));
 }
 
-export const noteConviction = (turn: Turn<Node>, server: NodeId): void =>
-  withReceipts(turn, (own) => convict(own, server));
+export const noteConviction = (step: InferenceStep<Node>, server: NodeId): void =>
+  withReceipts(step, (own) => convict(own, server));
 
 /** An answer is void once its rows are rolled back, and accepted once its positions are verified in every stage. */
-function review(turn: Turn<Node>, { id, stages }: Request): void {
+function review(step: InferenceStep<Node>, { id, stages }: Request): void {
   const verified = Math.min(...stages.map((stage) => stage.verified));
-  withReceipts(turn, (own) => {
+  withReceipts(step, (own) => {
     discard(
       own,
       id,
@@ -88,60 +93,56 @@ function review(turn: Turn<Node>, { id, stages }: Request): void {
   });
 }
 
-export function noteEnd(turn: Turn<Node>, request: Request): void {
-  review(turn, request);
-  withReceipts(turn, (own) => endRequest(own, request.id));
+export function noteEnd(step: InferenceStep<Node>, request: Request): void {
+  review(step, request);
+  withReceipts(step, (own) => endRequest(own, request.id));
 }
 
-function restore(turn: Turn<Node>, { records, at }: Happened<'restored'>): void {
+function restore(step: InferenceStep<Node>, { records, at }: EventOf<'restored'>): void {
   const {
     genesis: plan,
     receipts: {
       terms: { self },
     },
-  } = turn.node;
-  if (plan !== null) turn.commands.push(vault('genesis', openChain.call({ self, plan, withState: false })));
-  turn.node.genesis = null;
-  withReceipts(turn, (own) => restoreDues(own, records, at));
+  } = step.state;
+  if (plan !== null) step.vault('genesis', openChain.call({ self, plan, withState: false }));
+  step.set({ genesis: null });
+  withReceipts(step, (own) => restoreDues(own, records, at));
 }
 
-function operate(turn: Turn<Node>, { id, name, input }: Happened<'operation'>): void {
+function operate(step: InferenceStep<Node>, { id, name, input }: EventOf<'operation'>): void {
   if (name === 'receipts.pardon') {
     const server = input['server'] as NodeId;
-    if (!Object.hasOwn(turn.node.receipts.reputations, server))
-      return void turn.commands.push(decline(id, 'unknownServer'));
-    withReceipts(turn, (own) => forgetServer(own, server));
+    if (!Object.hasOwn(step.state.receipts.reputations, server)) return step.decline(id, 'unknownServer');
+    withReceipts(step, (own) => forgetServer(own, server));
   }
-  if (name.startsWith('receipts.')) turn.commands.push(answer(id, clientStatus(turn.node.receipts)));
+  if (name.startsWith('receipts.')) step.answer(id, clientStatus(step.state.receipts));
 }
 
-export const clientReceipts: Part<Node> = {
+export const clientReceipts: InferencePart<Node, ReceiptMessage> = {
   on: {
     restored: restore,
-    ReceiptSigned: (turn, { from, message }: Happened<'ReceiptSigned'>) =>
-      withReceipts(turn, (own) => takeSigned(own, from, message)),
-    WorkUnknown: (turn, { from, message }: Happened<'WorkUnknown'>) =>
-      withReceipts(turn, (own) => takeWorkUnknown(own, from, message)),
-    ReceiptKept: (turn, { from, message }: Happened<'ReceiptKept'>) =>
-      withReceipts(turn, (own) => takeKept(own, from, message)),
-    vaultDone(turn, { ticket, results: [result] }: Happened<'vaultDone'>) {
+    ReceiptSigned: (step, { from, message }) => withReceipts(step, (own) => takeSigned(own, from, message)),
+    WorkUnknown: (step, { from, message }) => withReceipts(step, (own) => takeWorkUnknown(own, from, message)),
+    ReceiptKept: (step, { from, message }) => withReceipts(step, (own) => takeKept(own, from, message)),
+    vaultDone(step, { ticket, results: [result] }) {
       const question = questionIn(ticket) as ClientQuestion | null | undefined;
-      if (question !== undefined) withReceipts(turn, (own) => clientAnswered(own, question, result!));
+      if (question !== undefined) withReceipts(step, (own) => clientAnswered(own, question, result!));
     },
-    vaultRefused(turn, { ticket, reason }: Happened<'vaultRefused'>) {
+    vaultRefused(step, { ticket, reason }) {
       const question = questionIn(ticket) as ClientQuestion | null | undefined;
-      if (question) withReceipts(turn, (own) => refuseReceipt(own, question, reason));
-      else turn.commands.push(reject(reason));
+      if (question) withReceipts(step, (own) => refuseReceipt(own, question, reason));
+      else step.reject(reason);
     },
     operation: operate,
   },
-  settle(turn) {
-    const { node, now } = turn;
-    for (const request of node.running) review(turn, request);
-    const { shares, terms } = node.receipts;
-    if (shares.length > 0 && terms.keys !== null) node.staysUntil = now + terms.giveUpAfter;
-    else if (now >= (node.staysUntil ?? Infinity)) node.staysUntil = null;
+  settle(step) {
+    const { state } = step;
+    for (const request of state.running) review(step, request);
+    const { shares, terms } = state.receipts;
+    if (shares.length > 0 && terms.keys !== null) step.set({ staysUntil: step.mono + terms.giveUpAfter });
+    else if (step.mono >= (state.staysUntil ?? Infinity)) step.set({ staysUntil: null });
   },
   dueAt: ({ receipts, staysUntil }) => Math.min(duesDueAt(receipts), staysUntil ?? Infinity),
-  wake: (turn) => withReceipts(turn, tickDues),
+  wake: (step) => withReceipts(step, tickDues),
 };

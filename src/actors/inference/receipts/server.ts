@@ -20,44 +20,47 @@ import {
 import type { ReceiptMessage } from '../../../protocols/inference/receipts/messages.ts';
 import { serverStatus } from '../../../protocols/inference/receipts/operations.ts';
 import { clientNeeds } from '../../chain/client/chart.ts';
-import { answer, reject, type RoleEvent } from '../../define.ts';
-import type { Part, Turn } from '../turn.ts';
+import type { InferencePart, InferenceStep } from '../chart.ts';
 import { questionIn, termsOf, withReceipts, workOf } from './terms.ts';
 
 type Node = { receipts: Earnings };
-type Happened<Type> = Extract<RoleEvent<ReceiptMessage>, { readonly type: Type }>;
 
 export const serverReceiptActs = [signReceipt, checkReceipt, ...clientNeeds.acts];
 
 export const startServerReceipts = (input: StartInput): Earnings => firstEarnings(termsOf(input));
 
-export const admitsClient = (turn: Turn<Node>, client: NodeId): boolean =>
-  withReceipts(turn, (own) => admit(own, client));
+export const admitsClient = (step: InferenceStep<Node>, client: NodeId): boolean =>
+  withReceipts(step, (own) => admit(own, client));
 
-export function chargeStep(turn: Turn<Node>, client: NodeId, step: LayerStep, count: number, output: Payload): void {
-  withReceipts(turn, (own) => charge(own, client, workOf(step, count, step, output)));
+export function chargeStep(
+  step: InferenceStep<Node>,
+  client: NodeId,
+  layerStep: LayerStep,
+  count: number,
+  output: Payload,
+): void {
+  withReceipts(step, (own) => charge(own, client, workOf(layerStep, count, layerStep, output)));
 }
 
-export const serverReceipts: Part<Node> = {
+export const serverReceipts: InferencePart<Node, ReceiptMessage> = {
   on: {
-    restored: (turn, { records }: Happened<'restored'>) => withReceipts(turn, (own) => restoreEarnings(own, records)),
-    ReceiptWanted: (turn, { from, message, at }: Happened<'ReceiptWanted'>) =>
-      withReceipts(turn, (own) => offerReceipt(own, from, message, at)),
-    ReceiptCountersigned: (turn, { from, message }: Happened<'ReceiptCountersigned'>) =>
-      withReceipts(turn, (own) => takeCountersigned(own, from, message)),
-    saved: (turn, { key, ticket }: Happened<'saved'>) => withReceipts(turn, (own) => receiptSaved(own, key, ticket)),
-    vaultDone(turn, { ticket, results: [result] }: Happened<'vaultDone'>) {
+    restored: (step, { records }) => withReceipts(step, (own) => restoreEarnings(own, records)),
+    ReceiptWanted: (step, { from, message, at }) => withReceipts(step, (own) => offerReceipt(own, from, message, at)),
+    ReceiptCountersigned: (step, { from, message }) =>
+      withReceipts(step, (own) => takeCountersigned(own, from, message)),
+    saved: (step, { key, ticket }) => withReceipts(step, (own) => receiptSaved(own, key, ticket)),
+    vaultDone(step, { ticket, results: [result] }) {
       const question = questionIn(ticket) as ServerQuestion | undefined;
-      if (question !== undefined) withReceipts(turn, (own) => serverAnswered(own, question, result!));
+      if (question !== undefined) withReceipts(step, (own) => serverAnswered(own, question, result!));
     },
-    vaultRefused(turn, { ticket, reason }: Happened<'vaultRefused'>) {
+    vaultRefused(step, { ticket, reason }) {
       const question = questionIn(ticket) as ServerQuestion | undefined;
-      if (question !== undefined) turn.commands.push(reject(reason, { from: question.client }));
+      if (question !== undefined) step.reject(reason, { from: question.client });
     },
-    operation(turn, { id, name }: Happened<'operation'>) {
-      if (name === 'receipts.status') turn.commands.push(answer(id, serverStatus(turn.node.receipts)));
+    operation(step, { id, name }) {
+      if (name === 'receipts.status') step.answer(id, serverStatus(step.state.receipts));
     },
   },
   dueAt: ({ receipts }) => earningsDueAt(receipts),
-  wake: (turn) => withReceipts(turn, tickEarnings),
+  wake: (step) => withReceipts(step, tickEarnings),
 };

@@ -13,10 +13,9 @@ import {
 } from '../../../protocols/inference/receipts/earnings.ts';
 import { embeddedClient, type EmbeddedContext } from '../../chain/client/chart.ts';
 import { definePart } from '../../chain/client/part.ts';
-import type { Step } from '../../chain/client/step.ts';
+import type { Step as ChainStep } from '../../chain/client/step.ts';
 import { mayOrder, placeAction } from '../../chain/client/wallet.ts';
-import type { IssuedCommand } from '../../define.ts';
-import type { Part, Turn } from '../turn.ts';
+import type { InferencePart, InferenceStep } from '../chart.ts';
 import { questionIn, withReceipts } from './terms.ts';
 
 export type Settling = { readonly chain: EmbeddedContext; readonly tickAt: Micros } | null;
@@ -39,36 +38,27 @@ export function startSettling(input: StartInput): Settling {
 }
 
 /** The purse still holds the transaction of an order that has just ended. */
-function takeEndedOrders(
-  turn: Turn<Node>,
-  {
-    notices,
-    context: {
-      accounts: [account],
-    },
-  }: Step,
-): void {
+function takeEndedOrders(step: InferenceStep<Node>, { notices, context }: ChainStep): void {
+  const [account] = context.accounts;
   for (const notice of notices) {
     if (notice.type !== 'ended') continue;
     const action = account!.purse.slots.find(({ order }) => order.number === notice.order.number)?.transaction.action;
     if (action?.type === 'settle-receipt')
-      withReceipts(turn, (own) => settlementEnded(own, action.receipt, notice.reason));
+      withReceipts(step, (own) => settlementEnded(own, action.receipt, notice.reason));
   }
 }
 
-function orderNext(turn: Turn<Node>, step: Step): void {
-  const {
-    accounts: [account],
-    fee,
-  } = step.context;
+function orderNext(step: InferenceStep<Node>, chainStep: ChainStep): void {
+  const { accounts, fee } = chainStep.context;
+  const [account] = accounts;
   if (account === undefined || !mayOrder(account)) return;
   const isWorthFee = (amount: number): boolean => !isLess(amount, fee);
-  withReceipts(turn, (own) => writeOffSmall(own, isWorthFee));
-  const held = nextToSettle(turn.node.receipts, turn.now, isWorthFee);
+  withReceipts(step, (own) => writeOffSmall(own, isWorthFee));
+  const held = nextToSettle(step.state.receipts, step.mono, isWorthFee);
   if (held === undefined) return;
   const { receipt, countersignature, payer } = held;
   placeAction(
-    step,
+    chainStep,
     account.name,
     { number: account.purse.taken, label: null },
     {
@@ -80,23 +70,23 @@ function orderNext(turn: Turn<Node>, step: Step): void {
   );
 }
 
-function pass(turn: Turn<Node>, event: Happened): void {
-  const { settling } = turn.node;
+function pass(step: InferenceStep<Node>, event: Happened): void {
+  const { settling } = step.state;
   if (settling === null || questionIn(event.ticket ?? null) !== undefined) return;
-  const step = client.step(settling.chain, event);
-  takeEndedOrders(turn, step);
+  const chainStep = client.step(settling.chain, event);
+  takeEndedOrders(step, chainStep);
   // After a failed write, the next order waits for the next tick.
-  if (event.type !== 'vaultRefused') orderNext(turn, step);
-  turn.node.settling = { ...settling, chain: step.context as EmbeddedContext };
-  turn.commands.push(...(step.commands as IssuedCommand[]));
+  if (event.type !== 'vaultRefused') orderNext(step, chainStep);
+  step.set({ settling: { ...settling, chain: chainStep.context as EmbeddedContext } });
+  step.issue(...chainStep.commands);
 }
 
-export const serverSettling: Part<Node> = {
+export const serverSettling: InferencePart<Node> = {
   on: Object.fromEntries(client.types.filter((type) => !type.startsWith('compute')).map((type) => [type, pass])),
   dueAt: ({ settling }) => settling?.tickAt ?? Infinity,
-  wake(turn) {
-    const { chain } = turn.node.settling!;
-    turn.node.settling = { chain, tickAt: turn.now + chain.profile.statusEvery };
-    pass(turn, { type: 'tick', at: 0, mono: turn.now, dice: turn.dice });
+  wake(step) {
+    const { chain } = step.state.settling!;
+    step.set({ settling: { chain, tickAt: step.mono + chain.profile.statusEvery } });
+    pass(step, { type: 'tick', at: 0, mono: step.mono, dice: step.dice });
   },
 };

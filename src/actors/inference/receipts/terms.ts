@@ -7,9 +7,9 @@ import type { PreparedModel } from '../../../protocols/inference/model-options.t
 import { creditContexts, receiptsOptionsOf } from '../../../protocols/inference/receipts/options.ts';
 import { receiptsProtocol, settlementProtocol } from '../../../protocols/inference/receipts/protocol.ts';
 import { digestOf, type Work } from '../../../protocols/inference/receipts/receipt.ts';
-import { receiptsTicket, Turn as ReceiptsTurn, type Terms } from '../../../protocols/inference/receipts/turn.ts';
+import { receiptsTicket, ReceiptsStep, type Terms } from '../../../protocols/inference/receipts/step.ts';
 import { clientNeeds } from '../../chain/client/chart.ts';
-import type { Turn } from '../turn.ts';
+import type { InferenceStep } from '../chart.ts';
 
 const onLedger = [...clientNeeds.protocols, settlementProtocol];
 
@@ -34,13 +34,12 @@ export function termsOf({ self, config }: StartInput): Terms {
 
 /** Gives an input to the receipts of a node. */
 export function withReceipts<State extends { readonly terms: Terms }, Result>(
-  { node, now, commands }: Turn<{ receipts: State }>,
-  take: (turn: ReceiptsTurn<State>) => Result,
+  step: InferenceStep<{ receipts: State }>,
+  take: (own: ReceiptsStep<State>) => Result,
 ): Result {
-  const turn = new ReceiptsTurn(node.receipts, now);
-  const result = take(turn);
-  node.receipts = turn.state;
-  commands.push(...turn.commands);
+  const own = new ReceiptsStep(step.state.receipts, step.stamp, step.commands);
+  const result = take(own);
+  step.set({ receipts: own.state });
   return result;
 }
 

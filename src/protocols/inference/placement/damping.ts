@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Offer } from './messages.ts';
-import type { Placement, ServerTurn } from './state.ts';
+import type { Placement, ServerStep } from './state.ts';
 import type { View } from './view.ts';
 
 /** An honest server changes its figures a few times after each start. */
@@ -43,30 +43,30 @@ export const isFlapping = ({ penalties }: Placement, server: NodeId): boolean =>
  * Counts the offers that came, went or changed since `before`. Returns whether to plan now; otherwise they wait for the
  * next beat.
  */
-export function noteOffers(turn: ServerTurn, before: View): boolean {
-  const { view } = turn.state;
+export function noteOffers(step: ServerStep, before: View): boolean {
+  const { view } = step.state;
   if (view === before) return false;
   let isPrompt = false;
   for (const server of Object.keys({ ...before, ...view })) {
     const [old, offer] = [before[server]?.offer, view[server]?.offer];
     if (old === offer) continue;
-    const { penalties, offersInBeat } = turn.state;
+    const { penalties, offersInBeat } = step.state;
     const penalty = Math.min(penaltyMax, (penalties[server] ?? 0) + Number(figuresOf(old) !== figuresOf(offer)));
     const count = (offersInBeat[server] ?? 0) + 1;
-    turn.set({ penalties: { ...penalties, [server]: penalty }, offersInBeat: { ...offersInBeat, [server]: count } });
-    if (isFlapping(turn.state, server) && (penalties[server] ?? 0) <= changesMax)
-      turn.observe('layer-server-flaps', { server });
+    step.set({ penalties: { ...penalties, [server]: penalty }, offersInBeat: { ...offersInBeat, [server]: count } });
+    if (isFlapping(step.state, server) && (penalties[server] ?? 0) <= changesMax)
+      step.observe('layer-server-flaps', { server });
     isPrompt ||= count <= promptOffersMax;
   }
   return isPrompt;
 }
 
 /** Once a beat. */
-export function easePenalties(turn: ServerTurn): void {
-  const { beats, penalties } = turn.state;
-  turn.set({ offersInBeat: {} });
+export function easePenalties(step: ServerStep): void {
+  const { beats, penalties } = step.state;
+  step.set({ offersInBeat: {} });
   if (beats % beatsPerChange !== 0) return;
-  turn.set({
+  step.set({
     penalties: Object.fromEntries(
       Object.entries(penalties).flatMap(([server, one]) => (one > 1 ? [[server, one - 1]] : [])),
     ),

@@ -8,11 +8,11 @@ import { weightBlobs } from '../../../ml/transformer/manifest.ts';
 import { rateMax } from './messages.ts';
 import { plannedSpan } from './plans.ts';
 import { includes, type Span } from './spans.ts';
-import { beatsOf, type Placement, type ServerTurn } from './state.ts';
+import { beatsOf, type Placement, type ServerStep } from './state.ts';
 import { serversOf, without } from './view.ts';
 
-/** Of fetches, and again of uploads. */
-const transfersMax = 4;
+/** A server runs at most this many downloads at once, and as many uploads. */
+const concurrentTransfersMax = 4;
 const doublingsMax = 8;
 /** In so many beats an asker gets at most twice the model. */
 const allowanceBeats = 60;
@@ -47,16 +47,16 @@ function dueBeatOf(state: Placement, { bytes }: BlobRef, failures: number): numb
  * Asks for missing blobs. Of the holders that have failed least, it prefers one that is not a source of all weights,
  * then a near one.
  */
-export function fetchMissing(turn: ServerTurn, missing: readonly BlobRef[]): void {
-  const { failures, view, beats } = turn.state;
+export function fetchMissing(step: ServerStep, missing: readonly BlobRef[]): void {
+  const { failures, view, beats } = step.state;
   const failuresOf = (holder: NodeId): number => failures[holder]?.count ?? 0;
   const distanceOf = (holder: NodeId): number =>
     Number(view[holder]!.offer.hasAllWeights) * 1e9 + (view[holder]!.roundTripUs ?? 0);
   for (const piece of missing) {
-    const { fetches } = turn.state;
-    if (Object.keys(fetches).length >= transfersMax) return;
+    const { fetches } = step.state;
+    if (Object.keys(fetches).length >= concurrentTransfersMax) return;
     if (Object.values(fetches).some(({ sha256 }) => sha256 === piece.blob)) continue;
-    const holders = holdersOf(turn.state, piece);
+    const holders = holdersOf(step.state, piece);
     const fewest = Math.min(...holders.map(failuresOf));
     const best = holders.filter((one) => failuresOf(one) === fewest);
     // A holder on a metered link, or one whose device declines work, gives only what no other does.
@@ -65,56 +65,56 @@ export function fetchMissing(turn: ServerTurn, missing: readonly BlobRef[]): voi
       .filter((one) => !(one in fetches) && failures[one]?.beat !== beats)
       .sort((a, b) => distanceOf(a) - distanceOf(b));
     if (holder === undefined) continue;
-    const asked = { sha256: piece.blob, askedAt: turn.now, dueBeat: dueBeatOf(turn.state, piece, fewest) };
-    turn.set({ fetches: { ...fetches, [holder]: asked } });
-    turn.send(holder, { kind: 'WeightsWanted', sha256: piece.blob });
+    const asked = { sha256: piece.blob, askedAt: step.mono, dueBeat: dueBeatOf(step.state, piece, fewest) };
+    step.set({ fetches: { ...fetches, [holder]: asked } });
+    step.send(holder, { kind: 'WeightsWanted', sha256: piece.blob });
   }
 }
 
-export function failFetch(turn: ServerTurn, holder: NodeId, reason: 'refused' | 'late' | 'lost'): void {
-  const { fetches, failures, beats } = turn.state;
+export function failFetch(step: ServerStep, holder: NodeId, reason: 'refused' | 'late' | 'lost'): void {
+  const { fetches, failures, beats } = step.state;
   const failure = { count: (failures[holder]?.count ?? 0) + 1, beat: beats };
-  turn.set({ fetches: without(fetches, holder), failures: { ...failures, [holder]: failure } });
-  turn.observe('weights-not-fetched', { holder, sha256: fetches[holder]!.sha256, reason });
+  step.set({ fetches: without(fetches, holder), failures: { ...failures, [holder]: failure } });
+  step.observe('weights-not-fetched', { holder, sha256: fetches[holder]!.sha256, reason });
 }
 
 /** The figure changes only for one that is twice as good. So it changes finitely often, and noise moves no server. */
-function measureLink(turn: ServerTurn, peer: NodeId, { bytes }: BlobRef, begunAt: Micros): void {
-  const roundTripUs = turn.state.view[peer]?.roundTripUs ?? 0;
-  const transferUs = turn.now - begunAt - roundTripUs;
+function measureLink(step: ServerStep, peer: NodeId, { bytes }: BlobRef, begunAt: Micros): void {
+  const roundTripUs = step.state.view[peer]?.roundTripUs ?? 0;
+  const transferUs = step.mono - begunAt - roundTripUs;
   // A blob that takes less than a round trip shows too little of the rate.
   if (transferUs <= roundTripUs) return;
   const bitsPerSecond = Math.min(rateMax, Math.ceil((8e6 * bytes) / transferUs));
-  if (bitsPerSecond > 2 * (turn.state.bitsPerSecond ?? 0)) turn.set({ bitsPerSecond });
+  if (bitsPerSecond > 2 * (step.state.bitsPerSecond ?? 0)) step.set({ bitsPerSecond });
 }
 
 /** A late blob is as good as any: the host has checked its digest. */
-export function takePiece(turn: ServerTurn, from: NodeId, piece: BlobRef): void {
-  const { setup, fetches, failures, plan, pieces, view } = turn.state;
+export function takePiece(step: ServerStep, from: NodeId, piece: BlobRef): void {
+  const { setup, fetches, failures, plan, pieces, view } = step.state;
   const asked = fetches[from]?.sha256 === piece.blob ? fetches[from] : undefined;
-  const wanted = missingOf(turn.state, plannedSpan(plan, setup.self)).find(({ blob }) => blob === piece.blob);
-  if (wanted !== undefined && wanted.bytes !== piece.bytes) return turn.reject('weightsUnwanted', from);
-  turn.send(from, { kind: 'WeightsTaken', sha256: piece.blob });
-  if (asked !== undefined) turn.set({ fetches: without(fetches, from) });
-  if (wanted === undefined) return asked === undefined ? turn.reject('weightsUnwanted', from) : undefined;
-  turn.set({ pieces: { ...pieces, [wanted.blob]: wanted }, failures: without(failures, from) });
+  const wanted = missingOf(step.state, plannedSpan(plan, setup.self)).find(({ blob }) => blob === piece.blob);
+  if (wanted !== undefined && wanted.bytes !== piece.bytes) return step.reject('weightsUnwanted', from);
+  step.send(from, { kind: 'WeightsTaken', sha256: piece.blob });
+  if (asked !== undefined) step.set({ fetches: without(fetches, from) });
+  if (wanted === undefined) return asked === undefined ? step.reject('weightsUnwanted', from) : undefined;
+  step.set({ pieces: { ...pieces, [wanted.blob]: wanted }, failures: without(failures, from) });
   const isSource = view[from]?.offer.hasAllWeights ?? false;
-  turn.observe('weights-fetched', { holder: from, sha256: wanted.blob, bytes: wanted.bytes, isSource });
-  if (asked !== undefined) measureLink(turn, from, wanted, asked.askedAt);
+  step.observe('weights-fetched', { holder: from, sha256: wanted.blob, bytes: wanted.bytes, isSource });
+  if (asked !== undefined) measureLink(step, from, wanted, asked.askedAt);
 }
 
-export function endUpload(turn: ServerTurn, asker: NodeId, sha256: string): void {
-  const { uploads } = turn.state;
+export function endUpload(step: ServerStep, asker: NodeId, sha256: string): void {
+  const { uploads } = step.state;
   const upload = uploads.find((one) => one.asker === asker && one.piece.blob === sha256);
-  turn.set({ uploads: uploads.filter((one) => one !== upload) });
-  if (upload?.sent) measureLink(turn, asker, upload.piece, upload.sent.at);
+  step.set({ uploads: uploads.filter((one) => one !== upload) });
+  if (upload?.sent) measureLink(step, asker, upload.piece, upload.sent.at);
 }
 
-export function queueUpload(turn: ServerTurn, asker: NodeId, sha256: string): void {
-  const { setup, pieces, view, uploads, givenBytes } = turn.state;
+export function queueUpload(step: ServerStep, asker: NodeId, sha256: string): void {
+  const { setup, pieces, view, uploads, givenBytes } = step.state;
   const refuse = (reason: string): void => {
-    turn.reject(reason, asker);
-    turn.send(asker, { kind: 'WeightsRefused', sha256 });
+    step.reject(reason, asker);
+    step.send(asker, { kind: 'WeightsRefused', sha256 });
   };
   const piece = pieces[sha256];
   if (!(asker in view)) return refuse('notALayerServer');
@@ -123,29 +123,29 @@ export function queueUpload(turn: ServerTurn, asker: NodeId, sha256: string): vo
   const modelBytes = setup.manifest.layers.flat().reduce((sum, one) => sum + one.bytes, 0);
   if (bytes > 2 * modelBytes) return refuse('weightsAskedTooOften');
   const others = uploads.filter((upload) => upload.asker !== asker);
-  turn.set({ uploads: [...others, { asker, piece, sent: null }], givenBytes: { ...givenBytes, [asker]: bytes } });
+  step.set({ uploads: [...others, { asker, piece, sent: null }], givenBytes: { ...givenBytes, [asker]: bytes } });
 }
 
 /** Ends the transfers that are overdue or whose peer is gone, and begins the uploads whose turn has come. */
-export function tendTransfers(turn: ServerTurn, isBeat: boolean): void {
-  const { fetches, view, beats, uploads, failures } = turn.state;
+export function tendTransfers(step: ServerStep, isBeat: boolean): void {
+  const { fetches, view, beats, uploads, failures } = step.state;
   for (const holder of inIdOrder(Object.keys(fetches))) {
-    if (!(holder in view)) failFetch(turn, holder, 'lost');
-    else if (fetches[holder]!.dueBeat <= beats) failFetch(turn, holder, 'late');
+    if (!(holder in view)) failFetch(step, holder, 'lost');
+    else if (fetches[holder]!.dueBeat <= beats) failFetch(step, holder, 'late');
   }
   if (isBeat && beats % allowanceBeats === 0) {
-    turn.set({
+    step.set({
       givenBytes: {},
       failures: Object.fromEntries(Object.entries(failures).filter(([holder]) => holder in view)),
     });
   }
   if (uploads.length === 0) return;
   const living = uploads.filter(({ asker, sent }) => asker in view && (sent?.dueBeat ?? Infinity) > beats);
-  turn.set({
+  step.set({
     uploads: living.map((upload, place) => {
-      if (place >= transfersMax || upload.sent !== null) return upload;
-      turn.send(upload.asker, { kind: 'WeightsGiven', piece: upload.piece });
-      return { ...upload, sent: { at: turn.now, dueBeat: dueBeatOf(turn.state, upload.piece, 0) } };
+      if (place >= concurrentTransfersMax || upload.sent !== null) return upload;
+      step.send(upload.asker, { kind: 'WeightsGiven', piece: upload.piece });
+      return { ...upload, sent: { at: step.mono, dueBeat: dueBeatOf(step.state, upload.piece, 0) } };
     }),
   });
 }

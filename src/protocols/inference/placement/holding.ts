@@ -12,28 +12,28 @@ import { blobsOf, fetchMissing, holdersOf, missingOf } from './fetching.ts';
 import { rateMax } from './messages.ts';
 import { plannedSpan } from './plans.ts';
 import { includes, isSameSpan, layersOf, memoryOf, overlapOf, type Span } from './spans.ts';
-import { beatsOf, type Placement, type ServerTurn } from './state.ts';
+import { beatsOf, type Placement, type ServerStep } from './state.ts';
 import { isDoubted, serversOf } from './view.ts';
 import { settingsProblem, sizeWords, spanWords } from './words.ts';
 
 const measuredTokens = 16;
 
-function begin(turn: ServerTurn, task: string, input: LoadInput | MeasureInput, span: Span | null): void {
-  const key = `placement ${turn.state.tasksBegun}`;
-  turn.set({ task: { key, startedAt: turn.now, span }, tasksBegun: turn.state.tasksBegun + 1 });
-  turn.commands.push({ type: 'compute', task, key, input });
+function begin(step: ServerStep, task: string, input: LoadInput | MeasureInput, span: Span | null): void {
+  const key = `placement ${step.state.tasksBegun}`;
+  step.set({ task: { key, startedAt: step.mono, span }, tasksBegun: step.state.tasksBegun + 1 });
+  step.compute(task, key, input);
 }
 
-function load(turn: ServerTurn, span: Span | null): void {
-  const { manifest, cacheTokens } = turn.state.setup;
-  begin(turn, 'inference/load', { span: spanWeights(manifest, span?.from ?? 0, span?.to ?? 0), cacheTokens }, span);
+function load(step: ServerStep, span: Span | null): void {
+  const { manifest, cacheTokens } = step.state.setup;
+  begin(step, 'inference/load', { span: spanWeights(manifest, span?.from ?? 0, span?.to ?? 0), cacheTokens }, span);
 }
 
-function serve(turn: ServerTurn, span: Span | null): void {
-  if (isSameSpan(span, turn.state.serving)) return;
-  const { costs } = turn.state.setup;
-  turn.set({ serving: span });
-  turn.observe('layers-served', {
+function serve(step: ServerStep, span: Span | null): void {
+  if (isSameSpan(span, step.state.serving)) return;
+  const { costs } = step.state.setup;
+  step.set({ serving: span });
+  step.observe('layers-served', {
     from: span?.from ?? 0,
     to: span?.to ?? 0,
     layers: costs.count,
@@ -41,51 +41,51 @@ function serve(turn: ServerTurn, span: Span | null): void {
   });
 }
 
-function lowerMemory(turn: ServerTurn, bytes: number): void {
-  turn.set({ memoryBytes: Math.min(turn.state.memoryBytes, bytes) });
-  if (memoryOf(turn.state.setup.costs, turn.state.serving) <= turn.state.memoryBytes) return;
-  serve(turn, null);
-  if (turn.state.task === null) load(turn, null);
+function lowerMemory(step: ServerStep, bytes: number): void {
+  step.set({ memoryBytes: Math.min(step.state.memoryBytes, bytes) });
+  if (memoryOf(step.state.setup.costs, step.state.serving) <= step.state.memoryBytes) return;
+  serve(step, null);
+  if (step.state.task === null) load(step, null);
 }
 
-export function readDevice(turn: ServerTurn, reading: DeviceReading): void {
+export function readDevice(step: ServerStep, reading: DeviceReading): void {
   const {
     setup: { options, costs, self, devicePolicy },
     device,
-  } = turn.state;
-  const words = turn.state.reading === null ? settingsProblem(options, costs, self, reading.memoryBytes) : null;
-  if (words !== null) turn.observe('layers-misconfigured', { server: self, words });
-  turn.set({ reading, device: reportAfter(device, reading, devicePolicy) });
-  lowerMemory(turn, reading.memoryBytes ?? Infinity);
+  } = step.state;
+  const words = step.state.reading === null ? settingsProblem(options, costs, self, reading.memoryBytes) : null;
+  if (words !== null) step.observe('layers-misconfigured', { server: self, words });
+  step.set({ reading, device: reportAfter(device, reading, devicePolicy) });
+  lowerMemory(step, reading.memoryBytes ?? Infinity);
 }
 
-export function finishTask(turn: ServerTurn, result: Value): void {
-  const { task, isWarm, flopsPerSecond, memoryBytes, setup } = turn.state;
-  turn.set({ task: null, isWarm: true });
+export function finishTask(step: ServerStep, result: Value): void {
+  const { task, isWarm, flopsPerSecond, memoryBytes, setup } = step.state;
+  step.set({ task: null, isWarm: true });
   if (flopsPerSecond !== null) {
-    if (memoryOf(setup.costs, task!.span) <= memoryBytes) serve(turn, task!.span);
+    if (memoryOf(setup.costs, task!.span) <= memoryBytes) serve(step, task!.span);
   } else if (isWarm) {
-    const rate = (1e6 * (result as MeasureResult).flops) / Math.max(1, turn.now - task!.startedAt);
-    turn.set({ flopsPerSecond: Math.min(rateMax, Math.max(1, Math.round(rate))) });
+    const rate = (1e6 * (result as MeasureResult).flops) / Math.max(1, step.mono - task!.startedAt);
+    step.set({ flopsPerSecond: Math.min(rateMax, Math.max(1, Math.round(rate))) });
   }
 }
 
 /** A server that cannot load a span offers half of that span's memory from then on, so it fails only a few times. */
-export function failTask(turn: ServerTurn, reason: string): void {
+export function failTask(step: ServerStep, reason: string): void {
   const {
     task,
     flopsPerSecond,
     beats,
     setup: { self, costs },
-  } = turn.state;
-  turn.set({ task: null, restsUntil: reason === deviceFailed ? beats + 1 : 0 });
+  } = step.state;
+  step.set({ task: null, restsUntil: reason === deviceFailed ? beats + 1 : 0 });
   if (reason === deviceFailed) return;
   const neededBytes = memoryOf(costs, task!.span);
   const what = flopsPerSecond === null ? 'one block' : `${spanWords(task!.span)} (${sizeWords(neededBytes)})`;
-  turn.set({ flopsPerSecond: flopsPerSecond ?? 1 });
-  lowerMemory(turn, Math.floor(neededBytes / 2));
-  const words = `${self} could not load ${what}: ${reason}. It now offers ${sizeWords(turn.state.memoryBytes)} of memory`;
-  turn.observe('layers-not-loaded', { server: self, words });
+  step.set({ flopsPerSecond: flopsPerSecond ?? 1 });
+  lowerMemory(step, Math.floor(neededBytes / 2));
+  const words = `${self} could not load ${what}: ${reason}. It now offers ${sizeWords(step.state.memoryBytes)} of memory`;
+  step.observe('layers-not-loaded', { server: self, words });
 }
 
 /**
@@ -114,20 +114,20 @@ function mayLeave(state: Placement, kept: Span | null): boolean {
   return (hasHole || hasWaited) && (hasAllWeights || Object.values(view).some(({ offer }) => offer.hasAllWeights));
 }
 
-export function dropSparePieces(turn: ServerTurn): void {
-  const { setup, serving, pieces, plan, task } = turn.state;
+export function dropSparePieces(step: ServerStep): void {
+  const { setup, serving, pieces, plan, task } = step.state;
   if (setup.hasAllWeights) return;
   const kept = [serving, task?.span ?? null, plannedSpan(plan, setup.self)]
-    .flatMap((span) => blobsOf(turn.state, span))
+    .flatMap((span) => blobsOf(step.state, span))
     .filter(({ blob }) => blob in pieces);
-  turn.set({ pieces: Object.fromEntries(kept.map((piece) => [piece.blob, piece])) });
+  step.set({ pieces: Object.fromEntries(kept.map((piece) => [piece.blob, piece])) });
 }
 
 /**
  * Takes the next step towards the planned span. The old span is served until the new one is loaded, if memory holds
  * both.
  */
-export function followPlan(turn: ServerTurn): void {
+export function followPlan(step: ServerStep): void {
   const {
     setup: {
       self,
@@ -140,18 +140,18 @@ export function followPlan(turn: ServerTurn): void {
     memoryBytes,
     beats,
     restsUntil,
-  } = turn.state;
+  } = step.state;
   if (task !== null || beats < restsUntil) return;
-  if (turn.state.flopsPerSecond === null) {
-    return begin(turn, 'inference/measure', { shape, precision, tokens: turn.state.isWarm ? measuredTokens : 1 }, null);
+  if (step.state.flopsPerSecond === null) {
+    return begin(step, 'inference/measure', { shape, precision, tokens: step.state.isWarm ? measuredTokens : 1 }, null);
   }
   const aim = plannedSpan(plan, self);
   if (isSameSpan(aim, serving)) return;
-  const [kept, missing] = [overlapOf(serving, aim), missingOf(turn.state, aim)];
+  const [kept, missing] = [overlapOf(serving, aim), missingOf(step.state, aim)];
   const hasRoom = memoryOf(costs, serving) + memoryOf(costs, aim) - memoryOf(costs, kept) <= memoryBytes;
-  if (hasRoom && missing.length > 0) return fetchMissing(turn, missing);
-  if (missing.some((piece) => holdersOf(turn.state, piece).length === 0) || !mayLeave(turn.state, kept)) return;
+  if (hasRoom && missing.length > 0) return fetchMissing(step, missing);
+  if (missing.some((piece) => holdersOf(step.state, piece).length === 0) || !mayLeave(step.state, kept)) return;
   // Others must hear at once that it leaves, or they might count on it while it loads.
-  serve(turn, kept);
-  load(turn, missing.length === 0 ? aim : kept);
+  serve(step, kept);
+  load(step, missing.length === 0 ? aim : kept);
 }

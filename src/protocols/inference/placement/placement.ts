@@ -14,8 +14,8 @@ import type { LayersAsked, PlacementMessage } from './messages.ts';
 import { promiseOf } from './options.ts';
 import { hasGathered, offerOf, replan, watchProgress } from './planning.ts';
 import type { Span } from './spans.ts';
-import type { Placement, PlacementSetup, ServerTurn } from './state.ts';
-import { addDoubt, Turn, watch, type Stepped, type WatchInput } from './view.ts';
+import type { Placement, PlacementSetup, ServerStep } from './state.ts';
+import { addDoubt, PlacementStep, watch, type Stepped, type WatchInput } from './view.ts';
 
 export type PlacementInput =
   | WatchInput
@@ -67,52 +67,52 @@ export function startPlacement(setup: PlacementSetup): Placement {
 
 export const servedSpan = ({ serving }: Placement): Span | null => serving;
 
-function answer(turn: ServerTurn, from: NodeId, { sentAt, doubts }: LayersAsked): void {
-  const { setup, listeners, beats, offer: own, view } = turn.state;
+function answer(step: ServerStep, from: NodeId, { sentAt, doubts }: LayersAsked): void {
+  const { setup, listeners, beats, offer: own, view } = step.state;
   if (from in listeners || Object.keys(listeners).length < listenersMax)
-    turn.set({ listeners: { ...listeners, [from]: beats } });
-  if (own !== null) turn.send(from, { kind: 'LayersOffered', askedAt: sentAt, offer: own });
+    step.set({ listeners: { ...listeners, [from]: beats } });
+  if (own !== null) step.send(from, { kind: 'LayersOffered', askedAt: sentAt, offer: own });
   for (const { server, incarnation, reason } of doubts) {
     const offer = server === setup.self ? own : view[server]?.offer;
     if (!offer) continue;
     // It is passed on as a doubt about this incarnation, so that a restart ends it.
-    if (reason === 'unreachable') addDoubt(turn, server, offer, 'silent', from);
-    else if (offer.incarnation === incarnation) addDoubt(turn, server, offer, reason, from);
+    if (reason === 'unreachable') addDoubt(step, server, offer, 'silent', from);
+    else if (offer.incarnation === incarnation) addDoubt(step, server, offer, reason, from);
   }
 }
 
 /** The median over its peers. Like the rate of the link, it changes only for a figure that is twice as good. */
-function measureRoundTrip(turn: ServerTurn): void {
-  const trips = Object.values(turn.state.view)
+function measureRoundTrip(step: ServerStep): void {
+  const trips = Object.values(step.state.view)
     .flatMap((sighting) => sighting.roundTripUs ?? [])
     .sort((a, b) => a - b);
   const medianUs = Math.max(1, trips[(trips.length - 1) >> 1] ?? Infinity);
-  if (2 * medianUs < (turn.state.roundTripUs ?? Infinity)) turn.set({ roundTripUs: medianUs });
+  if (2 * medianUs < (step.state.roundTripUs ?? Infinity)) step.set({ roundTripUs: medianUs });
 }
 
-function hear(turn: ServerTurn, from: NodeId, message: PlacementMessage): void {
-  if (message.kind === 'LayersAsked') answer(turn, from, message);
-  else if (message.kind === 'LayersOffered') measureRoundTrip(turn);
-  else if (message.kind === 'WeightsWanted') queueUpload(turn, from, message.sha256);
-  else if (message.kind === 'WeightsGiven') takePiece(turn, from, message.piece);
-  else if (message.kind === 'WeightsTaken') endUpload(turn, from, message.sha256);
-  else if (turn.state.fetches[from]?.sha256 === message.sha256) failFetch(turn, from, 'refused');
+function hear(step: ServerStep, from: NodeId, message: PlacementMessage): void {
+  if (message.kind === 'LayersAsked') answer(step, from, message);
+  else if (message.kind === 'LayersOffered') measureRoundTrip(step);
+  else if (message.kind === 'WeightsWanted') queueUpload(step, from, message.sha256);
+  else if (message.kind === 'WeightsGiven') takePiece(step, from, message.piece);
+  else if (message.kind === 'WeightsTaken') endUpload(step, from, message.sha256);
+  else if (step.state.fetches[from]?.sha256 === message.sha256) failFetch(step, from, 'refused');
 }
 
-function take(turn: ServerTurn, input: PlacementInput): void {
-  const { beats, listeners } = turn.state;
-  if (input.type === 'deviceRead') return readDevice(turn, input.device);
-  if (input.type === 'computed') return finishTask(turn, input.result);
-  if (input.type === 'computeFailed') return failTask(turn, input.reason);
-  watch(turn, input);
-  if (input.type === 'message') hear(turn, input.from, input.message);
+function take(step: ServerStep, input: PlacementInput): void {
+  const { beats, listeners } = step.state;
+  if (input.type === 'deviceRead') return readDevice(step, input.device);
+  if (input.type === 'computed') return finishTask(step, input.result);
+  if (input.type === 'computeFailed') return failTask(step, input.reason);
+  watch(step, input);
+  if (input.type === 'message') hear(step, input.from, input.message);
   if (input.type !== 'beat') return;
-  turn.set({
+  step.set({
     beats: beats + 1,
     listeners: Object.fromEntries(Object.entries(listeners).filter(([, at]) => beats - at < listeningBeats)),
   });
-  easePenalties(turn);
-  watchProgress(turn);
+  easePenalties(step);
+  watchProgress(step);
 }
 
 const offerFields = [
@@ -132,39 +132,39 @@ function hasNewOffer(before: Placement, state: Placement): boolean {
   );
 }
 
-function announce(turn: ServerTurn): void {
+function announce(step: ServerStep): void {
   const {
     setup: { self, servers, clients },
     offer: before,
     listeners,
     view,
-  } = turn.state;
-  const offer = { ...offerOf(turn.state)!, revision: (before?.revision ?? 0) + 1 };
-  turn.set({ offer });
+  } = step.state;
+  const offer = { ...offerOf(step.state)!, revision: (before?.revision ?? 0) + 1 };
+  step.set({ offer });
   const nodes = new Set([
     ...Object.keys(listeners),
     ...Object.keys(view),
     ...(before === null ? [...servers, ...clients] : []),
   ]);
   for (const node of inIdOrder(nodes))
-    if (node !== self) turn.send(node, { kind: 'LayersOffered', askedAt: null, offer });
+    if (node !== self) step.send(node, { kind: 'LayersOffered', askedAt: null, offer });
 }
 
 /** `now` is the input's `mono`. */
 export function stepPlacement(state: Placement, input: PlacementInput, now: Micros): Stepped<Placement> {
   if ('key' in input && input.key !== state.task?.key) return { state, commands: [] };
-  const turn = new Turn(state, now);
-  take(turn, input);
-  tendTransfers(turn, input.type === 'beat');
-  const isDue = noteOffers(turn, state.view) || input.type === 'beat';
-  const own = offerOf(turn.state);
+  const step = new PlacementStep(state, { mono: now });
+  take(step, input);
+  tendTransfers(step, input.type === 'beat');
+  const isDue = noteOffers(step, state.view) || input.type === 'beat';
+  const own = offerOf(step.state);
   if (own !== null) {
-    turn.set({ hasGathered: hasGathered(turn.state) });
-    const hasNews = turn.state.hasGathered !== state.hasGathered || turn.state.doubts !== state.doubts;
-    if (isDue || hasNews || hasNewOffer(state, turn.state)) replan(turn, own);
+    step.set({ hasGathered: hasGathered(step.state) });
+    const hasNews = step.state.hasGathered !== state.hasGathered || step.state.doubts !== state.doubts;
+    if (isDue || hasNews || hasNewOffer(state, step.state)) replan(step, own);
   }
-  followPlan(turn);
-  if (turn.state.plan !== state.plan || turn.state.serving !== state.serving) dropSparePieces(turn);
-  if (hasNewOffer(state, turn.state)) announce(turn);
-  return turn;
+  followPlan(step);
+  if (step.state.plan !== state.plan || step.state.serving !== state.serving) dropSparePieces(step);
+  if (hasNewOffer(state, step.state)) announce(step);
+  return step;
 }

@@ -7,7 +7,7 @@ import type { Offer } from './messages.ts';
 import { pinOf } from './options.ts';
 import { highestPlan, isHeld, nextPlan, plannedSpan, planText, type Member, type RankedPlan } from './plans.ts';
 import { includes, isSameSpan, layersOf, memoryOf } from './spans.ts';
-import { beatsOf, type Placement, type ServerTurn } from './state.ts';
+import { beatsOf, type Placement, type ServerStep } from './state.ts';
 import { addDoubt, askAll, isDoubted } from './view.ts';
 import { shortageWords } from './words.ts';
 
@@ -140,42 +140,42 @@ const searchText = (state: Placement, own: Offer): string =>
     ...membersOf(state, own).map((one) => [memberText(one), one.isMetered, isFlapping(state, one.server)]),
   ].join();
 
-export function replan(turn: ServerTurn, own: Offer): void {
-  const chosen = choosePlan(turn.state, own);
+export function replan(step: ServerStep, own: Offer): void {
+  const chosen = choosePlan(step.state, own);
   if (chosen === null) return;
   const {
     setup: { costs },
     plan: before,
     shortage,
-  } = turn.state;
+  } = step.state;
   const { plan, potential, members } = chosen;
   const text = membersText(members);
-  const epoch = turn.state.epoch + Number(text !== turn.state.members);
-  const isShort = turn.state.hasGathered && potential[0]! < costs.count;
+  const epoch = step.state.epoch + Number(text !== step.state.members);
+  const isShort = step.state.hasGathered && potential[0]! < costs.count;
   const words = isShort
     ? shortageWords(
         costs,
         members.map(({ memoryBytes }) => memoryBytes),
       )
     : null;
-  turn.set({ plan, members: text, epoch, shortage: words, searched: searchText(turn.state, own) });
-  if (planText(plan) !== planText(before)) turn.observe('layers-planned', { epoch, plan: planText(plan), potential });
+  step.set({ plan, members: text, epoch, shortage: words, searched: searchText(step.state, own) });
+  if (planText(plan) !== planText(before)) step.observe('layers-planned', { epoch, plan: planText(plan), potential });
   if (words !== null && words !== shortage)
-    turn.observe('layers-lack-memory', { covered: potential[0]!, layers: costs.count, words });
+    step.observe('layers-lack-memory', { covered: potential[0]!, layers: costs.count, words });
 }
 
 /**
  * Once a beat: notes who does not serve its planned span although the weights can be had, and doubts those that take
  * too long.
  */
-export function watchProgress(turn: ServerTurn): void {
+export function watchProgress(step: ServerStep): void {
   const {
     setup: { self, costs, options },
     view,
     plan,
     beats,
     offer: own,
-  } = turn.state;
+  } = step.state;
   if (own === null) return;
   const servers = inIdOrder([self, ...Object.keys(view)]);
   const offerBy = (server: NodeId): Offer => view[server]?.offer ?? own;
@@ -183,13 +183,13 @@ export function watchProgress(turn: ServerTurn): void {
     servers.some((one) => offerBy(one).hasAllWeights || includes(offerBy(one).serving, layer));
   const late = layersOf({ from: 0, to: costs.count }).every(canBeHad)
     ? servers.filter(
-        (server) => !isFlapping(turn.state, server) && !isSameSpan(offerBy(server).serving, plannedSpan(plan, server)),
+        (server) => !isFlapping(step.state, server) && !isSameSpan(offerBy(server).serving, plannedSpan(plan, server)),
       )
     : [];
-  const lateSince = Object.fromEntries(late.map((server) => [server, turn.state.lateSince[server] ?? beats]));
-  turn.set({ lateSince });
+  const lateSince = Object.fromEntries(late.map((server) => [server, step.state.lateSince[server] ?? beats]));
+  step.set({ lateSince });
   for (const server of late) {
-    const isOverdue = server !== self && beats - lateSince[server]! > beatsOf(turn.state, options.loadWithin);
-    if (isOverdue && addDoubt(turn, server, offerBy(server), 'overdue', self)) askAll(turn);
+    const isOverdue = server !== self && beats - lateSince[server]! > beatsOf(step.state, options.loadWithin);
+    if (isOverdue && addDoubt(step, server, offerBy(server), 'overdue', self)) askAll(step);
   }
 }

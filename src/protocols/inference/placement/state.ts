@@ -7,7 +7,7 @@ import type { DevicePolicy } from '../../device-policy/options.ts';
 import type { DeviceReport } from '../../device-policy/rules.ts';
 import type { Offer, Plan } from './messages.ts';
 import type { Span } from './spans.ts';
-import type { Turn, Watch, WatchSetup } from './view.ts';
+import type { PlacementStep, Watch, WatchSetup } from './view.ts';
 
 export type PlacementSetup = WatchSetup & {
   readonly incarnation: number;
@@ -78,7 +78,7 @@ export type Placement = Watch & {
   readonly givenBytes: Readonly<Record<NodeId, number>>;
 };
 
-export type ServerTurn = Turn<Placement>;
+export type ServerStep = PlacementStep<Placement>;
 
 export const beatsOf = ({ setup }: Placement, durationUs: Micros): number =>
   Math.ceil(durationUs / setup.options.askEvery);

@@ -2,9 +2,9 @@
  * What a client or a server knows of the servers. It asks each for its offer once a period, which also measures the
  * round trip.
  */
-import type { ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { CopyingStep } from '../../../kernel/step.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Manifest } from '../../../ml/transformer/manifest.ts';
 import {
@@ -65,32 +65,9 @@ export type WatchInput =
 
 const silentBeatsMax = 3;
 
-/** One input's work. `state` is replaced, never changed. */
-export class Turn<State extends Watch = Watch> {
-  state: State;
-  readonly now: Micros;
-  readonly commands: PlacementCommand[] = [];
-
-  constructor(state: State, now: Micros) {
-    this.state = state;
-    this.now = now;
-  }
-
-  set(changes: Partial<State>): void {
-    this.state = { ...this.state, ...changes };
-  }
-
-  send(to: NodeId, message: PlacementMessage): void {
-    this.commands.push({ type: 'send', to, message });
-  }
-
-  observe(kind: string, data: ValueMap): void {
-    this.commands.push({ type: 'record', kind, data });
-  }
-
-  reject(reason: string, from: NodeId): void {
-    this.commands.push({ type: 'reject', reason, data: { from } });
-  }
+/** Placement compares the states before and after an input, reads no clock but `mono`, and saves nothing. */
+export class PlacementStep<State extends Watch = Watch> extends CopyingStep<State, PlacementMessage> {
+  declare readonly commands: PlacementCommand[];
 }
 
 export const without = <Item>(map: Readonly<Record<string, Item>>, key: string): Record<string, Item> =>
@@ -101,22 +78,22 @@ export const serversOf = (view: View): NodeId[] => inIdOrder(Object.keys(view));
 export const isDoubted = ({ doubts }: Watch, server: NodeId, { incarnation }: Offer): boolean =>
   doubts.some((one) => one.server === server && one.incarnation === incarnation);
 
-function ask(turn: Turn, server: NodeId): void {
-  turn.send(server, { kind: 'LayersAsked', sentAt: turn.now, doubts: turn.state.doubts });
+function ask(step: PlacementStep, server: NodeId): void {
+  step.send(server, { kind: 'LayersAsked', sentAt: step.mono, doubts: step.state.doubts });
 }
 
-export function askAll(turn: Turn): void {
-  const { setup, view } = turn.state;
+export function askAll(step: PlacementStep): void {
+  const { setup, view } = step.state;
   for (const server of inIdOrder(new Set([...setup.servers, ...Object.keys(view)])))
-    if (server !== setup.self) ask(turn, server);
+    if (server !== setup.self) ask(step, server);
 }
 
 /** Notes a doubt about the server that made `offer`, and returns whether it is new. */
-export function addDoubt(turn: Turn, server: NodeId, offer: Offer, reason: DoubtReason, by: NodeId): boolean {
-  if (isDoubted(turn.state, server, offer)) return false;
-  const others = turn.state.doubts.filter((one) => one.server !== server).slice(1 - serversMax);
-  turn.set({ doubts: [...others, { server, incarnation: offer.incarnation, reason }] });
-  turn.observe('layers-doubted', { server, reason, by, words: doubtWords(server, offer, reason, by) });
+export function addDoubt(step: PlacementStep, server: NodeId, offer: Offer, reason: DoubtReason, by: NodeId): boolean {
+  if (isDoubted(step.state, server, offer)) return false;
+  const others = step.state.doubts.filter((one) => one.server !== server).slice(1 - serversMax);
+  step.set({ doubts: [...others, { server, incarnation: offer.incarnation, reason }] });
+  step.observe('layers-doubted', { server, reason, by, words: doubtWords(server, offer, reason, by) });
   return true;
 }
 
@@ -133,52 +110,52 @@ function refusalOf({ setup: { manifest, costs, self }, view }: Watch, from: Node
 
 const isOffered = ({ serving }: Offer, span: Span): boolean => isSameSpan(overlapOf(serving, span), span);
 
-function hearOffer(turn: Turn, from: NodeId, { offer, askedAt }: LayersOffered): void {
-  const refusal = refusalOf(turn.state, from, offer);
-  if (refusal !== null) return turn.reject(refusal, from);
-  const before = turn.state.view[from];
+function hearOffer(step: PlacementStep, from: NodeId, { offer, askedAt }: LayersOffered): void {
+  const refusal = refusalOf(step.state, from, offer);
+  if (refusal !== null) return step.reject(refusal, from);
+  const before = step.state.view[from];
   let roundTripUs = before?.roundTripUs ?? null;
-  if (askedAt !== null && askedAt <= turn.now) {
+  if (askedAt !== null && askedAt <= step.mono) {
     // A slow answer may have waited for a connection or behind weights, so only a fast one counts in full.
-    const sampleUs = Math.min(roundTripUsMax, turn.now - askedAt);
+    const sampleUs = Math.min(roundTripUsMax, step.mono - askedAt);
     roundTripUs = Math.round(Math.min(sampleUs, (3 * (roundTripUs ?? sampleUs) + sampleUs) / 4));
   }
   const isKnown = before?.offer.incarnation === offer.incarnation && before.offer.revision === offer.revision;
   const denial = before?.denial !== undefined && isOffered(offer, before.denial.span) ? { denial: before.denial } : {};
-  turn.set({
+  step.set({
     view: {
-      ...turn.state.view,
+      ...step.state.view,
       [from]: { offer: isKnown ? before.offer : offer, roundTripUs, silentBeats: 0, ...denial },
     },
   });
   // The offer of a server that has just moved may come a little after its denial.
-  const isDenied = denial.denial !== undefined && turn.now - denial.denial.at > turn.state.setup.options.askEvery / 2;
-  if (isDenied && addDoubt(turn, from, offer, 'refuses', turn.state.setup.self)) askAll(turn);
-  if (before === undefined && roundTripUs === null) ask(turn, from);
+  const isDenied = denial.denial !== undefined && step.mono - denial.denial.at > step.state.setup.options.askEvery / 2;
+  if (isDenied && addDoubt(step, from, offer, 'refuses', step.state.setup.self)) askAll(step);
+  if (before === undefined && roundTripUs === null) ask(step, from);
 }
 
-function lose(turn: Turn, server: NodeId): void {
-  if (!(server in turn.state.view)) return;
-  turn.set({ view: without(turn.state.view, server) });
-  turn.observe('layer-server-lost', { server });
+function lose(step: PlacementStep, server: NodeId): void {
+  if (!(server in step.state.view)) return;
+  step.set({ view: without(step.state.view, server) });
+  step.observe('layer-server-lost', { server });
 }
 
 /** The part of an input that clients and servers share. */
-export function watch(turn: Turn, input: WatchInput): void {
-  const { setup, view } = turn.state;
+export function watch(step: PlacementStep, input: WatchInput): void {
+  const { setup, view } = step.state;
   if (input.type === 'beat') {
     const aged = Object.entries(view).map(
       ([server, one]) => [server, { ...one, silentBeats: one.silentBeats + 1 }] as const,
     );
-    turn.set({ view: Object.fromEntries(aged), beatAt: turn.now + setup.options.askEvery });
-    askAll(turn);
-    for (const server of serversOf(view)) if (view[server]!.silentBeats >= silentBeatsMax) lose(turn, server);
+    step.set({ view: Object.fromEntries(aged), beatAt: step.mono + setup.options.askEvery });
+    askAll(step);
+    for (const server of serversOf(view)) if (view[server]!.silentBeats >= silentBeatsMax) lose(step, server);
   } else if (input.type === 'message') {
-    if (input.message.kind === 'LayersOffered') hearOffer(turn, input.from, input.message);
+    if (input.message.kind === 'LayersOffered') hearOffer(step, input.from, input.message);
   } else if (input.type === 'linkDown') {
-    lose(turn, input.peer);
+    lose(step, input.peer);
   } else if (setup.servers.includes(input.peer) && !(input.peer in view)) {
-    ask(turn, input.peer);
+    ask(step, input.peer);
   }
 }
 
@@ -187,39 +164,39 @@ export const startWatch = (setup: WatchSetup): Watch => ({ setup, view: {}, doub
 /** By then the servers have planned without one that is dead. */
 const missedBeatsMax = 2 * silentBeatsMax;
 
-function reportMissed(turn: Turn): void {
-  const { setup, view, missedBeats: before } = turn.state;
+function reportMissed(step: PlacementStep): void {
+  const { setup, view, missedBeats: before } = step.state;
   const missed = missedServers(
     setup.servers,
     new Map(Object.entries(view).map(([server, { offer }]) => [server, offer])),
   );
   if (missed.length === 0 && before === undefined) return;
   const missedBeats = Object.fromEntries(missed.map((server) => [server, (before?.[server] ?? 0) + 1]));
-  turn.set({ missedBeats });
+  step.set({ missedBeats });
   const doubts = missed
     .filter((server) => missedBeats[server]! % missedBeatsMax === 0)
     .map((server): Doubt => ({ server, incarnation: 0, reason: 'unreachable' }));
   if (doubts.length === 0) return;
   // These doubts have a frame of their own, because a server of an older release rejects it.
-  for (const server of serversOf(view)) turn.send(server, { kind: 'LayersAsked', sentAt: turn.now, doubts });
+  for (const server of serversOf(view)) step.send(server, { kind: 'LayersAsked', sentAt: step.mono, doubts });
 }
 
 /** A client's step. `now` is the input's `mono`. */
 export function stepWatch(state: Watch, input: WatchInput, now: Micros): Stepped<Watch> {
-  const turn = new Turn(state, now);
-  watch(turn, input);
-  if (input.type === 'beat') reportMissed(turn);
-  return turn;
+  const step = new PlacementStep(state, { mono: now });
+  watch(step, input);
+  if (input.type === 'beat') reportMissed(step);
+  return step;
 }
 
 /**
  * A client tells the servers that one of them does not serve what it announces. They then cover its layers with others.
  */
 export function doubt(state: Watch, server: NodeId, reason: DoubtReason, now: Micros): Stepped<Watch> {
-  const turn = new Turn(state, now);
+  const step = new PlacementStep(state, { mono: now });
   const offer = state.view[server]?.offer;
-  if (offer !== undefined && addDoubt(turn, server, offer, reason, state.setup.self)) askAll(turn);
-  return turn;
+  if (offer !== undefined && addDoubt(step, server, offer, reason, state.setup.self)) askAll(step);
+  return step;
 }
 
 /** A server says that it does not hold a span. It is doubted if it goes on to offer that span. */

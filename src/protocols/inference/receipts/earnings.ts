@@ -19,7 +19,7 @@ import {
   type Receipt,
   type Work,
 } from './receipt.ts';
-import { lostAfter, recordsUnder, type Terms, type Turn } from './turn.ts';
+import { lostAfter, recordsUnder, type Terms, type ReceiptsStep } from './step.ts';
 
 export const debtorsMax = 1_024;
 /** Of one client. Older steps are written off. */
@@ -58,7 +58,7 @@ export type Earnings = {
   readonly forgivenAt: Micros;
 };
 
-export type ServerTurn = Turn<Earnings>;
+export type ServerStep = ReceiptsStep<Earnings>;
 /** What the vault is asked about. */
 export type ServerQuestion = {
   readonly client: NodeId;
@@ -79,12 +79,12 @@ export const firstEarnings = (terms: Terms): Earnings => ({
   forgivenAt: 0,
 });
 
-export function restoreEarnings(turn: ServerTurn, records: ValueMap): void {
+export function restoreEarnings(step: ServerStep, records: ValueMap): void {
   const held = bySerial(
     recordsUnder<Stored>(records, heldPrefix).map(([, stored]) => ({ ...stored, since: 0, isSaved: true })),
   );
-  const totals = (records[totalsRecord] as Totals | undefined) ?? turn.state.totals;
-  turn.set({ held, totals, serial: Math.max(totals.forgotten, held.at(-1)?.receipt.serial ?? 0) });
+  const totals = (records[totalsRecord] as Totals | undefined) ?? step.state.totals;
+  step.set({ held, totals, serial: Math.max(totals.forgotten, held.at(-1)?.receipt.serial ?? 0) });
 }
 
 const debtOf = ({ debts }: Earnings, client: NodeId): Debt => debts[client] ?? noDebt;
@@ -94,9 +94,9 @@ export const isUnsettled = ({ payer, settled, receipt }: Held): boolean => payer
 const unsettledOf = ({ held }: Earnings, client: NodeId): Held[] =>
   held.filter((one) => one.receipt.client === client && isUnsettled(one));
 
-function setDebt(turn: ServerTurn, client: NodeId, debt: Debt): void {
-  const { [client]: _, ...others } = turn.state.debts;
-  turn.set({ debts: debt.steps.length === 0 && debt.lost === 0 ? others : { ...others, [client]: debt } });
+function setDebt(step: ServerStep, client: NodeId, debt: Debt): void {
+  const { [client]: _, ...others } = step.state.debts;
+  step.set({ debts: debt.steps.length === 0 && debt.lost === 0 ? others : { ...others, [client]: debt } });
 }
 
 /** Positions that the client has not countersigned, or that the ledger has not paid. */
@@ -115,17 +115,17 @@ export function hasCredit(earnings: Earnings, client: NodeId): boolean {
 }
 
 /** Whether the server takes another step of the client. */
-export function admit(turn: ServerTurn, client: NodeId): boolean {
-  if (hasCredit(turn.state, client)) return true;
-  turn.observe('credit-refused', { client, unpaid: unpaidPositions(turn.state, client) });
+export function admit(step: ServerStep, client: NodeId): boolean {
+  if (hasCredit(step.state, client)) return true;
+  step.observe('credit-refused', { client, unpaid: unpaidPositions(step.state, client) });
   return false;
 }
 
 /** Notes a step that the server has answered. */
-export function charge(turn: ServerTurn, client: NodeId, work: Work): void {
-  const { steps, lost } = debtOf(turn.state, client);
-  const all = [...steps, { ...work, at: turn.now, offer: null }];
-  setDebt(turn, client, { lost: lost + positionsIn(all.splice(0, all.length - stepsOwedMax)), steps: all });
+export function charge(step: ServerStep, client: NodeId, work: Work): void {
+  const { steps, lost } = debtOf(step.state, client);
+  const all = [...steps, { ...work, at: step.mono, offer: null }];
+  setDebt(step, client, { lost: lost + positionsIn(all.splice(0, all.length - stepsOwedMax)), steps: all });
 }
 
 /**
@@ -133,7 +133,7 @@ export function charge(turn: ServerTurn, client: NodeId, work: Work): void {
  * behind.
  */
 function baseOf(
-  turn: ServerTurn,
+  step: ServerStep,
   client: NodeId,
   wanted: ReceiptWanted,
   offered: number | undefined,
@@ -142,7 +142,7 @@ function baseOf(
   const {
     state,
     terms: { self: server, model },
-  } = turn;
+  } = step;
   const last = wanted.after === null ? undefined : heldOf(state, wanted.after.serial)?.receipt;
   if (last?.client === client && isSameShare(last, wanted) && last.units === wanted.after?.units) {
     const later = state.held.filter(({ receipt }) => receipt.client === client && receipt.serial > last.serial);
@@ -152,46 +152,46 @@ function baseOf(
     return emptyReceipt({ client, server }, wanted, model, offered);
   // The wall clock keeps the numbers rising where the disk has lost the last one. No payment is repeated if it is
   // wrong.
-  turn.set({ serial: Math.max(state.serial + 1, Math.floor(at)) });
-  return emptyReceipt({ client, server }, wanted, model, turn.state.serial);
+  step.set({ serial: Math.max(state.serial + 1, Math.floor(at)) });
+  return emptyReceipt({ client, server }, wanted, model, step.state.serial);
 }
 
 /** `at` is the wall clock. */
-export function offerReceipt(turn: ServerTurn, client: NodeId, wanted: ReceiptWanted, at: Micros): void {
-  const [{ steps, lost }, { ask }] = [debtOf(turn.state, client), wanted];
+export function offerReceipt(step: ServerStep, client: NodeId, wanted: ReceiptWanted, at: Micros): void {
+  const [{ steps, lost }, { ask }] = [debtOf(step.state, client), wanted];
   const { named } = splitByNames(
-    steps.filter((step) => isSameShare(step, wanted)),
+    steps.filter((owed) => isSameShare(owed, wanted)),
     wanted.steps,
   );
   if (named.length === 0) {
-    turn.reject('unknownWork', client);
-    return turn.send(client, { kind: 'WorkUnknown', ask });
+    step.reject('unknownWork', client);
+    return step.send(client, { kind: 'WorkUnknown', ask });
   }
   // A repeated question gets the same receipt.
-  const receipt = extended(baseOf(turn, client, wanted, named[0]!.offer?.serial, at), named, turn.terms.price);
+  const receipt = extended(baseOf(step, client, wanted, named[0]!.offer?.serial, at), named, step.terms.price);
   const [offer, covered] = [{ serial: receipt.serial, digest: digestOf(receipt) }, new Set(named)];
-  setDebt(turn, client, { lost, steps: steps.map((step) => (covered.has(step) ? { ...step, offer } : step)) });
+  setDebt(step, client, { lost, steps: steps.map((owed) => (covered.has(owed) ? { ...owed, offer } : owed)) });
   const question: ServerQuestion = {
     client,
     message: { kind: 'ReceiptSigned', ask, steps: named.map(nameOf), receipt },
   };
-  turn.askVault(question, signReceipt.call(turn.signable(receipt)));
+  step.askVault(question, signReceipt.call(step.signable(receipt)));
 }
 
-function store(turn: ServerTurn, held: Held): void {
+function store(step: ServerStep, held: Held): void {
   const { since: _, isSaved: __, ...stored } = held;
   const { serial, units } = held.receipt;
-  turn.set({ held: bySerial([...turn.state.held.filter(({ receipt }) => receipt.serial !== serial), held]) });
-  turn.save(`${heldPrefix}${serial}`, stored, held.isSaved ? '' : `${units}`);
+  step.set({ held: bySerial([...step.state.held.filter(({ receipt }) => receipt.serial !== serial), held]) });
+  step.save(`${heldPrefix}${serial}`, stored, held.isSaved ? '' : `${units}`);
 }
 
-function setTotals(turn: ServerTurn, changes: Partial<Totals>): void {
-  turn.set({ totals: { ...turn.state.totals, ...changes } });
-  turn.save(totalsRecord, turn.state.totals);
+function setTotals(step: ServerStep, changes: Partial<Totals>): void {
+  step.set({ totals: { ...step.state.totals, ...changes } });
+  step.save(totalsRecord, step.state.totals);
 }
 
-const confirmKept = (turn: ServerTurn, { client, serial, units }: Receipt): void =>
-  turn.send(client, { kind: 'ReceiptKept', serial, units });
+const confirmKept = (step: ServerStep, { client, serial, units }: Receipt): void =>
+  step.send(client, { kind: 'ReceiptKept', serial, units });
 
 function refusalOf(earnings: Earnings, client: NodeId, receipt: Receipt): string | undefined {
   if (receipt.client !== client) return 'otherClient';
@@ -204,66 +204,66 @@ function refusalOf(earnings: Earnings, client: NodeId, receipt: Receipt): string
   return isOffered || receipt.serial > earnings.totals.forgotten ? undefined : 'replayedReceipt';
 }
 
-export function takeCountersigned(turn: ServerTurn, client: NodeId, message: ReceiptCountersigned): void {
+export function takeCountersigned(step: ServerStep, client: NodeId, message: ReceiptCountersigned): void {
   const { receipt, signature, countersignature } = message;
-  const held = heldOf(turn.state, receipt.serial);
+  const held = heldOf(step.state, receipt.serial);
   if (held?.receipt.client === client && digestOf(held.receipt) === digestOf(receipt)) {
-    return held.isSaved ? confirmKept(turn, receipt) : store(turn, held);
+    return held.isSaved ? confirmKept(step, receipt) : store(step, held);
   }
-  const refusal = refusalOf(turn.state, client, receipt);
-  if (refusal !== undefined) return turn.reject(refusal, client);
+  const refusal = refusalOf(step.state, client, receipt);
+  if (refusal !== undefined) return step.reject(refusal, client);
   const question: ServerQuestion = { client, message };
-  turn.askVault(question, checkReceipt.call({ ...turn.signable(receipt), signature, countersignature }));
+  step.askVault(question, checkReceipt.call({ ...step.signable(receipt), signature, countersignature }));
 }
 
-function forgetOldest(turn: ServerTurn): void {
-  const { held, bounced, totals } = turn.state;
+function forgetOldest(step: ServerStep): void {
+  const { held, bounced, totals } = step.state;
   const oldest =
     held.find((one) => !isUnsettled(one)) ?? held.find(({ receipt }) => bounced.includes(receipt.client)) ?? held[0]!;
   const { serial, client } = oldest.receipt;
-  const [before, debt] = [unpaidPositions(turn.state, client), debtOf(turn.state, client)];
-  turn.set({
+  const [before, debt] = [unpaidPositions(step.state, client), debtOf(step.state, client)];
+  step.set({
     held: held.filter((one) => one !== oldest),
     totals: { ...totals, forgotten: Math.max(totals.forgotten, serial) },
   });
-  setDebt(turn, client, { ...debt, lost: debt.lost + before - unpaidPositions(turn.state, client) });
-  turn.save(`${heldPrefix}${serial}`, null);
+  setDebt(step, client, { ...debt, lost: debt.lost + before - unpaidPositions(step.state, client) });
+  step.save(`${heldPrefix}${serial}`, null);
 }
 
 function hold(
-  turn: ServerTurn,
+  step: ServerStep,
   { receipt, signature, countersignature }: ReceiptCountersigned,
   payer: string | null,
 ): void {
   const { client, serial, units } = receipt;
-  const [before, digest, debt] = [heldOf(turn.state, serial), digestOf(receipt), debtOf(turn.state, client)];
+  const [before, digest, debt] = [heldOf(step.state, serial), digestOf(receipt), debtOf(step.state, client)];
   // Another offer for this serial number does not include this one's steps, so it cannot pay for its own on top of
   // them.
   const steps = debt.steps
     .filter(({ offer }) => offer?.digest !== digest)
-    .map((step) => (step.offer?.serial === serial ? { ...step, offer: null } : step));
-  setDebt(turn, client, { steps, lost: lostAfter(debt.lost, positionsIn(debt.steps) - positionsIn(steps)) });
-  if (before === undefined && turn.state.held.length >= receiptsHeldMax) forgetOldest(turn);
-  const since = before !== undefined && isUnsettled(before) ? before.since : turn.now;
-  store(turn, { receipt, signature, countersignature, payer, settled: before?.settled ?? 0, since, isSaved: false });
-  turn.set({ serial: Math.max(turn.state.serial, serial) });
-  setTotals(turn, { units: turn.state.totals.units + units - (before?.receipt.units ?? 0) });
+    .map((owed) => (owed.offer?.serial === serial ? { ...owed, offer: null } : owed));
+  setDebt(step, client, { steps, lost: lostAfter(debt.lost, positionsIn(debt.steps) - positionsIn(steps)) });
+  if (before === undefined && step.state.held.length >= receiptsHeldMax) forgetOldest(step);
+  const since = before !== undefined && isUnsettled(before) ? before.since : step.mono;
+  store(step, { receipt, signature, countersignature, payer, settled: before?.settled ?? 0, since, isSaved: false });
+  step.set({ serial: Math.max(step.state.serial, serial) });
+  setTotals(step, { units: step.state.totals.units + units - (before?.receipt.units ?? 0) });
 }
 
-export function serverAnswered(turn: ServerTurn, { client, message }: ServerQuestion, result: Value): void {
-  if (message.kind === 'ReceiptCountersigned') return hold(turn, message, result as string | null);
+export function serverAnswered(step: ServerStep, { client, message }: ServerQuestion, result: Value): void {
+  if (message.kind === 'ReceiptCountersigned') return hold(step, message, result as string | null);
   const { serial, units } = message.receipt;
-  turn.observe('receipt-signed', { client, serial, units });
-  turn.send(client, { ...message, signature: result as Uint8Array });
+  step.observe('receipt-signed', { client, serial, units });
+  step.send(client, { ...message, signature: result as Uint8Array });
 }
 
-export function receiptSaved(turn: ServerTurn, key: string, ticket: string): void {
-  const saved = turn.state.held.find(
+export function receiptSaved(step: ServerStep, key: string, ticket: string): void {
+  const saved = step.state.held.find(
     ({ receipt }) => key === `${heldPrefix}${receipt.serial}` && ticket === `${receipt.units}`,
   );
   if (saved === undefined) return;
-  turn.set({ held: turn.state.held.map((one) => (one === saved ? { ...one, isSaved: true } : one)) });
-  confirmKept(turn, saved.receipt);
+  step.set({ held: step.state.held.map((one) => (one === saved ? { ...one, isSaved: true } : one)) });
+  confirmKept(step, saved.receipt);
 }
 
 /**
@@ -295,39 +295,39 @@ export function nextToSettle(
  * The ledger will never pay up to `amount`. The client still owes those positions, or it could gain by countersigning
  * too late.
  */
-function writeOff(turn: ServerTurn, held: Held, amount: number): void {
+function writeOff(step: ServerStep, held: Held, amount: number): void {
   const { client } = held.receipt;
-  const [before, debt] = [unpaidPositions(turn.state, client), debtOf(turn.state, client)];
-  store(turn, { ...held, settled: amount, since: turn.now });
-  setDebt(turn, client, { ...debt, lost: debt.lost + before - unpaidPositions(turn.state, client) });
+  const [before, debt] = [unpaidPositions(step.state, client), debtOf(step.state, client)];
+  store(step, { ...held, settled: amount, since: step.mono });
+  setDebt(step, client, { ...debt, lost: debt.lost + before - unpaidPositions(step.state, client) });
 }
 
 /**
  * Gives up the receipts that have not grown to be worth the fee, so that they do not use up a client's credit for ever.
  */
-export function writeOffSmall(turn: ServerTurn, isWorthFee: (amount: number) => boolean): void {
-  for (const held of turn.state.held) {
+export function writeOffSmall(step: ServerStep, isWorthFee: (amount: number) => boolean): void {
+  for (const held of step.state.held) {
     const {
       receipt: { client, serial, amount },
       since,
       settled,
     } = held;
-    if (!isUnsettled(held) || turn.now < since + stepAgeMax || isWorthFee(amount - settled)) continue;
-    turn.observe('receipt-bounced', { client, serial, amount: amount - settled, reason: 'belowFee' });
-    writeOff(turn, held, amount);
+    if (!isUnsettled(held) || step.mono < since + stepAgeMax || isWorthFee(amount - settled)) continue;
+    step.observe('receipt-bounced', { client, serial, amount: amount - settled, reason: 'belowFee' });
+    writeOff(step, held, amount);
   }
 }
 
 /** `reason` is why the ledger refused the receipt; null if it paid. Either may be told twice. */
-export function settlementEnded(turn: ServerTurn, { client, serial, amount }: Receipt, reason: string | null): void {
-  const [held, { bounced, totals }] = [heldOf(turn.state, serial), turn.state];
+export function settlementEnded(step: ServerStep, { client, serial, amount }: Receipt, reason: string | null): void {
+  const [held, { bounced, totals }] = [heldOf(step.state, serial), step.state];
   if (held === undefined || held.settled >= amount) return;
   const isPaid = reason === null || reason === 'alreadySettled';
-  if (!isPaid) turn.observe('receipt-bounced', { client, serial, amount: amount - held.settled, reason });
-  if (reason === 'receiptExpired') return writeOff(turn, held, amount);
-  if (!isPaid) return turn.set({ bounced: [...bounced.filter((one) => one !== client), client] });
-  store(turn, { ...held, settled: amount, since: turn.now });
-  setTotals(turn, { paid: totals.paid + amount - held.settled });
+  if (!isPaid) step.observe('receipt-bounced', { client, serial, amount: amount - held.settled, reason });
+  if (reason === 'receiptExpired') return writeOff(step, held, amount);
+  if (!isPaid) return step.set({ bounced: [...bounced.filter((one) => one !== client), client] });
+  store(step, { ...held, settled: amount, since: step.mono });
+  setTotals(step, { paid: totals.paid + amount - held.settled });
 }
 
 export const earningsDueAt = ({ debts, forgivenAt, terms }: Earnings): Micros =>
@@ -336,13 +336,13 @@ export const earningsDueAt = ({ debts, forgivenAt, terms }: Earnings): Micros =>
     forgivenAt + terms.forgiveAfter,
   );
 
-export function tickEarnings(turn: ServerTurn): void {
-  const [{ debts, forgivenAt, terms }, now] = [turn.state, turn.now];
+export function tickEarnings(step: ServerStep): void {
+  const [{ debts, forgivenAt, terms }, now] = [step.state, step.mono];
   const isForgiving = now >= forgivenAt + terms.forgiveAfter;
-  if (isForgiving) turn.set({ forgivenAt: now, bounced: [] });
+  if (isForgiving) step.set({ forgivenAt: now, bounced: [] });
   for (const [client, { steps, lost }] of Object.entries(debts)) {
     const stale = steps.filter(({ at }) => now >= at + stepAgeMax);
     if (!isForgiving && stale.length === 0) continue;
-    setDebt(turn, client, { steps: steps.slice(stale.length), lost: (isForgiving ? 0 : lost) + positionsIn(stale) });
+    setDebt(step, client, { steps: steps.slice(stale.length), lost: (isForgiving ? 0 : lost) + positionsIn(stale) });
   }
 }

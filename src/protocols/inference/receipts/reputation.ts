@@ -4,7 +4,7 @@
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { compareText, type NodeId } from '../../../kernel/ids.ts';
-import { recordsUnder, type Terms, type Turn } from './turn.ts';
+import { recordsUnder, type Terms, type ReceiptsStep } from './step.ts';
 
 export const scoreMax = 1_000;
 export const reputationsMax = 1_024;
@@ -34,33 +34,33 @@ export const reputationOf = ({ reputations }: WithReputations, server: NodeId): 
 /** A route takes the best server for up to a tenth faster than a stranger, and the worst for four times slower. */
 export const costFactorOfScore = (score: number): number => 1 - ((score < 0 ? 3 : 0.1) * score) / scoreMax;
 
-export function forgetServer<State extends WithReputations>(turn: Turn<State>, server: NodeId): void {
-  const { [server]: _, ...reputations } = turn.state.reputations;
-  turn.state = { ...turn.state, reputations };
-  turn.save(`${prefix}${server}`, null);
+export function forgetServer<State extends WithReputations>(step: ReceiptsStep<State>, server: NodeId): void {
+  const { [server]: _, ...reputations } = step.state.reputations;
+  step.state = { ...step.state, reputations };
+  step.save(`${prefix}${server}`, null);
 }
 
 /** A full table forgets the server of which it knows least, and a convicted one last. */
-function makeRoom<State extends WithReputations>(turn: Turn<State>): void {
+function makeRoom<State extends WithReputations>(step: ReceiptsStep<State>): void {
   const weightOf = ({ score, isConvicted }: Reputation): number => (isConvicted ? 2 * scoreMax : Math.abs(score));
-  const all = Object.entries(turn.state.reputations);
+  const all = Object.entries(step.state.reputations);
   if (all.length < reputationsMax) return;
   forgetServer(
-    turn,
+    step,
     all.sort(([a, first], [b, second]) => weightOf(first) - weightOf(second) || compareText(a, b))[0]![0],
   );
 }
 
 export function rate<State extends WithReputations>(
-  turn: Turn<State>,
+  step: ReceiptsStep<State>,
   server: NodeId,
   gain: number,
   changes: Partial<Reputation>,
 ): void {
-  if (turn.state.reputations[server] === undefined) makeRoom(turn);
-  const changed = { ...reputationOf(turn.state, server), ...changes };
+  if (step.state.reputations[server] === undefined) makeRoom(step);
+  const changed = { ...reputationOf(step.state, server), ...changes };
   const score = changed.isConvicted ? -scoreMax : Math.max(-scoreMax, Math.min(scoreMax, changed.score + gain));
-  turn.state = { ...turn.state, reputations: { ...turn.state.reputations, [server]: { ...changed, score } } };
-  turn.save(`${prefix}${server}`, { ...changed, score });
-  turn.observe('server-rated', { server, score });
+  step.state = { ...step.state, reputations: { ...step.state.reputations, [server]: { ...changed, score } } };
+  step.save(`${prefix}${server}`, { ...changed, score });
+  step.observe('server-rated', { server, score });
 }

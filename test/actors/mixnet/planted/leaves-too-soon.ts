@@ -4,9 +4,8 @@ import { mixSteps, mixWith } from '../../../../src/actors/mixnet/mix.ts';
 export const mix = mixWith({
   ...mixSteps,
   written(step, event) {
-    const { context } = step;
-    context.saving = [...context.saving, ...context.unsaved];
-    context.unsaved = [];
+    const { saving, unsaved } = step.state;
+    step.set({ saving: [...saving, ...unsaved], unsaved: [] });
     mixSteps.written(step, event);
   },
 });

@@ -6,10 +6,10 @@ import { keepKeys } from '../../../../src/protocols/mixnet/tag-log.ts';
 export const mix = mixWith({
   ...mixSteps,
   answered(step, event) {
-    const { context } = step;
-    const before = context.own;
+    const { state } = step;
+    const before = state.own;
     mixSteps.answered(step, event);
-    const current = context.own.filter((key) => key.epoch >= context.epoch);
-    if (context.own !== before) context.tags = keepKeys(context.tags, current.map(keyName)).log;
+    const current = state.own.filter((key) => key.epoch >= state.epoch);
+    if (state.own !== before) step.set({ tags: keepKeys(state.tags, current.map(keyName)).log });
   },
 });

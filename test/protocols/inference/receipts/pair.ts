@@ -19,7 +19,7 @@ import * as dues from '../../../../src/protocols/inference/receipts/dues.ts';
 import * as earnings from '../../../../src/protocols/inference/receipts/earnings.ts';
 import { receiptMessages, type ReceiptMessage } from '../../../../src/protocols/inference/receipts/messages.ts';
 import { digestOf, type Work } from '../../../../src/protocols/inference/receipts/receipt.ts';
-import { Turn, type Terms } from '../../../../src/protocols/inference/receipts/turn.ts';
+import { ReceiptsStep, type Terms } from '../../../../src/protocols/inference/receipts/step.ts';
 import { observed } from '../../../support/observations.ts';
 import { configOf } from '../../chain/ledger/test-chain.ts';
 
@@ -100,21 +100,21 @@ export class Pair {
     return this.observations.filter((one) => one.kind === kind).map(({ data }) => data);
   }
 
-  onClient(take: (turn: dues.ClientTurn) => void): void {
-    const turn = new Turn(this.dues, this.now);
-    take(turn);
-    this.dues = turn.state;
-    this.#carryOut(client, turn.commands);
+  onClient(take: (step: dues.ClientStep) => void): void {
+    const step = new ReceiptsStep(this.dues, { mono: this.now });
+    take(step);
+    this.dues = step.state;
+    this.#carryOut(client, step.commands);
   }
 
-  onServer(take: (turn: earnings.ServerTurn) => void): void {
-    const turn = new Turn(this.earnings, this.now);
-    take(turn);
-    this.earnings = turn.state;
-    this.#carryOut(server, turn.commands);
+  onServer(take: (step: earnings.ServerStep) => void): void {
+    const step = new ReceiptsStep(this.earnings, { mono: this.now });
+    take(step);
+    this.earnings = step.state;
+    this.#carryOut(server, step.commands);
   }
 
-  #carryOut(node: string, commands: dues.ClientTurn['commands']): void {
+  #carryOut(node: string, commands: dues.ClientStep['commands']): void {
     for (const command of commands) {
       if (command.type === 'send') this.wire.push(command.message as ReceiptMessage);
       if (command.type === 'record') this.observe(node, command.kind, command.data);
@@ -122,55 +122,55 @@ export class Pair {
       if (command.type === 'save' && !this.isDiskFull) {
         if (command.value === null) delete this.disks[node]![command.key];
         else this.disks[node]![command.key] = command.value;
-        if (node === server) this.onServer((turn) => earnings.receiptSaved(turn, command.key, command.ticket));
+        if (node === server) this.onServer((step) => earnings.receiptSaved(step, command.key, command.ticket));
       }
       if (command.type !== 'vault') continue;
       const [event, question] = [this.#vaults[node]!.run(command), (command.ticket as never[])[1]!];
       if (event.type === 'vaultRefused' && node === server) this.rejected.push(event.reason);
-      else if (event.type === 'vaultRefused') this.onClient((turn) => dues.refuseReceipt(turn, question, event.reason));
-      else if (node === server) this.onServer((turn) => earnings.serverAnswered(turn, question, event.results[0]!));
-      else this.onClient((turn) => dues.clientAnswered(turn, question, event.results[0]!));
+      else if (event.type === 'vaultRefused') this.onClient((step) => dues.refuseReceipt(step, question, event.reason));
+      else if (node === server) this.onServer((step) => earnings.serverAnswered(step, question, event.results[0]!));
+      else this.onClient((step) => dues.clientAnswered(step, question, event.results[0]!));
     }
   }
 
   /** `at` is the wall clock. */
   restartClient(at = this.now): void {
     this.dues = dues.firstDues(this.dues.terms);
-    this.onClient((turn) => dues.restoreDues(turn, this.disks[client]!, at));
+    this.onClient((step) => dues.restoreDues(step, this.disks[client]!, at));
   }
 
   restartServer(): void {
     this.earnings = earnings.firstEarnings(this.earnings.terms);
-    this.onServer((turn) => earnings.restoreEarnings(turn, this.disks[server]!));
+    this.onServer((step) => earnings.restoreEarnings(step, this.disks[server]!));
   }
 
   /** The server computes further positions, and the client sees them. */
   compute(count: number, session?: string): void {
     for (let done = 0; done < count; done += 1) {
       const work = workAt(this.#position++, session);
-      this.onServer((turn) => earnings.charge(turn, client, work));
-      this.onClient((turn) => dues.see(turn, server, request, work));
+      this.onServer((step) => earnings.charge(step, client, work));
+      this.onClient((step) => dues.see(step, server, request, work));
     }
   }
 
   work(count: number, session?: string): void {
     this.compute(count, session);
-    this.onClient((turn) => dues.accept(turn, request, () => true));
+    this.onClient((step) => dues.accept(step, request, () => true));
   }
 
   end(): void {
-    this.onClient((turn) => dues.endRequest(turn, request));
+    this.onClient((step) => dues.endRequest(step, request));
   }
 
   deliver(message: ReceiptMessage, from = client): void {
     if (!receiptMessages.find(({ kind }) => kind === message.kind)!.accepts(message))
       throw new Error(`a malformed ${message.kind}`);
-    if (message.kind === 'ReceiptWanted') this.onServer((turn) => earnings.offerReceipt(turn, from, message, this.now));
+    if (message.kind === 'ReceiptWanted') this.onServer((step) => earnings.offerReceipt(step, from, message, this.now));
     if (message.kind === 'ReceiptCountersigned')
-      this.onServer((turn) => earnings.takeCountersigned(turn, from, message));
-    if (message.kind === 'ReceiptSigned') this.onClient((turn) => dues.takeSigned(turn, server, message));
-    if (message.kind === 'WorkUnknown') this.onClient((turn) => dues.takeWorkUnknown(turn, server, message));
-    if (message.kind === 'ReceiptKept') this.onClient((turn) => dues.takeKept(turn, server, message));
+      this.onServer((step) => earnings.takeCountersigned(step, from, message));
+    if (message.kind === 'ReceiptSigned') this.onClient((step) => dues.takeSigned(step, server, message));
+    if (message.kind === 'WorkUnknown') this.onClient((step) => dues.takeWorkUnknown(step, server, message));
+    if (message.kind === 'ReceiptKept') this.onClient((step) => dues.takeKept(step, server, message));
   }
 
   flush(): void {

@@ -1,5 +1,6 @@
 /** The state of a phone, and one step of it. */
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Step } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
 import type { Read } from '../../protocols/mesh/acts.ts';
@@ -10,7 +11,6 @@ import type { MeshOptions } from '../../protocols/mesh/options.ts';
 import type { Packet, PeerId } from '../../protocols/mesh/packet.ts';
 import type { MeshFrame } from '../../protocols/mesh/protocol.ts';
 import type { Seen, Shown } from '../../protocols/mesh/rules.ts';
-import { reject, send, vault, type IssuedCommand } from '../define.ts';
 
 export type Neighbour = {
   readonly node: NodeId;
@@ -74,14 +74,7 @@ export interface Phone {
   plan: readonly Planned[];
 }
 
-/** A step under way. `phone` is a shallow copy, whose fields the step replaces. */
-export interface Turn {
-  readonly phone: Phone;
-  readonly commands: IssuedCommand[];
-  /** The clock of timers, and the wall clock of timestamps. */
-  readonly now: Micros;
-  readonly nowMs: number;
-}
+export type PhoneStep = Step<Phone, MeshFrame>;
 
 /** Keys compare faster than ids, and duplicates are mostly of recent packets. */
 export function findStored(entries: readonly Stored[], id: string): Stored | undefined {
@@ -89,37 +82,35 @@ export function findStored(entries: readonly Stored[], id: string): Stored | und
   return entries.findLast((one) => one.key === key && one.id === id);
 }
 
-export const ownId = ({ phone }: Turn): PeerId => phone.announce!.sender;
-
-export const refuse = ({ commands }: Turn, reason: string): void => void commands.push(reject(reason));
+export const ownId = (step: PhoneStep): PeerId => step.state.announce!.sender;
 
 /** Returns the number of frames for each receiver. */
-export function transmit({ commands }: Turn, receivers: readonly NodeId[], packet: Packet): number {
+export function transmit(step: PhoneStep, receivers: readonly NodeId[], packet: Packet): number {
   const frames = receivers.length === 0 ? [] : framesOf(packet);
   for (const bytes of frames) {
     const frame: MeshFrame = { kind: 'MeshFrame', bytes };
-    for (const to of receivers) commands.push(send(to, frame));
+    for (const to of receivers) step.send(to, frame);
   }
   return frames.length;
 }
 
-export const neighbourOf = ({ phone }: Turn, node: NodeId): Neighbour | undefined =>
-  phone.neighbours.find((one) => one.node === node);
+export const neighbourOf = (step: PhoneStep, node: NodeId): Neighbour | undefined =>
+  step.state.neighbours.find((one) => one.node === node);
 
-export function changeNeighbour({ phone }: Turn, node: NodeId, changes: Partial<Neighbour>): void {
-  phone.neighbours = phone.neighbours.map((one) => (one.node === node ? { ...one, ...changes } : one));
+export function changeNeighbour(step: PhoneStep, node: NodeId, changes: Partial<Neighbour>): void {
+  step.set({ neighbours: step.state.neighbours.map((one) => (one.node === node ? { ...one, ...changes } : one)) });
 }
 
 /** Whether the rate of a link allows `count` more; if not, that is counted. */
-export function admits(turn: Turn, from: NodeId, bucket: keyof Buckets, count = 1): boolean {
-  const buckets = takeTokens(neighbourOf(turn, from)!.buckets, bucket, turn.now, count);
+export function admits(step: PhoneStep, from: NodeId, bucket: keyof Buckets, count = 1): boolean {
+  const buckets = takeTokens(neighbourOf(step, from)!.buckets, bucket, step.mono, count);
   if (buckets === undefined)
-    refuse(turn, { frames: 'tooManyFrames', floods: 'tooManyFloods', syncs: 'tooManySyncs' }[bucket]);
-  else changeNeighbour(turn, from, { buckets });
+    step.reject({ frames: 'tooManyFrames', floods: 'tooManyFloods', syncs: 'tooManySyncs' }[bucket]);
+  else changeNeighbour(step, from, { buckets });
   return buckets !== undefined;
 }
 
-export function check({ phone, commands }: Turn, arrival: Arrival, call: VaultCall): void {
-  phone.checking = arrival;
-  commands.push(vault('check', call));
+export function check(step: PhoneStep, arrival: Arrival, call: VaultCall): void {
+  step.set({ checking: arrival });
+  step.vault('check', call);
 }

@@ -1,12 +1,8 @@
-/**
- * One input to a server's or a client's receipts: the state, which is replaced and never changed in place, and the
- * commands so far.
- */
+/** What the receipts of a server and of a client share: their terms, their step and their records. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import type { RecordCommand, RejectCommand, SaveCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { Micros } from '../../../kernel/time.ts';
-import type { VaultCall, VaultCommand } from '../../../kernel/vault.ts';
+import { CopyingStep } from '../../../kernel/step.ts';
+import type { VaultCall } from '../../../kernel/vault.ts';
 import type { NamedKeys } from '../../chain/ledger/plan.ts';
 import type { Signable } from './acts.ts';
 import type { ReceiptMessage } from './messages.ts';
@@ -24,43 +20,18 @@ export type Terms = Required<ReceiptsOptions> & {
 /** What the tickets of all its vault commands begin with. */
 export const receiptsTicket = 'receipts';
 
-export class Turn<State extends { readonly terms: Terms }> {
-  state: State;
-  readonly now: Micros;
-  readonly commands: (SendCommand | SaveCommand | RecordCommand | RejectCommand | VaultCommand)[] = [];
-
-  constructor(state: State, now: Micros) {
-    this.state = state;
-    this.now = now;
-  }
-
+export class ReceiptsStep<State extends { readonly terms: Terms }> extends CopyingStep<
+  State,
+  ReceiptMessage,
+  ReceiptObservations
+> {
   get terms(): Terms {
     return this.state.terms;
   }
 
-  set(changes: Partial<State>): void {
-    this.state = { ...this.state, ...changes };
-  }
-
-  send(to: NodeId, message: ReceiptMessage): void {
-    this.commands.push({ type: 'send', to, message });
-  }
-
-  save(key: string, value: Value, ticket = ''): void {
-    this.commands.push({ type: 'save', key, value, ticket });
-  }
-
-  observe<Kind extends keyof ReceiptObservations>(kind: Kind, data: ReceiptObservations[Kind]): void {
-    this.commands.push({ type: 'record', kind, data });
-  }
-
-  reject(reason: string, from: NodeId): void {
-    this.commands.push({ type: 'reject', reason, data: { from } });
-  }
-
   /** The answer brings `about` back, as the second item of its ticket. */
   askVault(about: Value, call: VaultCall): void {
-    this.commands.push({ type: 'vault', ticket: [receiptsTicket, about], calls: [call] });
+    this.vault([receiptsTicket, about], call);
   }
 
   signable(receipt: Receipt): Signable {

@@ -1,0 +1,58 @@
+/**
+ * What programs import from former modules of this folder, with the form of a step that those modules had.
+ * src/former-paths.txt leads their paths here. New code uses kernel/step.
+ */
+import { Step as SharedStep } from '../../kernel/step.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { act, type IssuedCommand, type RoleAction } from '../define.ts';
+import * as serving from './serving.ts';
+import type { AsynchronousEvent, AsynchronousStep } from './step.ts';
+
+export type { AsynchronousEvent, EventOf } from './step.ts';
+export { type Server, serverOf, isComplete, isWorker, isNextRefused, hasDiverged, isEvaluationDue } from './serving.ts';
+
+export interface Step<Context> {
+  readonly context: Context;
+  readonly commands: IssuedCommand[];
+  readonly mono: Micros;
+}
+
+export function stepOf<Context extends object, Event extends AsynchronousEvent = AsynchronousEvent>(
+  take: (step: Step<Context>, event: Event) => void,
+): RoleAction<Context, AsynchronousEvent> {
+  return act<Context, AsynchronousEvent>(({ context, event }) => {
+    const step: Step<Context> = { context: { ...context }, commands: [], mono: event.mono };
+    take(step, event as Event);
+    return { wholeContext: step.context, commands: step.commands };
+  });
+}
+
+function withFormerStep<State extends object, Rest extends unknown[], Result>(
+  take: (step: AsynchronousStep<State>, ...rest: Rest) => Result,
+) {
+  return (step: Step<State>, ...rest: Rest): Result => take(new SharedStep(step.context, step, step.commands), ...rest);
+}
+
+export const restore = withFormerStep(serving.restore);
+export const load = withFormerStep(serving.load);
+export const begin = withFormerStep(serving.begin);
+export const answerRequest = withFormerStep(serving.answerRequest);
+export const takeBack = withFormerStep(serving.takeBack);
+export const release = withFormerStep(serving.release);
+export const answerQuery = withFormerStep(serving.answerQuery);
+export const receive = withFormerStep(serving.receive);
+export const sift = withFormerStep(serving.sift);
+export const check = withFormerStep(serving.check);
+export const discardChecked = withFormerStep(serving.discardChecked);
+export const saveEntry = withFormerStep(serving.saveEntry);
+export const keepEntry = withFormerStep(serving.keepEntry);
+export const applyBuffer = withFormerStep(serving.applyBuffer);
+export const holdNext = withFormerStep(serving.holdNext);
+export const saveModel = withFormerStep(serving.saveModel);
+export const publish = withFormerStep(serving.publish);
+export const evaluate = withFormerStep(serving.evaluate);
+export const report = withFormerStep(serving.report);
+export const watch = withFormerStep(serving.watch);
+export const noteFailure = withFormerStep(serving.noteFailure);
+export const noteDivergence = withFormerStep(serving.noteDivergence);
+export const dismiss = withFormerStep(serving.dismiss);

@@ -1,0 +1,74 @@
+/**
+ * What programs import from former modules of this folder, with the form of a step that those modules had.
+ * src/former-paths.txt leads their paths here. New code uses kernel/step.
+ */
+import { Step } from '../../kernel/step.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { IssuedCommand } from '../define.ts';
+import * as couriers from './couriers.ts';
+import * as flooding from './flooding.ts';
+import * as receiving from './receiving.ts';
+import * as phoneStep from './step.ts';
+import * as sync from './sync.ts';
+import * as workload from './workload.ts';
+
+export {
+  type Neighbour,
+  type Relay,
+  type Stored,
+  type Carried,
+  type Outgoing,
+  type Arrival,
+  type Planned,
+  type Phone,
+  findStored,
+} from './step.ts';
+export { drawPlan } from './workload.ts';
+
+export interface Turn {
+  readonly phone: phoneStep.Phone;
+  readonly commands: IssuedCommand[];
+  readonly now: Micros;
+  readonly nowMs: number;
+}
+
+function withTurn<Rest extends unknown[], Result>(take: (step: phoneStep.PhoneStep, ...rest: Rest) => Result) {
+  return ({ phone, commands, now, nowMs }: Turn, ...rest: Rest): Result =>
+    take(new Step(phone, { mono: now, at: nowMs * 1_000 }, commands), ...rest);
+}
+
+export const refuse = withTurn((step, reason: string) => step.reject(reason));
+
+export const ownId = withTurn(phoneStep.ownId);
+export const transmit = withTurn(phoneStep.transmit);
+export const neighbourOf = withTurn(phoneStep.neighbourOf);
+export const changeNeighbour = withTurn(phoneStep.changeNeighbour);
+export const admits = withTurn(phoneStep.admits);
+export const check = withTurn(phoneStep.check);
+
+export const store = withTurn(couriers.store);
+export const carry = withTurn(couriers.carry);
+export const handOver = withTurn(couriers.handOver);
+export const receiptPacket = withTurn(couriers.receiptPacket);
+export const takeReceipt = withTurn(couriers.takeReceipt);
+export const attempt = withTurn(couriers.attempt);
+export const retry = withTurn(couriers.retry);
+
+export const flood = withTurn(flooding.flood);
+export const queueRelay = withTurn(flooding.queueRelay);
+export const onwardTtl = withTurn(flooding.onwardTtl);
+export const takeFlood = withTurn(flooding.takeFlood);
+export const noteDuplicate = withTurn(flooding.noteDuplicate);
+export const sendRelays = withTurn(flooding.sendRelays);
+
+export const receiveFrame = withTurn(receiving.receiveFrame);
+export const keepPost = withTurn(receiving.keepPost);
+export const takeChecked = withTurn(receiving.takeChecked);
+export const finishShowing = withTurn(receiving.finishShowing);
+
+export const forgetExpired = withTurn(sync.forgetExpired);
+export const requestSync = withTurn(sync.requestSync);
+export const answerSync = withTurn(sync.answerSync);
+
+export const writeNext = withTurn(workload.writeNext);
+export const sendWritten = withTurn(workload.sendWritten);

@@ -1,0 +1,116 @@
+/** Programs that were written for the private steps of the systems: they pass plain objects, and change them. */
+import { expect, it } from 'vitest';
+import * as asynchronous from '../../src/actors/asynchronous/former-names.ts';
+import { parameterServer } from '../../src/actors/asynchronous/server.ts';
+import { answer, observe, reject, type RoleDefinition } from '../../src/actors/define.ts';
+import * as handlers from '../../src/actors/handlers/former-names.ts';
+import * as inference from '../../src/actors/inference/former-names.ts';
+import * as mesh from '../../src/actors/mesh/former-names.ts';
+import * as mixnet from '../../src/actors/mixnet/former-names.ts';
+import * as placement from '../../src/protocols/inference/placement/former-names.ts';
+import { convict } from '../../src/protocols/inference/receipts/former-names.ts';
+import { ActorHarness } from '../../src/testing/actor-harness.ts';
+import { Pair, server } from '../protocols/inference/receipts/pair.ts';
+import { withActions } from '../support/altered-actions.ts';
+import { asynchronousRun } from '../support/asynchronous-runs.ts';
+
+it('a parameter server runs an action that changes `context` and `commands`', async () => {
+  const begin = asynchronous.stepOf<asynchronous.Server, asynchronous.EventOf<'computed'>>((step, event) => {
+    asynchronous.begin(step, event);
+    step.commands.push(observe('parameter-server-waiting', { version: step.context.model!.version, words: 'mine' }));
+  });
+  const run = await asynchronousRun({ givenRoles: [withActions(parameterServer, { begin }, {})] });
+  expect(run.broken).toEqual([]);
+  expect(run.dataOf('parameter-server-waiting')).toContainEqual({ version: 0, words: 'mine' });
+});
+
+it('a mix runs steps that change `context` and `commands`', () => {
+  const role = mixnet.mixWith({
+    ...mixnet.mixSteps,
+    restore(step, event) {
+      mixnet.mixSteps.restore(step, event);
+      step.context.losses = { 'mix-01': 1 };
+      step.commands.push(reject('mine'));
+    },
+  });
+  const mix = new ActorHarness(role, { nodes: { mix: 3, 'mix-client': 2, 'mix-directory': 1 } });
+  expect(mix.context['losses']).toEqual({ 'mix-01': 1 });
+  expect(mix.rejected).toEqual(['mine']);
+  expect(mix.observed.map(({ kind }) => kind)).toContain('mix-tags-restored');
+});
+
+it('functions of the mesh take a turn, with both its clocks', () => {
+  const phone = {
+    announce: { sender: '00'.repeat(8) },
+    options: { ttl: 3 },
+    seen: [],
+    neighbours: [{ node: 'phone-01' }],
+  };
+  const turn: mesh.Turn = { phone: phone as unknown as mesh.Phone, commands: [], now: 7, nowMs: 1_234 };
+  const packet = mesh.receiptPacket(turn, new Uint8Array(16));
+  mesh.flood(turn, packet);
+  mesh.refuse(turn, 'mine');
+  expect(packet.timestampMs).toBe(1_234);
+  expect(turn.phone.seen).toMatchObject([{ at: 7, ttl: 3 }]);
+  expect(turn.commands).toMatchObject([{ type: 'send', to: 'phone-01' }, reject('mine')]);
+});
+
+it('a chart of inference runs parts that take a turn', () => {
+  const part: inference.Part<{ dueAt: number }> = {
+    dueAt: (node) => node.dueAt,
+    wake({ node, commands, now }) {
+      node.dueAt = now + 5_000;
+      commands.push(reject('woken'));
+    },
+  };
+  const machine = inference.machineOf({
+    id: 'own',
+    parts: [part],
+    start: () => ({ dueAt: 2_000 }),
+    busy: 'busy',
+    isBusy: () => false,
+  });
+  const role: RoleDefinition = {
+    name: 'own',
+    about: 'Wakes.',
+    machine,
+    protocols: [],
+    knows: [],
+    tasks: [],
+    ticks: true,
+  };
+  const actor = new ActorHarness(role, {}).pass(3);
+  expect(actor.context).toEqual({ node: { dueAt: 7_000 }, dueAt: 7_000, alarmAt: 7_000 });
+  expect(actor.rejected).toEqual(['woken']);
+});
+
+it('the parts and receipts of inference take a turn', () => {
+  const node = { receipts: new Pair().dues, genesis: null, staysUntil: null, running: [] };
+  const turn = { node, commands: [], now: 9, dice: 0 };
+  expect(inference.withReceipts(turn, ({ now }) => now)).toBe(9);
+  inference.withReceipts(turn, (own) => convict(own, server));
+  expect(node.receipts.reputations[server]?.isConvicted).toBe(true);
+  inference.clientReceipts.on!['operation']!(turn, { id: '1', name: 'receipts.pardon', input: { server } } as never);
+  expect(node.receipts.reputations).toEqual({});
+  expect(turn.commands.at(-1)).toMatchObject(answer('1', {}));
+});
+
+it('a turn of placement replaces its state', () => {
+  const setup = { self: 'inference-client-00', servers: [server], options: { askEvery: 10 } };
+  const before = placement.startWatch(setup as unknown as placement.WatchSetup);
+  const turn = new placement.Turn(before, 5);
+  placement.watch(turn, { type: 'beat' });
+  expect([before.beatAt, turn.state.beatAt, turn.now]).toEqual([0, 15, 5]);
+  expect(turn.commands).toMatchObject([{ to: server, message: { kind: 'LayersAsked', sentAt: 5 } }]);
+});
+
+it('the node of a role writes into a draft', () => {
+  const facts = { timers: new Map([['tick', 'id']]), keep: (value: unknown) => value } as unknown as handlers.RoleFacts;
+  const context = { self: 'own-00', incarnation: 0, known: {}, options: {}, state: {}, periods: {}, saving: {} };
+  const draft: handlers.Draft = { context: { ...context, finished: false }, commands: [] };
+  handlers.nodeOf(facts, draft, { at: 0, mono: 0, dice: 0 }).every('1ms', 'tick');
+  expect(draft.context.periods).toEqual({ tick: 1_000 });
+  handlers.cancelTimer(facts, draft, 'tick');
+  expect(draft.context.periods).toEqual({});
+  expect(draft.commands.map(({ type }) => type)).toEqual(['cancel', 'arm', 'cancel']);
+});
