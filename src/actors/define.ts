@@ -40,6 +40,7 @@ import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocol
 import type { SignedFrame } from '../protocols/signed-frames.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
 
+/** A kind of node, as scenarios, the checker and live nodes run it. `role` and `defineRole` make one. */
 export interface RoleDefinition {
   readonly name: string;
   readonly about: string;
@@ -201,7 +202,20 @@ export type RoleAction<Context extends object, Event extends { type: string }> =
   IssuedCommand
 >;
 
-/** Types for `setup`, so that a chart's context, events and delays are checked. */
+/**
+ * Begins a chart: xstate's `setup`, with the types of a role's context and events.
+ *
+ * @example
+ * ```ts
+ * import { roleSetup, type RoleEvent } from 'orrery';
+ *
+ * export const machine = roleSetup<{ self: string }, RoleEvent>().createMachine({
+ *   context: ({ input }) => ({ self: input.self }),
+ *   initial: 'starting',
+ *   states: { starting: { on: { restored: 'ready' } }, ready: {} },
+ * });
+ * ```
+ */
 export function roleSetup<Context extends object, Event extends { type: string }>() {
   return setup({
     types: {
@@ -226,14 +240,23 @@ export interface ActFunction {
  * An action from a pure function of context and event. On entry of the initial state the event is xstate's own init
  * event, which carries the start input and no message.
  *
- * It has the form of xstate 5.33.3's built-in actions (assign, emit): a function with a `type`, a `resolve` that gives
- * [snapshot, params, further actions], and an `execute`. xstate's own enqueueActions builds an action object for each
- * change and command and derives the state value again; without it a step of the ring's member takes 8.6 µs instead of
- * 10.5. test/host/step.test.ts checks this form.
+ * @example
+ * ```ts
+ * import { act, send, type RoleEvent } from 'orrery';
+ *
+ * export const sendPing = act<{ sent: number }, RoleEvent>(({ context: { sent } }) => ({
+ *   context: { sent: sent + 1 },
+ *   commands: [send('ponger-00', { kind: 'Ping', n: sent + 1 })],
+ * }));
+ * ```
  */
 export function act<Context extends object, Event extends { type: string }>(
   decide: (args: { context: Context; event: Event }) => Effects<Context>,
 ): RoleAction<Context, Event> {
+  // The action has the form of xstate 5.33.3's built-in actions (assign, emit): a function with a `type`, a `resolve`
+  // that gives [snapshot, params, further actions], and an `execute`. xstate's own enqueueActions builds an action
+  // object for each change and command and derives the state value again; without it a step of the ring's member takes
+  // 8.6 µs instead of 10.5. test/host/step.test.ts checks this form.
   const resolve = (_scope: unknown, snapshot: AnyMachineSnapshot, args: { context: Context; event: Event }) => {
     const effects = decide({ context: args.context, event: args.event });
     if (isEmpty(effects)) checkEffects(effects);
@@ -287,7 +310,16 @@ function execute(
   for (const command of commands) scope.defer(() => scope.emit(command));
 }
 
-/** Raises an event within the same step, stamped like the event that caused it. */
+/**
+ * Raises an event within the same step, stamped like the event that caused it.
+ *
+ * @example
+ * ```ts
+ * import { raise, type RoleEvent } from 'orrery';
+ *
+ * export const giveUp = raise<object, RoleEvent<never, { type: 'gaveUp' }>>(() => ({ type: 'gaveUp' }));
+ * ```
+ */
 export function raise<Context extends object, Event extends { type: string }>(
   make: (args: { context: Context; event: Event }) => { readonly type: Event['type'] },
 ): RoleAction<Context, Event> {
@@ -300,7 +332,18 @@ export function raise<Context extends object, Event extends { type: string }>(
   return action as RoleAction<Context, Event>;
 }
 
-/** The stamp of any event, the init event included. */
+/**
+ * The clocks and dice of any event, xstate's init event included.
+ *
+ * @example
+ * ```ts
+ * import { act, stampOf, type RoleEvent } from 'orrery';
+ *
+ * export const noteTime = act<{ sinceUs: number }, RoleEvent>(({ event }) => ({
+ *   context: { sinceUs: stampOf(event).mono },
+ * }));
+ * ```
+ */
 export function stampOf(event: unknown): Stamp {
   const source = event as Partial<Stamp> & { input?: Stamp };
   const stamp = source.input ?? source;
@@ -318,30 +361,137 @@ function stampedLike(stamp: Stamp, event: { readonly type: string }): { readonly
   return Object.defineProperties({ ...event, dice }, { at, mono }) as { readonly type: string } & Stamp;
 }
 
+/**
+ * The command that sends a message, which may be lost. With a `session`, the host seals it.
+ *
+ * @example
+ * ```ts
+ * import { send } from 'orrery';
+ *
+ * export const commands = [send('ponger-00', { kind: 'Ping', n: 1 })];
+ * ```
+ */
 export const send = (to: NodeId, message: Message, session?: string): SendCommand =>
   session === undefined ? { type: 'send', to, message } : { type: 'send', to, message, session };
+
+/**
+ * The command that runs acts, all or none. `vaultDone` or `vaultRefused` follows, with the same ticket.
+ *
+ * @example
+ * ```ts
+ * import { forgetEntries, vault } from 'orrery';
+ *
+ * export const commands = [vault('forgotten', forgetEntries.call({ handles: ['ephemeral'] }))];
+ * ```
+ */
 export const vault = (ticket: Value, ...calls: readonly VaultCall[]): VaultCommand => ({
   type: 'vault',
   ticket,
   calls,
 });
+
+/**
+ * The command that ends an operation of the node's owner with a result.
+ *
+ * @example
+ * ```ts
+ * import { answer, type EventOf } from 'orrery';
+ *
+ * export const tellCount = ({ id }: EventOf<'operation'>, count: number) => [answer(id, { count })];
+ * ```
+ */
 export const answer = (id: string, result: Value): AnswerCommand => ({ type: 'answer', id, result });
+
+/**
+ * The command that ends an operation of the node's owner without a result.
+ *
+ * @example
+ * ```ts
+ * import { decline, type EventOf } from 'orrery';
+ *
+ * export const refuse = ({ id }: EventOf<'operation'>) => [decline(id, 'notLeader')];
+ * ```
+ */
 export const decline = (id: string, reason: string): DeclineCommand => ({ type: 'decline', id, reason });
+
+/**
+ * The command that runs a task. `computed` or `computeFailed` follows, with the same key.
+ *
+ * @example
+ * ```ts
+ * import { compute } from 'orrery';
+ *
+ * export const commands = [compute('primes/count', 'round-1', { below: 1_000_000 })];
+ * ```
+ */
 export const compute = (task: string, key: string, input: Value): ComputeCommand => ({
   type: 'compute',
   task,
   key,
   input,
 });
+
+/**
+ * The command that writes a record; null removes it. `saved` or `saveFailed` follows, with the same key and ticket.
+ *
+ * @example
+ * ```ts
+ * import { save } from 'orrery';
+ *
+ * export const commands = [save('vote', { round: 3 })];
+ * ```
+ */
 export const save = (key: string, value: Value, ticket = ''): SaveCommand => ({ type: 'save', key, value, ticket });
+
+/**
+ * The command that tells properties and the trace what has happened.
+ *
+ * @example
+ * ```ts
+ * import { observe } from 'orrery';
+ *
+ * export const commands = [observe('elected', { round: 3 })];
+ * ```
+ */
 export const observe = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
 /** The former name of `observe`. */
 export const record = observe;
+
+/**
+ * The command that counts an input as refused.
+ *
+ * @example
+ * ```ts
+ * import { reject } from 'orrery';
+ *
+ * export const commands = [reject('staleRound', { round: 2 })];
+ * ```
+ */
 export const reject = (reason: string, data: ValueMap = {}): RejectCommand => ({ type: 'reject', reason, data });
 
 const roleNamePattern = /^[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*$/u;
 
-/** Checks a role once, where it is defined: names, and that no two protocols share a message kind. */
+/**
+ * Defines a role by its xstate chart. Throws for a bad name, and if two of its protocols share a message kind.
+ *
+ * @example
+ * ```ts
+ * import { defineRole, roleSetup, type RoleEvent } from 'orrery';
+ *
+ * export const sleeper = defineRole({
+ *   name: 'sleeper',
+ *   about: 'Finishes after a second.',
+ *   protocols: [],
+ *   knows: [],
+ *   tasks: [],
+ *   machine: roleSetup<object, RoleEvent>().createMachine({
+ *     context: {},
+ *     initial: 'asleep',
+ *     states: { asleep: { after: { 1000: 'done' } }, done: { type: 'final' } },
+ *   }),
+ * });
+ * ```
+ */
 export function defineRole(definition: RoleDefinition): RoleDefinition {
   const { name } = definition;
   assert(typeof name === 'string', "a role has no name: write defineRole({ name: 'my-role', … })");

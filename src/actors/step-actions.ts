@@ -23,14 +23,22 @@ export interface StepActions<RoleStep, Context extends object, Event extends { t
 }
 
 /**
- * `begin` makes the step of a role, and `settle` runs after each of its handlers. Every role copies its context in its
- * own `begin`, because the engine copies fastest where it meets one shape.
+ * Makes the actions of a chart from handlers that take a `Step`. `begin` makes the step of a role, and `settle` runs
+ * after each of its handlers. Every role copies its context in its own `begin`, because the engine copies fastest where
+ * it meets one shape.
  *
  * @example
- * const { actions } = stepActions((mix: Mix, event: MixnetEvent) => new Step({ ...mix }, event));
- * roleSetup<Mix, MixnetEvent>()
- *   .extend({ actions: actions({ open }) })
- *   .createMachine({ context: ({ input }) => mixOf(input), on: { MixPacket: { actions: 'open' } } });
+ * ```ts
+ * import { roleSetup, Step, stepActions, type RoleEvent } from 'orrery';
+ *
+ * type Counter = { starts: number };
+ *
+ * const { action } = stepActions((counter: Counter, event: RoleEvent) => new Step({ ...counter }, event));
+ * export const machine = roleSetup<Counter, RoleEvent>().createMachine({
+ *   context: { starts: 0 },
+ *   on: { restored: { actions: action((step) => step.set({ starts: step.state.starts + 1 })) } },
+ * });
+ * ```
  */
 export function stepActions<Context extends object, Event extends { type: string }, RoleStep extends Taken<Context>>(
   begin: (context: Context, event: Event) => RoleStep,

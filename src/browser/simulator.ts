@@ -1,12 +1,26 @@
 /** The page's side of a simulator in a worker: runs one scenario after another; each can be interrupted. */
 import type { BrowserProgress, FromSimulator, SimulationEnd, ToSimulator } from './messages.ts';
 
+/** The scenario of a run in the browser, and how to follow it. */
 export interface SimulateOptions extends Omit<Extract<ToSimulator, { kind: 'run' }>, 'kind'> {
   /** Ends the run as `interrupted`. */
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: BrowserProgress) => void;
 }
 
+/**
+ * Runs scenarios in a web worker, which has to load `orrery/browser/worker`.
+ *
+ * @example
+ * ```ts
+ * import { BrowserSimulator } from 'orrery/browser/simulator';
+ *
+ * export async function verdictOf(scenario: string, worker: Worker) {
+ *   const end = await new BrowserSimulator(worker).run({ scenario, replayLine: 'npx orrery run my.yaml' });
+ *   return end.kind === 'done' ? end.verdict.verdict : end.messages;
+ * }
+ * ```
+ */
 export class BrowserSimulator {
   readonly #worker: Worker;
   #last: Promise<unknown> = Promise.resolve();

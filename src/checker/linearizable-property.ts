@@ -20,8 +20,9 @@ import {
 } from '../kernel/properties.ts';
 import { linearize, type HistoricOperation, type SequentialSpecification } from './linearizability.ts';
 
-/** The observation kinds of clients: data `{ operation }` when one begins, `{ result }` when it returns. */
+/** The kind that a client observes when it begins an operation, with the data `{ operation }`. */
 export const operationInvoked = 'operation-invoked';
+/** The kind that a client observes when its operation returns, with the data `{ result }`. */
 export const operationReturned = 'operation-returned';
 
 interface ClientOperation {
@@ -49,8 +50,18 @@ export interface LinearizableDeclaration<State, Operation extends Value, Result 
 const stepsDefault = 1_000_000;
 
 /**
- * The property that what clients saw could have happened one operation after another. A history that takes
- * too many steps fails an assertion: it must not be taken for one that was judged.
+ * The property that what clients saw could have happened one operation after another. A history that takes too many
+ * steps fails an assertion: it must not be taken for one that was judged.
+ *
+ * @example
+ * ```ts
+ * import { linearizableProperty } from 'orrery/checker';
+ *
+ * export const counts = linearizableProperty<number, 'increment', number>({
+ *   name: 'the counter is linearizable',
+ *   specification: { start: 0, apply: (total) => ({ state: total + 1, result: total + 1 }), key: String },
+ * });
+ * ```
  */
 export function linearizableProperty<State, Operation extends Value, Result extends Value>(
   declaration: LinearizableDeclaration<State, Operation, Result>,

@@ -27,6 +27,7 @@ export type ParameterValues<Declared extends Parameters> = {
       : string;
 };
 
+/** What `defineModel` returns: a model that is not yet built with the values of its parameters. */
 export interface ModelDefinition<State = unknown, Action = unknown, Declared extends Parameters = Parameters> {
   readonly kind: 'orrery-model';
   readonly name: string;
@@ -45,7 +46,27 @@ export interface ModelDeclaration<State, Action, Declared extends Parameters> {
   build(values: ParameterValues<Declared>): Omit<Model<State, Action>, 'name' | 'about'>;
 }
 
-/** Declares the model of a file. */
+/**
+ * Defines a model, as the default export of a file for `orrery check`.
+ *
+ * @example
+ * ```ts
+ * import { defineModel } from 'orrery/checker';
+ *
+ * export default defineModel({
+ *   name: 'clock',
+ *   about: 'A hand moves by one or two hours.',
+ *   parameters: { hours: { about: 'the hours of the dial', default: 12, min: 2, max: 24 } },
+ *   build: ({ hours }) => ({
+ *     init: () => [0],
+ *     actions: () => [1, 2],
+ *     next: (hour, move) => (hour + move) % hours,
+ *     properties: [{ name: 'the hand stays on the dial', kind: 'always', holds: (hour) => hour < hours }],
+ *     actionText: (move) => `${move} forward`,
+ *   }),
+ * });
+ * ```
+ */
 export function defineModel<State, Action, const Declared extends Parameters>(
   declaration: ModelDeclaration<State, Action, Declared>,
 ): ModelDefinition<State, Action, Declared> {

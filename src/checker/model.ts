@@ -10,6 +10,7 @@
  */
 import type { WordReader, WordWriter } from './words.ts';
 
+/** A state machine whose states the checker visits. States are values, and every function is deterministic. */
 export interface Model<State, Action> {
   readonly name: string;
   /** One or two sentences for people. */
@@ -58,6 +59,7 @@ export interface Model<State, Action> {
   scenarioOf?(path: ModelPath<State, Action>, property: string, modelImport: string): ScenarioText;
 }
 
+/** A claim about the states of a model. */
 export interface ModelProperty<State> {
   /** The property as a sentence. */
   readonly name: string;

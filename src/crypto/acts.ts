@@ -17,6 +17,7 @@ export interface NodeSignatures {
   verify(node: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean;
 }
 
+/** The vault as an act sees it: entries, secret randomness and cryptographic primitives. */
 export interface ActContext {
   readonly primitives: Primitives;
   readonly signatures: NodeSignatures;
@@ -47,6 +48,20 @@ export interface ActDefinition<Input extends ValueMap = never, Result extends Va
 /** An act of any input and result. */
 export type AnyAct = ActDefinition;
 
+/**
+ * Defines a function that runs inside the vault. Its input and its result are public; entries stay secret.
+ *
+ * @example
+ * ```ts
+ * import { defineAct } from 'orrery';
+ *
+ * export const makeKey = defineAct('keys/make', (_input, context) => {
+ *   const key = context.random(32);
+ *   context.put('ephemeral', key, 'memory');
+ *   return context.primitives.publicKey(key);
+ * });
+ * ```
+ */
 export function defineAct<Input extends ValueMap, Result extends Value>(
   name: string,
   run: (input: Input, vault: ActContext) => Result,
@@ -54,7 +69,20 @@ export function defineAct<Input extends ValueMap, Result extends Value>(
   return { name, run, call: (input) => ({ act: name, input }) };
 }
 
-/** Its message is the `reason` of `vaultRefused`: one word in camel case, and never a secret. */
+/**
+ * An act throws this error for bad input. Its message is the `reason` of `vaultRefused`: one word in camel case, and
+ * never a secret.
+ *
+ * @example
+ * ```ts
+ * import { ActRefused, defineAct } from 'orrery';
+ *
+ * export const checkKey = defineAct('keys/check', ({ key }: { key: Uint8Array }) => {
+ *   if (key.length !== 32) throw new ActRefused('badKey');
+ *   return null;
+ * });
+ * ```
+ */
 export class ActRefused extends Error {
   static override readonly name = 'ActRefused';
   override readonly name = 'ActRefused';
@@ -80,6 +108,7 @@ export interface SessionCipher<State extends Value = never> {
 
 // The acts that every vault has.
 
+/** The act that erases entries of the vault. */
 export const forgetEntries = defineAct(
   'vault/forget',
   ({ handles }: { readonly handles: readonly Handle[] }, vault): null => {
@@ -89,8 +118,8 @@ export const forgetEntries = defineAct(
 );
 
 /**
- * For simulated workloads, which make up their content. The input is recorded, so real content must come through an
- * operation.
+ * The act that stores private content which a simulated workload has made up. Its input is recorded, so real content
+ * must come through an operation.
  */
 export const keepPrivate = defineAct(
   'vault/keep',

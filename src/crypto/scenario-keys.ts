@@ -11,6 +11,15 @@ export const scenarioKeyLabel = 'orrery scenario key of ';
 /**
  * The secret key of a node, derived from its name. The checker treats it as a random value, which the intruder cannot
  * derive.
+ *
+ * @example
+ * ```ts
+ * import { defineAct, scenarioKey } from 'orrery';
+ *
+ * export const publicKeyOf = defineAct('keys/public', ({ node }: { node: string }, { primitives }) =>
+ *   primitives.publicKey(scenarioKey(primitives, node)),
+ * );
+ * ```
  */
 export function scenarioKey(primitives: Primitives, node: string): Uint8Array {
   assert(

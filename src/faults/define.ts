@@ -82,7 +82,27 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   readonly needsOwnProcess?: true;
 }
 
-/** Defines a kind of fault, with types checked. */
+/**
+ * Defines a kind of fault: its syntax in a scenario, and its effect. Pass the result to `addFaultKind`.
+ *
+ * @example
+ * ```ts
+ * import { defineFault, Schema, selectorWordsOf, type Selection } from 'orrery';
+ *
+ * type Overheat = { kind: 'overheat'; who: Selection; factor: number };
+ *
+ * export const overheat = defineFault({
+ *   name: 'overheat',
+ *   schema: ({ who }) => Schema.Struct({ nodes: who, factor: Schema.Finite }),
+ *   read: ({ nodes, factor }, reader) => ({ who: reader.select(nodes, ['nodes']), factor }),
+ *   write: ({ who, factor }: Overheat) => ({ nodes: selectorWordsOf(who), factor }),
+ *   concerns: ['who'],
+ *   lasts: 'for',
+ *   strike: ({ factor }, node, nodes, fault) => nodes.slowNode(node, fault, factor),
+ *   relieve: (_effect, node, nodes, fault) => void nodes.slowNode(node, fault, 1),
+ * });
+ * ```
+ */
 export function defineFault<Effect extends BasicEffect, Words>(
   kind: FaultKind<Effect, Words> & { readonly concerns: readonly SelectionField<Effect>[] },
 ): FaultKind<Effect, Words> {

@@ -82,6 +82,14 @@ function unknownKind(effect: BasicEffect): AnyFaultKind {
 /**
  * Adds a kind, which scenarios may use from then on; a role file may do so. One that was added under the same name is
  * replaced.
+ *
+ * @example
+ * ```ts
+ * import { addFaultKind } from 'orrery';
+ * import { overheat } from './defineFault.ts'; // The example of `defineFault`.
+ *
+ * addFaultKind(overheat);
+ * ```
  */
 export function addFaultKind<Effect extends BasicEffect, Words>(kind: FaultKind<Effect, Words>): void {
   assert(!builtinKinds.some(({ name }) => name === kind.name), () => `the kind of fault "${kind.name}" is built in`);

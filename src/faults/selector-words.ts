@@ -9,7 +9,16 @@ export type SelectorKeys = { readonly id?: string; readonly ids?: readonly strin
 /** How many nodes of a role, which, or in what state. */
 export type OfRoleWords = number | string;
 
-/** A selection in scenario syntax. */
+/**
+ * A selection of nodes in scenario syntax, for the `write` of a kind of fault.
+ *
+ * @example
+ * ```ts
+ * import { selectorWordsOf, type Selection } from 'orrery';
+ *
+ * export const write = ({ who }: { who: Selection }) => ({ nodes: selectorWordsOf(who) });
+ * ```
+ */
 export function selectorWordsOf(selection: Selection): SelectorWords {
   return selection.kind === 'state' ? { [selection.role]: selection.state } : { ids: selection.nodes };
 }

@@ -45,7 +45,16 @@ const expCoefficients = [
   4.13813679705723846039e-8,
 ];
 
-/** e^x. */
+/**
+ * e^x. Unlike `Math.exp`, it gives the same bits on every engine.
+ *
+ * @example
+ * ```ts
+ * import { exp } from 'orrery/ml';
+ *
+ * exp(1).toFixed(3); // => '2.718'
+ * ```
+ */
 export function exp(x: number): number {
   if (Number.isNaN(x)) return x;
   if (x > 709.782712893384) return Infinity;
@@ -65,7 +74,16 @@ const logOddCoefficients = [
   6.66666666666673513e-1, 2.857142874366239149e-1, 1.818357216161805012e-1, 0.14798198605106586,
 ];
 
-/** Natural logarithm; NaN below 0, −Infinity at 0. */
+/**
+ * The natural logarithm, with the same bits on every engine; NaN below 0, −Infinity at 0.
+ *
+ * @example
+ * ```ts
+ * import { log } from 'orrery/ml';
+ *
+ * log(2).toFixed(3); // => '0.693'
+ * ```
+ */
 export function log(x: number): number {
   if (Number.isNaN(x) || x < 0) return NaN;
   if (x === 0) return -Infinity;

@@ -8,10 +8,18 @@ const ascii = new TextDecoder();
 const digestDigits = new Uint8Array(64);
 
 /**
- * Lower-case hexadecimal. The digits are decoded in one call, because a concatenated string stays a rope inside the
- * engine, which makes later reads ten times as slow.
+ * Bytes in lower-case hexadecimal.
+ *
+ * @example
+ * ```ts
+ * import { toHex } from 'orrery';
+ *
+ * toHex(Uint8Array.of(1, 255)); // => '01ff'
+ * ```
  */
 export function toHex(bytes: Uint8Array): string {
+  // The digits are decoded in one call, because a concatenated string stays a rope inside the engine, which makes later
+  // reads ten times as slow.
   const length = bytes.length * 2;
   const buffer = length <= digestDigits.length ? digestDigits : new Uint8Array(length);
   for (let index = 0; index < bytes.length; index += 1) {
@@ -44,12 +52,30 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-/** Whether two byte strings are the same. Not for secrets: its time depends on the contents. */
+/**
+ * Whether two byte strings are the same. Not for secrets: its time depends on the contents.
+ *
+ * @example
+ * ```ts
+ * import { equalBytes } from 'orrery';
+ *
+ * equalBytes(Uint8Array.of(1, 2), Uint8Array.of(1, 2)); // => true
+ * ```
+ */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && compareBytes(a, b) === 0;
 }
 
-/** Concatenates the parts. */
+/**
+ * Concatenates the parts.
+ *
+ * @example
+ * ```ts
+ * import { concatBytes } from 'orrery';
+ *
+ * concatBytes(Uint8Array.of(1), Uint8Array.of(2, 3)); // => Uint8Array.of(1, 2, 3)
+ * ```
+ */
 export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let offset = 0;

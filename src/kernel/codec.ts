@@ -28,7 +28,16 @@ export type ValueMap = { readonly [key: string]: Value };
 const writers = [new CanonicalWriter()];
 let underWay = 0;
 
-/** Canonical bytes of a value. Throws `InvariantViolation` for what is not a Value. */
+/**
+ * Canonical bytes of a value. Throws `InvariantViolation` for what is not a Value.
+ *
+ * @example
+ * ```ts
+ * import { encode, equalBytes } from 'orrery';
+ *
+ * equalBytes(encode({ a: 1, b: 2 }), encode({ b: 2, a: 1 })); // => true
+ * ```
+ */
 export function encode(value: Value): Uint8Array {
   const writer = (writers[underWay] ??= new CanonicalWriter());
   underWay += 1;

@@ -204,13 +204,31 @@ function mixDice(key: DrawKey, index: number): void {
   mix(index, 0, 0, 0x726f6c6c, key.low, key.high);
 }
 
-/** An integer in [0, n) from an input's dice, for a named purpose. */
+/**
+ * An integer in [0, n) from an input's dice, for a named purpose.
+ *
+ * @example
+ * ```ts
+ * import { choose, type RoleEvent } from 'orrery';
+ *
+ * export const pickPeer = ({ dice }: RoleEvent, peers: string[]) => peers[choose(dice, 'peer', peers.length)];
+ * ```
+ */
 export function choose(dice: Dice, purpose: string, n: number): number {
   assert(Number.isSafeInteger(n) && n >= 1 && n <= 0x7fff_ffff, () => `choose needs 1 ≤ n ≤ 2^31 − 1, got ${n}`);
   return sourceOf(dice)?.choose(purpose, n) ?? Math.floor(uniform(dice, purpose) * n);
 }
 
-/** A uniform in [0, 1) from an input's dice, for a named purpose. */
+/**
+ * A uniform in [0, 1) from an input's dice, for a named purpose.
+ *
+ * @example
+ * ```ts
+ * import { uniform, type RoleEvent } from 'orrery';
+ *
+ * export const pauseMs = ({ dice }: RoleEvent): number => 300 + 600 * uniform(dice, 'pause');
+ * ```
+ */
 export function uniform(dice: Dice, purpose: string): number {
   const source = sourceOf(dice);
   if (source !== undefined) return source.uniform(purpose);

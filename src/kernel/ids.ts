@@ -44,7 +44,16 @@ export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** The total order of nodes. */
+/**
+ * The total order of nodes: by role, then by number.
+ *
+ * @example
+ * ```ts
+ * import { compareNodeIds } from 'orrery';
+ *
+ * compareNodeIds('worker-99', 'worker-100') < 0; // => true
+ * ```
+ */
 export function compareNodeIds(a: NodeId, b: NodeId): number {
   // Of ids of one length the order of the text is that of role and number: `-` comes before digits,
   // and digits before the letters with which each part of a role begins.
@@ -54,7 +63,16 @@ export function compareNodeIds(a: NodeId, b: NodeId): number {
   return Number(a.slice(from)) - Number(b.slice(from)) || compareText(a, b);
 }
 
-/** A sorted copy in id order. */
+/**
+ * A sorted copy in id order.
+ *
+ * @example
+ * ```ts
+ * import { inIdOrder } from 'orrery';
+ *
+ * inIdOrder(new Set(['worker-100', 'worker-99'])); // => ['worker-99', 'worker-100']
+ * ```
+ */
 export function inIdOrder(ids: Iterable<NodeId>): NodeId[] {
   return [...ids].sort(compareNodeIds);
 }

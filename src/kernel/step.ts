@@ -17,13 +17,18 @@ import type { VaultCall } from './vault.ts';
 export type StepCommand = Exclude<Command, ArmCommand> | Omit<ArmCommand, 'generation'>;
 
 /**
- * `Sent` are the messages that the step may send, and `Observed` is the data of each kind of observation.
+ * One step of an actor under way. It collects the next state, and commands that the host carries out afterwards. `Sent`
+ * are the messages that the step may send, and `Observed` is the data of each kind of observation.
  *
  * @example
- * function answerPing(step: Step<Counter, Ping | Pong>, { from }: EventOf<'Ping', Ping>): void {
- *   step.set({ pings: step.state.pings + 1 });
- *   step.send(from, { kind: 'Pong' });
- * }
+ * ```ts
+ * import { Step } from 'orrery';
+ *
+ * const step = new Step({ pings: 0 }, { mono: 0 });
+ * step.set({ pings: step.state.pings + 1 });
+ * step.send('pinger-00', { kind: 'Pong' });
+ * step.commands; // => [{ type: 'send', to: 'pinger-00', message: { kind: 'Pong' } }]
+ * ```
  */
 export class Step<
   State extends object,

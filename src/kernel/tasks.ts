@@ -27,6 +27,7 @@ export interface OwnThread {
   dropped(): void;
 }
 
+/** Slow, pure work that a role requests by `compute`. It runs outside of the role's steps. */
 export interface TaskDefinition {
   /** Unique name, `area/verb`. */
   readonly name: string;

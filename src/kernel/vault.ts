@@ -28,13 +28,32 @@ export type VaultEvent =
 
 export const sessionPrefix = 'session/';
 
-/** The entry with which the host seals and opens messages. Both ends use the same `session`. */
+/**
+ * The entry with which the host seals and opens messages. Both ends use the same `session`.
+ *
+ * @example
+ * ```ts
+ * import { forgetEntries, sessionHandle } from 'orrery';
+ *
+ * export const hangUp = forgetEntries.call({ handles: [sessionHandle('keeper-00', 'call')] });
+ * ```
+ */
 export const sessionHandle = (peer: NodeId, session: string): Handle => `${sessionPrefix}${peer}/${session}`;
 
 /** Stands for private content, such as the text of a chat message. The entry under the handle holds its bytes. */
 export type PrivateRef = { readonly private: Handle };
 
-/** Only entries under such handles are ever shown to the node's owner, so that no answer can reveal a key. */
+/**
+ * The handle of private content. Only entries under such handles are ever shown to the node's owner, so that no answer
+ * can reveal a key.
+ *
+ * @example
+ * ```ts
+ * import { privateHandle } from 'orrery';
+ *
+ * privateHandle('draft'); // => 'private/draft'
+ * ```
+ */
 export const privateHandle = (name: string): Handle => `private/${name}`;
 
 export function isPrivateRef(value: Value): value is PrivateRef {

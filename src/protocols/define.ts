@@ -95,8 +95,12 @@ export type Writable<Shape> = { -readonly [Field in keyof Shape]: Shape[Field] }
  * Defines a kind of message from the schemas of its fields. `key` names the fields that identify one use of it.
  *
  * @example
- * const ping = defineMessage('Ping', { attempt: Schema.Int }, ['attempt']);
- * type Ping = typeof ping.Type; // { kind: 'Ping'; attempt: number }
+ * ```ts
+ * import { Count, defineMessage } from 'orrery';
+ *
+ * const vote = defineMessage('Vote', { round: Count }, ['round']);
+ * export type Vote = typeof vote.Type; // { kind: 'Vote'; round: number }
+ * ```
  */
 export function defineMessage<Kind extends string, Fields extends Schema.Struct.Fields>(
   kind: Kind,
@@ -420,7 +424,27 @@ export interface ProtocolDefinition {
   readonly thief?: Thief;
 }
 
-/** Checks a protocol's shape once, where it is defined. */
+/**
+ * Defines a protocol with all its parts, and checks their shape. `protocol` is the short form.
+ *
+ * @example
+ * ```ts
+ * import { Count, defineMessage, defineProtocol } from 'orrery';
+ *
+ * export const votes = defineProtocol({
+ *   name: 'votes',
+ *   about: 'Nodes elect a leader.',
+ *   version: 1,
+ *   transport: 'datagram',
+ *   tolerates: { crash: 'a minority', byzantine: 'none' },
+ *   messages: [defineMessage('Vote', { round: Count }, ['round'])],
+ *   records: { elected: 'a node has won a round' },
+ *   invariants: [],
+ *   phrases: [],
+ *   measures: [],
+ * });
+ * ```
+ */
 export function defineProtocol(definition: ProtocolDefinition): ProtocolDefinition {
   const kinds = definition.messages.map((message) => message.kind);
   assert(new Set(kinds).size === kinds.length, `${definition.name} names a message kind twice`);

@@ -55,7 +55,7 @@ function ofDimension(dimension: Dimension) {
   );
 }
 
-/** `4s` → 4,000,000 µs. */
+/** The schema of an option such as `4s`. A role gets it in microseconds. */
 export const DurationUs = ofDimension(dimensions.duration);
 /** `-4s` → −4,000,000 µs. */
 export const ShiftUs = ofDimension(dimensions.shift);
@@ -67,7 +67,7 @@ export const SizeBytes = ofDimension(dimensions.size);
 export const Ppm = ofDimension(dimensions.rateError);
 /** `1 GFLOP/s` → 1,000,000,000 operations per second. */
 export const FlopsPerSecond = ofDimension(dimensions.computeRate);
-/** `70%` → 0.7; from 0% to 100%. */
+/** The schema of an option from `0%` to `100%`. A role gets it as a number from 0 to 1. */
 export const Share = quantity(percentageForm, percentagePattern, readShare, writePercentage, 'lies outside 0% to 100%');
 
 function readShare(text: string): number | undefined {
@@ -89,7 +89,16 @@ export const DurationUsOrOff = Schema.Union([DurationUs, Off]);
 /** A whole number from 1, or `off` for what can be switched off; off is null. */
 export const CountOrOff = Schema.Union([Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)), Off]);
 
-/** A key that may be left out: `words` is its default as the file would write it. */
+/**
+ * A key that may be left out: `words` is its default as the file would write it.
+ *
+ * @example
+ * ```ts
+ * import { Duration, withDefault } from 'orrery';
+ *
+ * export const options = { retryAfter: withDefault(Duration, '300ms') };
+ * ```
+ */
 export function withDefault<S extends Schema.Constraint>(schema: S, words: S['Encoded']) {
   return Schema.withDecodingDefaultKey<S>(Exit.succeed(words))(schema).annotateKey({ writtenDefault: words });
 }

@@ -34,6 +34,7 @@ import { AskedPorts } from './asked-ports.ts';
 import { configurationFor, type Surroundings } from './configuration.ts';
 import { InputScript } from './input-script.ts';
 
+/** The identity, configuration and disk with which `actorHarness` starts an actor. */
 export interface HarnessOptions extends Surroundings {
   /** The actor's own id; the first of its role where it is left out. */
   readonly self?: NodeId;
@@ -45,11 +46,34 @@ export interface HarnessOptions extends Surroundings {
 
 const microsPerMs = 1_000;
 
-/** Starts an actor and gives it its restored records. */
+/**
+ * Starts an actor and gives it its restored records.
+ *
+ * @example
+ * ```ts
+ * import { actorHarness } from 'orrery/testing';
+ * import { ponger } from './ping.ts';
+ *
+ * const actor = actorHarness(ponger).hear('pinger-00', { kind: 'Ping', n: 1 });
+ * actor.sent; // => [{ to: 'pinger-00', message: { kind: 'Pong', n: 1 } }]
+ * ```
+ */
 export function actorHarness(role: RoleDefinition, options: HarnessOptions = {}): ActorHarness {
   return new ActorHarness(role, options);
 }
 
+/**
+ * One actor without a network. A test gives it inputs one by one, and reads what it did.
+ *
+ * @example
+ * ```ts
+ * import { ActorHarness } from 'orrery/testing';
+ * import { pinger } from './ping.ts';
+ *
+ * const actor = new ActorHarness(pinger, { nodes: { ponger: 1 } });
+ * actor.pass(100).sent; // => [{ to: 'ponger-00', message: { kind: 'Ping', n: 1 } }]
+ * ```
+ */
 export class ActorHarness {
   readonly role: RoleDefinition;
   readonly self: NodeId;

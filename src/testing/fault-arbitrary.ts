@@ -26,8 +26,10 @@ export const drawnFaultKinds = [
   'disk',
   'clock',
 ] as const;
+/** A kind of fault that `faultsOf` can draw. */
 export type DrawnFaultKind = (typeof drawnFaultKinds)[number];
 
+/** Narrows the faults that `faultsOf` draws. */
 export interface FaultChoice {
   /** All kinds that the scenario's transports and nodes allow, where it is left out. */
   readonly kinds?: readonly DrawnFaultKind[];
@@ -43,7 +45,16 @@ export interface FaultChoice {
 
 type Words = Readonly<Record<string, unknown>>;
 
-/** Lists of faults, each drawn independently. */
+/**
+ * Lists of faults, each drawn independently.
+ *
+ * @example
+ * ```ts
+ * import { faultsOf, scenarioOf } from 'orrery/testing';
+ *
+ * export const pauses = faultsOf(await scenarioOf('ping.yaml'), { kinds: ['pause'], countMax: 2 });
+ * ```
+ */
 export function faultsOf(
   { scenario, registry }: { readonly scenario: ResolvedScenario; readonly registry: Registry },
   choice: FaultChoice = {},

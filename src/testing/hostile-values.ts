@@ -17,7 +17,18 @@ type AnyValue = FastCheck.Arbitrary<Value>;
 /** One value of each type that can be encoded. */
 const oneOfEachType = (): AnyValue => fc.constantFrom<Value>(null, false, 0, 'other', new Uint8Array([1]), [], {});
 
-/** Values close to those of a part of a schema, most of which it refuses. */
+/**
+ * Values close to those of a part of a schema, most of which it refuses.
+ *
+ * @example
+ * ```ts
+ * import * as fc from 'fast-check';
+ * import { Count } from 'orrery';
+ * import { nearMissesOf } from 'orrery/testing';
+ *
+ * export const doubtfulCounts = fc.sample(nearMissesOf(Count.ast), 10);
+ * ```
+ */
 export function nearMissesOf(ast: SchemaAST.AST): AnyValue {
   const misses = [oneOfEachType(), ...ownMisses(ast)];
   return fc.oneof(...misses.map((arbitrary, index) => ({ arbitrary, weight: index === 0 ? 1 : 3 })));

@@ -26,6 +26,7 @@ export type HistoryEvent<Operation, Result> =
    */
   | { readonly kind: 'fail'; readonly client: string };
 
+/** When `checkLinearizable` gives up. */
 export interface LinearizabilityLimits {
   /** Milliseconds of real time, above 0; 10 s where it is left out. */
   readonly timeMsMax?: number;
@@ -46,8 +47,26 @@ const timeMsDefault = 10_000;
 const stepsDefault = 10_000_000;
 
 /**
- * Searches for an order of all operations that explains the history; `unknown` when a limit is reached. A
- * client has one operation at a time: a second one while the first is pending is an error and throws.
+ * Searches for an order of all operations that explains the history; `unknown` when a limit is reached. A client has
+ * one operation at a time: a second one while the first is pending is an error and throws.
+ *
+ * @example
+ * ```ts
+ * import { checkLinearizable, type HistoryEvent } from 'orrery/testing';
+ *
+ * const counter = {
+ *   start: 0,
+ *   apply: (total: number) => ({ state: total + 1, result: total + 1 }),
+ *   key: String,
+ *   sameResult: Object.is,
+ * };
+ * const history: HistoryEvent<'increment', number>[] = [
+ *   { kind: 'invoke', client: 'a', operation: 'increment' },
+ *   { kind: 'invoke', client: 'b', operation: 'increment' },
+ *   { kind: 'return', client: 'a', result: 2 },
+ * ];
+ * checkLinearizable(history, counter).verdict; // => 'linearizable'
+ * ```
  */
 export function checkLinearizable<State, Operation, Result>(
   history: readonly HistoryEvent<Operation, Result>[],
@@ -132,9 +151,20 @@ export type HistoryReader<Operation, Result> = (
 ) => HistoryEvent<Operation, Result> | undefined;
 
 /**
- * The history in a run's observations, which are in the order of time. It omits observations of adversaries.
- * `read` must give each life of a restarting client its own name, because an operation of an earlier life
- * stays pending for ever.
+ * The history in a run's observations, which are in the order of time. It omits observations of adversaries. `read`
+ * must give each life of a restarting client its own name, because an operation of an earlier life stays pending for
+ * ever.
+ *
+ * @example
+ * ```ts
+ * import { historyOf, type ScenarioRun } from 'orrery/testing';
+ *
+ * export const incrementsOf = ({ observations }: ScenarioRun) =>
+ *   historyOf(observations, ({ kind, node, data }) => {
+ *     if (kind === 'asked') return { kind: 'invoke', client: node, operation: 'increment' };
+ *     return kind === 'answered' ? { kind: 'return', client: node, result: data['total'] } : undefined;
+ *   });
+ * ```
  */
 export function historyOf<Operation, Result>(
   observations: readonly Observation[],

@@ -12,6 +12,7 @@ import { fc } from './fast-check.ts';
 import { nearMissesOf } from './hostile-values.ts';
 import { valuesOf } from './schema-arbitrary.ts';
 
+/** Narrows the messages that `messagesOf` draws. */
 export interface MessageChoice {
   /** The kinds to draw; all kinds of the protocol where it is left out. */
   readonly kinds?: readonly string[];
@@ -19,7 +20,20 @@ export interface MessageChoice {
   readonly fields?: Readonly<Record<string, FastCheck.Arbitrary<unknown>>>;
 }
 
-/** Messages that the protocol allows. The arbitrary of a field must satisfy the schema. */
+/**
+ * Messages that the protocol allows. The arbitrary of a field must satisfy the schema.
+ *
+ * @example
+ * ```ts
+ * import * as fc from 'fast-check';
+ * import { actorHarness, messagesOf } from 'orrery/testing';
+ * import { ping, ponger } from './ping.ts';
+ *
+ * const actor = actorHarness(ponger);
+ * const pings = messagesOf(ping, { kinds: ['Ping'] });
+ * fc.assert(fc.property(pings, (message) => actor.hear('pinger-00', message).sent.length === 1));
+ * ```
+ */
 export function messagesOf(protocol: ProtocolDefinition, choice: MessageChoice = {}): FastCheck.Arbitrary<Message> {
   return fc.oneof(...chosen(protocol, choice).map((definition) => messagesOfKind(definition, choice.fields ?? {})));
 }
@@ -39,7 +53,19 @@ function messagesOfKind(
   });
 }
 
-/** Messages with the protocol's kinds that it does not allow. */
+/**
+ * Messages with the protocol's kinds that it does not allow.
+ *
+ * @example
+ * ```ts
+ * import * as fc from 'fast-check';
+ * import { actorHarness, hostileMessagesOf } from 'orrery/testing';
+ * import { ping, ponger } from './ping.ts';
+ *
+ * const actor = actorHarness(ponger);
+ * fc.assert(fc.property(hostileMessagesOf(ping), (message) => actor.hear('pinger-00', message).sent.length === 0));
+ * ```
+ */
 export function hostileMessagesOf(
   protocol: ProtocolDefinition,
   choice: Pick<MessageChoice, 'kinds'> = {},

@@ -21,6 +21,7 @@ export interface ModelStep<Model> {
   readonly take: (model: Model, actor: ActorHarness) => void;
 }
 
+/** What `modelTest` compares: a simple model, an actor, and steps that both can take. */
 export interface ModelTestOptions<Model extends object> {
   readonly model: () => Model;
   readonly actor: () => ActorHarness;
@@ -69,7 +70,30 @@ class StepCommand<Model extends object> implements FastCheck.Command<Model, Acto
 /** The comment in which fast-check writes which steps of a sequence were taken. */
 const replayComment = / ?\/\*replayPath="([^"]*)"\*\/$/u;
 
-/** Runs drawn sequences of steps, and throws with the shortest one at which model and actor disagree. */
+/**
+ * Runs drawn sequences of steps, and throws with the shortest one at which model and actor disagree.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict';
+ * import * as fc from 'fast-check';
+ * import { actorHarness, modelTest, type ModelStep } from 'orrery/testing';
+ * import { pinger } from './ping.ts';
+ *
+ * const tick: ModelStep<{ pings: number }> = {
+ *   words: '100 ms pass',
+ *   take(model, actor) {
+ *     model.pings += 1;
+ *     assert.deepEqual(actor.pass(100).sent[0]?.message, { kind: 'Ping', n: model.pings });
+ *   },
+ * };
+ * modelTest({
+ *   model: () => ({ pings: 0 }),
+ *   actor: () => actorHarness(pinger, { nodes: { ponger: 1 } }),
+ *   steps: [fc.constant(tick)],
+ * });
+ * ```
+ */
 export function modelTest<Model extends object>(
   options: ModelTestOptions<Model>,
   parameters: FastCheck.Parameters<unknown> = {},

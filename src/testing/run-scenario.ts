@@ -30,6 +30,7 @@ import { startLearning } from './learning.ts';
 /** The path of a scenario file, its text (which has line breaks), or the parsed object. */
 export type ScenarioSource = string | Readonly<Record<string, unknown>>;
 
+/** Changes that a test makes to a scenario. */
 export interface ScenarioOptions {
   /** Replaces the seed of the scenario. */
   readonly seed?: number;
@@ -46,6 +47,7 @@ export interface ScenarioOptions {
   readonly folder?: string;
 }
 
+/** The options of `runScenario`. */
 export interface RunOptions extends ScenarioOptions {
   /** Kinds of observations to return; all where it is left out. */
   readonly records?: readonly string[];
@@ -58,6 +60,7 @@ export type LoadedScenario = Extract<Loaded, { kind: 'loaded' }> & {
   readonly file: string;
 };
 
+/** The result of `runScenario`. */
 export interface ScenarioRun extends Pick<LoadedScenario, 'scenario' | 'registry' | 'file'> {
   readonly verdict: VerdictClass;
   /** Most severe first; empty when the run passed. */
@@ -77,7 +80,17 @@ export interface ScenarioRun extends Pick<LoadedScenario, 'scenario' | 'registry
   readonly execution: Execution;
 }
 
-/** A scenario that is not valid, or whose data is missing; the message lists every problem. */
+/**
+ * A scenario that is not valid, or whose data is missing; the message lists every problem.
+ *
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict';
+ * import { scenarioOf, ScenarioRefused } from 'orrery/testing';
+ *
+ * await assert.rejects(scenarioOf('ping.yaml', { set: { 'nodes.ponger': 'many' } }), ScenarioRefused);
+ * ```
+ */
 export class ScenarioRefused extends Error {
   static override readonly name = 'ScenarioRefused';
   override readonly name = 'ScenarioRefused';
@@ -85,7 +98,17 @@ export class ScenarioRefused extends Error {
 
 const trials = new TrialRunner();
 
-/** Runs a scenario to its end. Throws `ScenarioRefused`; findings are returned, not thrown. */
+/**
+ * Runs a scenario to its end. Throws `ScenarioRefused`; findings are returned, not thrown.
+ *
+ * @example
+ * ```ts
+ * import { runScenario } from 'orrery/testing';
+ *
+ * const run = await runScenario('ping.yaml', { seed: 1 });
+ * run.verdict; // => 'pass'
+ * ```
+ */
 export async function runScenario(source: ScenarioSource, options: RunOptions = {}): Promise<ScenarioRun> {
   const loaded = await scenarioOf(source, options);
   const { scenario, registry, file, place } = loaded;
@@ -125,7 +148,17 @@ export async function runScenario(source: ScenarioSource, options: RunOptions = 
   };
 }
 
-/** Reads and resolves a scenario without running it. Throws `ScenarioRefused`. */
+/**
+ * Reads and resolves a scenario without running it. Throws `ScenarioRefused`.
+ *
+ * @example
+ * ```ts
+ * import { scenarioOf } from 'orrery/testing';
+ *
+ * const { scenario } = await scenarioOf('ping.yaml', { set: { 'nodes.ponger': 5 } });
+ * scenario.nodes['ponger']; // => 5
+ * ```
+ */
 export async function scenarioOf(source: ScenarioSource, options: ScenarioOptions = {}): Promise<LoadedScenario> {
   const { file, text } = await textOf(source, options.folder ?? '.');
   const settings = { ...options.set, ...(options.seed === undefined ? {} : { seed: options.seed }) };

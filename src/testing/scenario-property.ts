@@ -21,6 +21,7 @@ export type ScenarioCase = {
   readonly faults: readonly FaultInWords[];
 };
 
+/** A scenario, what to draw for each of its runs, and what every run must meet. */
 export interface ScenarioPropertyOptions extends Omit<RunOptions, 'seed' | 'set' | 'faults'> {
   readonly scenario: ScenarioSource;
   /** Seeds to draw from; all numbers of 31 bits where it is left out. */
@@ -47,7 +48,18 @@ const shrinkMsDefault = 20_000;
 /** A single run with random faults need not exercise every property, so `vacuous` is not a failure here. */
 const acceptedByDefault: readonly VerdictClass[] = ['pass', 'vacuous'];
 
-/** A run whose verdict was not accepted. */
+/**
+ * A run whose verdict was not accepted.
+ *
+ * @example
+ * ```ts
+ * import * as fc from 'fast-check';
+ * import { ScenarioFailed, scenarioProperty } from 'orrery/testing';
+ *
+ * const { errorInstance } = await fc.check(await scenarioProperty({ scenario: 'ping.yaml', accepted: ['fail'] }));
+ * errorInstance instanceof ScenarioFailed && errorInstance.run.verdict; // => 'pass'
+ * ```
+ */
 export class ScenarioFailed extends Error {
   static override readonly name = 'ScenarioFailed';
   override readonly name = 'ScenarioFailed';
@@ -65,7 +77,17 @@ export class ScenarioFailed extends Error {
   }
 }
 
-/** The arbitrary for the cases of a scenario. Throws `ScenarioRefused` where the scenario itself is not valid. */
+/**
+ * The arbitrary for the cases of a scenario. Throws `ScenarioRefused` where the scenario itself is not valid.
+ *
+ * @example
+ * ```ts
+ * import * as fc from 'fast-check';
+ * import { casesOf } from 'orrery/testing';
+ *
+ * export const tenCases = fc.sample(await casesOf({ scenario: 'ping.yaml', faults: { kinds: ['kill'] } }), 10);
+ * ```
+ */
 export async function casesOf(property: ScenarioPropertyOptions): Promise<FastCheck.Arbitrary<ScenarioCase>> {
   const { seeds, settings = {}, faults, ...options } = property;
   const loaded = await scenarioOf(options.scenario, options);
@@ -78,7 +100,17 @@ export async function casesOf(property: ScenarioPropertyOptions): Promise<FastCh
   });
 }
 
-/** The property itself, for other runners of fast-check; `assertScenario` also writes the scenario of a failure. */
+/**
+ * The property itself, for other runners of fast-check; `assertScenario` also writes the scenario of a failure.
+ *
+ * @example
+ * ```ts
+ * import * as fc from 'fast-check';
+ * import { scenarioProperty } from 'orrery/testing';
+ *
+ * await fc.assert(await scenarioProperty({ scenario: 'ping.yaml' }), { numRuns: 5 });
+ * ```
+ */
 export async function scenarioProperty(
   options: ScenarioPropertyOptions,
 ): Promise<FastCheck.IAsyncProperty<[ScenarioCase]>> {
@@ -88,8 +120,15 @@ export async function scenarioProperty(
 }
 
 /**
- * Runs a scenario for drawn cases, 100 where `parameters` does not say how many. Throws with the smallest
- * failing case found, the file with its scenario and the parameters that draw it again.
+ * Runs a scenario for drawn cases, 100 where `parameters` does not say how many. Throws with the smallest failing case
+ * found, the file with its scenario and the parameters that draw it again.
+ *
+ * @example
+ * ```ts
+ * import { assertScenario } from 'orrery/testing';
+ *
+ * await assertScenario({ scenario: 'ping.yaml', faults: { kinds: ['pause'], untilMs: 500 } }, { numRuns: 5 });
+ * ```
  */
 export async function assertScenario(
   options: ScenarioPropertyOptions,

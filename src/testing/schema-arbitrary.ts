@@ -29,7 +29,18 @@ const branchesMax = 3;
 /** Marks an optional field that is left out. */
 const absent = Symbol('absent');
 
-/** Values of a schema. Where a filter refuses almost every value, drawing throws an error with advice. */
+/**
+ * Values of a schema. Where a filter refuses almost every value, drawing throws an error with advice.
+ *
+ * @example
+ * ```ts
+ * import * as fc from 'fast-check';
+ * import { Count } from 'orrery';
+ * import { valuesOf } from 'orrery/testing';
+ *
+ * fc.assert(fc.property(valuesOf(Count), (count) => count >= 0));
+ * ```
+ */
 export function valuesOf<S extends Schema.Constraint>(schema: S): FastCheck.Arbitrary<S['Type']> {
   return arbitraryOfPart(schema.ast) as FastCheck.Arbitrary<S['Type']>;
 }

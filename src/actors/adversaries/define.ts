@@ -128,7 +128,29 @@ export interface Wrapping {
 
 const namePattern = /^[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*$/u;
 
-/** Checks an adversary once, where it is defined. Its memory is a plain value, which the host keeps. */
+/**
+ * Defines a Byzantine behaviour, which a scenario names under `wrap`. The host keeps its memory, a plain value.
+ *
+ * @example
+ * ```ts
+ * import { defineAdversary, send } from 'orrery';
+ *
+ * export const zero = defineAdversary({
+ *   name: 'zero',
+ *   about: 'Answers every ping with 0.',
+ *   roles: ['ponger'],
+ *   tap: 'own',
+ *   overhears: [],
+ *   copies: 1,
+ *   reads: {},
+ *   start: () => null,
+ *   speak(_memory, command) {
+ *     if (command.type !== 'send') return undefined;
+ *     return { say: [send(command.to, { kind: 'Pong', n: 0 }), { type: 'act', what: 'answered 0' }] };
+ *   },
+ * });
+ * ```
+ */
 export function defineAdversary<Memory extends Value>(definition: AdversaryDefinition<Memory>): AdversaryDefinition {
   const { name, tap, overhears } = definition;
   assert(namePattern.test(name), `adversary "${name}" is not in lower-case with dashes`);

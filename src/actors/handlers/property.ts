@@ -82,11 +82,43 @@ const makerOf =
     };
   };
 
-/** Safety: no observation may violate it. It is checked in every run of a role that lists it. */
+/**
+ * Safety: no observation may violate it. It is checked in every run of a role that lists it.
+ *
+ * @example
+ * ```ts
+ * import { always } from 'orrery';
+ * import { ping } from './ping.ts';
+ *
+ * export const positive = always('pings count from 1', { protocol: ping, on: { answered: ({ n }) => n >= 1 } });
+ * ```
+ */
 export const always: PropertyMaker = makerOf('always');
-/** Reachability: a run that expects it and never shows it is `vacuous`. */
+
+/**
+ * Reachability: a run that expects it and never shows it is `vacuous`.
+ *
+ * @example
+ * ```ts
+ * import { sometimes } from 'orrery';
+ * import { ping } from './ping.ts';
+ *
+ * export const first = sometimes('ping 1 is answered', { protocol: ping, on: { answered: ({ n }) => n === 1 } });
+ * ```
+ */
 export const sometimes: PropertyMaker = makerOf('sometimes');
-/** Liveness: a run that expects it and ends before it has held is `stalled`. */
+
+/**
+ * Liveness: a run that expects it and ends before it has held is `stalled`.
+ *
+ * @example
+ * ```ts
+ * import { eventually } from 'orrery';
+ * import { ping } from './ping.ts';
+ *
+ * export const tenth = eventually('ping 10 is answered', { protocol: ping, on: { answered: ({ n }) => n === 10 } });
+ * ```
+ */
 export const eventually: PropertyMaker = makerOf('eventually');
 
 /** Properties as a role's definition lists them. */

@@ -27,6 +27,7 @@ export type DataOf<F extends Fields> = Schema.Struct<F>['Type'];
 /** The last argument of `send` and `observe`, which may be left out where no field is required. */
 export type DataArgument<F extends Fields> = None extends DataOf<F> ? [data?: DataOf<F>] : [data: DataOf<F>];
 
+/** The second argument of `protocol`. */
 export interface ProtocolParts<
   Messages extends Kinds,
   Observations extends Kinds,
@@ -45,6 +46,7 @@ export interface ProtocolParts<
   readonly measures?: readonly Measure[];
 }
 
+/** A protocol that `protocol` has made. Its type tells handlers the fields of each message. */
 export interface Protocol<
   Messages extends Kinds = Kinds,
   Observations extends Kinds = Kinds,
@@ -71,7 +73,19 @@ const partNames = [
   'tolerates',
 ];
 
-/** Defines a protocol. Messages travel over streams unless `transport` says otherwise. */
+/**
+ * Defines a protocol. Messages travel over streams unless `transport` says otherwise.
+ *
+ * @example
+ * ```ts
+ * import { Count, protocol } from 'orrery';
+ *
+ * export const votes = protocol('votes', {
+ *   messages: { Vote: { round: Count } },
+ *   observations: { elected: { round: Count } },
+ * });
+ * ```
+ */
 export function protocol<Messages extends Kinds, Observations extends Kinds = None, Options extends Fields = None>(
   name: string,
   parts: ProtocolParts<Messages, Observations, Options>,

@@ -162,7 +162,19 @@ export type ActorModel = Omit<Model<CheckedState, CheckedAction>, 'name' | 'abou
 /** Maximum number of nodes: a partition is a bit set in one word. */
 const nodesMax = 24;
 
-/** The model of a system. Throws `CheckRefused` if its outcomes cannot be enumerated. */
+/**
+ * The model of some nodes in every order of their events, for the `build` of `defineModel`. Throws `CheckRefused` if
+ * their outcomes cannot be enumerated.
+ *
+ * @example
+ * ```ts
+ * import { actorModel, nodesOf } from 'orrery/checker';
+ * import { pinger, ponger } from './ping.ts';
+ *
+ * const nodes = nodesOf([{ role: pinger, count: 1 }, { role: ponger, count: 1 }]);
+ * export const model = actorModel({ nodes, network: 'unordered', budgets: { crashes: 1, firings: 2 } });
+ * ```
+ */
 export function actorModel(declared: CheckedSystem): ActorModel {
   refuseUnfit(declared);
   const system = new ActorSystem(declared);

@@ -91,6 +91,7 @@ export interface ScenarioFrame {
   readonly sometimes: string;
 }
 
+/** The argument of `actorModel`: nodes, their network, and how much may go wrong. */
 export interface CheckedSystem {
   readonly nodes: readonly CheckedNode[];
   readonly network: NetworkKind;
@@ -127,8 +128,16 @@ export interface Population {
 }
 
 /**
- * The nodes of some roles, configured as a run configures them: `counts`, `known`, and the sections of
- * their protocols and roles. Sections are decoded ones, in the form in which actors see them.
+ * The nodes of some roles, configured as a run configures them: `counts`, `known`, and the sections of their protocols
+ * and roles. Sections are decoded ones, in the form in which actors see them.
+ *
+ * @example
+ * ```ts
+ * import { nodesOf } from 'orrery/checker';
+ * import { ponger } from './ping.ts';
+ *
+ * nodesOf([{ role: ponger, count: 2 }]).map(({ id }) => id); // => ['ponger-00', 'ponger-01']
+ * ```
  */
 export function nodesOf(
   populations: readonly Population[],

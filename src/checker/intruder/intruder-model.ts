@@ -16,7 +16,23 @@ export type IntruderModel = Omit<Model<CheckedState, IntruderAction>, 'name' | '
 /** The leaked nodes are a bit set. */
 const nodesMax = 16;
 
-/** Throws `CheckRefused`. */
+/**
+ * The model of some nodes whose network is an intruder, for the `build` of `defineModel`. The intruder reads, replays
+ * and forges messages, but breaks no cryptography. Throws `CheckRefused` for nodes that it cannot attack.
+ *
+ * @example
+ * ```ts
+ * import { agreement, honestPeersAgree, secret, type RoleDefinition } from 'orrery';
+ * import { intruderModel, nodesOf } from 'orrery/checker';
+ *
+ * export const attackOn = (party: RoleDefinition) =>
+ *   intruderModel({
+ *     nodes: nodesOf([{ role: party, count: 3 }]),
+ *     intruder: { messages: 6, insiders: ['party-02'] },
+ *     properties: [secret, agreement, honestPeersAgree],
+ *   });
+ * ```
+ */
 export function intruderModel(declared: IntrudedSystem): IntruderModel {
   refuseUnfit(declared);
   const states = new IntrudedStates(declared);

@@ -33,6 +33,7 @@ import {
   Unwell,
 } from './errors.ts';
 
+/** The token, time limits and connections of a client. */
 export interface ClientOptions {
   readonly token?: string | undefined;
   /** The limit of one attempt. The default, 12 s, is longer than a node waits for its actor. */
@@ -49,11 +50,13 @@ export interface ClientOptions {
   readonly agent?: http.Agent | false;
 }
 
+/** The options of one request. */
 export interface CallOptions {
   /** Ends the wait, and not what the node does. */
   readonly signal?: AbortSignal | undefined;
 }
 
+/** The type of an operation's result. */
 export type ResultOf<Operation extends OperationDefinition> = Operation extends { readonly result: Schema.Top }
   ? Operation['result']['Type']
   : Value;
@@ -74,7 +77,20 @@ const classOfCode = { RATE_LIMITED: RateLimited, QUOTA_EXCEEDED: QuotaExceeded, 
 const decoded = <Source extends Schema.Top>(schema: Source, value: unknown): Source['Type'] | undefined =>
   Option.getOrUndefined(Schema.decodeUnknownOption(Schema.toType(schema))(value));
 
-/** Every method rejects with a `NodeApiError`. */
+/**
+ * The client of a node with a role of your own. Every method rejects with a `NodeApiError`.
+ *
+ * @example
+ * ```ts
+ * // Needs a running node.
+ * import { Count, Schema } from 'orrery';
+ * import { ControlClient } from 'orrery/client';
+ *
+ * const operations = { count: { about: 'The total.', changes: false, input: Schema.Struct({}), result: Count } };
+ * const node = new ControlClient('http://127.0.0.1:7070', { operations });
+ * export const total: number = await node.call('count', {});
+ * ```
+ */
 export class ControlClient<Operations extends OperationDefinitions = Record<never, never>> {
   readonly address: string;
   readonly #options: ClientOptions;

@@ -22,11 +22,25 @@ export {
   Unwell,
 } from './errors.ts';
 
+/** The operations of built-in roles that `NodeClient` can call, by name. */
 export const shippedOperations = { ...chainOperations, ...inferenceOperations, ...clientReceiptOperations };
 
 const trainingSchema = Schema.Struct({ ...workFields, accuracy: Schema.NullOr(Schema.Finite) });
+/** The progress of a training, as one node knows it. */
 export type Training = typeof trainingSchema.Type;
 
+/**
+ * The client of a node with a built-in role.
+ *
+ * @example
+ * ```ts
+ * // Needs a running node.
+ * import { NodeClient } from 'orrery/client';
+ *
+ * const node = new NodeClient('http://127.0.0.1:7070');
+ * console.log((await node.status()).role, (await node.training()).accuracy);
+ * ```
+ */
 export class NodeClient extends ControlClient<typeof shippedOperations> {
   constructor(address: string, options: ClientOptions = {}) {
     super(address, { ...options, operations: shippedOperations });

@@ -28,6 +28,7 @@ export interface DataShape {
   readonly vocabulary?: number | undefined;
 }
 
+/** The samples of one step of training or evaluation. */
 export interface Batch extends DataShape {
   /** How many samples it has. */
   readonly size: number;
@@ -37,13 +38,16 @@ export interface Batch extends DataShape {
   readonly y: Float32Array;
 }
 
+/** A tensor of a model before training. */
 export interface FirstTensor extends Omit<ListedTensor, 'name' | 'sameAs' | 'optional'> {
   /** Row-major. */
   readonly values: ArrayLike<number>;
 }
 
+/** The values of a model's tensors, by name. */
 export type Weights<Name extends string = string> = Readonly<Record<Name, Float32Array>>;
 
+/** What a model makes of a batch. */
 export interface Prediction {
   /** The mean over the batch. */
   readonly loss: number;
@@ -51,6 +55,7 @@ export interface Prediction {
   readonly predictions: ArrayLike<number>;
 }
 
+/** What a model returns for one step of training. */
 export interface Gradients<Name extends string = string> extends Prediction {
   /** The gradient of `loss` with respect to each trainable tensor. */
   readonly gradients: Readonly<Partial<Record<Name, ArrayLike<number>>>>;
@@ -65,7 +70,30 @@ export interface Trainable<Name extends string = string> {
   evaluate(weights: Weights<Name>, batch: Batch): Prediction;
 }
 
-/** Provides type inference for the default export of a model file. */
+/**
+ * Defines a model, as the default export of the file that `training.model` names.
+ *
+ * @example
+ * ```ts
+ * import { defineTrainable, type Batch, type Weights } from 'orrery/ml';
+ *
+ * // Predicts one learned number for all samples, under the squared error.
+ * function fit({ level }: Weights<'level'>, { y, size }: Batch) {
+ *   const errors = Array.from(y, (target) => level[0]! - target);
+ *   return {
+ *     loss: errors.reduce((sum, error) => sum + (error * error) / size, 0),
+ *     predictions: y.map(() => level[0]!),
+ *     gradients: { level: [errors.reduce((sum, error) => sum + (2 * error) / size, 0)] },
+ *   };
+ * }
+ *
+ * export default defineTrainable({
+ *   firstWeights: () => ({ level: { shape: [1], values: [0] } }),
+ *   gradients: fit,
+ *   evaluate: fit,
+ * });
+ * ```
+ */
 export function defineTrainable<Name extends string>(model: Trainable<Name>): Trainable<Name> {
   return model;
 }

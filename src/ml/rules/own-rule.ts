@@ -9,6 +9,7 @@ import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { between, streamOf } from '../streams.ts';
 
+/** What an aggregation rule knows of a round besides its updates. */
 export interface OwnRuleContext {
   /** `training.byzantine`. */
   readonly byzantine: number;

@@ -35,6 +35,7 @@ export interface StrategyInput<Option extends string = string, State extends str
   readonly rate: number;
 }
 
+/** What a strategy sees at a worker before its local training. */
 export interface BeforeTraining<Option extends string = string, State extends string = string> extends StrategyInput<
   Option,
   State
@@ -44,6 +45,7 @@ export interface BeforeTraining<Option extends string = string, State extends st
   readonly broadcast: Float32Array;
 }
 
+/** What a strategy sees at a worker after its local training. */
 export interface AfterTraining<Option extends string = string, State extends string = string> extends BeforeTraining<
   Option,
   State
@@ -56,6 +58,7 @@ export interface AfterTraining<Option extends string = string, State extends str
   readonly loss: number;
 }
 
+/** What a strategy sees at the server when it computes a round's model. */
 export interface ServerStep<Option extends string = string, State extends string = string> extends StrategyInput<
   Option,
   State
@@ -110,7 +113,21 @@ export interface StrategyDefinition<
   serverStep?(input: ServerStep<Option, Server>): NewState<Server> & { readonly weights: Vector };
 }
 
-/** Infers the types of a strategy's options and state for its functions. */
+/**
+ * Defines how workers and server optimise, as the default export of a file under `training.strategies`.
+ *
+ * @example
+ * ```ts
+ * import { defineStrategy } from 'orrery/ml';
+ *
+ * export default defineStrategy({
+ *   options: { damping: 0.5 },
+ *   serverStep: ({ weights, update, options }) => ({
+ *     weights: weights.map((weight, index) => weight + options.damping * update[index]!),
+ *   }),
+ * });
+ * ```
+ */
 export function defineStrategy<
   Option extends string = never,
   const Server extends string = never,

@@ -41,6 +41,21 @@ export interface Replicated<Command extends Value, State extends Value> {
   applyEntry(before: AppliedState<State>, entry: CommandEntry<Command>): AppliedState<State>;
 }
 
+/**
+ * Raft's rules and messages for a state machine. The role's protocol has to list the result's `messages`.
+ *
+ * @example
+ * ```ts
+ * import { Count, replicated } from 'orrery';
+ *
+ * export const total = replicated<number, number>({
+ *   command: Count,
+ *   state: Count,
+ *   start: 0,
+ *   apply: (sum, amount) => sum + amount,
+ * });
+ * ```
+ */
 export function replicated<Command extends Value, State extends Value>({
   command,
   state,

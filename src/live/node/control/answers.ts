@@ -13,6 +13,7 @@ const Check = Schema.Struct({
 }).annotate({ identifier: 'Check' });
 
 export const healthSchema = Schema.Struct({ checks: Schema.Array(Check) }).annotate({ identifier: 'Health' });
+/** The answer of `/healthz` and `/readyz`. */
 export type Health = (typeof healthSchema)['Type'];
 
 /** The name of an operation follows it. */
@@ -45,6 +46,7 @@ export const statusSchema = Schema.Struct({
   ),
   trainsOn: Schema.optionalKey(Schema.String.annotate(about('With `numerics`: its device, or why it has none now.'))),
 }).annotate({ identifier: 'Status' });
+/** The answer of `/v1/status`. */
 export type NodeStatus = (typeof statusSchema)['Type'];
 
 export const peersSchema = Schema.Struct({
@@ -56,6 +58,7 @@ export const peersSchema = Schema.Struct({
     }),
   ),
 }).annotate({ identifier: 'Peers' });
+/** The answer of `/v1/peers`. */
 export type NodePeers = (typeof peersSchema)['Type'];
 
 /** The body of every refusal. */
