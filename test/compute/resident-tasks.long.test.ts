@@ -9,7 +9,7 @@ import type { FromThread } from '../../src/compute/thread-messages.ts';
 import type { Value } from '../../src/kernel/codec.ts';
 import type { TaskDefinition } from '../../src/kernel/tasks.ts';
 import { unconducted, type NodeReport } from '../../src/live/node/host/orders.ts';
-import { beginLife } from '../../src/live/service/life.ts';
+import { startRosterNode } from '../../src/live/service/roster-node.ts';
 import type { SpanWeights } from '../../src/ml/transformer/manifest.ts';
 import type { ForwardResult, Past, StepResult } from '../../src/ml/transformer/task-inputs.ts';
 import { inferenceTasks } from '../../src/ml/transformer/tasks.ts';
@@ -87,7 +87,7 @@ it('a live node frees the blobs of a layer that it has given up, although no new
   const tasks = new Map(inferenceTasks.map((task) => [task.name, task]));
   const weights = model.span(1, 3).layers.flat();
   const ended = Promise.withResolvers<NodeReport>();
-  const life = await beginLife(
+  const life = await startRosterNode(
     { ...network, registry: { ...network.registry, tasks } },
     {
       specification: { id, role: holder, config: {} },

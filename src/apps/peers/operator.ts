@@ -9,15 +9,15 @@ import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import type { LooseSchema } from '../../scenario/words.ts';
 import type { Changes } from './changes.ts';
 import { invitationText, parseInvitation } from './invitation.ts';
-import type { Lives } from './lives.ts';
 import { operations } from './operations.ts';
 import { OperationRefused } from './refused.ts';
 import type { Call, Json } from './routes.ts';
+import type { PeerSupervisor } from './supervisor.ts';
 import { Transcript } from './transcript.ts';
 import { shortName, type Chat, type Line, type NodeStatus, type PeerList } from './views.ts';
 
 export interface OperatorParts {
-  readonly lives: Lives;
+  readonly supervisor: PeerSupervisor;
   readonly changes: Changes;
   /** The proxy does not pass through the actor, because its password would reach the journal. */
   readonly setProxy: (url: string | null) => Promise<void>;
@@ -69,9 +69,9 @@ export class Operator {
         return this.#status(await this.#parts.changes.after(input['after'] as number | undefined, signal));
       case 'proxy.set':
         await this.#parts.setProxy(input['url'] as string | null);
-        return this.#parts.lives.proxy;
+        return this.#parts.supervisor.proxy;
       case 'proxy.get':
-        return this.#parts.lives.proxy;
+        return this.#parts.supervisor.proxy;
       case 'peers.list':
         return this.#list(signal);
       case 'keyExchange.start':
@@ -95,7 +95,12 @@ export class Operator {
     const timer = setTimeout(() => late.abort(), operationMs).unref();
     const ended = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]);
     try {
-      return (await this.#parts.lives.operate(name, input, definitionOf(name).privateFields ?? [], ended)) as Result;
+      return (await this.#parts.supervisor.operate(
+        name,
+        input,
+        definitionOf(name).privateFields ?? [],
+        ended,
+      )) as Result;
     } finally {
       clearTimeout(timer);
     }
@@ -103,13 +108,13 @@ export class Operator {
 
   async #status(version: number): Promise<NodeStatus> {
     const { key, fingerprint } = (this.#identity ??= await this.#ask<PeerList>('peers.list', {}));
-    return { invitation: invitationText({ address: this.#parts.lives.address, key }), key, fingerprint, version };
+    return { invitation: invitationText({ address: this.#parts.supervisor.address, key }), key, fingerprint, version };
   }
 
   /** The role never sees the connections and frames that were refused before it. */
   async #list(signal: AbortSignal | undefined): Promise<PeerList> {
     const list = await this.#ask<PeerList>('peers.list', {}, signal);
-    return { ...list, refused: { ...list.refused, ...this.#parts.lives.refused } };
+    return { ...list, refused: { ...list.refused, ...this.#parts.supervisor.refused } };
   }
 
   /** Terminal and page shorten the name of a peer that goes by its fingerprint, and people type what they see. */

@@ -9,10 +9,10 @@ import { serveApi, type ApiOptions } from './api-server.ts';
 import { Changes } from './changes.ts';
 import { pageAddress, type PeerClient } from './client.ts';
 import { readSettings, removeControl, settingsFile, writeControl, writeSettings, type Listen } from './folder.ts';
-import { Lives } from './lives.ts';
 import { operations } from './operations.ts';
 import { Operator } from './operator.ts';
 import { OperationRefused } from './refused.ts';
+import { PeerSupervisor } from './supervisor.ts';
 
 /** `listen` and `proxy` are stored, and hold for later starts. */
 export interface PeerOptions extends Pick<ApiOptions, 'pageFiles'> {
@@ -85,7 +85,7 @@ async function open(
   const { promise: failure, reject } = Promise.withResolvers<never>();
   failure.catch(() => {}); // The caller may begin to wait only later.
   const failed = (error: unknown): void => reject(refusalOf(error));
-  const lives = new Lives({
+  const supervisor = new PeerSupervisor({
     folder,
     listen: wanted,
     announce,
@@ -95,16 +95,16 @@ async function open(
     failed,
     wrote: (entry) => changes.wrote(entry),
   });
-  atClose(() => lives.close());
-  const listen = await lives.listening().catch(refuseListening(wanted, '--listen'));
+  atClose(() => supervisor.close());
+  const listen = await supervisor.listening().catch(refuseListening(wanted, '--listen'));
   writeSettings(path, { proxy: url, listen });
   const { call } = new Operator({
-    lives,
+    supervisor,
     changes,
     setProxy: (next) => {
       const parsed = proxyOf(next, 'url');
       writeSettings(path, { proxy: next, listen });
-      return lives.setProxy(parsed);
+      return supervisor.setProxy(parsed);
     },
   });
   await Promise.race([failure, call('node.status')]);

@@ -2,19 +2,12 @@
  * Runs the actor of a tunnel's end on a live node. The node keeps no journal and no records, so traffic leaves nothing
  * on disk.
  */
-import { randomInt } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
-import { BlobStore } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { seedKey } from '../../kernel/draws.ts';
-import { limits } from '../../kernel/limits.ts';
-import { LiveNode } from '../../live/node/host/live-node.ts';
-import { unconducted } from '../../live/node/host/orders.ts';
 import type { NodeFolder } from '../../live/node/storage/node-folder.ts';
-import { wallClock } from '../../live/service/live-network.ts';
-import { sha256Node } from '../../platform/sha256.ts';
-import { resolveEnvironment } from '../../scenario/environment.ts';
+import { startIncarnation } from '../../live/service/incarnation.ts';
 import { actorKeys, stateFolderOf, type TunnelConfiguration } from './configuration.ts';
 import { carrierLabel } from './disguise/labels.ts';
 import type { Shaping } from './disguise/shaping.ts';
@@ -62,16 +55,16 @@ const privateFields = ['secret', 'ticketSecret', 'content'];
 /** What a link may hold besides the session's buffer: headers, acknowledgements and probes. */
 const queueSlackBytes = 1_048_576;
 
-const unused = (part: string) => (): never => {
-  throw new InvariantViolation(`the end of a tunnel has no ${part}`);
-};
+function refuseSave(): never {
+  throw new InvariantViolation('the end of a tunnel has no records');
+}
 
 function folderInMemory(path: string): NodeFolder {
   const folder = {
     path,
-    secret: new Uint8Array(32),
+    secret: randomBytes(32), // The tunnel's own keys reach the vault through an operation.
     lives: 0,
-    records: { restore: () => ({ records: {}, damaged: [] }), save: unused('records') },
+    records: { restore: () => ({ records: {}, damaged: [] }), save: refuseSave },
     beginLife: () => {
       folder.lives += 1;
       return { append: () => {}, flush: () => {}, close: () => {} };
@@ -90,34 +83,23 @@ export async function startEnd({ role, configuration, routes, observed, dial }: 
   failure.catch(() => {}); // The caller may begin to wait only later.
   let crash: Error | undefined;
   const transport = Promise.withResolvers<CarrierTransport>();
-  const node = new LiveNode({
+  const node = await startIncarnation({
     specification: { id: `${role.name}-00`, role, config, draws: 2 },
     folder: folderInMemory(stateFolderOf(configuration.file)),
-    blobs: new BlobStore(sha256Node, limits.liveBlobBytesBeforeCollection),
-    pinned: [],
-    sha256: sha256Node,
-    tasks: new Map(),
-    runner: { begin: unused('tasks') },
-    signer: { sign: unused('signing key'), verify: () => false },
-    root: seedKey(1, 0),
-    now: wallClock(),
-    dice: () => randomInt(0x7fff_ffff_ffff),
-    code: '',
     isDeployed: true,
-    environment: resolveEnvironment({}, () => {}),
-    standing: unconducted,
     startTransport: (events) => {
       const queueBytesMax = 2 * configuration.buffer + queueSlackBytes;
       transport.resolve(new CarrierTransport({ protocol: role.protocols[0]!.name, events, queueBytesMax, dial }));
       return transport.promise;
     },
-    report: (said) => {
-      if (said.kind === 'observed') observed?.(said.record, said.data);
-      else if (said.kind === 'ended' && said.how === 'crashed')
-        reject((crash = new Error(`the tunnel crashed: ${said.words}`)));
+    report: (report) => {
+      if (report.kind === 'observed') observed?.(report.record, report.data);
+    },
+    crashed: (message) => {
+      crash = new Error(`the tunnel crashed: ${message}`);
+      reject(crash);
     },
   });
-  await node.start();
   return {
     failure,
     transport: await transport.promise,

@@ -3,12 +3,12 @@ import type { RoleDefinition } from '../../actors/define.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
 import { saveBestModel } from '../node/storage/host-records.ts';
 import { SaveFailed } from '../node/storage/save-failed.ts';
-import type { Life } from './life.ts';
+import type { RosterNode } from './roster-node.ts';
 
 /** Adds this to another watcher. `life` gives the node's current life, once that has begun. */
 export function keepingBestModel(
   { protocols }: Pick<RoleDefinition, 'protocols'>,
-  life: () => Life | undefined,
+  life: () => RosterNode | undefined,
   other: NodeWatcher | undefined,
 ): { readonly watcher?: NodeWatcher } {
   const outcome = protocols.find((protocol) => protocol.outcome?.isBest !== undefined)?.outcome;

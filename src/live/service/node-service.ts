@@ -23,7 +23,6 @@ import type { NodeFolder } from '../node/storage/node-folder.ts';
 import type { SettingsExchange } from '../node/transport/settings.ts';
 import { keepingBestModel } from './best-model.ts';
 import type { ClockWatch } from './clock-watch.ts';
-import { beginLife, type Life } from './life.ts';
 import type { LoadedNode } from './load-node.ts';
 import { ModelKeeper } from './model-keeper.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
@@ -31,6 +30,7 @@ import type { NodeLog } from './node-log.ts';
 import { refusalOf } from './node-refused.ts';
 import type { ProvenanceKeeper } from './provenance-keeper.ts';
 import type { ReachWatch } from './reach-watch.ts';
+import { startRosterNode, type RosterNode } from './roster-node.ts';
 
 export type LifeEnd = Pick<Extract<NodeReport, { kind: 'ended' }>, 'how' | 'words'>;
 
@@ -58,8 +58,8 @@ export class NodeService {
   readonly models: ModelKeeper;
   #phase: NodeStatus['phase'] = 'starting';
   #states: readonly string[] = [];
-  #life: Life | undefined;
-  #beginning: Promise<Life> | undefined;
+  #life: RosterNode | undefined;
+  #beginning: Promise<RosterNode> | undefined;
   /** The purpose of the current life, and that of the next one. */
   #purpose: Purpose | undefined;
   #next: Purpose | undefined;
@@ -202,7 +202,7 @@ export class NodeService {
     }
   }
 
-  async #begin(purpose: Purpose, report: (said: NodeReport) => void): Promise<Life> {
+  async #begin(purpose: Purpose, report: (said: NodeReport) => void): Promise<RosterNode> {
     const {
       configuration: { data, journal, link },
       loaded,
@@ -215,7 +215,7 @@ export class NodeService {
     const { network, specification, self, transportOptions } = loaded;
     const isConfidential = specification.role.confidential === true;
     try {
-      return await beginLife(network, {
+      return await startRosterNode(network, {
         report,
         ...keepingBestModel(specification.role, () => this.#life, watcher),
         specification: purpose === 'stopWork' ? stopping(specification, work.asker) : specification,

@@ -9,8 +9,8 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/orders.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { keepingBestModel } from '../../live/service/best-model.ts';
-import { beginLife, type Life, type LifeOptions } from '../../live/service/life.ts';
 import { castOf, type LiveNetwork } from '../../live/service/live-network.ts';
+import { startRosterNode, type RosterNode, type RosterNodeOptions } from '../../live/service/roster-node.ts';
 import type { Accelerator } from '../../scenario/services.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 
@@ -22,7 +22,7 @@ export interface LocalLauncherOptions {
   readonly secrets: ReadonlyMap<NodeId, Uint8Array>;
   readonly runnerFor: (blobs: BlobStore) => TaskRunner;
   readonly hear: HearReport;
-  readonly journaling?: Pick<LifeOptions, 'watcher' | 'isJournaled'>;
+  readonly journaling?: Pick<RosterNodeOptions, 'watcher' | 'isJournaled'>;
   /** Called when all nodes have ended. */
   readonly closed?: () => Promise<void>;
 }
@@ -30,7 +30,7 @@ export interface LocalLauncherOptions {
 export class LocalLauncher implements Launcher {
   readonly #options: LocalLauncherOptions;
   readonly #cast: ReadonlyMap<NodeId, NodeSpecification>;
-  readonly #lives = new Map<NodeId, Life>();
+  readonly #lives = new Map<NodeId, RosterNode>();
   /** Node starts in progress, each until it succeeds or fails. */
   readonly #beginning = new Set<Promise<void>>();
   /** The nodes that use WebGPU share one accelerator, which the first of them creates. */
@@ -61,7 +61,7 @@ export class LocalLauncher implements Launcher {
     const runnerFor = usesWebGpu ? await this.#acceleratedRunners(id) : exact;
     let started: NodeReport | undefined;
     const specification = present(this.#cast.get(id), `the node ${id}`);
-    const life = await beginLife(network, {
+    const life = await startRosterNode(network, {
       specification,
       folder: join(folder, id),
       keeping: { secret: present(secrets.get(id), `the key of ${id}`) },

@@ -5,7 +5,7 @@ import { act, roleSetup, type RoleEvent } from '../../../src/actors/define.ts';
 import { InlineRunner } from '../../../src/compute/inline-runner.ts';
 import type { DeviceReading } from '../../../src/kernel/device.ts';
 import { unconducted } from '../../../src/live/node/host/orders.ts';
-import { beginLife } from '../../../src/live/service/life.ts';
+import { startRosterNode } from '../../../src/live/service/roster-node.ts';
 import { scenarioOf } from '../../../src/testing/run-scenario.ts';
 import { secretOf } from '../../support/live-nodes.ts';
 import { smallLive } from '../../support/live-run.ts';
@@ -41,7 +41,7 @@ it.each([
       states: { waiting: { on: { deviceRead: { actions: tell, target: 'done' } } }, done: { type: 'final' } },
     }),
   );
-  const life = await beginLife(
+  const life = await startRosterNode(
     { ...(await memoryNetwork(folder)), scenario },
     {
       specification: { id: node, role: { ...reader, sensesDevice: () => true }, config: {} },

@@ -8,7 +8,7 @@ import { limits } from '../../../src/kernel/limits.ts';
 import type { TaskDefinition } from '../../../src/kernel/tasks.ts';
 import { unconducted, type NodeReport } from '../../../src/live/node/host/orders.ts';
 import { LentBlobs } from '../../../src/live/node/host/sender-port.ts';
-import { beginLife } from '../../../src/live/service/life.ts';
+import { startRosterNode } from '../../../src/live/service/roster-node.ts';
 import { secretOf } from '../../support/live-nodes.ts';
 import { memoryNetwork } from '../../support/memory-network.ts';
 import { roleOf } from '../../support/planted-role.ts';
@@ -72,7 +72,7 @@ test('models that nobody needs any more are freed early, and none that the actor
   const network = await memoryNetwork(folder);
   const ended = Promise.withResolvers<NodeReport>();
   let kept: BlobStore | undefined;
-  const life = await beginLife(
+  const life = await startRosterNode(
     { ...network, registry: { ...network.registry, tasks: new Map([[successor.name, successor]]) } },
     {
       specification: { id: node, role: trainer, config: {} },

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import type { TaskRunner } from '../../../src/host/task-runner.ts';
 import { unconducted } from '../../../src/live/node/host/orders.ts';
 import { entriesOf } from '../../../src/live/node/storage/merged-journals.ts';
-import { beginLife } from '../../../src/live/service/life.ts';
 import { castOf } from '../../../src/live/service/live-network.ts';
+import { startRosterNode } from '../../../src/live/service/roster-node.ts';
 import type { HearReport } from '../../../src/run/live/fault-injection/launcher.ts';
 import { LocalLauncher } from '../../../src/run/live/local-launcher.ts';
 import { secretOf } from '../../support/live-nodes.ts';
@@ -105,7 +105,7 @@ test('a life that cannot begin leaves nobody at its address', async () => {
   const specification = castOf(network).get(node)!;
   const listen = network.peers.find(({ id }) => id === node)!.addresses;
   const begin = (report: () => void) =>
-    beginLife(network, {
+    startRosterNode(network, {
       specification,
       runnerFor,
       report,

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { LinkFault } from '../../../src/faults/faults.ts';
 import { guardLimits } from '../../../src/host/guard.ts';
 import { PeerAllowance } from '../../../src/host/peer-allowance.ts';
-import { limitsUnder } from '../../../src/live/service/life.ts';
+import { limitsUnder } from '../../../src/live/service/roster-node.ts';
 
 it.each<[LinkFault, boolean]>([
   [{ tamper: 1 }, false],

@@ -1,25 +1,22 @@
 /**
- * Runs the role `peer` on a live node. When the journal of one life is full, the next life begins, on the same port.
+ * Runs the role `peer` on a live node. When the journal of one incarnation is full, the next incarnation begins, on the
+ * same port.
  */
 import { peers } from '../../actors/peers/system.ts';
 import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';
 import { assert } from '../../kernel/assert.ts';
-import { BlobStore, isBlobRef } from '../../kernel/blobs.ts';
+import { isBlobRef, type BlobStore } from '../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { seedKey } from '../../kernel/draws.ts';
-import { limits } from '../../kernel/limits.ts';
 import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
-import { LiveNode, type LiveNodeOptions } from '../../live/node/host/live-node.ts';
-import { unconducted } from '../../live/node/host/orders.ts';
+import type { LiveNode, LiveNodeOptions } from '../../live/node/host/live-node.ts';
 import { isOnion, type Proxy } from '../../live/node/proxy/proxy.ts';
 import { withoutJournal, type NodeFolder } from '../../live/node/storage/node-folder.ts';
 import type { TransportEvents } from '../../live/node/transport/transport.ts';
 import type { WebSocketTransport } from '../../live/node/websocket/transport.ts';
+import { newLiveBlobStore, startIncarnation } from '../../live/service/incarnation.ts';
 import { JournalLimit } from '../../live/service/journal-limit.ts';
-import { wallClock } from '../../live/service/live-network.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
-import { sha256Node } from '../../platform/sha256.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { prepareSections, specificationsOf } from '../../scenario/prepare.ts';
@@ -29,7 +26,7 @@ import { refusalFor } from './reasons.ts';
 import { OperationRefused } from './refused.ts';
 import { startWire, wireRole } from './wire.ts';
 
-export interface LivesOptions {
+export interface SupervisorOptions {
   readonly folder: NodeFolder;
   readonly listen: Listen;
   readonly proxy: Proxy | undefined;
@@ -38,7 +35,7 @@ export interface LivesOptions {
   readonly journalBytesMax: number;
   readonly wrote: (entry: JournalEntry) => void;
   readonly log: (line: string) => void;
-  /** The actor crashed, or a later life could not begin. */
+  /** The actor crashed, or a later incarnation could not begin. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -77,13 +74,13 @@ async function configure(folder: NodeFolder, blobs: BlobStore, hasProxy: boolean
   return { specification: specification!, tasks: registry.tasks, environment: scenario.weather };
 }
 
-export class Lives {
-  readonly #options: LivesOptions;
+export class PeerSupervisor {
+  readonly #options: SupervisorOptions;
   readonly #pool = computeThreads(1, [], false, ['peer']);
-  readonly #blobs = new BlobStore(sha256Node, limits.liveBlobBytesBeforeCollection);
+  readonly #blobs = newLiveBlobStore();
   readonly #pinned: Value[] = [];
-  readonly #underWay = new Set<Promise<unknown>>();
-  readonly #limit: JournalLimit;
+  readonly #pendingOperations = new Set<Promise<unknown>>();
+  readonly #journalLimit: JournalLimit;
   #listen: Listen;
   #proxy: Proxy | undefined;
   #wire: WebSocketTransport | undefined;
@@ -91,12 +88,14 @@ export class Lives {
   #current: LiveNode | undefined;
   #isClosed = false;
 
-  constructor(options: LivesOptions) {
+  constructor(options: SupervisorOptions) {
     this.#options = options;
     this.#listen = options.listen;
     this.#proxy = options.proxy;
-    this.#limit = new JournalLimit(options.folder.path, options.journalBytesMax, Math.random(), () => this.#renew());
-    this.#node = this.#begin();
+    this.#journalLimit = new JournalLimit(options.folder.path, options.journalBytesMax, Math.random(), () =>
+      this.#restart(),
+    );
+    this.#node = this.#start();
   }
 
   /** Where the node listens, once it does. Rejects if it cannot start. */
@@ -108,7 +107,7 @@ export class Lives {
     return this.#wire!.proxy;
   }
 
-  /** What transport, host and role have refused in this life, by reason. */
+  /** What transport, host and role have refused in this incarnation, by reason. */
   get refused(): Readonly<Record<string, number>> {
     return Object.fromEntries(this.#current?.counters.rejected ?? []);
   }
@@ -132,9 +131,9 @@ export class Lives {
     this.#proxy = proxy;
     this.#wire?.setProxy(proxy);
     if (advertised === this.#advertises) return;
-    // The old life ends at once, so that it cannot send its address by the new route.
+    // The old incarnation ends at once, so that it cannot send its address by the new route.
     void this.#current?.stop();
-    this.#renew();
+    this.#restart();
     await this.#node;
   }
 
@@ -148,8 +147,8 @@ export class Lives {
     const blobs = this.#blobs;
     const stored = (value: Value): Value => (value instanceof Uint8Array ? blobs.put(value) : value);
     const asked = this.#node.then((node) => node.operate(name, mapFields(input, stored), privateFields, signal));
-    this.#underWay.add(asked);
-    const outcome = await asked.finally(() => this.#underWay.delete(asked));
+    this.#pendingOperations.add(asked);
+    const outcome = await asked.finally(() => this.#pendingOperations.delete(asked));
     if ('result' in outcome)
       return mapFields(outcome.result as ValueMap, (value) => (isBlobRef(value) ? blobs.get(value) : value));
     throw refusalFor(outcome.declined);
@@ -165,7 +164,7 @@ export class Lives {
    * The transport starts first, because the role's configuration names its port. No event can come before the node has
    * started.
    */
-  async #begin(): Promise<LiveNode> {
+  async #start(): Promise<LiveNode> {
     const hasProxy = this.#proxy !== undefined;
     const {
       specification: { role, config, ...rest },
@@ -185,58 +184,47 @@ export class Lives {
     const sessions = { ...(config['sessions'] as ValueMap), ...(this.#advertises ? { advertise: this.address } : {}) };
     try {
       const specification = { ...rest, role: wireRole(role), config: { ...config, sessions } };
-      const node = this.#newNode({ ...configured, specification }, async (ofNode) => {
+      this.#current = await this.#startNode({ ...configured, specification }, async (ofNode) => {
         events = ofNode;
         return wire;
       });
-      this.#current = node;
-      await node.start();
-      return node;
+      return this.#current;
     } catch (error) {
       await wire.abort();
       throw error;
     }
   }
 
-  #newNode(configured: Configured, startTransport: LiveNodeOptions['startTransport']): LiveNode {
+  /** A peer has no roster whose signatures it could check. Sessions authenticate its messages. */
+  #startNode(configured: Configured, startTransport: LiveNodeOptions['startTransport']): Promise<LiveNode> {
     const { folder, journalBytesMax, wrote, failed } = this.#options;
     const blobs = this.#blobs;
-    return new LiveNode({
+    return startIncarnation({
       ...configured,
       blobs,
       folder: journalBytesMax > 0 ? folder : withoutJournal(folder),
       pinned: this.#pinned,
       runner: cachedRunners(this.#pool)(blobs),
-      sha256: sha256Node,
-      root: seedKey(1, 0),
-      // There is no roster whose signatures could be checked. Sessions authenticate the messages.
-      signer: { sign: (_, bytes) => ed25519Node.signerOf(folder.secret).sign(bytes), verify: () => false },
-      now: wallClock(),
       code: codeId(),
-      standing: unconducted,
-      dice: () => Number(crypto.getRandomValues(new BigUint64Array(1))[0]! >> 11n),
       watcher: {
         wrote: (entry) => {
-          if (journalBytesMax > 0 || entry.entry === 'life') this.#limit.wrote(entry);
+          if (journalBytesMax > 0 || entry.entry === 'life') this.#journalLimit.wrote(entry);
           this.#pinAnswer(entry);
           wrote(entry);
         },
         settled: () => {},
       },
-      report: (said) => {
-        if (said.kind === 'ended' && said.how === 'crashed')
-          failed(new OperationRefused('broken', `the peer crashed: ${said.words}`));
-      },
+      crashed: (message) => failed(new OperationRefused('broken', `the peer crashed: ${message}`)),
       startTransport,
     });
   }
 
-  /** Operations under way end in the old life, and later ones wait for the new one. */
-  #renew(): void {
+  /** Operations under way end in the old incarnation, and later ones wait for the new one. */
+  #restart(): void {
     if (this.#isClosed) return;
-    this.#node = Promise.all([this.#node, Promise.allSettled(this.#underWay)])
+    this.#node = Promise.all([this.#node, Promise.allSettled(this.#pendingOperations)])
       .then(([node]) => node.stop())
-      .then(() => this.#begin());
+      .then(() => this.#start());
     this.#node.catch(this.#options.failed);
   }
 
@@ -244,7 +232,7 @@ export class Lives {
     this.#isClosed = true;
     const leave = (node: LiveNode): Promise<void> =>
       node.operate('peers.disconnect', {}, [], AbortSignal.timeout(5_000)).then(() => node.stop());
-    await this.#node.then(leave, () => {}); // A life that could not begin has reported its error.
+    await this.#node.then(leave, () => {}); // An incarnation that could not begin has reported its error.
     await this.#pool.close();
   }
 }

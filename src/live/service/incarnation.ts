@@ -1,0 +1,95 @@
+/**
+ * Starts one incarnation of a live node. Nodes of a roster, peers and the ends of tunnels all start here.
+ *
+ * The caller brings a role, a folder and a transport, so any transport can serve any role. Nothing here belongs to the
+ * whole process, which may therefore run several nodes.
+ */
+import type { SignerPort } from '../../host/ports.ts';
+import type { TaskRunner } from '../../host/task-runner.ts';
+import { InvariantViolation, present } from '../../kernel/assert.ts';
+import { BlobStore } from '../../kernel/blobs.ts';
+import { seedKey, type Dice } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
+import { ed25519Node } from '../../platform/ed25519.ts';
+import { sha256Node } from '../../platform/sha256.ts';
+import { resolveEnvironment } from '../../scenario/environment.ts';
+import { LiveNode, type LiveNodeOptions } from '../node/host/live-node.ts';
+import { unconducted } from '../node/host/orders.ts';
+import type { Peer } from '../node/transport/transport.ts';
+import { wallClock } from './live-network.ts';
+
+type Essentials = 'specification' | 'folder' | 'startTransport';
+
+/** By default, a node follows the machine's clock, computes no tasks, and has no fault injector. */
+export interface IncarnationOptions
+  extends Pick<LiveNodeOptions, Essentials>, Partial<Omit<LiveNodeOptions, Essentials | 'signer' | 'sha256' | 'dice'>> {
+  /** The nodes whose signatures this node accepts; none by default. */
+  readonly roster?: readonly Peer[];
+  /** Called if the actor throws, which ends the incarnation. */
+  readonly crashed?: (message: string) => void;
+}
+
+export const newLiveBlobStore = (): BlobStore => new BlobStore(sha256Node, limits.liveBlobBytesBeforeCollection);
+
+/**
+ * Starts the transport, and lets the actor take its first step. If that fails, the transport is closed again. The
+ * caller closes the folder, which may outlast the incarnation.
+ */
+export async function startIncarnation({ roster = [], crashed, ...options }: IncarnationOptions): Promise<LiveNode> {
+  const node = new LiveNode({
+    pinned: [],
+    tasks: new Map(),
+    runner: noRunner,
+    root: seedKey(1, 0),
+    now: wallClock(),
+    code: '',
+    standing: unconducted,
+    ...options,
+    blobs: options.blobs ?? newLiveBlobStore(),
+    environment: options.environment ?? resolveEnvironment({}, () => {}),
+    signer: signerOf(options.specification.id, options.folder.secret, roster),
+    sha256: sha256Node,
+    dice: diceOfSystem,
+    report: (report) => {
+      options.report?.(report);
+      if (report.kind === 'ended' && report.how === 'crashed') crashed?.(report.words);
+    },
+  });
+  try {
+    await node.start();
+  } catch (error) {
+    await node.kill();
+    throw error;
+  }
+  return node;
+}
+
+const noRunner: TaskRunner = {
+  begin: () => {
+    throw new InvariantViolation('this node was started without a runner of tasks');
+  },
+};
+
+const randomWords = new Uint32Array(512);
+let wordsLeft = 0;
+
+/** Random numbers of 53 bits from the operating system, which is asked for many at once. */
+function diceOfSystem(): Dice {
+  if (wordsLeft === 0) wordsLeft = crypto.getRandomValues(randomWords).length;
+  wordsLeft -= 2;
+  return (randomWords[wordsLeft]! >>> 11) * 0x1_0000_0000 + randomWords[wordsLeft + 1]!;
+}
+
+/** Signs with the node's own key, and knows the keys of the roster. */
+function signerOf(self: NodeId, secret: Uint8Array, peers: readonly Peer[]): SignerPort {
+  const signer = ed25519Node.signerOf(secret);
+  const keys = new Map(peers.map(({ id, publicKey }) => [id, publicKey]));
+  return {
+    sign: (node, bytes) => present(node === self ? signer : undefined, `the key of ${node}`).sign(bytes),
+    verify: (node, bytes, signature) => {
+      const key = keys.get(node);
+      return key !== undefined && ed25519Node.verify(signature, bytes, key);
+    },
+  };
+}

@@ -1,0 +1,114 @@
+/** Starts a node of a scenario's network: with its folder on disk, the keys of the roster, and libp2p. */
+import { usesVault } from '../../crypto/vault.ts';
+import type { NodeSpecification } from '../../host/node.ts';
+import type { TaskRunner } from '../../host/task-runner.ts';
+import { present } from '../../kernel/assert.ts';
+import { forEachBlobRef, type BlobRef, type BlobStore } from '../../kernel/blobs.ts';
+import { seedKey } from '../../kernel/draws.ts';
+import { readMachine } from '../../platform/machine-device.ts';
+import type { JournalEntry } from '../node/host/journal-entry.ts';
+import type { LiveNode } from '../node/host/live-node.ts';
+import type { DeviceLimits } from '../node/host/node-device.ts';
+import type { NodeReport, Standing } from '../node/host/orders.ts';
+import type { NodeWatcher } from '../node/host/watcher.ts';
+import type { NodeFolder } from '../node/storage/node-folder.ts';
+import { openNodeFolder, type NodeFolderOptions } from '../node/storage/open-node-folder.ts';
+import type { TransportLimits, TransportOptions } from '../node/transport/options.ts';
+import { startTransport } from '../node/transport/start-transport.ts';
+import { spokenWith } from '../node/transport/versions.ts';
+import { newLiveBlobStore, startIncarnation } from './incarnation.ts';
+import { startingBlobsOf, type LiveNetwork } from './live-network.ts';
+
+export interface RosterNodeOptions {
+  readonly specification: NodeSpecification;
+  readonly folder: string;
+  readonly keeping?: NodeFolderOptions;
+  readonly runnerFor: (blobs: BlobStore) => TaskRunner;
+  readonly standing: Standing;
+  readonly isDeployed?: boolean;
+  /** Overrides the scenario's `devices` for this node. */
+  readonly deviceLimits?: DeviceLimits | undefined;
+  readonly watcher?: NodeWatcher;
+  /** Which entries the journal keeps; all by default. The watcher gets all. */
+  readonly isJournaled?: (entry: JournalEntry) => boolean;
+  readonly report: (report: NodeReport) => void;
+  /** The addresses to listen on, and other options of the transport. */
+  readonly transportOptions: Pick<TransportOptions, 'listen'> & Partial<TransportOptions>;
+}
+
+/** One incarnation of the node. The caller closes the folder after its end. */
+export interface RosterNode {
+  readonly node: LiveNode;
+  readonly folder: NodeFolder;
+  readonly blobs: BlobStore;
+}
+
+/** Rejects with the errors of folder and transport, and then leaves nothing open. */
+export async function startRosterNode(network: LiveNetwork, options: RosterNodeOptions): Promise<RosterNode> {
+  const { folder: path, keeping, runnerFor, deviceLimits, transportOptions, ...incarnation } = options;
+  const { specification, isDeployed = false } = incarnation;
+  const { scenario, registry, peers, medium, now, code, sections } = network;
+  const folder = openNodeFolder(path, keeping);
+  try {
+    const attached = startingBlobsOf(network, specification.id);
+    const blobs = blobsAtStart(network, specification, attached);
+    const group = scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id));
+    const node = await startIncarnation({
+      ...incarnation,
+      folder,
+      blobs,
+      now,
+      code,
+      isDeployed,
+      roster: peers,
+      pinned: [...Object.values(sections), attached],
+      tasks: registry.tasks,
+      runner: runnerFor(blobs),
+      root: seedKey(scenario.seed, scenario.salt),
+      environment: scenario.weather,
+      device: { ...group?.model, ...deviceLimits, read: readMachine },
+      startTransport: (events, mayTalk) =>
+        startTransport({
+          id: specification.id,
+          secret: folder.secret,
+          peers,
+          medium,
+          events,
+          blobs,
+          mayTalk,
+          limits: isDeployed ? {} : limitsUnder(scenario.faults),
+          protocols: spokenWith(specification.config, specification.role.protocols),
+          ...transportOptions,
+        }),
+    });
+    return { node, folder, blobs };
+  } catch (error) {
+    folder.close();
+    throw error;
+  }
+}
+
+/** A store with the blobs that the node's configuration names, and the attached ones. */
+function blobsAtStart(network: LiveNetwork, specification: NodeSpecification, attached: readonly BlobRef[]): BlobStore {
+  const blobs = newLiveBlobStore();
+  if (usesVault(specification)) blobs.keepPrivate();
+  // A node that starts from a summary lacks the blobs that its role never reads.
+  forEachBlobRef(Object.values(specification.config), (ref) => {
+    if (network.shared.has(ref)) blobs.put(network.shared.get(ref));
+  });
+  for (const ref of attached) {
+    blobs.putHashed(ref, present(network.attached?.(ref), `the blob ${ref.blob} of ${specification.id}`));
+  }
+  return blobs;
+}
+
+/**
+ * The fault injector alters frames at their sender. As in the simulator, that node is neither slowed down nor
+ * greylisted for them.
+ */
+export function limitsUnder(faults: LiveNetwork['scenario']['faults']): Partial<TransportLimits> {
+  const alters = faults.some(
+    ({ effect }) => effect.kind === 'link' && (effect.link.tamper ?? 0) + (effect.link.corrupt ?? 0) > 0,
+  );
+  return alters ? { refusalsOfPeer: { perSecond: 1e9, burst: 1e9 } } : {};
+}
