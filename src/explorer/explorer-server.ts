@@ -17,11 +17,12 @@ import {
   type Caller,
   type GatingOptions,
 } from '../platform/http/gated-server.ts';
+import { closeServer, type Content } from '../platform/http/serving.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import type { Refusal } from './api.ts';
 import type { Explorer } from './explorer.ts';
 import { serveLive } from './live-socket.ts';
-import { ended, listening, send, type Content } from './loopback.ts';
+import { listening, send } from './loopback.ts';
 import type { PageFile } from './page-files.ts';
 import { Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
@@ -81,7 +82,7 @@ export async function serveExplorer({
     address: `http://127.0.0.1:${taken}/?token=${token}`,
     close: async () => {
       closeLive();
-      await ended(server);
+      await closeServer(server);
     },
   };
 }

@@ -13,8 +13,9 @@ import { firstStatesOf, viewModel } from '../analysis/check/model-view.ts';
 import { pathNumbers } from '../checker/path.ts';
 import { isAskedByLoopbackName } from '../live/node/control/loopback.ts';
 import { GatedServer, type GatingOptions } from '../platform/http/gated-server.ts';
+import { closeServer } from '../platform/http/serving.ts';
 import { firstStatesPage, modelPage, refusalPage, type ServedPage } from '../report/model-page.ts';
-import { ended, listening, send } from './loopback.ts';
+import { listening, send } from './loopback.ts';
 
 /** The longest path that a page may have. */
 const stepsMax = 10_000;
@@ -42,7 +43,7 @@ export async function serveModel(
     gating,
   );
   const taken = await listening(server, port);
-  return { address: `http://127.0.0.1:${taken}/`, close: () => ended(server) };
+  return { address: `http://127.0.0.1:${taken}/`, close: () => closeServer(server) };
 }
 
 function answer(request: IncomingMessage, response: ServerResponse, loaded: LoadedModel, of: CheckedFile): void {

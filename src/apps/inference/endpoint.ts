@@ -6,9 +6,8 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { unescape } from 'node:querystring';
-import { ended, listening, send, type Content } from '../../explorer/loopback.ts';
-import { isAskedByLoopbackName } from '../../live/node/control/loopback.ts';
-import { bodyOf } from '../../live/node/control/operation-requests.ts';
+import { listening, send } from '../../explorer/loopback.ts';
+import { isAskedByLoopbackName, isFromForeignOrigin } from '../../live/node/control/loopback.ts';
 import {
   GatedServer,
   bearerOf,
@@ -19,6 +18,7 @@ import {
   type HttpReason,
   type HttpRefusal,
 } from '../../platform/http/gated-server.ts';
+import { closeServer, readBody, type Content } from '../../platform/http/serving.ts';
 import { ApiError } from './api-error.ts';
 import { Completion } from './completion.ts';
 import { modelNotFound, readRequest, type CompletionKind } from './requests.ts';
@@ -93,8 +93,7 @@ export async function serveEndpoint(options: EndpointOptions): Promise<Endpoint>
     { ...options.gating, count: (reason) => api.count(bareReasons[reason]) },
   );
   const port = await listening(server, options.port);
-  server.on('error', () => {}); // An error while accepting a connection loses only that connection.
-  return { address: `http://127.0.0.1:${port}`, close: () => ended(server) };
+  return { address: `http://127.0.0.1:${port}`, close: () => closeServer(server) };
 }
 
 class Api {
@@ -148,15 +147,11 @@ class Api {
   }
 
   async #route(request: IncomingMessage, response: ServerResponse, left: AbortSignal): Promise<void> {
-    const {
-      method,
-      headers: { host, origin },
-    } = request;
+    const { method } = request;
     const path = pathOf(request);
     if (!isAskedByLoopbackName(request))
       throw new ApiError('foreign_host', 'This server answers at 127.0.0.1 and localhost alone.');
-    if (origin !== undefined && origin !== `http://${host}`)
-      throw new ApiError('foreign_origin', 'Other web pages may not ask here.');
+    if (isFromForeignOrigin(request)) throw new ApiError('foreign_origin', 'Other web pages may not ask here.');
     this.#checkKey(request);
     const kind = kinds.get(path);
     if (kind === undefined && method === 'GET') return this.#read(path, response);
@@ -240,7 +235,7 @@ async function jsonOf(request: IncomingMessage): Promise<unknown> {
   if (!/^application\/json\s*(?:;|$)/iu.test(request.headers['content-type'] ?? '')) {
     throw new ApiError('unsupported_media_type', 'Send the body with Content-Type: application/json.');
   }
-  const body = await bodyOf(request, endpointLimits.bodyBytes);
+  const body = await readBody(request, endpointLimits.bodyBytes);
   if (body === undefined)
     throw new ApiError('request_too_large', `The body is larger than ${endpointLimits.bodyBytes} bytes.`);
   try {

@@ -1,5 +1,4 @@
 /** Answers requests to the control API from the state of a node. */
-import { createHash, timingSafeEqual } from 'node:crypto';
 import * as Effect from 'effect/Effect';
 import * as HttpApiBuilder from 'effect/http-api/HttpApiBuilder';
 import * as HttpRouter from 'effect/http/HttpRouter';
@@ -8,41 +7,29 @@ import * as Layer from 'effect/Layer';
 import * as Redacted from 'effect/Redacted';
 import type { OperationDefinitions } from '../../../actors/define.ts';
 import type { WorkDefinition } from '../../../actors/system.ts';
+import { callerByToken } from '../../../platform/http/gated-server.ts';
 import { workAnswer, type ControlledNode, type Health } from './answers.ts';
 import { controlApiOf, NotPossible, OwnerCheck, ReaderCheck, Unauthorized, Unwell } from './control-api.ts';
 import { controlDescription } from './description.ts';
+import type { Guarding } from './operation-router.ts';
 
 export interface ControlHandler {
   readonly handler: (request: Request) => Promise<Response>;
   readonly dispose: () => Promise<void>;
 }
 
-export interface Guarding {
-  /** Undefined if the node has no token; all requests that change state are then refused. */
-  readonly token: string | undefined;
-  /** Whether requests that only read need the token, too. */
-  readonly guardsReading: boolean;
-}
-
-const digestOf = (text: string): Buffer => createHash('sha256').update(text).digest();
-
-/**
- * Why a request with the token `shown` is refused. Digests have equal lengths, so their comparison reveals nothing
- * about the token.
- */
-export function tokenRefusal(token: string | undefined, shown: string): string | undefined {
-  if (token === undefined)
-    return 'this node has no token, and without one it refuses this request: start it with --token-file';
-  return timingSafeEqual(digestOf(shown), digestOf(token))
-    ? undefined
+/** What a caller is told whose request lacks the node's `token`. */
+export function unauthorizedMessage(token: string | undefined): string {
+  return token === undefined
+    ? 'this node has no token, and without one it refuses this request: start it with --token-file'
     : "send this node's token: Authorization: Bearer TOKEN";
 }
 
 const tokenCheck =
   (token: string | undefined) =>
   (shown: Redacted.Redacted): Effect.Effect<void, Unauthorized> => {
-    const message = tokenRefusal(token, Redacted.value(shown));
-    return message === undefined ? Effect.void : Effect.fail(new Unauthorized({ message }));
+    if (callerByToken(Redacted.value(shown), token) === 'owner') return Effect.void;
+    return Effect.fail(new Unauthorized({ message: unauthorizedMessage(token) }));
   };
 
 const orUnwell = (health: Health): Effect.Effect<Health, Unwell> =>

@@ -17,3 +17,8 @@ export function isAskedByLoopbackName({ headers: { host = '' } }: Pick<IncomingM
       .replace(/^\[(.*)\]$/u, '$1'),
   );
 }
+
+/** Whether a browser sent the request for a page of another site. */
+export function isFromForeignOrigin({ headers: { host, origin } }: Pick<IncomingMessage, 'headers'>): boolean {
+  return origin !== undefined && origin !== `http://${host}`;
+}

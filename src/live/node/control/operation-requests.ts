@@ -13,8 +13,12 @@ import { InvariantViolation } from '../../../kernel/assert.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { printable } from '../../../kernel/plain-words.ts';
-import { jsonToValue } from '../../../platform/json-value.ts';
+import { uncachedHeaders, type Reply } from '../../../platform/http/serving.ts';
+import { jsonToValue, valueToJson } from '../../../platform/json-value.ts';
 import { acceptanceOf } from '../../../protocols/acceptance.ts';
+import { operationsPath } from './answers.ts';
+import { unauthorizedMessage } from './control-handler.ts';
+import { OperationRouter, type Guarding, type OperationRoute } from './operation-router.ts';
 
 export interface ServedOperations {
   readonly definitions: OperationDefinitions;
@@ -24,58 +28,63 @@ export interface ServedOperations {
   readonly timeoutMs?: number;
 }
 
-export interface OperationAnswer {
-  readonly status: number;
-  readonly body: ValueMap;
-}
-
 /** Hexadecimal digits and indentation make the JSON of a frame's content a few times as long. */
 export const bodyBytesMax = 4 * limits.frameBytesMax;
 
-const refusal = (status: number, message: string): OperationAnswer => ({ status, body: { message } });
-
-/** `unauthorized` says why the request may not read, or change. The body is read only after that. */
-export async function answerOperation(
-  request: IncomingMessage,
-  name: string,
-  served: ServedOperations | undefined,
-  unauthorized: (changes: boolean) => string | undefined,
-): Promise<OperationAnswer> {
-  const { definitions = {}, operate, timeoutMs = 10_000 } = served ?? {};
-  const definition = Object.hasOwn(definitions, name) ? definitions[name] : undefined;
-  const message = unauthorized(definition?.changes ?? false);
-  if (message !== undefined) return { status: 401, body: { _tag: 'Unauthorized', message } };
-  if (definition === undefined || operate === undefined) {
-    return refusal(404, `This node has no such operation. It has ${Object.keys(definitions).join(', ') || 'none'}.`);
-  }
-  if (request.method !== 'POST') return refusal(405, 'An operation is a POST.');
-  // A web page cannot send this type without the server's consent.
-  const isJson = /^application\/json\s*(?:;|$)/iu.test(request.headers['content-type'] ?? '');
-  if (!isJson) return refusal(415, 'Send the input with Content-Type: application/json.');
-  const body = await bodyOf(request, bodyBytesMax);
-  if (body === undefined) return refusal(413, `The input is larger than ${bodyBytesMax} bytes.`);
-  const input = inputOf(body, definition);
-  if (typeof input === 'string') return refusal(400, input);
-  const outcome = await operate(name, input, AbortSignal.timeout(timeoutMs));
-  if ('result' in outcome) return { status: 200, body: outcome };
-  const { declined } = outcome;
-  if (declined === 'aborted')
-    return refusal(504, `The actor did not answer within ${timeoutMs / 1_000} s. It may still do the operation.`);
-  const isBusy = declined === 'nodeStopped' || declined === 'tooManyOperations';
-  return { status: isBusy ? 503 : 409, body: { declined, message: `The node declined the operation: ${declined}.` } };
+/** The connection closes after a refusal, which may have left a body unread. */
+function reply(status: number, body: ValueMap): Reply {
+  const headers = {
+    'Content-Type': 'application/json',
+    ...uncachedHeaders,
+    ...(status !== 200 && { Connection: 'close' }),
+  };
+  return { status, headers, body: valueToJson(body) };
 }
 
-/** Undefined if it is too long. */
-export async function bodyOf(request: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {
-  if (Number(request.headers['content-length']) > bytesMax) return undefined;
-  const parts: Buffer[] = [];
-  let bytes = 0;
-  for await (const part of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    bytes += part.length;
-    if (bytes > bytesMax) return undefined;
-    parts.push(part);
+const refusal = (status: number, message: string): Reply => reply(status, { message });
+
+/** `served` is undefined for a role without operations. */
+export function nodeRouter(served: ServedOperations | undefined, guarding: Guarding): OperationRouter {
+  const names = Object.keys(served?.definitions ?? {}).join(', ');
+  return new OperationRouter({
+    ...guarding,
+    routes: new Map(served && routesOf(served)),
+    bodyBytesMax,
+    refusals: {
+      unauthorized: () => reply(401, { _tag: 'Unauthorized', message: unauthorizedMessage(guarding.token) }),
+      unknown: () => refusal(404, `This node has no such operation. It has ${names || 'none'}.`),
+      wrongMethod: () => refusal(405, 'An operation is a POST.'),
+      tooLarge: () => refusal(413, `The input is larger than ${bodyBytesMax} bytes.`),
+    },
+    checkHead: checkContentType,
+  });
+}
+
+/** A web page cannot send JSON's content type without the server's consent. */
+function checkContentType({ headers }: IncomingMessage): Reply | undefined {
+  const isJson = /^application\/json\s*(?:;|$)/iu.test(headers['content-type'] ?? '');
+  return isJson ? undefined : refusal(415, 'Send the input with Content-Type: application/json.');
+}
+
+function routesOf({ definitions, operate, timeoutMs = 10_000 }: ServedOperations): [path: string, OperationRoute][] {
+  return Object.entries(definitions).map(([name, definition]) => {
+    const run = async (body: Buffer): Promise<Reply> => {
+      const input = inputOf(body, definition);
+      if (typeof input === 'string') return refusal(400, input);
+      return replyOf(await operate(name, input, AbortSignal.timeout(timeoutMs)), timeoutMs);
+    };
+    return [`${operationsPath}${name}`, { changes: definition.changes, methods: ['POST'], run }];
+  });
+}
+
+function replyOf(outcome: OperationOutcome, timeoutMs: number): Reply {
+  if ('result' in outcome) return reply(200, outcome);
+  const { declined } = outcome;
+  if (declined === 'aborted') {
+    return refusal(504, `The actor did not answer within ${timeoutMs / 1_000} s. It may still do the operation.`);
   }
-  return Buffer.concat(parts);
+  const isBusy = declined === 'nodeStopped' || declined === 'tooManyOperations';
+  return reply(isBusy ? 503 : 409, { declined, message: `The node declined the operation: ${declined}.` });
 }
 
 /** The input, or what is wrong with it. */

@@ -8,7 +8,8 @@ import OpenAI from 'openai';
 import { expect, it, onTestFinished } from 'vitest';
 import { openModel } from '../../../../src/apps/inference/models/open-model.ts';
 import { main } from '../../../../src/cli/main.ts';
-import { ended, listening } from '../../../../src/explorer/loopback.ts';
+import { listening } from '../../../../src/explorer/loopback.ts';
+import { closeServer } from '../../../../src/platform/http/serving.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -58,7 +59,7 @@ async function clientNode(answers: Answer[], model: Answer = [200, { result: des
     response.writeHead(request.headers.authorization === `Bearer ${secret}` ? status : 401).end(JSON.stringify(body));
     server.emit(name);
   });
-  onTestFinished(() => ended(server));
+  onTestFinished(() => closeServer(server));
   return { heard, server, words: ['--node', `127.0.0.1:${await listening(server, 0)}`, '--token-file', secretFile()] };
 }
 

@@ -3,21 +3,13 @@
  * peer's do.
  */
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { printableJson, shellWord } from '../../../../kernel/plain-words.ts';
 import { livingOwner } from '../../../../live/node/storage/lock.ts';
-import {
-  GatedServer,
-  bearerOf,
-  callerByToken,
-  challengeFor,
-  type Caller,
-  type GatingOptions,
-} from '../../../../platform/http/gated-server.ts';
+import { bearerOf, callerByToken, type Caller, type GatingOptions } from '../../../../platform/http/gated-server.ts';
+import { serveReplies, type Reply } from '../../../../platform/http/serving.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
 import { resultLines } from '../../../peers/cli/result-lines.ts';
 import { readControl, removeControl, writeControl } from '../../../peers/folder.ts';
@@ -40,27 +32,23 @@ export async function serveStatus(
 ): Promise<() => void> {
   const token = randomBytes(32).toString('hex');
   const callerOf = (request: IncomingMessage): Caller => callerByToken(bearerOf(request), token);
-  const { server } = new GatedServer(
-    {
-      limits: { receiveMs: timeoutMs },
-      callerOf,
-      answer: (request, response) => {
-        if (callerOf(request) === 'owner')
-          view().then(
-            (told) => response.end(JSON.stringify(told)),
-            () => response.writeHead(503).end(),
-          );
-        else
-          response.writeHead(401, { 'WWW-Authenticate': challengeFor(bearerOf(request)), Connection: 'close' }).end();
-      },
-    },
-    gating,
-  );
-  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
-  server.on('error', () => {}); // An error while accepting a connection loses only that connection.
-  writeControl(folder, { port: (server.address() as AddressInfo).port, token });
+  const replyTo = async (request: IncomingMessage): Promise<Reply> => {
+    if (callerOf(request) !== 'owner') return { status: 401, headers: { Connection: 'close' } };
+    const current = await view().catch(() => undefined);
+    if (current === undefined) return { status: 503 };
+    const body = JSON.stringify(current);
+    return { status: 200, headers: { 'Content-Length': Buffer.byteLength(body) }, body };
+  };
+  const service = { limits: { receiveMs: timeoutMs }, callerOf, replyTo };
+  const { port, close } = await serveReplies(service, { host: '127.0.0.1', port: 0, gating });
+  try {
+    writeControl(folder, { port, token });
+  } catch (error) {
+    await close();
+    throw error;
+  }
   return () => {
-    server.close().closeAllConnections();
+    void close();
     removeControl(folder);
   };
 }
