@@ -1,0 +1,90 @@
+/** Takes a live node from its settings to its end, for `orrery node` and for programs. */
+import { hostname } from 'node:os';
+import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import { problemText, type Problem } from '../../scenario/problems.ts';
+import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
+import { loadNode } from './load-node.ts';
+import { readNodeConfiguration } from './node-configuration.ts';
+import type { Environment, NodeFlags } from './node-layers.ts';
+import { NodeLog } from './node-log.ts';
+import { NodeRefused } from './node-refused.ts';
+import { readToken } from './secret-file.ts';
+import { serveNode, type ServeNodeOptions } from './serve-node.ts';
+import { readTraceSettings } from './trace-settings.ts';
+
+/** The settings of `runNode`. Flags override the environment, which overrides the file. */
+export interface RunNodeOptions {
+  /** The path of the node's configuration file. */
+  readonly config?: string | undefined;
+  /** The flags of `orrery node`, by their keys in that file, such as `id` and `tokenFile`. */
+  readonly flags?: NodeFlags;
+  /** Environment variables; by default those of the process. */
+  readonly environment?: Environment;
+  /** Receives each line of the node's log; by default it goes to standard error. */
+  readonly write?: (line: string) => void;
+  /** Shuts the node down gracefully. */
+  readonly signal?: AbortSignal;
+}
+
+/** How a live node ended. */
+export interface NodeEnd {
+  /** Its actor reached a final state, it was shut down, or its actor threw. */
+  readonly how: 'finished' | 'stopped' | 'crashed';
+  /** The error of a crash; otherwise empty. */
+  readonly words: string;
+}
+
+/**
+ * Runs one node of a live network in this process until it ends, as `orrery node` does. Its operations are called
+ * through `orrery/client`. Rejects with `NodeRefused` if a setting, a file or a port keeps the node from running.
+ *
+ * @example
+ * ```ts
+ * // Needs a node's configuration, with the scenario, roster and key that it names.
+ * import { runNode } from 'orrery/live';
+ *
+ * const { how } = await runNode({ config: 'node.yaml', signal: AbortSignal.timeout(60_000) });
+ * console.log(`The node has ${how}.`);
+ * ```
+ */
+export async function runNode(options: RunNodeOptions): Promise<NodeEnd> {
+  const prepared = await prepareNode(options);
+  if (prepared.kind === 'refused')
+    throw new NodeRefused(prepared.problems.map((problem) => problemText(problem)).join('\n'));
+  const { how, words } = await serveNode(prepared.node);
+  return { how, words };
+}
+
+export type PreparedNode =
+  | { readonly kind: 'prepared'; readonly node: ServeNodeOptions }
+  | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
+
+const writeToStandardError = (line: string): void => void process.stderr.write(`${line}\n`);
+
+/** Reads all that `serveNode` needs, and opens the log. Throws `NodeRefused` for wrong variables of OpenTelemetry. */
+export async function prepareNode(options: RunNodeOptions): Promise<PreparedNode> {
+  const { config, flags = {}, environment = process.env, write = writeToStandardError } = options;
+  const read = await readNodeConfiguration({ file: config, flags, environment, hostname: hostname() });
+  if (read.kind === 'refused') return read;
+  const { configuration } = read;
+  const dataFolders = dataFoldersOf(environment);
+  const loading = await loadNode(configuration, { systems, dataFolders, variables: environment });
+  if (loading.kind === 'refused') return loading;
+  const { id, log: form, logLevel: level, tokenFile } = configuration;
+  const token = tokenFile === undefined ? undefined : readToken(tokenFile);
+  if (token?.kind === 'refused') return { kind: 'refused', problems: [token.problem] };
+  const traces = readTraceSettings(environment);
+  if (traces.kind === 'refused') throw new NodeRefused(traces.words);
+  const loaded = loading.node;
+  const log = new NodeLog({ form, level, run: loaded.run, code: loaded.code, node: id, write });
+  for (const note of loaded.notes) {
+    const text = note.replace(/^warning: /u, '');
+    log.say(text === note ? 'info' : 'warn', text);
+  }
+  for (const warning of traces.warnings) log.say('warn', warning);
+  const signal = options.signal ?? new AbortController().signal;
+  return {
+    kind: 'prepared',
+    node: { configuration, loaded, log, token: token?.text, traces: traces.settings, signal },
+  };
+}
