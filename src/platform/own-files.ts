@@ -3,6 +3,9 @@
  *
  * A result is recognised by its content, and not by a list of written files. So results of earlier releases are
  * recognised too, and so are those that came from another machine. All functions throw `FolderRefused`.
+ *
+ * Two commands ask more than the kind of a file: `orrery chain` whether it is of the same chain, and `orrery deploy`
+ * whether the user has edited it.
  */
 import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { FolderRefused, orRefuse } from './refused.ts';
@@ -17,14 +20,29 @@ export interface FileKind {
 
 const headBytes = 1_048_576;
 
-function headOf(path: string): string {
-  const bytes = Buffer.allocUnsafe(headBytes);
-  const file = openSync(path, 'r');
-  try {
-    return bytes.toString('latin1', 0, readSync(file, bytes));
-  } finally {
-    closeSync(file);
-  }
+/** The first bytes of a file. It reads in pieces, because a pipe has no size. */
+export function readHead(path: string, bytesMax: number): Buffer {
+  return orRefuse('read', path, () => {
+    const file = openSync(path, 'r');
+    try {
+      const bytes = Buffer.allocUnsafe(bytesMax);
+      let length = 0;
+      while (length < bytesMax) {
+        const read = readSync(file, bytes, length, bytesMax - length, null);
+        if (read === 0) break;
+        length += read;
+      }
+      return bytes.subarray(0, length);
+    } finally {
+      closeSync(file);
+    }
+  });
+}
+
+/** Whether a path that exists has a regular file that is empty, or whose first `headBytes` pass `isOwnHead`. */
+export function isEmptyOrBeginsAs(path: string, isOwnHead: (head: Buffer) => boolean): boolean {
+  const found = orRefuse('write', path, () => statSync(path));
+  return found.isFile() && (found.size === 0 || isOwnHead(readHead(path, headBytes)));
 }
 
 /** Whether a path is free, or has a file of that kind. Empty files, pipes and devices have nothing to lose. */
@@ -32,7 +50,7 @@ export function isReplaceable(path: string, kind: FileKind): boolean {
   return orRefuse('write', path, () => {
     const found = statSync(path, { throwIfNoEntry: false });
     if (found === undefined || found.isFIFO() || found.isCharacterDevice()) return true;
-    return found.isFile() && (found.size === 0 || kind.head.test(headOf(path)));
+    return isEmptyOrBeginsAs(path, (head) => kind.head.test(head.toString('latin1')));
   });
 }
 

@@ -1,19 +1,25 @@
 /**
  * Writes files completely or not at all: under a temporary name first, then under their own. A full disk or a kill
- * leaves the earlier content. All functions make the parent folders, and throw `FolderRefused`.
+ * leaves the earlier content.
+ *
+ * `replaceFile` and `createFile` are for paths that users name: they make the parent folders, and throw
+ * `FolderRefused`. The functions below them are for folders that Orrery manages, and throw the system's errors.
  */
 import {
+  closeSync,
   existsSync,
+  fsyncSync,
   linkSync,
   lstatSync,
   mkdirSync,
+  openSync,
   realpathSync,
   renameSync,
   rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { FolderRefused, orRefuse } from './refused.ts';
 
 export interface WriteOptions {
@@ -30,14 +36,18 @@ export function replaceFile(path: string, content: string | Uint8Array, options:
     // Renaming would replace a pipe or a device, such as /dev/null, by a file.
     if (earlier?.isFile() === false) return writeFileSync(path, content);
     const target = earlier === undefined ? path : realpathSync(path);
-    withDraft(target, content, { mode: earlier?.mode ?? 0o666, ...options }, (draft) => renameSync(draft, target));
+    makeParent(target);
+    replaceThrough(draftOf(target), target, writing(content, { mode: earlier?.mode ?? 0o666, ...options }));
   });
 }
 
 /** Writes a file that must not exist yet. */
 export function createFile(path: string, content: string | Uint8Array, options: WriteOptions = {}): void {
-  orRefuse('write', path, () =>
-    withDraft(path, content, options, (draft) => {
+  const draft = draftOf(path);
+  orRefuse('write', path, () => {
+    makeParent(path);
+    withDraft(draft, () => {
+      writing(content, options)(draft);
       try {
         linkSync(draft, path); // Unlike renaming, this fails where another process was first.
       } catch {
@@ -46,8 +56,9 @@ export function createFile(path: string, content: string | Uint8Array, options: 
         }
         renameSync(draft, path); // The file system has no hard links.
       }
-    }),
-  );
+    });
+    rmSync(draft, { force: true });
+  });
 }
 
 /** The temporary name under which this process writes a file or folder. */
@@ -56,19 +67,68 @@ export const draftOf = (path: string): string => `${path}.${process.pid}.tmp`;
 /** Whether a name is that of a draft, which a killed process may have left. */
 export const isDraft = (name: string): boolean => /\.\d+\.tmp$/u.test(name);
 
-function withDraft(
-  path: string,
-  content: string | Uint8Array,
-  options: WriteOptions,
-  publish: (draft: string) => void,
-): void {
-  const draft = draftOf(path);
-  if (!existsSync(dirname(path))) mkdirSync(dirname(path), { recursive: true });
-  rmSync(draft, { force: true }); // In a container, a killed process may have had the same pid.
+/**
+ * Replaces `path`, even if it is a link, by the file or link that `write` makes at `draft`. In a locked folder, a fixed
+ * name for the draft keeps those of killed processes from piling up.
+ */
+export function replaceThrough(draft: string, path: string, write: (draft: string) => void): void {
+  withDraft(draft, () => {
+    write(draft);
+    renameSync(draft, path);
+  });
+}
+
+/** The `write` of `replaceThrough` for content that is in memory. */
+export function writing(content: string | Uint8Array, options: WriteOptions): (draft: string) => void {
+  return (draft) => writeFileSync(draft, content, { ...options, flag: 'wx' });
+}
+
+/** Replaces a folder by one with these files. A kill may leave no folder, but never a part of the new one. */
+export function replaceFolder(path: string, files: Iterable<readonly [name: string, string | Uint8Array]>): void {
+  const folder = resolve(path); // Without a final slash, which would put the draft inside.
+  const draft = draftOf(folder);
+  rmSync(draft, { recursive: true, force: true });
   try {
-    writeFileSync(draft, content, { ...options, flag: 'wx' });
-    publish(draft);
+    for (const [name, content] of files) {
+      const file = join(draft, name);
+      makeParent(file);
+      writeFileSync(file, content);
+    }
+    rmSync(folder, { recursive: true, force: true });
+    renameSync(draft, folder);
   } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
+}
+
+/** Gives its final name to a draft that took several steps to write. `flush` waits until that name is on the disk. */
+export function publishDraft(draft: string, path: string, { flush }: Pick<WriteOptions, 'flush'> = {}): void {
+  renameSync(draft, path);
+  if (flush === true) syncFolder(dirname(path));
+}
+
+/** Syncs a folder's entries to disk. Without this, even a synced file can disappear after a power loss. */
+export function syncFolder(path: string): void {
+  if (process.platform === 'win32') return; // Windows cannot open a folder as a file, and its names need no sync.
+  const folder = openSync(path, 'r');
+  try {
+    fsyncSync(folder);
+  } finally {
+    closeSync(folder);
+  }
+}
+
+function makeParent(path: string): void {
+  if (!existsSync(dirname(path))) mkdirSync(dirname(path), { recursive: true });
+}
+
+/** Frees the name of a draft before `use`, and again if that fails. */
+function withDraft(draft: string, use: () => void): void {
+  rmSync(draft, { force: true }); // A killed process may have left it, in a container even with the same pid.
+  try {
+    use();
+  } catch (error) {
     rmSync(draft, { force: true });
+    throw error;
   }
 }

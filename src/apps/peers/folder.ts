@@ -4,12 +4,12 @@
  *     settings.json  the proxy, and where the peer listens, so that its invitations stay valid
  *     control.json   the port and token of the HTTP API, while the peer runs
  */
-import { lstatSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { lstatSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { syncFolder } from '../../live/node/storage/sync-folder.ts';
 import { readSecret } from '../../live/service/secret-file.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { replaceThrough, syncFolder, writing } from '../../platform/whole-file.ts';
 import type { Json } from './routes.ts';
 
 export type Listen = { readonly host: string; readonly port: number };
@@ -69,15 +69,9 @@ function read<Content>(file: string, isValid: (content: Json) => boolean, advice
 
 /** After a crash, the file has either its old or its new content. */
 function write(file: string, content: Json): void {
-  const unfinished = `${file}.unfinished`;
+  const text = `${JSON.stringify({ version, ...content }, null, 2)}\n`;
   orRefuse('write', file, () => {
-    rmSync(unfinished, { force: true });
-    writeFileSync(unfinished, `${JSON.stringify({ version, ...content }, null, 2)}\n`, {
-      mode: 0o600,
-      flag: 'wx',
-      flush: true,
-    });
-    renameSync(unfinished, file);
+    replaceThrough(`${file}.unfinished`, file, writing(text, { mode: 0o600, flush: true }));
     syncFolder(dirname(file));
   });
 }

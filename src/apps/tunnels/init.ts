@@ -4,7 +4,7 @@
  * A folder gets its name only when it is complete. Repeating an interrupted command finishes it.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { isSeq, parseDocument, stringify } from 'yaml';
@@ -13,7 +13,7 @@ import { isLoopback } from '../../live/node/control/loopback.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { primitivesNode } from '../../platform/primitives.ts';
 import { orRefuse } from '../../platform/refused.ts';
-import { replaceFile } from '../../platform/whole-file.ts';
+import { publishDraft, replaceFile } from '../../platform/whole-file.ts';
 import { formatAddress, parseAddress, type CarrierName } from './carriers/carrier.ts';
 import { makeCertificate } from './carriers/certificate.ts';
 import {
@@ -49,7 +49,7 @@ function refuseExisting(folder: string, advice: string): void {
 }
 
 const draftOf = (folder: string): string => join(dirname(folder), `.${basename(folder)}.orrery-draft`);
-const publish = (folder: string): void => orRefuse('write', folder, () => renameSync(draftOf(folder), folder));
+const publish = (folder: string): void => orRefuse('write', folder, () => publishDraft(draftOf(folder), folder));
 
 function writeDraft(folder: string, files: Readonly<Record<string, string>>): void {
   orRefuse('write to', folder, () => {

@@ -2,7 +2,7 @@
  * Loads everything that the lives of a node need, from its configuration: scenario, roster, data and keys are
  * read and checked against each other. Errors are returned as problems, before the node listens.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import type { NodeSpecification } from '../../host/node.ts';
@@ -14,6 +14,7 @@ import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { readMachine } from '../../platform/machine-device.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { replaceThrough, writing } from '../../platform/whole-file.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { codeId, networkId, scenarioId } from '../../scenario/identity.ts';
 import { loadScenario, type LoadRequest } from '../../scenario/load.ts';
@@ -218,16 +219,14 @@ function readKept(file: string, key: string): Content | undefined {
   return kept?.key === key ? kept : undefined;
 }
 
-/** Writes a temporary file and renames it. If two processes write at once, the digest detects a mixture. */
+/** The folder is not locked yet. If two processes write at once, the digest detects an incomplete file. */
 function keep(file: string, folder: string, content: Content): void {
   const bytes = encode(content as unknown as Value);
-  const unfinished = `${file}.unfinished`;
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     keepFolderOutOfGit(folder, nodeFileNames);
-    writeFileSync(unfinished, concatBytes(sha256Node(bytes), bytes), { mode: 0o600 });
-    renameSync(unfinished, file);
+    replaceThrough(`${file}.unfinished`, file, writing(concatBytes(sha256Node(bytes), bytes), { mode: 0o600 }));
   } catch {
-    rmSync(unfinished, { force: true }); // Opening the node's folder reports the cause later.
+    // Opening the node's folder reports the cause later.
   }
 }

@@ -1,10 +1,10 @@
 /** Leaves the last and the best model that a live node reported in its folder, as a run does in its own. */
 import { hash } from 'node:crypto';
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { createFile } from '../../platform/whole-file.ts';
+import { createFile, replaceThrough } from '../../platform/whole-file.ts';
 import type { RunOutcome } from '../../protocols/define.ts';
 import type { NodeProvenance } from '../../protocols/provenance.ts';
 import type { JournalEntry } from '../node/host/journal-entry.ts';
@@ -78,9 +78,10 @@ export class ModelKeeper {
     const bytes = provenance ? provenance.modelFile(blob, weights) : this.#outcome!.modelFile!(this.#section, weights);
     if (bytes === undefined) return warn("it is not the scenario's model");
     try {
-      writeFileSync(`${file}.unfinished`, bytes, { flush: true });
-      this.#setEarlierAside();
-      renameSync(`${file}.unfinished`, file);
+      replaceThrough(`${file}.unfinished`, file, (draft) => {
+        writeFileSync(draft, bytes, { flush: true });
+        this.#setEarlierAside();
+      });
     } catch (error) {
       return warn((error as Error).message);
     }

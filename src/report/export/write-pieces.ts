@@ -1,11 +1,11 @@
 /** Writes a file that may be larger than memory, piece by piece; the file is complete or does not exist. */
-import { mkdirSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { setImmediate as yieldTurn } from 'node:timers/promises';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { orRefuse } from '../../platform/refused.ts';
-import { draftOf } from '../../platform/whole-file.ts';
+import { draftOf, publishDraft } from '../../platform/whole-file.ts';
 
 /**
  * Writes a temporary file and renames it; returns false when it was interrupted, after which no file is left.
@@ -30,7 +30,7 @@ export async function writeWholePieces(
       if (signal.aborted) return false;
     }
     file.close();
-    orRefuse('write', path, () => renameSync(beside, target));
+    orRefuse('write', path, () => publishDraft(beside, target));
     return true;
   } finally {
     file.abandon();

@@ -3,11 +3,12 @@
  * cannot say which file to run. A summary has a subset of the keys of hunt.json, so one schema reads both.
  */
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { huntSeedsText } from '../../analysis/hunt/seeds.ts';
 import { orRefuse } from '../../platform/refused.ts';
+import { replaceFile } from '../../platform/whole-file.ts';
 import type { HuntResults } from './results.ts';
 import { HuntSummary } from './summary.ts';
 
@@ -41,10 +42,7 @@ export function huntIdOf(root: string, { seeds, scenarios }: HuntSummary): strin
 export function storeRecentHunt(root: string, summary: HuntSummary): void {
   const path = join(root, recentFolder, `${huntIdOf(root, summary)}.json`);
   orRefuse('write', path, () => {
-    const temporary = `${path}.${process.pid}.tmp`;
-    mkdirSync(join(root, recentFolder), { recursive: true });
-    writeFileSync(temporary, `${JSON.stringify({ format, ...summary }, null, 2)}\n`);
-    renameSync(temporary, path);
+    replaceFile(path, `${JSON.stringify({ format, ...summary }, null, 2)}\n`);
     for (const old of newestFirst(recentFiles(root)).slice(recentMax)) rmSync(old, { force: true });
   });
 }

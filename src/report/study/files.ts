@@ -4,11 +4,11 @@
  * The files are written to a temporary folder and moved when all of them are complete; they replace an
  * earlier result. A folder with any other content is refused and stays unchanged.
  */
-import { lstatSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { lstatSync, readdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { isReplaceable, type FileKind } from '../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
-import { draftOf } from '../../platform/whole-file.ts';
+import { replaceFolder } from '../../platform/whole-file.ts';
 import { chartKind, pageKind, tableKind } from '../file-kinds.ts';
 
 /** File names relative to the folder, with their contents. */
@@ -63,20 +63,5 @@ export function refuseForeignFolder(path: string, kind: ResultsKind = studyResul
 /** Writes a folder completely, or not at all. Throws `FolderRefused`. */
 export function writeFolder(path: string, files: Files, kind: ResultsKind = studyResults): void {
   refuseForeignFolder(path, kind);
-  const folder = resolve(path); // Without a final slash, which would put the draft inside.
-  const draft = draftOf(folder);
-  orRefuse('write', path, () => {
-    rmSync(draft, { recursive: true, force: true });
-    try {
-      for (const [name, content] of files) {
-        const file = join(draft, name);
-        mkdirSync(dirname(file), { recursive: true });
-        writeFileSync(file, content);
-      }
-      rmSync(folder, { recursive: true, force: true });
-      renameSync(draft, folder);
-    } finally {
-      rmSync(draft, { recursive: true, force: true });
-    }
-  });
+  orRefuse('write', path, () => replaceFolder(path, files));
 }

@@ -2,11 +2,11 @@
  * Writes checkpoints into the folder of a run. Each is renamed into place when complete, so a killed run leaves no
  * partial checkpoint.
  */
-import { mkdirSync, readdirSync, renameSync, rmdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { BatchFile } from '../../platform/batch-file.ts';
 import { orRefuse } from '../../platform/refused.ts';
-import { replaceFile } from '../../platform/whole-file.ts';
+import { replaceFile, replaceThrough } from '../../platform/whole-file.ts';
 import { checkpointFile, checkpointsFolder, type StoredCheckpoint } from '../../protocols/checkpoints.ts';
 import { runFiles } from './place.ts';
 
@@ -21,8 +21,7 @@ export function writeCheckpointFiles(run: string, checkpoint: StoredCheckpoint, 
   orRefuse('write', all, () => {
     mkdirSync(stays ? ofRound : all, { recursive: true });
     for (const folder of stays ? [run, ofRound] : [run]) {
-      writePieces(next, pieces);
-      renameSync(next, join(folder, checkpointFile));
+      replaceThrough(next, join(folder, checkpointFile), (draft) => writePieces(draft, pieces));
     }
     if (bestModelFile !== undefined) replaceFile(join(run, runFiles.bestModel), bestModelFile);
     if (stays) replaceFile(join(ofRound, runFiles.model), modelFile);

@@ -2,10 +2,10 @@
  * Names that lead to a run, such as `runs/latest`. They are symbolic links. Where those cannot be made (Windows without
  * the privilege, exFAT, some network shares), the file `NAME.link` holds the path instead.
  */
-import { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { orRefuse } from '../../platform/refused.ts';
-import { draftOf, replaceFile } from '../../platform/whole-file.ts';
+import { draftOf, replaceFile, replaceThrough } from '../../platform/whole-file.ts';
 
 const unsupportedCodes: ReadonlySet<unknown> = new Set([
   'EPERM',
@@ -23,16 +23,12 @@ const linkFileOf = (link: string): string => `${resolve(link)}.link`;
 /** Points a link at a folder atomically, so that it never dangles in between. Throws `FolderRefused`. */
 export function linkTo(folder: string, link: string): void {
   const target = relative(dirname(resolve(link)), folder);
-  const draft = draftOf(link);
   orRefuse('link', link, () => {
     mkdirSync(dirname(link), { recursive: true });
-    rmSync(draft, { force: true });
     try {
-      symlinkSync(target, draft, 'dir');
-      renameSync(draft, link);
+      replaceThrough(draftOf(link), link, (draft) => symlinkSync(target, draft, 'dir'));
     } catch (error) {
       if (!unsupportedCodes.has((error as NodeJS.ErrnoException).code)) throw error;
-      rmSync(draft, { force: true });
       replaceFile(linkFileOf(link), `${target}\n`);
       if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true) rmSync(link);
     }

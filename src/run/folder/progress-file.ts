@@ -5,10 +5,11 @@
  * would follow if the run had ended then, can read a whole run, however far the files have grown since. The file is
  * replaced atomically and is gone when the run is over.
  */
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import * as Schema from 'effect/Schema';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { replaceThrough, writing } from '../../platform/whole-file.ts';
 import { FindingEntry } from './verdict-file.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
@@ -44,8 +45,7 @@ export function writeProgress(pathOf: (name: string) => string, name: string, pr
   const [path, next] = [pathOf(name), pathOf(nextProgress)];
   orRefuse('write', path, () => {
     // As private as the trace, of which it has the latest records.
-    writeFileSync(next, encode(progress as unknown as Value), { mode: 0o600 });
-    renameSync(next, path);
+    replaceThrough(next, path, writing(encode(progress as unknown as Value), { mode: 0o600 }));
   });
 }
 

@@ -7,11 +7,10 @@ import { dirname } from 'node:path';
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { printable } from '../../../kernel/plain-words.ts';
-import { syncFolder } from '../../../live/node/storage/sync-folder.ts';
 import { keepFileOutOfGit } from '../../../platform/git-ignore.ts';
 import { jsonOf, jsonToValue } from '../../../platform/json-value.ts';
 import { orRefuse } from '../../../platform/refused.ts';
-import { createFile, replaceFile as replaceWholeFile } from '../../../platform/whole-file.ts';
+import { createFile, replaceFile as replaceWholeFile, syncFolder } from '../../../platform/whole-file.ts';
 import {
   CheckpointSchema,
   handoversMax,

@@ -9,7 +9,7 @@
  * In format 2, all files but the manifest are encrypted (encryption.ts).
  */
 import { createHmac, hash } from 'node:crypto';
-import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { forEachBlobRef } from '../../../kernel/blobs.ts';
@@ -18,11 +18,10 @@ import { parseNodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { gitIgnoreName, keepFolderOutOfGit } from '../../../platform/git-ignore.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
-import { draftOf, isDraft } from '../../../platform/whole-file.ts';
+import { draftOf, isDraft, publishDraft, syncFolder } from '../../../platform/whole-file.ts';
 import { decryptFor, passphraseFor, type Passphrase } from './encryption.ts';
 import type { NodeCopy } from './node-copy.ts';
 import { BackupRefused, NodeFolderRefused } from './refused.ts';
-import { syncFolder } from './sync-folder.ts';
 
 const formats = { plain: 1, encrypted: 2 } as const;
 export const manifestName = 'backup.json';
@@ -135,8 +134,7 @@ function writeFiles(folder: string, nodes: Iterable<NodeToBackUp>, draft: string
   syncFolder(join(folder, 'blobs'));
   const format = passphrase === undefined ? formats.plain : formats.encrypted;
   write(draft, `${JSON.stringify({ format, nodes: listed, sha256: sha256(encode(listed)) }, null, 2)}\n`);
-  renameSync(draft, join(folder, manifestName));
-  syncFolder(folder);
+  publishDraft(draft, join(folder, manifestName), { flush: true });
   syncFolder(dirname(folder));
 }
 

@@ -13,9 +13,8 @@ import { secretBytes } from '../../../crypto/identity.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../../kernel/bytes.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
-import { createFile } from '../../../platform/whole-file.ts';
+import { createFile, syncFolder } from '../../../platform/whole-file.ts';
 import { IdentityRefused } from './refused.ts';
-import { syncFolder } from './sync-folder.ts';
 
 export const identityFileName = 'identity.pem';
 

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { assert } from '../../../kernel/assert.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
+import { syncFolder } from '../../../platform/whole-file.ts';
 import { FileJournalWriter } from './journal-writer.ts';
 import type { JournalWriter } from './node-folder.ts';
 import { JournalRefused } from './refused.ts';
-import { syncFolder } from './sync-folder.ts';
 
 const pattern = /^(0|[1-9]\d{0,14})\.journal$/u;
 

@@ -7,7 +7,6 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
-  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -19,7 +18,7 @@ import { limits } from '../../../kernel/limits.ts';
 import type { Stored } from '../../../kernel/recovery.ts';
 import { gitIgnoreName } from '../../../platform/git-ignore.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
-import { isDraft } from '../../../platform/whole-file.ts';
+import { isDraft, publishDraft, syncFolder } from '../../../platform/whole-file.ts';
 import { identityFileName, openIdentity } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { lockFileName } from './lock.ts';
@@ -28,7 +27,6 @@ import { lockFolder } from './open-node-folder.ts';
 import { readRecordsFile } from './records-file.ts';
 import { restoreRecords, SqliteRecords } from './records.ts';
 import { NodeFolderRefused, RecordsRefused } from './refused.ts';
-import { syncFolder } from './sync-folder.ts';
 import { peekVaultFile, writeVaultFile } from './vault-file.ts';
 
 export interface NodeCopy {
@@ -127,10 +125,7 @@ export async function replaceStorage(
       folder,
     );
   }
-  orRefuseAs(NodeFolderRefused, 'write', path, () => {
-    renameSync(draft, path);
-    syncFolder(folder);
-  });
+  orRefuseAs(NodeFolderRefused, 'write', path, () => publishDraft(draft, path, { flush: true }));
 }
 
 /** What a folder may have although no node has stored anything there. A container's key is mounted into it. */

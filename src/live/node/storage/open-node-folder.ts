@@ -9,6 +9,7 @@ import { assert } from '../../../kernel/assert.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { keepFolderOutOfGit } from '../../../platform/git-ignore.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
+import { syncFolder } from '../../../platform/whole-file.ts';
 import { openIdentity, type IdentityOptions } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { livingOwner, lockFileName, writeLock } from './lock.ts';
@@ -16,7 +17,6 @@ import { nodeFileNames, restoreMarkName, withoutJournal, type JournalWriter, typ
 import { SqliteRecords } from './records.ts';
 import { NodeFolderInUse, NodeFolderRefused } from './refused.ts';
 import { loadSqlite } from './sqlite-module.ts';
-import { syncFolder } from './sync-folder.ts';
 
 export interface NodeFolderOptions extends IdentityOptions {
   /**

@@ -9,9 +9,9 @@ import { closeSync, openSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { orRefuseAs } from '../../../platform/system-words.ts';
+import { syncFolder } from '../../../platform/whole-file.ts';
 import { RecordsRefused } from './refused.ts';
 import { loadSqlite, pragmaOf } from './sqlite-module.ts';
-import { syncFolder } from './sync-folder.ts';
 
 /** The version of the tables below. A later version must convert files of the earlier ones here. */
 export const recordsVersion = 1;

@@ -4,29 +4,18 @@
  *
  * Every write replaces the whole file by a rename. So it is atomic, and no log or free page keeps a forgotten entry.
  */
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { VaultEntry } from '../../../crypto/vault.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
+import { publishDraft, replaceThrough, syncFolder, writing } from '../../../platform/whole-file.ts';
 import { checksumOf } from './checksum.ts';
 import { decryptFor, passphraseFor, type Passphrase } from './encryption.ts';
 import { readRecordsFile } from './records-file.ts';
 import { VaultFileRefused } from './refused.ts';
 import type { SaveFailure } from './save-failed.ts';
-import { syncFolder } from './sync-folder.ts';
 
 const [fileName, draftName] = ['vault', 'vault.new'];
 const magic = 'orrvault';
@@ -62,7 +51,7 @@ export function settleVaultFile(folder: string): void {
   const staged = stagedIn(folder);
   if (staged === undefined) return;
   orRefuseAs(VaultFileRefused, 'write', folder, () => {
-    if (staged.isCommitted) renameSync(staged.path, join(folder, fileName));
+    if (staged.isCommitted) publishDraft(staged.path, join(folder, fileName));
     else rmSync(staged.path);
     syncFolder(folder);
   });
@@ -154,18 +143,12 @@ function bytesOf(entries: readonly VaultEntry[], passphrase: Passphrase | undefi
 
 function replace(folder: string, name: string, bytes: Uint8Array): SaveFailure | undefined {
   const draft = join(folder, draftName);
-  let file: number | undefined;
   try {
-    file = openSync(draft, 'wx', 0o600);
-    try {
-      writeFileSync(file, bytes);
-      fsyncSync(file);
-    } finally {
-      closeSync(file);
-    }
-    renameSync(draft, join(folder, name));
+    replaceThrough(draft, join(folder, name), writing(bytes, { mode: 0o600, flush: true }));
   } catch (error) {
-    if (file !== undefined) orRefuseAs(VaultFileRefused, 'remove', draft, () => rmSync(draft, { force: true }));
+    // A draft holds secrets, so the node must not go on with one that it cannot remove.
+    const isLeft = existsSync(draft) && statSync(draft).isFile();
+    if (isLeft) orRefuseAs(VaultFileRefused, 'remove', draft, () => rmSync(draft));
     return ['ENOSPC', 'EDQUOT', 'EFBIG'].includes((error as NodeJS.ErrnoException).code ?? '') ? 'diskFull' : 'damaged';
   }
   orRefuseAs(VaultFileRefused, 'sync', folder, () => syncFolder(folder));

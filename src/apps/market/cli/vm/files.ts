@@ -1,7 +1,7 @@
 /** The files of `orrery vm`. Their first bytes tell their kind; their names do not. */
 import { createHash } from 'node:crypto';
-import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
-import { orRefuse } from '../../../../platform/refused.ts';
+import { existsSync } from 'node:fs';
+import { isEmptyOrBeginsAs, readHead } from '../../../../platform/own-files.ts';
 import { replaceFile as replaceWholeFile } from '../../../../platform/whole-file.ts';
 import { assemble, type Place } from '../../../../protocols/market/vm/assembler.ts';
 import { bytecodeVersion, decodeProgram, isBytecode, type Program } from '../../../../protocols/market/vm/bytecode.ts';
@@ -19,24 +19,8 @@ const fileBytesMax = 32 * 1_048_576;
 
 export const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
-/** Reads in pieces, because a pipe has no size. */
-function readUpTo(file: string, bytesMax: number): Uint8Array {
-  return orRefuse('read', file, () => {
-    const opened = openSync(file, 'r');
-    try {
-      const bytes = new Uint8Array(bytesMax);
-      let length = 0;
-      for (let read = -1; read !== 0 && length < bytesMax; length += read)
-        read = readSync(opened, bytes, length, bytesMax - length, null);
-      return bytes.slice(0, length);
-    } finally {
-      closeSync(opened);
-    }
-  });
-}
-
 export function readBytes(file: string): Uint8Array {
-  const bytes = readUpTo(file, fileBytesMax + 1);
+  const bytes = new Uint8Array(readHead(file, fileBytesMax + 1));
   if (bytes.length > fileBytesMax)
     throw new CommandRefused(`${file} is larger than ${fileBytesMax} bytes: name a program or tensors`);
   return bytes;
@@ -88,9 +72,7 @@ const kinds = { bytecode: isBytecode, checkpoint: isCheckpointFile, tensors: isT
 
 /** Only a file of the same kind is replaced, so a slip cannot destroy a source. */
 export function checkReplaceable(kind: keyof typeof kinds, file: string): void {
-  if (!existsSync(file)) return;
-  const stats = orRefuse('write', file, () => statSync(file));
-  if (stats.isFile() && (stats.size === 0 || kinds[kind](readUpTo(file, 4)))) return;
+  if (!existsSync(file) || isEmptyOrBeginsAs(file, kinds[kind])) return;
   throw new CommandRefused(`${file} exists, and holds no ${kind}: name another file`);
 }
 
