@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { formatFinding, type Finding } from './finding.ts';
 import { findDeadFiles, findNodeBehind } from './import-graph.ts';
 import { checkImports } from './import-rules.ts';
+import { checkMechanisms } from './mechanism-rules.ts';
 import { checkExplanations, checkLock, checkPins } from './package-rules.ts';
 import { checkCode, checkText, linesPerFileMax, linesPerFunctionMax } from './shape-rules.ts';
 import { isCode } from './sources.ts';
@@ -18,7 +19,7 @@ const installed = new Set(['xstate', 'cbor-x', 'effect', 'commander', 'left-pad'
 function judge(path: string, text: string): Finding[] {
   if (!isCode(path)) return checkText({ path, text });
   const source = parseSource({ path, text });
-  const ofWords = [...checkWords(source), ...checkComments(source)];
+  const ofWords = [...checkWords(source), ...checkComments(source), ...checkMechanisms(source)];
   return [...checkText(source), ...checkCode(source), ...ofWords, ...checkImports(source, installed)];
 }
 
@@ -55,6 +56,11 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/host/a.ts', "import { x } from '../actors/new/x.ts';", /the framework imports src\/actors\/new/u],
   ['src/cli/a.ts', "import { x } from '../apps/chain/x.ts';", /the framework imports src\/apps/u],
   ['src/testing/a.ts', "import { x } from '../index.ts';", /the framework imports src\/index\.ts/u],
+  // Second copies of a mechanism.
+  ['src/ml/a.ts', 'const x = new WebAssembly.Instance(y);', /second use of WebAssembly\.Instance.*web-assembly/u],
+  ['src/cli/a.ts', "import { rename as move } from 'node:fs/promises';", /second use of rename.*whole-file/u],
+  ['src/cli/a.ts', 'fs.renameSync(x, y);', /second use of fs\.renameSync/u],
+  ['src/cli/a.ts', "import { LiveNode } from '../live/node/host/live-node.ts';", /second use of LiveNode/u],
   // Node, and libraries out of their folders.
   ['src/host/a.ts', "import { x } from 'node:fs';", /node:fs in a folder without Node/u],
   ['src/run/execute.ts', "import { x } from 'node:fs';", /node:fs in a folder without Node/u],

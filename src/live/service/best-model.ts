@@ -5,10 +5,10 @@ import { saveBestModel } from '../node/storage/host-records.ts';
 import { SaveFailed } from '../node/storage/save-failed.ts';
 import type { RosterNode } from './roster-node.ts';
 
-/** Adds this to another watcher. `life` gives the node's current life, once that has begun. */
+/** Adds this to another watcher. `incarnation` gives the node's current incarnation, once that has begun. */
 export function keepingBestModel(
   { protocols }: Pick<RoleDefinition, 'protocols'>,
-  life: () => RosterNode | undefined,
+  incarnation: () => RosterNode | undefined,
   other: NodeWatcher | undefined,
 ): { readonly watcher?: NodeWatcher } {
   const outcome = protocols.find((protocol) => protocol.outcome?.isBest !== undefined)?.outcome;
@@ -16,12 +16,14 @@ export function keepingBestModel(
   const wrote: NodeWatcher['wrote'] = (entry) => {
     other?.wrote(entry);
     if (entry.entry !== 'observed' || entry.kind !== outcome.kind || outcome.isBest?.(entry.data) !== true) return;
-    const weights = life()?.blobs.named(String(entry.data[outcome.modelField]));
+    const weights = incarnation()?.blobs.named(String(entry.data[outcome.modelField]));
     if (weights === undefined) return;
-    saveBestModel(life()!.folder.records, Number(entry.data[outcome.roundField]), weights).catch((error: unknown) => {
-      // The training goes on. Readers see by its round that the record is out of date.
-      if (!(error instanceof SaveFailed)) throw error;
-    });
+    saveBestModel(incarnation()!.folder.records, Number(entry.data[outcome.roundField]), weights).catch(
+      (error: unknown) => {
+        // The training goes on. Readers see by its round that the record is out of date.
+        if (!(error instanceof SaveFailed)) throw error;
+      },
+    );
   };
   return { watcher: { wrote, settled: () => other?.settled() } };
 }

@@ -3,7 +3,21 @@ import { BackendUnavailable } from '../../kernel/tasks.ts';
 import { NodeFolderRefused } from '../node/storage/refused.ts';
 import type { ControlAddress } from './node-words.ts';
 
-/** One sentence that says what is wrong, where, and what to do. */
+/**
+ * A live node cannot run. The message says what is wrong, where, and what to do.
+ *
+ * @example
+ * ```ts
+ * import { NodeRefused, runNode } from 'orrery/live';
+ *
+ * try {
+ *   await runNode({ config: 'missing.yaml' });
+ * } catch (error) {
+ *   if (!(error instanceof NodeRefused)) throw error;
+ *   console.log(error.message);
+ * }
+ * ```
+ */
 export class NodeRefused extends Error {
   static override readonly name = 'NodeRefused';
   override readonly name = 'NodeRefused';

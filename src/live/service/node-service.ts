@@ -2,7 +2,7 @@
  * Runs a live node as a service of this process, until its actor has finished or it is told to shut down.
  *
  * It has no fault injector, and its folder records what it does. A client can also be asked to start or stop
- * a training. Actors get no operation for that: each request begins a new life of the client with that purpose.
+ * a training. Actors get no operation for that: each request begins a new incarnation of the client with that purpose.
  */
 import type { WorkDefinition } from '../../actors/system.ts';
 import { createAccelerator } from '../../compute/backends.ts';
@@ -32,7 +32,13 @@ import type { ProvenanceKeeper } from './provenance-keeper.ts';
 import type { ReachWatch } from './reach-watch.ts';
 import { startRosterNode, type RosterNode } from './roster-node.ts';
 
-export type LifeEnd = Pick<Extract<NodeReport, { kind: 'ended' }>, 'how' | 'words'>;
+/** How a live node ended. */
+export interface NodeEnd {
+  /** Its actor reached a final state, it was shut down, or its actor threw. */
+  readonly how: 'finished' | 'stopped' | 'crashed';
+  /** The error of a crash; otherwise empty. */
+  readonly words: string;
+}
 
 export interface NodeServiceParts {
   readonly configuration: NodeConfiguration;
@@ -45,7 +51,7 @@ export interface NodeServiceParts {
   readonly keeper?: ProvenanceKeeper | undefined;
 }
 
-/** The purpose of a life. */
+/** The purpose of an incarnation. */
 type Purpose = 'takePart' | 'stopWork';
 
 export class NodeService {
@@ -58,9 +64,9 @@ export class NodeService {
   readonly models: ModelKeeper;
   #phase: NodeStatus['phase'] = 'starting';
   #states: readonly string[] = [];
-  #life: RosterNode | undefined;
+  #incarnation: RosterNode | undefined;
   #beginning: Promise<RosterNode> | undefined;
-  /** The purpose of the current life, and that of the next one. */
+  /** The purpose of the current incarnation, and that of the next one. */
   #purpose: Purpose | undefined;
   #next: Purpose | undefined;
   #wake: () => void = () => {};
@@ -86,7 +92,7 @@ export class NodeService {
       sections,
       folder,
       log,
-      named: (blob) => this.#life?.blobs.named(blob),
+      named: (blob) => this.#incarnation?.blobs.named(blob),
       provenance: parts.keeper?.provenance,
     });
   }
@@ -108,20 +114,20 @@ export class NodeService {
   }
 
   get mailboxSize(): number {
-    return this.#life?.node.mailboxSize ?? 0;
+    return this.#incarnation?.node.mailboxSize ?? 0;
   }
 
   get addresses(): readonly string[] {
-    return this.#life?.node.endpoints?.addresses ?? [];
+    return this.#incarnation?.node.endpoints?.addresses ?? [];
   }
 
   /** Peers whose connection leads through a relay. */
   get relayed(): readonly NodeId[] {
-    return this.#life?.node.endpoints?.relayed ?? [];
+    return this.#incarnation?.node.endpoints?.relayed ?? [];
   }
 
-  /** Runs lives until the last one has ended; `signal` triggers a graceful shutdown. Throws `NodeRefused`. */
-  async serve(signal: AbortSignal): Promise<LifeEnd> {
+  /** Runs incarnations until the last one has ended; `signal` triggers a graceful shutdown. Throws `NodeRefused`. */
+  async serve(signal: AbortSignal): Promise<NodeEnd> {
     const { start } = this.#parts.configuration;
     const rests = start !== 'now';
     if (start !== 'demand') this.#next = 'takePart';
@@ -151,7 +157,7 @@ export class NodeService {
     await accelerator.open(loaded.network.sections, loaded.network.registry);
   }
 
-  /** Waits for the purpose of the next life; undefined when the node must shut down. */
+  /** Waits for the purpose of the next incarnation; undefined when the node must shut down. */
   async #asked(signal: AbortSignal): Promise<Purpose | undefined> {
     if (this.#next === undefined && !signal.aborted) {
       this.#phase = 'resting';
@@ -167,14 +173,14 @@ export class NodeService {
     return signal.aborted && this.#phase === 'resting' ? undefined : next;
   }
 
-  async #live(purpose: Purpose, signal: AbortSignal): Promise<LifeEnd> {
+  async #live(purpose: Purpose, signal: AbortSignal): Promise<NodeEnd> {
     this.#phase = 'starting';
     this.#purpose = purpose;
-    const ended = Promise.withResolvers<LifeEnd>();
-    this.#beginning = this.#begin(purpose, (said) => this.#hear(said, ended.resolve));
-    const life = await this.#beginning;
-    this.#life = life;
-    const leave = (): void => void life.node.stop();
+    const ended = Promise.withResolvers<NodeEnd>();
+    this.#beginning = this.#begin(purpose, (report) => this.#hear(report, ended.resolve));
+    const incarnation = await this.#beginning;
+    this.#incarnation = incarnation;
+    const leave = (): void => void incarnation.node.stop();
     signal.addEventListener('abort', leave, { once: true });
     // Another request may have arrived while it began.
     if (signal.aborted || this.#next !== undefined) leave();
@@ -182,27 +188,27 @@ export class NodeService {
       return await ended.promise;
     } finally {
       signal.removeEventListener('abort', leave);
-      this.#life = undefined;
+      this.#incarnation = undefined;
       this.#purpose = undefined;
       this.#states = [];
       try {
         this.models.write();
       } finally {
-        closeFolder(life.folder);
+        closeFolder(incarnation.folder);
       }
     }
   }
 
-  #hear(said: NodeReport, ended: (end: LifeEnd) => void): void {
-    if (said.kind === 'ended') ended(said);
-    else if (said.kind === 'states') this.#states = said.states;
-    else if (said.kind === 'started') {
+  #hear(report: NodeReport, ended: (end: NodeEnd) => void): void {
+    if (report.kind === 'ended') ended(report);
+    else if (report.kind === 'states') this.#states = report.states;
+    else if (report.kind === 'started') {
       this.#phase = 'living';
-      this.#parts.log.say('info', `listening on ${said.addresses.join(' ')}`);
+      this.#parts.log.say('info', `listening on ${report.addresses.join(' ')}`);
     }
   }
 
-  async #begin(purpose: Purpose, report: (said: NodeReport) => void): Promise<RosterNode> {
+  async #begin(purpose: Purpose, report: (report: NodeReport) => void): Promise<RosterNode> {
     const {
       configuration: { data, journal, link },
       loaded,
@@ -217,7 +223,7 @@ export class NodeService {
     try {
       return await startRosterNode(network, {
         report,
-        ...keepingBestModel(specification.role, () => this.#life, watcher),
+        ...keepingBestModel(specification.role, () => this.#incarnation, watcher),
         specification: purpose === 'stopWork' ? stopping(specification, work.asker) : specification,
         folder: data,
         isDeployed: true,
@@ -248,10 +254,10 @@ export class NodeService {
       keeper && {
         own: () => keeper.provenance.statement(),
         accepts: async (peer, settings) => {
-          await this.#beginning; // The transport listens before the life has begun.
-          if (this.#life === undefined) return false;
-          const { isAccepted, isNews = false } = await keeper.hear(peer, settings, this.#life.folder.records);
-          // Peers ask once for each connection, and the next life has new ones.
+          await this.#beginning; // The transport listens before the incarnation has begun.
+          if (this.#incarnation === undefined) return false;
+          const { isAccepted, isNews = false } = await keeper.hear(peer, settings, this.#incarnation.folder.records);
+          // Peers ask once for each connection, and the next incarnation has new ones.
           if (isNews) this.renew();
           return isAccepted && !isNews;
         },
@@ -259,12 +265,12 @@ export class NodeService {
     );
   }
 
-  /** Gives an operation of the node's owner to the actor of the current life. */
+  /** Gives an operation of the node's owner to the actor of the current incarnation. */
   async operate(name: string, input: ValueMap, signal: AbortSignal): Promise<OperationOutcome> {
-    return this.#life?.node.operate(name, input, [], signal) ?? { declined: 'nodeStopped' };
+    return this.#incarnation?.node.operate(name, input, [], signal) ?? { declined: 'nodeStopped' };
   }
 
-  /** Begins the next life with the purpose of the current one. */
+  /** Begins the next incarnation with the purpose of the current one. */
   renew(): void {
     if (this.#purpose !== undefined && this.#next === undefined) this.#ask(this.#purpose);
   }
@@ -302,7 +308,7 @@ export class NodeService {
   #ask(purpose: Purpose): void {
     this.#next = purpose;
     this.#wake();
-    void this.#life?.node.stop();
+    void this.#incarnation?.node.stop();
   }
 
   async close(): Promise<void> {
@@ -317,7 +323,7 @@ const placementWords = (placement: Placement): string =>
     ? `WebGPU (${placement.device})`
     : `WebAssembly until a device is there, because ${placement.failure}`;
 
-/** A full disk ends a life, but it is not a failure of the actor. */
+/** A full disk ends an incarnation, but it is not a failure of the actor. */
 function closeFolder(folder: NodeFolder): void {
   try {
     folder.close();

@@ -8,9 +8,12 @@ import { readNodeConfiguration } from './node-configuration.ts';
 import type { Environment, NodeFlags } from './node-layers.ts';
 import { NodeLog } from './node-log.ts';
 import { NodeRefused } from './node-refused.ts';
+import type { NodeEnd } from './node-service.ts';
 import { readToken } from './secret-file.ts';
 import { serveNode, type ServeNodeOptions } from './serve-node.ts';
 import { readTraceSettings } from './trace-settings.ts';
+
+export type { NodeEnd };
 
 /** The settings of `runNode`. Flags override the environment, which overrides the file. */
 export interface RunNodeOptions {
@@ -24,14 +27,6 @@ export interface RunNodeOptions {
   readonly write?: (line: string) => void;
   /** Shuts the node down gracefully. */
   readonly signal?: AbortSignal;
-}
-
-/** How a live node ended. */
-export interface NodeEnd {
-  /** Its actor reached a final state, it was shut down, or its actor threw. */
-  readonly how: 'finished' | 'stopped' | 'crashed';
-  /** The error of a crash; otherwise empty. */
-  readonly words: string;
 }
 
 /**

@@ -11,7 +11,7 @@ import { LogWatcher } from './log-watcher.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
 import type { NodeLog } from './node-log.ts';
 import { controlRefusalOf } from './node-refused.ts';
-import { NodeService, type LifeEnd } from './node-service.ts';
+import { NodeService, type NodeEnd } from './node-service.ts';
 import { openProvenance } from './provenance-keeper.ts';
 import { ReachWatch } from './reach-watch.ts';
 import type { TraceSettings } from './trace-settings.ts';
@@ -30,7 +30,7 @@ export interface ServeNodeOptions {
 }
 
 /** Runs a node until it has ended. Throws `NodeRefused` for errors that the user can fix. */
-export async function serveNode(options: ServeNodeOptions): Promise<LifeEnd> {
+export async function serveNode(options: ServeNodeOptions): Promise<NodeEnd> {
   const { configuration, log, traces, signal } = options;
   const { loaded, keeper } = await openProvenance(options.loaded, configuration.data, log);
   const {

@@ -30,7 +30,7 @@ export interface LocalLauncherOptions {
 export class LocalLauncher implements Launcher {
   readonly #options: LocalLauncherOptions;
   readonly #cast: ReadonlyMap<NodeId, NodeSpecification>;
-  readonly #lives = new Map<NodeId, RosterNode>();
+  readonly #incarnations = new Map<NodeId, RosterNode>();
   /** Node starts in progress, each until it succeeds or fails. */
   readonly #beginning = new Set<Promise<void>>();
   /** The nodes that use WebGPU share one accelerator, which the first of them creates. */
@@ -61,14 +61,14 @@ export class LocalLauncher implements Launcher {
     const runnerFor = usesWebGpu ? await this.#acceleratedRunners(id) : exact;
     let started: NodeReport | undefined;
     const specification = present(this.#cast.get(id), `the node ${id}`);
-    const life = await startRosterNode(network, {
+    const incarnation = await startRosterNode(network, {
       specification,
       folder: join(folder, id),
       keeping: { secret: present(secrets.get(id), `the key of ${id}`) },
       runnerFor,
       standing,
       ...this.#options.journaling,
-      ...keepingBestModel(specification.role, () => this.#lives.get(id), this.#options.journaling?.watcher),
+      ...keepingBestModel(specification.role, () => this.#incarnations.get(id), this.#options.journaling?.watcher),
       report: (report) => {
         if (report.kind === 'started') started = report;
         else hear(id, report.kind === 'ended' ? this.#ended(id, report) : report);
@@ -80,7 +80,7 @@ export class LocalLauncher implements Launcher {
         ).addresses,
       },
     });
-    this.#lives.set(id, life);
+    this.#incarnations.set(id, incarnation);
     // The listener may send orders at once, so the node must be registered first.
     hear(id, present(started, `the beginning of ${id}`));
   }
@@ -97,28 +97,28 @@ export class LocalLauncher implements Launcher {
   }
 
   #forget(id: NodeId): void {
-    const life = this.#lives.get(id);
-    this.#lives.delete(id);
-    life?.folder.close();
+    const incarnation = this.#incarnations.get(id);
+    this.#incarnations.delete(id);
+    incarnation?.folder.close();
   }
 
   order(id: NodeId, order: NodeOrder): void {
-    this.#lives.get(id)?.node.obey(order);
+    this.#incarnations.get(id)?.node.obey(order);
   }
 
   /** Makes each node drop its unused blobs after its next step. */
   expectGarbage(): void {
-    for (const { blobs } of this.#lives.values()) blobs.expectGarbage();
+    for (const { blobs } of this.#incarnations.values()) blobs.expectGarbage();
   }
 
   async kill(id: NodeId): Promise<void> {
-    const dead = this.#lives.get(id)?.node.kill();
+    const dead = this.#incarnations.get(id)?.node.kill();
     this.#forget(id);
     await dead;
   }
 
   async stop(id: NodeId): Promise<void> {
-    await this.#lives.get(id)?.node.stop();
+    await this.#incarnations.get(id)?.node.stop();
   }
 
   pause(id: NodeId): void {
@@ -132,7 +132,7 @@ export class LocalLauncher implements Launcher {
   async close(): Promise<void> {
     // Wait for pending starts: a node that came up later would keep running, with nothing to stop it.
     await Promise.allSettled(this.#beginning);
-    await Promise.all([...this.#lives.keys()].map((id) => this.stop(id)));
+    await Promise.all([...this.#incarnations.keys()].map((id) => this.stop(id)));
     const accelerator = await this.#accelerator;
     await accelerator?.close();
     await this.#options.closed?.();
