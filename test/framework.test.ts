@@ -3,7 +3,17 @@
  * brings, in the simulator, in the checker and live. And nothing in it is named after anything of a system.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, globSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -35,6 +45,12 @@ describe('without any system', () => {
     }
     for (const name of ['register-client.ts', 'single-copy-register.ts']) {
       cpSync(join(root, 'examples', name), join(folder, 'examples', name));
+    }
+    // The examples import these entry points, which keep only what the framework has.
+    for (const entry of ['src/index.ts', 'src/checker.ts']) {
+      const statements = readFileSync(join(root, entry), 'utf8').matchAll(/^export [^;]+ from '([^']+)';$/gmu);
+      const kept = [...statements].filter(([, path]) => existsSync(join(folder, 'src', path!)));
+      writeFileSync(join(folder, entry), kept.map(([statement]) => statement).join('\n'));
     }
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
     const noSystems = "export const systems: readonly import('./system.ts').SystemDefinition[] = [];";
@@ -98,7 +114,9 @@ it('the framework names no role, message, observation, promise, measure or adver
     ].filter((name) => !otherwiseUsed.has(name)),
   );
   expect(names.size).toBeGreaterThan(100);
-  const files = frameworkFiles.filter((file) => /\.tsx?$/u.test(file) && !registryFiles.includes(file));
+  // Former folders had names such as `client`.
+  const lists = new Set([...registryFiles, 'src/scenario/former-paths.ts']);
+  const files = frameworkFiles.filter((file) => /\.tsx?$/u.test(file) && !lists.has(file));
   const found = files.flatMap((file) =>
     readFileSync(join(root, file), 'utf8')
       .split('\n')

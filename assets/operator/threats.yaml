@@ -153,7 +153,7 @@ boundaries:
         tests:
           test/assets/operator/controls.test.ts: [the lock has a SHA-512 for every package of a registry]
           test/apps/learning/data/fetch-data.test.ts: [deletes wrong bytes and says so]
-          test/apps/inference/models/hub.test.ts: [deletes a file whose digest is not the one that the hub names]
+          test/apps/inference/language-models/hub.test.ts: [deletes a file whose digest is not the one that the hub names]
       - id: release-denied
         category: repudiation
         threat: A publisher denies a release, or the source that it was built from.
@@ -169,7 +169,7 @@ boundaries:
         control: The package holds listed folders, and none of them has a key. The token goes only to the hub.
         tests:
           test/assets/operator/controls.test.ts: [no file that ships is a secret]
-          test/apps/inference/models/hub.test.ts:
+          test/apps/inference/language-models/hub.test.ts:
             - fetches all files from one commit, the weights only when they are wanted, and gives the token to the hub alone
       - id: release-source-down
         category: denial of service
@@ -180,7 +180,7 @@ boundaries:
           test/platform/download/download.test.ts:
             - takes no more than was expected, whatever the server says
             - gives up on a server that says nothing, and on one that is not there
-          test/apps/inference/models/hub.test.ts: ['uses its cache: with the hub, offline, and when the hub fails']
+          test/apps/inference/language-models/hub.test.ts: ['uses its cache: with the hub, offline, and when the hub fails']
       - id: release-install-script
         category: elevation of privilege
         threat: A dependency runs code when it is installed.

@@ -7,7 +7,7 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { ApiError } from '../../src/apps/inference/api-error.ts';
 import { serveEndpoint } from '../../src/apps/inference/endpoint.ts';
-import { openModel } from '../../src/apps/inference/models/open-model.ts';
+import { openModel } from '../../src/apps/inference/language-models/open-model.ts';
 import { pageFiles } from '../../src/explorer/page-files.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { patiently } from '../support/patience.ts';

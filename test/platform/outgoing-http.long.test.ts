@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { setDefaultCACertificates } from 'node:tls';
 import { promisify } from 'node:util';
 import { afterEach, expect, it, onTestFinished, vi, type TestContext } from 'vitest';
-import { hubFiles } from '../../src/apps/inference/models/hub.ts';
+import { hubFiles } from '../../src/apps/inference/language-models/hub.ts';
 import { openSpanExporter } from '../../src/live/node/telemetry/span-exporter.ts';
 import { readTraceSettings } from '../../src/live/service/trace-settings.ts';
 import { download } from '../../src/platform/download/download.ts';

@@ -4,7 +4,7 @@ import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
-import { readModelFile } from '../../src/apps/inference/models/model-data-file.ts';
+import { readModelFile } from '../../src/apps/inference/language-models/model-data-file.ts';
 import { modelFileName } from '../../src/ml/transformer/model-names.ts';
 import { trialEnd, TrialRunner } from '../../src/run/trial.ts';
 import { readDataFiles } from '../../src/scenario/data/data-files.ts';

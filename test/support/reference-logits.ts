@@ -1,15 +1,15 @@
 /**
- * Compares models with what `transformers` computed for them, as test/apps/inference/models/make-fixtures.py
+ * Compares models with what `transformers` computed for them, as test/apps/inference/language-models/make-fixtures.py
  * recorded it.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { LanguageModel } from '../../src/apps/inference/models/open-model.ts';
+import type { LanguageModel } from '../../src/apps/inference/language-models/open-model.ts';
 import type { ChatMessage } from '../../src/ml/language/tokenizer.ts';
 import { Block, Embedding, Head } from '../../src/ml/transformer/layers.ts';
 import type { Precision } from '../../src/ml/transformer/shape.ts';
 
-export const fixtures = join(import.meta.dirname, '../apps/inference/models/fixtures');
+export const fixtures = join(import.meta.dirname, '../apps/inference/language-models/fixtures');
 
 /** The names of their folders in ORRERY_TEST_MODELS. */
 export const realModels = ['distilgpt2', 'SmolLM2-135M-Instruct'] as const;

@@ -3,7 +3,7 @@
  * folder.
  */
 import { join } from 'node:path';
-import { openModel } from '../../src/apps/inference/models/open-model.ts';
+import { openModel } from '../../src/apps/inference/language-models/open-model.ts';
 import { precisions } from '../../src/ml/transformer/shape.ts';
 import { agreementOf, realModels, referenceOf } from '../../test/support/reference-logits.ts';
 import type { Figure } from './figure.ts';

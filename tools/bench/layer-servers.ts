@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type OpenAI from 'openai';
-import { openModel } from '../../src/apps/inference/models/open-model.ts';
+import { openModel } from '../../src/apps/inference/language-models/open-model.ts';
 import { layerCount, layerFlops, type Precision } from '../../src/ml/transformer/shape.ts';
 import { LayerCluster, outputOf, serverAt, type ClusterPlan } from '../../test/support/layer-cluster.ts';
 import { inTemporaryFolder } from './commands.ts';

@@ -1,7 +1,7 @@
 /** The system `inference` in a web page, which has only the tiny language model. */
 import { modelRequestOf } from '../../ml/transformer/model-names.ts';
 import type { BrowserServices } from '../../scenario/services.ts';
-import { tinyModelFile } from './models/tiny-model.ts';
+import { tinyModelFile } from './language-models/tiny-model.ts';
 
 export const services: BrowserServices = {
   bundledFile(name) {

@@ -11,7 +11,7 @@ export const services: SystemServices = {
       name: request.model,
       isShipped: request.model === 'tiny',
       async read(attachesWeights, places) {
-        const { readModelFile } = await import('./models/model-data-file.ts');
+        const { readModelFile } = await import('./language-models/model-data-file.ts');
         return readModelFile(name, attachesWeights, places);
       },
     };

@@ -3,7 +3,7 @@ import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
-import { packModel } from '../../../src/apps/inference/models/model-data-file.ts';
+import { packModel } from '../../../src/apps/inference/language-models/model-data-file.ts';
 import { decode, encode, type ValueMap } from '../../../src/kernel/codec.ts';
 import { loadNode, preparedFileName } from '../../../src/live/service/load-node.ts';
 import { readNodeConfiguration } from '../../../src/live/service/node-configuration.ts';

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { tokenizerOf, type Tokenizer, type TokenizerFiles } from '../../../src/ml/language/tokenizer.ts';
 import { ModelRefused } from '../../../src/ml/models/model-refused.ts';
-import { tinyFolder } from '../../apps/inference/models/model-folders.ts';
+import { tinyFolder } from '../../apps/inference/language-models/model-folders.ts';
 import { fixtures, referenceOf } from '../../support/reference-logits.ts';
 
 const tiny: TokenizerFiles = {

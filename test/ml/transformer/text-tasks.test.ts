@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { openModel } from '../../../src/apps/inference/models/open-model.ts';
+import { openModel } from '../../../src/apps/inference/language-models/open-model.ts';
 import { runTask } from '../../../src/compute/inline-runner.ts';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import { encode } from '../../../src/kernel/codec.ts';

@@ -3,7 +3,7 @@ import { expect, onTestFinished } from 'vitest';
 import { trainingWork } from '../../../src/actors/learning/training-work.ts';
 import { loadModel, type LoadedModel } from '../../../src/analysis/check/load-model.ts';
 import { serveEndpoint } from '../../../src/apps/inference/endpoint.ts';
-import { openModel } from '../../../src/apps/inference/models/open-model.ts';
+import { openModel } from '../../../src/apps/inference/language-models/open-model.ts';
 import { serveApi } from '../../../src/apps/peers/api-server.ts';
 import { readControl } from '../../../src/apps/peers/folder.ts';
 import { serveStatus, type View } from '../../../src/apps/tunnels/cli/tunnel/status.ts';

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { main } from '../../../../src/cli/main.ts';
 import type { Terminal } from '../../../../src/terminal/terminal.ts';
 import { referenceOf } from '../../../support/reference-logits.ts';
-import { modelFolder, tinyFolder } from '../models/model-folders.ts';
+import { modelFolder, tinyFolder } from '../language-models/model-folders.ts';
 
 async function infer(parameters: readonly string[], changes: Partial<Terminal> = {}) {
   const [pieces, words]: [string[], string[]] = [[], []];

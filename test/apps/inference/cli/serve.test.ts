@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import OpenAI from 'openai';
 import { expect, it, onTestFinished } from 'vitest';
-import { openModel } from '../../../../src/apps/inference/models/open-model.ts';
+import { openModel } from '../../../../src/apps/inference/language-models/open-model.ts';
 import { main } from '../../../../src/cli/main.ts';
 import { listening } from '../../../../src/explorer/loopback.ts';
 import { closeServer } from '../../../../src/platform/http/serving.ts';

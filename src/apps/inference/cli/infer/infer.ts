@@ -11,8 +11,8 @@ import type { Precision } from '../../../../ml/transformer/shape.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
+import type { LanguageModel } from '../../language-models/open-model.ts';
 import { localNow } from '../../local-now.ts';
-import type { LanguageModel } from '../../models/open-model.ts';
 import { loadModel, openNamedModel, withModelErrors } from './local-model.ts';
 
 export interface InferFlags extends Sampling {

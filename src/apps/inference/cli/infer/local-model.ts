@@ -8,7 +8,7 @@ import { DownloadInterrupted } from '../../../../platform/download/download.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
-import { openModel, type LanguageModel } from '../../models/open-model.ts';
+import { openModel, type LanguageModel } from '../../language-models/open-model.ts';
 
 /** Runs a verb, and ends it as the command line does when a model is refused or a download is interrupted. */
 export async function withModelErrors(terminal: Terminal, verb: () => Promise<number>): Promise<number> {

@@ -36,7 +36,7 @@ export function addManifest(program: Command, { terminal }: Surroundings, end: (
 async function writeManifest(model: string, { precision, out }: ManifestFlags, terminal: Terminal): Promise<number> {
   const [{ withModelErrors }, { packModel }, { refuseForeignFile, writeOwnFiles }] = await Promise.all([
     import('./local-model.ts'),
-    import('../../models/model-data-file.ts'),
+    import('../../language-models/model-data-file.ts'),
     import('../../../../platform/own-files.ts'),
   ]);
   const kind = { name: 'manifest', head: /^[^]eshape[^]*keyValueHeads/u }; // The first keys of its CBOR.

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { openModel, type OpenOptions } from '../../../../src/apps/inference/models/open-model.ts';
+import { openModel, type OpenOptions } from '../../../../src/apps/inference/language-models/open-model.ts';
 import { DownloadInterrupted } from '../../../../src/platform/download/download.ts';
 import { beginning, file, serve, status, type Answer } from '../../../platform/download/file-server.ts';
 import { patiently } from '../../../support/patience.ts';
@@ -203,7 +203,7 @@ it('takes over the part of a killed process, also from a store without validator
   const program = `const { hubFiles } = await import(process.argv[1]);
     const files = await hubFiles({ repository: 'some/model', revision: 'main' }, { environment: process.env });
     await files('model.safetensors', 1e9);`;
-  const hubModule = new URL('../../../../src/apps/inference/models/hub.ts', import.meta.url).href;
+  const hubModule = new URL('../../../../src/apps/inference/language-models/hub.ts', import.meta.url).href;
   const child = spawn(process.execPath, ['-e', program, hubModule], { env: options().environment });
   onTestFinished(() => void child.kill());
   const hasBegun = (): boolean => weightFiles().some((name) => statSync(join(folder, name)).size === 1_000);

@@ -1,7 +1,7 @@
 /** Runs where ORRERY_TEST_MODELS names a folder with the real models. */
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { openModel, type LanguageModel } from '../../../../src/apps/inference/models/open-model.ts';
+import { openModel, type LanguageModel } from '../../../../src/apps/inference/language-models/open-model.ts';
 import { generate } from '../../../../src/ml/language/generation.ts';
 import { greedy } from '../../../../src/ml/transformer/sampling.ts';
 import { Transformer } from '../../../../src/ml/transformer/transformer.ts';
