@@ -1,9 +1,11 @@
-/** Declares the verb `ready`; ready.ts has the implementation, which is imported when it is needed. */
+/** Declares the verbs that concern a deployment of any system: `ready`, `privacy inventory` and `privacy notice`. The implementations are imported when they are needed. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../../terminal/examples.ts';
 import { helpGroups } from '../../terminal/help-layout.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
 import type { Verbs } from '../../terminal/verbs.ts';
+import type { InventoryFlags } from './inventory.ts';
+import type { NoticeFlags } from './notices.ts';
 import type { ReadyFlags } from './ready.ts';
 
 const repeated = (flags: string, about: string): Option =>
@@ -56,4 +58,48 @@ function addReady(program: Command, surroundings: Surroundings, end: (exitCode: 
     );
 }
 
-export const verbs: Verbs = { ready: addReady };
+function addDisclosures(privacy: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
+  privacy
+    .command('inventory')
+    .description('list what nodes store, why, for how long, and how it is deleted')
+    .argument('[network]', 'a scenario, or the folder of a deployment (default: all roles)')
+    .addOption(repeated('--set <path=value>', 'replace one value of the scenario'))
+    .option('--json', 'print the inventory as one line of JSON')
+    .addHelpText(
+      'after',
+      examples(
+        ['of a deployment', 'orrery privacy inventory deploy/clinic'],
+        ['of all roles, as JSON', 'orrery privacy inventory --json'],
+      ),
+    )
+    .action(async (network: string | undefined, flags: InventoryFlags) => {
+      end(await (await import('./inventory.ts')).inventory(network, flags, surroundings));
+    });
+  privacy
+    .command('notice')
+    .description('fill the templates of a privacy notice and of terms; they are not legal advice')
+    .argument('<network>', 'a scenario, or the folder of a deployment')
+    .option('--operator <file>', 'a YAML file with your details; those that it lacks are marked TO FILL')
+    .option('--out <folder>', 'where to write privacy-notice.md and terms.md', 'notices')
+    .option('--replace', 'replace these files if they exist')
+    .addOption(repeated('--set <path=value>', 'replace one value of the scenario'))
+    .option('--json', 'print the files and the unfilled fields as one line of JSON')
+    .addHelpText(
+      'after',
+      examples(
+        ['for a deployment', 'orrery privacy notice deploy/clinic --operator operator.yaml'],
+        ['see which details are needed', 'orrery privacy notice clinic.yaml --out draft'],
+      ),
+    )
+    .action(async (network: string, flags: NoticeFlags) => {
+      end(await (await import('./notices.ts')).notice(network, flags, surroundings));
+    });
+}
+
+export const verbs: Verbs = {
+  ready(program, surroundings, end) {
+    addReady(program, surroundings, end);
+    const privacy = program.commands.find((command) => command.name() === 'privacy');
+    if (privacy !== undefined) addDisclosures(privacy, surroundings, end);
+  },
+};

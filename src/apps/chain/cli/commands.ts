@@ -4,6 +4,7 @@ import { examples, type Example } from '../../../terminal/examples.ts';
 import type { Surroundings } from '../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../terminal/verbs.ts';
 import type { Call, ChainFlags } from './flags.ts';
+import type { ModuleView } from './module-view.ts';
 import type { Shown } from './outcomes.ts';
 
 type End = (exitCode: number) => void;
@@ -34,7 +35,7 @@ const asking = (): Option[] => [
   new Option('--node <node>', 'ask only this validator: its id, or the address of its control server'),
   new Option('--token-file <file>', "the token of the control server (default: that of the network's folder)"),
 ];
-const reading = (): Option[] => [
+export const reading = (): Option[] => [
   ...asking(),
   new Option(
     '--checkpoint <file>',
@@ -75,13 +76,12 @@ const of =
   async (): Promise<Implementation> =>
     (await load())[name];
 const reads = () => import('./reading.ts');
-const markets = () => import('./market.ts');
 const actions = () => import('./actions.ts');
 const trusting = () => import('./trusting.ts');
 const wallets = () => import('./wallets.ts');
 const council = () => import('./council.ts');
 
-const chainVerbs = (): readonly Verb[] => [
+const networkVerbs = (): readonly Verb[] => [
   [
     'init [scenario]',
     'make the keys and the genesis of a network',
@@ -96,19 +96,18 @@ const chainVerbs = (): readonly Verb[] => [
     running,
     of(() => import('./start.ts'), 'start'),
   ],
+];
+
+const readingVerbs = (): readonly Verb[] => [
   ['status', 'show where each validator stands', '', asking, of(reads, 'status')],
   ['block [height]', 'show a final block, by default the newest', '7', reading, of(reads, 'block')],
   ['account <account>', 'show the balance and stake of an account', 'alice', reading, of(reads, 'account')],
   ['validators', 'show the validator set and the candidates', '', reading, of(reads, 'validators')],
   ['parameters', 'show the parameters of the ledger', '', reading, of(reads, 'parameters')],
   ['model <job>', 'show the current model of a training job, and who earned it', 'JOB', withRound, of(reads, 'model')],
-  [
-    'market [name]',
-    'show the market for training, or one member, sponsor or job of it',
-    '',
-    reading,
-    of(markets, 'market'),
-  ],
+];
+
+const actionVerbs = (): readonly Verb[] => [
   ['transfer <to> <amount>', 'send tokens to an account', 'bob 100 --from alice', sending, of(actions, 'transfer')],
   ['stake <amount>', 'bond tokens as stake', '5000 --from alice', sending, of(actions, 'stake')],
   ['unstake <amount>', 'begin to unbond stake', '5000 --from alice', sending, of(actions, 'unstake')],
@@ -135,6 +134,9 @@ const chainVerbs = (): readonly Verb[] => [
     of(actions, 'vote'),
   ],
   ['proposal [proposal]', 'show a proposal, by default all open ones', '', reading, of(reads, 'proposal')],
+];
+
+const proofVerbs = (): readonly Verb[] => [
   [
     'checkpoint <file>',
     'write the newest final block as a checkpoint',
@@ -209,6 +211,11 @@ const councilVerbs = (): readonly Verb[] => [
   ],
 ];
 
+type LoadView = () => Promise<ModuleView>;
+
+/** For each verb `chain` that is declared in full, the views that other systems have added. */
+const viewsOf = new WeakMap<Command, LoadView[]>();
+
 /** Returns the example of each verb. */
 function addVerbs(
   parent: Command,
@@ -227,7 +234,8 @@ function addVerbs(
       .action(async () => {
         const flags = command.opts<ChainFlags>();
         const [{ show }, verb] = await Promise.all([import('./outcomes.ts'), load()]);
-        const called = () => verb({ ...surroundings, flags }, ...(command.processedArgs as never[]));
+        const views = await Promise.all((viewsOf.get(parent) ?? []).map((loadView) => loadView()));
+        const called = () => verb({ ...surroundings, flags, views }, ...(command.processedArgs as never[]));
         end(await show(called, flags.json === true, surroundings.terminal));
       });
     return [about, line];
@@ -247,7 +255,8 @@ function addChain(program: Command, surroundings: Surroundings, end: End, inFull
       ),
     );
   if (!inFull) return;
-  addVerbs(chain, 'chain', chainVerbs(), surroundings, end);
+  viewsOf.set(chain, []);
+  addVerbs(chain, 'chain', [...networkVerbs(), ...readingVerbs(), ...actionVerbs(), ...proofVerbs()], surroundings, end);
   const groups = [
     ['key', 'make and show wallets', keyVerbs()],
     ['council', 'write, sign and send orders of the council', councilVerbs()],
@@ -257,6 +266,14 @@ function addChain(program: Command, surroundings: Surroundings, end: End, inFull
     const [first, second] = addVerbs(group, `chain ${name}`, listed, surroundings, end);
     group.addHelpText('after', examples(first!, second!));
   }
+}
+
+/** Adds the verbs and the view of a module of the ledger. Its system must come after the chain in the registry. */
+export function extendChain(program: Command, surroundings: Surroundings, end: End, module: { readonly verbs: readonly Verb[]; readonly loadView: LoadView }): void {
+  const chain = program.commands.find((command) => viewsOf.has(command));
+  if (chain === undefined) return;
+  viewsOf.get(chain)?.push(module.loadView);
+  addVerbs(chain, 'chain', module.verbs, surroundings, end);
 }
 
 export const verbs: Verbs = { chain: addChain };

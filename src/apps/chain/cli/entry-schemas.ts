@@ -1,23 +1,16 @@
 /**
- * The forms of the state's entries that verbs show, by the first part of their keys, or the first two in the market.
+ * The forms of the state's entries that verbs show, by the first part of their keys.
  *
  * A node that names the validator set itself can prove any value, so a proof does not vouch for a form.
  */
 import * as Schema from 'effect/Schema';
+import { present } from '../../../kernel/assert.ts';
 import { AmountSchema as Amount } from '../../../protocols/chain/ledger/amounts.ts';
 import { candidatesMax } from '../../../protocols/chain/ledger/elections.ts';
 import { parameterNames, parameterRules } from '../../../protocols/chain/ledger/parameters.ts';
 import { ValidatorSetSchema, VoteKeySchema } from '../../../protocols/chain/simplex/votes.ts';
-import {
-  between,
-  CountSchema as Count,
-  DigestSchema as Digest,
-  listOf,
-  NodeIdSchema,
-} from '../../../protocols/define.ts';
-import { jobsPerSweepMax } from '../../../protocols/market/jobs.ts';
-import { rosterMax } from '../../../protocols/market/members.ts';
-import { marketParameterRules } from '../../../protocols/market/parameters.ts';
+import { CountSchema as Count, DigestSchema as Digest, listOf, NodeIdSchema } from '../../../protocols/define.ts';
+import type { ModuleView } from './module-view.ts';
 
 const { Array: list, NullOr: orNull, String: Text, Struct: struct } = Schema;
 
@@ -30,10 +23,6 @@ const Poll = struct({
   against: Amount,
   abstain: Amount,
 });
-
-const Word = Text.check(Schema.isPattern(/^[A-Za-z]{1,64}$/u));
-const offerFields = { worker: Digest, first: Count, steps: Count, pay: Amount };
-const { sweepBlocks } = marketParameterRules;
 
 const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
   account: struct({ balance: Amount, nonce: Count, last: orNull(Digest) }),
@@ -78,47 +67,10 @@ const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
   set: ValidatorSetSchema,
   candidates: Digests,
   proposals: Digests,
-  market: struct({ sweepBlocks: between(sweepBlocks.min, sweepBlocks.max) }),
-  'market/prices': struct({ baseFee: Amount }),
-  'market/beacon': struct({ round: Count, open: orNull(struct({ deadline: Count })) }),
-  'market/workers': listOf(Digest, rosterMax.worker),
-  'market/auditors': listOf(Digest, rosterMax.auditor),
-  'market/sweep': listOf(Digest, jobsPerSweepMax),
-  'market/sponsor': struct({ drafted: Count, jobs: list(Digest) }),
-  'market/member': struct({
-    role: Word,
-    node: NodeIdSchema,
-    standing: Word,
-    stake: Amount,
-    locked: Amount,
-    freeAt: orNull(Count),
-    jobs: list(Digest),
-    slots: Count,
-    priceMin: Amount,
-    speed: Count,
-    paid: Count,
-  }),
-  'market/job': struct({
-    id: Digest,
-    sponsor: Digest,
-    status: Word,
-    done: Count,
-    steps: Count,
-    deadline: Count,
-    artifact: Digest,
-    holder: NodeIdSchema,
-    leases: Count,
-    failures: Count,
-    reward: Amount,
-    escrow: Amount,
-    spent: Amount,
-    offer: orNull(struct(offerFields)),
-    lease: orNull(
-      struct({ ...offerFields, seats: list(struct({ account: Digest, node: NodeIdSchema, finding: orNull(Word) })) }),
-    ),
-    dispute: orNull(struct({ challenger: Digest, subject: Word })),
-  }),
 };
 
-export const entrySchemaOf = (key: string): Schema.Codec<unknown> =>
-  entrySchemas[key.split('/', key.startsWith('market/') ? 2 : 1).join('/')]!;
+export function entrySchemaOf(key: string, views: readonly ModuleView[]): Schema.Codec<unknown> {
+  const parts = key.split('/', 2);
+  const [ofModule] = views.flatMap((view) => view.entrySchemas[parts.join('/')] ?? []);
+  return present(ofModule ?? entrySchemas[parts[0]!], `the form of the entry ${key}`);
+}

@@ -13,6 +13,7 @@ import { changesMax } from '../../../protocols/chain/ledger/transactions.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { Surroundings } from '../../../terminal/surroundings.ts';
+import type { ModuleView } from './module-view.ts';
 
 export interface ChainFlags {
   readonly net?: string;
@@ -35,6 +36,7 @@ export interface ChainFlags {
 /** One call of a verb. */
 export interface Call extends Surroundings {
   readonly flags: ChainFlags;
+  readonly views: readonly ModuleView[];
 }
 
 export const folderOf = ({ flags, terminal }: Call): string =>

@@ -33,7 +33,7 @@ import { simplexOptionsOf } from '../../../protocols/chain/simplex/options.ts';
 import { schemeOf, type SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
 import { validatorsMax } from '../../../protocols/chain/simplex/votes.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
-import { checkMarket } from '../../../protocols/market/options.ts';
+import { ledgerModules } from '../../../protocols/ledger-modules/modules.ts';
 import { loadScenario, withRolesSeenFrom, type Loaded } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { yamlText } from '../../../scenario/yaml-text.ts';
@@ -103,7 +103,7 @@ function planIn({ scenario, place }: LoadedScenario, keys?: NamedKeys): GenesisP
   const ledger = withNodeAccounts(scenario.sections['ledger']!, cast);
   const options = { ...ledgerOptionsOf({ ledger }), ...(keys === undefined ? {} : { keys }) };
   try {
-    if (options.market !== undefined) checkMarket(options.market);
+    for (const module of ledgerModules) module.options?.check?.(options);
     checkGenesis(options, cast);
   } catch (error) {
     if (!(error instanceof SectionRefused)) throw error;
@@ -143,25 +143,22 @@ function keysOf(plan: GenesisPlan, call: Call): NamedKeys {
 
 const written = (amount: Unsigned): number | string => (typeof amount === 'number' ? amount : decimal(amount));
 
-/** A market's deadlines count blocks, so it gets steady blocks unless its scenario decides. */
-function steadinessOf({ scenario: { sections } }: LoadedScenario): 'added' | 'refused' | undefined {
+/** A chain whose module has deadlines in blocks gets steady blocks, unless its scenario decides. */
+function steadinessOf({ scenario: { sections } }: LoadedScenario): { isAdded: boolean; note: string } | undefined {
   const { steadyBlocks } = simplexOptionsOf(sections);
-  if (ledgerOptionsOf(sections).market === undefined || steadyBlocks === true) return undefined;
-  return steadyBlocks === undefined ? 'added' : 'refused';
+  const module = ledgerModules.find(({ options }) => options?.needsSteadyBlocks?.(ledgerOptionsOf(sections)));
+  if (module === undefined || steadyBlocks === true) return undefined;
+  const isAdded = steadyBlocks === undefined;
+  const setting = isAdded ? 'now has `simplex.steadyBlocks: true`, so that no sender' : 'has `simplex.steadyBlocks: false`, so any sender';
+  return { isAdded, note: `The scenario ${setting} can shorten the deadlines of ${module.title}.` };
 }
-
-const steadinessNotes = {
-  added:
-    'The scenario now has `simplex.steadyBlocks: true`, so that no sender can shorten the deadlines of the market.',
-  refused: 'The scenario has `simplex.steadyBlocks: false`, so any sender can shorten the deadlines of the market.',
-};
 
 const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';
 
 function scenarioText(loaded: LoadedScenario, file: string, folder: string, plan: GenesisPlan): string {
   const { scenario, words } = loaded;
   const steady =
-    steadinessOf(loaded) === 'added'
+    steadinessOf(loaded)?.isAdded === true
       ? { simplex: { ...(words['simplex'] as ValueMap | undefined), steadyBlocks: true } }
       : {};
   const ledger = {
@@ -208,7 +205,7 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
       call.terminal.words(`The earlier scenario is now ${keepCopy(scenarioPath, found)}.`);
     replaceFile(scenarioPath, text, { flush: true });
     const steadiness = steadinessOf(loaded);
-    if (steadiness !== undefined) call.terminal.words(steadinessNotes[steadiness]);
+    if (steadiness !== undefined) call.terminal.words(steadiness.note);
   }
   const {
     signatures,

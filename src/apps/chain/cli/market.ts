@@ -1,4 +1,4 @@
-/** `orrery chain market`: shows the market for training, or one of its members, sponsors or jobs. */
+/** What `orrery chain` shows of the market for training: the whole, or one of its members, sponsors or jobs. */
 import { counted } from '../../../kernel/plain-words.ts';
 import { jobKey } from '../../../protocols/chain/ledger/entries.ts';
 import {
@@ -17,9 +17,11 @@ import {
   type Sponsor,
 } from '../../../protocols/market/entries.ts';
 import { decimal, type Call } from './flags.ts';
+import type { AccountPart, ModuleView } from './module-view.ts';
 import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
 import { readerOf, type Reader } from './reader.ts';
 import { accountToRead } from './wallets.ts';
+import { entrySchemas } from '../../market/cli/chain/entry-schemas.ts';
 
 /** How many of a sponsor's newest jobs are looked up, besides its open ones. */
 const newestJobs = 64;
@@ -158,13 +160,12 @@ function shownJob(reader: Reader, job: MarketJob): Shown {
   );
 }
 
-/** `orrery chain model` for an id that is no job of the ledger itself. */
-export async function marketModel(reader: Reader, id: string, round: number | undefined): Promise<Shown> {
+async function marketModel(reader: Reader, id: string, round: number | undefined): ReturnType<ModuleView['model']> {
   const job = await reader.entry(marketJobKey(id));
   if (job === null) {
     const parameters = await reader.entry(marketKey);
-    const hint = parameters === null ? '' : `. If it was a job of the market: ${deletionWords(parameters.sweepBlocks)}`;
-    throw new ChainFailed('declined', 'unknownJob', `the chain has no job ${id}${hint}`);
+    if (parameters === null) return {};
+    return { hint: `If it was a job of the market: ${deletionWords(parameters.sweepBlocks)}` };
   }
   if (round === undefined) return shownJob(reader, job);
   const message = 'a job of the market has no rounds, and the state keeps only its current model: leave out --round';
@@ -245,3 +246,15 @@ export async function market(call: Call, name: string | undefined): Promise<Show
   const job = await reader.entry(marketJobKey(id));
   return job === null ? shownParty(reader, id, parameters.sweepBlocks) : shownJob(reader, job);
 }
+
+async function stakeOf(reader: Reader, account: string): Promise<AccountPart | undefined> {
+  const member = await reader.entry(memberKey(account));
+  if (member === null) return undefined;
+  const { role, standing, stake, locked } = memberJson(account, member);
+  return {
+    json: { market: { role, standing, stake, locked } },
+    rows: [['market stake', `${stake}, of which ${locked} is locked; ${role}, ${standing}`]],
+  };
+}
+
+export const marketView: ModuleView = { entrySchemas, accountKeyKinds: ['market/member', 'market/sponsor'], account: stakeOf, model: marketModel };

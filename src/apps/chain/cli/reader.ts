@@ -8,6 +8,7 @@ import type { Certificate } from '../../../protocols/chain/simplex/votes.ts';
 import { entrySchemaOf } from './entry-schemas.ts';
 import { readFile } from './files.ts';
 import type { Call } from './flags.ts';
+import type { ModuleView } from './module-view.ts';
 import { furthestOf, validatorsOf, type Status, type Validator } from './nodes.ts';
 import { ChainFailed, type Shown } from './outcomes.ts';
 import { notVerified, trustOf, Verifier, type Proved } from './verifier.ts';
@@ -44,19 +45,24 @@ export async function openReader(
   }
 }
 
-export const readerOf = async (call: Call): Promise<Reader> => openReader(validatorsOf(call), await ownVerifier(call));
+export async function readerOf(call: Call): Promise<Reader> {
+  const { validator, status, verifier } = await openReader(validatorsOf(call), await ownVerifier(call));
+  return new Reader(validator, status, verifier, call.views);
+}
 
 export class Reader {
   readonly validator: Validator;
   readonly status: Status;
   readonly verifier: Verifier;
+  readonly #views: readonly ModuleView[];
   /** The lowest and the highest block from which entries were read. */
   #heights: readonly [number, number] | undefined;
 
-  constructor(validator: Validator, status: Status, verifier: Verifier) {
+  constructor(validator: Validator, status: Status, verifier: Verifier, views: readonly ModuleView[] = []) {
     this.validator = validator;
     this.status = status;
     this.verifier = verifier;
+    this.#views = views;
   }
 
   get chain(): string {
@@ -103,7 +109,7 @@ export class Reader {
   /** `entry` is null if it is proved to be absent. */
   async read<Entry extends Value>(key: Key<Entry>): Promise<{ readonly entry: Entry | null; readonly header: Header }> {
     const { value, header } = await this.proved(key);
-    if (value === null || Schema.is(entrySchemaOf(key))(value)) return { entry: value as Entry | null, header };
+    if (value === null || Schema.is(entrySchemaOf(key, this.#views))(value)) return { entry: value as Entry | null, header };
     throw notVerified('malformedEntry', `the entry ${key} does not have the form that this Orrery knows`);
   }
 

@@ -19,13 +19,11 @@ import { roundsKept } from '../../../protocols/chain/ledger/jobs.ts';
 import { parameterNames, parameterRules } from '../../../protocols/chain/ledger/parameters.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
-import { memberKey } from '../../../protocols/market/entries.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import { changeWords, countOf, decimal, idOf, type Call } from './flags.ts';
-import { marketModel } from './market.ts';
 import { standingOf, validatorsOf, type Standing } from './nodes.ts';
 import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
-import { readerOf } from './reader.ts';
+import { readerOf, type Reader } from './reader.ts';
 import { accountToRead } from './wallets.ts';
 
 /** A node whose identity is not the one from which the genesis was made follows the chain without a complaint. */
@@ -144,13 +142,8 @@ export async function account(call: Call, name: string): Promise<Shown> {
     isTombstoned: registered.isTombstoned,
   };
   const last = nonce === 0 ? null : entry!.last;
-  const member = await reader.entry(memberKey(id));
-  const inMarket = member && {
-    role: member.role,
-    standing: member.standing,
-    stake: decimal(member.stake),
-    locked: decimal(member.locked),
-  };
+  const answers = await Promise.all(call.views.map((view) => view.account(reader, id)));
+  const ofModules = answers.filter((part) => part !== undefined);
   const json = {
     account: id,
     exists: entry !== null,
@@ -161,7 +154,7 @@ export async function account(call: Call, name: string): Promise<Shown> {
     unbonding,
     validator,
     reputation,
-    ...(inMarket && { market: inMarket }),
+    ...Object.fromEntries(ofModules.flatMap((part) => Object.entries(part.json))),
   };
   return reader.shown(
     json,
@@ -177,14 +170,7 @@ export async function account(call: Call, name: string): Promise<Shown> {
       ...(registered === null
         ? []
         : [['validator', [registered.node, sanctionOf(registered)].filter(Boolean).join(', ')]]),
-      ...(inMarket === null
-        ? []
-        : [
-            [
-              'market stake',
-              `${inMarket.stake}, of which ${inMarket.locked} is locked; ${inMarket.role}, ${inMarket.standing}`,
-            ],
-          ]),
+      ...ofModules.flatMap(({ rows }) => rows),
       ...(reputation === null ? [] : [['reputation', reputation]]),
     ]),
   );
@@ -269,12 +255,22 @@ export async function proposal(call: Call, written: string | undefined): Promise
   return reader.shown({ proposals: found.map(({ json }) => json) }, lines);
 }
 
+async function modelOfModule(call: Call, reader: Reader, id: string, round: number | undefined): Promise<Shown> {
+  const sentences = [`the chain has no job ${id}`];
+  for (const view of call.views) {
+    const answer = await view.model(reader, id, round);
+    if ('json' in answer) return answer;
+    if (answer.hint !== undefined) sentences.push(answer.hint);
+  }
+  throw new ChainFailed('declined', 'unknownJob', sentences.join('. '));
+}
+
 export async function model(call: Call, written: string): Promise<Shown> {
   const id = idOf(written, 'job');
   const asked = call.flags.round === undefined ? undefined : countOf(call.flags.round, '--round', 1);
   const reader = await readerOf(call);
   const job = await reader.entry(jobKey(id));
-  if (job === null) return marketModel(reader, id, asked);
+  if (job === null) return modelOfModule(call, reader, id, asked);
   const number = asked ?? job.round;
   const round = number === 0 ? null : await reader.entry(roundKey(id, number));
   if (round === null && number > 0) {

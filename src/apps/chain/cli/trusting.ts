@@ -105,8 +105,9 @@ const entryLines = ({ key, value, header }: Proved): string[] =>
   ]);
 
 export async function prove(call: Call, written: string, file: string): Promise<Shown> {
-  const [, kind, name] =
-    /^(account|stake|validator|reputation|contributions|market\/member|market\/sponsor)\/(.+)$/u.exec(written) ?? [];
+  const ofModules = call.views.flatMap(({ accountKeyKinds }) => accountKeyKinds);
+  const kinds = ['account', 'stake', 'validator', 'reputation', 'contributions', ...ofModules];
+  const [, kind, name] = new RegExp(`^(${kinds.join('|')})/(.+)$`, 'u').exec(written) ?? [];
   const key = kind === undefined ? written : `${kind}/${accountToRead(name!, call)}`;
   if (!keyKinds.includes(key.split('/')[0]!))
     throw new CommandRefused(`${written} is no key: one begins with ${keyKinds.join(', ')}`);

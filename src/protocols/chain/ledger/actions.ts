@@ -1,13 +1,14 @@
 /** One transaction: its nonce, its fee and its action. */
+import { present } from '../../../kernel/assert.ts';
 import { acceptanceOf } from '../../acceptance.ts';
-import { callMarket } from '../../market/rules.ts';
+import type { ModuleAction } from '../../ledger-modules/declarations.ts';
+import { ledgerModules } from '../../ledger-modules/modules.ts';
 import { isLess, minus } from './amounts.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';
 import { register, reviewCandidate, unjail } from './elections.ts';
 import { accountKey } from './entries.ts';
 import { actAsCouncil, propose, vote } from './governance.ts';
 import { closeRound, contribute, postJob } from './jobs.ts';
-import { settleReceipt } from './receipts.ts';
 import { bond, unbond } from './stakes.ts';
 import { stateLimits } from './state-tree.ts';
 import {
@@ -31,6 +32,12 @@ export function envelopeRefusal(draft: Draft, transaction: Transaction): Refusal
   if (transaction.nonce < account.nonce) return 'staleNonce';
   if (isLess(transaction.fee, draft.parameters.minimumFee)) return 'feeTooLow';
   return isLess(account.balance, transaction.fee) ? 'feeUnaffordable' : undefined;
+}
+
+const modulesByAction = new Map(ledgerModules.map((module) => [module.actionType, module]));
+
+function callModule(draft: Draft, sender: Sender, action: Action): Refusal {
+  return present(modulesByAction.get(action.type), 'the module of an action').call(draft, sender, action);
 }
 
 function act(draft: Draft, sender: Sender, action: Action): Refusal {
@@ -63,18 +70,14 @@ function act(draft: Draft, sender: Sender, action: Action): Refusal {
       return contribute(draft, from, action);
     case 'close-round':
       return closeRound(draft, from, action);
-    case 'settle-receipt':
-      return settleReceipt(draft, from, action);
-    case 'market':
-      return callMarket(draft, from, action.call);
+    default:
+      return callModule(draft, sender, action satisfies ModuleAction);
   }
 }
 
 /** The size beyond which an action may not enlarge the state. */
 function sizeLimitOf(action: Action, hasAddedEntry: boolean): number {
-  // A party that is refused would lose its stake at its deadline. The market bounds what its other calls add, and
-  // deletes it again.
-  if (action.type === 'market' && !['grant-consent', 'join', 'draft'].includes(action.call.type)) return Infinity;
+  if (modulesByAction.get(action.type)?.ignoresStateLimit?.(action) === true) return Infinity;
   // The entry that an unstake adds is temporary, and a full state must not trap stake.
   return hasAddedEntry && action.type !== 'unstake' ? stateLimits.entries : stateLimits.growth;
 }

@@ -2,7 +2,7 @@
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
-import type { MarketJob, Member } from '../../market/entries.ts';
+import { ledgerModules } from '../../ledger-modules/modules.ts';
 import { plus, sumOf } from './amounts.ts';
 import { digestOf, type Ledger, type LedgerEvent } from './blocks.ts';
 import {
@@ -31,20 +31,15 @@ const held = (place: Holding['place'], amount: Unsigned, until: number | null = 
   until,
 });
 
-/** A claim ends these locks, so no height is known for them. */
-function marketHoldingsIn(key: string, value: Value): Holding[] {
-  const kind = key.split('/', 2)[1];
-  const amounts =
-    kind === 'member'
-      ? [(value as Member).stake]
-      : kind === 'job'
-        ? [(value as MarketJob).escrow, (value as MarketJob).dispute?.deposit ?? 0]
-        : [];
+/** A call may be needed to end a module's lock, so no height is known for it. */
+function moduleHoldingsIn(kind: string | undefined, key: string, value: Value): Holding[] {
+  const amounts = ledgerModules.find(({ keyKind }) => keyKind === kind)?.lockedIn?.(key, value) ?? [];
   return amounts.filter((amount) => amount !== 0).map((amount) => held('lock', amount));
 }
 
 function holdingsIn(key: string, value: Value): Holding[] {
-  switch (key.split('/', 1)[0]) {
+  const kind = key.split('/', 1)[0];
+  switch (kind) {
     case 'account':
       return [held('free', (value as AccountEntry).balance)];
     case 'stake': {
@@ -59,12 +54,10 @@ function holdingsIn(key: string, value: Value): Holding[] {
       const { deposit, poll } = value as ProposalEntry;
       return deposit === 0 ? [] : [held('lock', deposit, poll?.deadline)];
     }
-    case 'market':
-      return marketHoldingsIn(key, value);
     case 'supply':
       return [held('common', (value as SupplyEntry).treasury), held('common', (value as SupplyEntry).burned)];
     default:
-      return [];
+      return moduleHoldingsIn(kind, key, value);
   }
 }
 

@@ -2,7 +2,7 @@
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
-import type { MarketRules } from '../../market/books.ts';
+import type { ReplacedRules } from '../../ledger-modules/declarations.ts';
 import { isLess, minus, plus } from './amounts.ts';
 import type { Ledger, LedgerEvent } from './blocks.ts';
 import { accountKey, parametersKey, supplyKey, type Key, type SupplyEntry } from './entries.ts';
@@ -28,8 +28,8 @@ export class Draft {
   readonly height: number;
   /** Those of the parent: a change applies from the next block. */
   readonly parameters: Parameters;
-  /** Undefined for the sound ones. */
-  readonly marketRules: MarketRules | undefined;
+  /** Rules that replace those of a module; undefined for the sound ones. The field's name is public. */
+  readonly marketRules: ReplacedRules | undefined;
   readonly events: LedgerEvent[] = [];
   /** Null deletes. */
   readonly writes = new Map<string, Value | null>();
@@ -41,9 +41,9 @@ export class Draft {
   readonly #reads = new Map<string, Value | null>();
   #undo: (readonly [string, Value | null | undefined])[] = [];
 
-  constructor(parent: Ledger, marketRules?: MarketRules) {
+  constructor(parent: Ledger, replacedRules?: ReplacedRules) {
     this.parent = parent;
-    this.marketRules = marketRules;
+    this.marketRules = replacedRules;
     this.height = parent.header.height + 1;
     this.bytes = bytesOf(parent.state);
     this.parameters = this.need(parametersKey);

@@ -4,6 +4,7 @@
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
+import { declarations } from '../../ledger-modules/declarations.ts';
 import { prefixing } from '../../remembered.ts';
 import type { SchemeName } from '../simplex/signatures.ts';
 import type { Digest, ValidatorSet } from '../simplex/votes.ts';
@@ -199,6 +200,5 @@ export const keyKinds: readonly string[] = [
   setKey,
   candidatesKey,
   openProposalsKey,
-  tabKey('', ''),
-  'market',
+  ...declarations.map(({ keyKind }) => keyKind),
 ].map((key) => key.split('/')[0]!);

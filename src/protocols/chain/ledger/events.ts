@@ -4,7 +4,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema as Count, DigestSchema as Digest, NodeIdSchema as Node } from '../../define.ts';
-import { marketEventFields, marketEventWords } from '../../market/events.ts';
+import { moduleEventFields, moduleEventWords } from '../../ledger-modules/declarations.ts';
 import { VoteKeySchema } from '../simplex/votes.ts';
 import { AmountSchema as Amount } from './amounts.ts';
 import { ActionSchema, choices, CouncilOrderSchema } from './transactions.ts';
@@ -103,21 +103,6 @@ const eventFields = {
   },
   'contributor-paid': { job: Digest, round: Count, account: Account, update: Digest, samples: Count, pay: Amount },
   'job-ended': { job: Digest, status: Literals(['finished', 'expired']), round: Count, model: Digest, refund: Amount },
-  /**
-   * `amount` is that of the receipt. The payer lost `paid`, the part of it that was still due, and the payee got that
-   * less `burned`.
-   */
-  'receipt-settled': {
-    payer: Account,
-    payee: Account,
-    client: Node,
-    server: Node,
-    serial: Count,
-    units: Count,
-    amount: Count,
-    paid: Count,
-    burned: Amount,
-  },
   /** `overdue` counts locks whose end has passed. `parameters` is their digest. It has no `index`. */
   'ledger-audited': {
     minted: Amount,
@@ -132,7 +117,7 @@ const eventFields = {
     overdue: Count,
     parameters: Digest,
   },
-  ...marketEventFields,
+  ...moduleEventFields,
 };
 
 /** The data of each kind of event. */
@@ -172,7 +157,6 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
   'job-round-closed': 'a sponsor closed a round: the new model and the evidence of its contributions',
   'contributor-paid': 'a closed round paid a contributor',
   'job-ended': 'a job closed its last round, or reached its deadline',
-  'receipt-settled': "a client's account paid a server for a countersigned receipt",
   'ledger-audited': 'a validator summed every entry of its state',
-  ...marketEventWords,
+  ...moduleEventWords,
 };

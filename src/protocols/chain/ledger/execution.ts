@@ -6,8 +6,8 @@
 import { assert, present } from '../../../kernel/assert.ts';
 import { checkedAdd, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
 import { acceptanceOf } from '../../acceptance.ts';
-import type { MarketRules } from '../../market/books.ts';
-import { endMarketBlock } from '../../market/rules.ts';
+import type { ReplacedRules } from '../../ledger-modules/declarations.ts';
+import { ledgerModules } from '../../ledger-modules/modules.ts';
 import { EvidenceSchema, leaderOf, viewMax, type Digest, type Evidence } from '../simplex/votes.ts';
 import { applyTransaction, envelopeRefusal } from './actions.ts';
 import { minus, plus, shareOf, sumOf } from './amounts.ts';
@@ -91,7 +91,7 @@ function finish(draft: Draft, view: number, body: Digest, transactions: readonly
   const fees = sumOf(transactions.map(({ fee }) => fee));
   payProposer(draft, proposer, fees);
   expireJobs(draft);
-  endMarketBlock(draft);
+  for (const module of ledgerModules) module.endBlock?.(draft);
   releaseUnbonded(draft);
   expireEpoch(draft);
   const elected = draft.bytes > stateLimits.elections ? undefined : elect(draft);
@@ -112,10 +112,10 @@ export function buildBlock(
   view: number,
   candidates: Iterable<Transaction>,
   offered: readonly Evidence[],
-  marketRules?: MarketRules,
+  replacedRules?: ReplacedRules,
 ): Built {
   assert(followsParent(parent, view) && view <= viewMax, 'a block needs a view after that of its parent');
-  const draft = new Draft(parent, marketRules);
+  const draft = new Draft(parent, replacedRules);
   const evidence: Evidence[] = [];
   for (const one of offered)
     if (evidence.length < evidencePerBlockMax && punish(draft, one) === undefined) evidence.push(one);

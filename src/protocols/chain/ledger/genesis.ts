@@ -2,7 +2,7 @@
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { fromBigInt } from '../../../kernel/integers.ts';
-import { marketGenesis } from '../../market/rules.ts';
+import { ledgerModules } from '../../ledger-modules/modules.ts';
 import type { ValidatorSet } from '../simplex/votes.ts';
 import { sumOf } from './amounts.ts';
 import { bodyRoot, headerDigest, setDigest, type Ledger, type LedgerEvent } from './blocks.ts';
@@ -92,8 +92,9 @@ export function genesisOf(plan: GenesisPlan, keysOf: GenesisKeys): Ledger {
     set.members.map(({ account }) => account),
   );
   put(openProposalsKey, []);
-  for (const [key, value] of plan.market === undefined ? [] : marketGenesis(plan.market, setDigest(set)))
-    entries.set(key, value);
+  for (const module of ledgerModules) {
+    for (const [key, value] of module.genesis?.(plan, setDigest(set)) ?? []) put(key, value);
+  }
   const state = withChanges(emptyTree, entries);
   const body = bodyRoot({ transactions: [], evidence: [] });
   const header = {

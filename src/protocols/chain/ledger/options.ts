@@ -11,8 +11,8 @@ import {
   type PrepareInput,
   type SectionDefinition,
 } from '../../define.ts';
-import { checkMarket, marketRoles, MarketSchema } from '../../market/options.ts';
-import { described, switchable, withDefault } from '../../quantities.ts';
+import { ledgerModules } from '../../ledger-modules/modules.ts';
+import { described, withDefault } from '../../quantities.ts';
 import { schemeNames } from '../simplex/signatures.ts';
 import { leadersMax, validatorsMax } from '../simplex/votes.ts';
 import { parameterRules } from './parameters.ts';
@@ -43,6 +43,8 @@ const parameterFields = Object.fromEntries(
     max === null ? option(Amount, usual, about) : option(between(min, max), usual, about),
   ]),
 );
+
+const moduleOptions = ledgerModules.flatMap(({ options }) => options ?? []);
 
 const LedgerSchema = Schema.Struct({
   signatures: option(
@@ -82,10 +84,7 @@ const LedgerSchema = Schema.Struct({
     'The multisig that may cancel a queued proposal, or queue a change without a vote.',
   ),
   ...parameterFields,
-  market: described(
-    Schema.optionalKey(switchable(MarketSchema)),
-    'Gives the ledger a market for training. Write {} for the default parameters.',
-  ),
+  ...Object.fromEntries(moduleOptions.flatMap(({ fields }) => Object.entries(fields))),
   keys: option(
     Schema.Record(Schema.String, Schema.Struct({ account: Hex, vote: Schema.optionalKey(Hex) })),
     {},
@@ -101,31 +100,25 @@ const castOf = (counts: PrepareInput['counts']): Cast =>
     ]),
   );
 
-/** Validators do not know the nodes of the market or of inference, so the section names their accounts. */
+/** Validators do not know the nodes of other systems, so the section names their accounts. */
 export function withNodeAccounts(section: ValueMap, cast: Cast): ValueMap {
-  const { market, balance, balances } = section as unknown as LedgerOptions;
-  const nodes = [...(market === undefined ? [] : marketRoles), 'layer-server', 'inference-client'].flatMap(
-    (role) => cast[role] ?? [],
-  );
+  const { balance, balances } = section as unknown as LedgerOptions;
+  const roles = ledgerModules.flatMap((module) => module.fundedRoles?.(section) ?? []);
+  const nodes = roles.flatMap((role) => cast[role] ?? []);
   if (nodes.length === 0 || BigInt(balance) === 0n) return section;
   return { ...section, balances: { ...Object.fromEntries(nodes.map((node) => [node, balance])), ...balances } };
 }
 
-/** A scenario with a market and one role runs the ledger inside its node, which stands in for one validator. */
-function withStandIn({ market }: ValueMap, counts: PrepareInput['counts']): PrepareInput['counts'] {
-  if (market === undefined && 'marketplace' in counts)
-    throw new SectionRefused('has no market: write `market: {}` under `ledger`', []);
-  const roles = Object.keys(counts);
-  const needsValidators =
-    roles.length > 1 || ['validator', 'light-client', 'sponsor', 'contributor', ...marketRoles].includes(roles[0]!);
-  return market === undefined || needsValidators ? counts : { validator: 1 };
+function genesisCounts(section: ValueMap, counts: PrepareInput['counts']): PrepareInput['counts'] {
+  const [replaced] = moduleOptions.flatMap((part) => part.genesisCounts?.(section, counts) ?? []);
+  return replaced ?? counts;
 }
 
 function prepare(written: ValueMap, input: PrepareInput): ValueMap {
-  const counts = withStandIn(written, input.counts);
+  const counts = genesisCounts(written, input.counts);
   const section = withNodeAccounts(written, castOf(counts));
   const options = section as unknown as LedgerOptions;
-  if (options.market !== undefined) checkMarket(options.market);
+  for (const part of moduleOptions) part.check?.(options);
   for (const key of ['balances', 'keys'] as const) {
     const name = Object.keys(options[key]).find((one) => !namePattern.test(one));
     if (name !== undefined) throw new SectionRefused(`is no name of an account: write ${nameForm}`, [key, name]);
@@ -136,8 +129,8 @@ function prepare(written: ValueMap, input: PrepareInput): ValueMap {
 
 function undeployable(section: ValueMap, counts: PrepareInput['counts']): string | undefined {
   const options = withNodeAccounts(section, castOf(counts)) as unknown as LedgerOptions;
-  if (options.market?.allowProfitableCheating === true)
-    return '`market.allowProfitableCheating` is for studies: remove it';
+  const [objection] = moduleOptions.flatMap((part) => part.undeployable?.(options) ?? []);
+  if (objection !== undefined) return objection;
   let plan;
   try {
     plan = planOf(options, castOf(counts));
@@ -155,23 +148,12 @@ function undeployable(section: ValueMap, counts: PrepareInput['counts']): string
   return `\`keys\` lacks the public keys of ${names}, and keys derived from names are not secret: run \`orrery chain init\``;
 }
 
-/** The rules of the market speak of workers and sponsors, and roles of other systems have those names. */
-function advise({ market }: ValueMap, counts: PrepareInput['counts']): string[] {
-  const has = (role: string): boolean => (counts[role] ?? 0) > 0;
-  return Object.entries({ worker: 'provider', sponsor: 'requester' })
-    .filter(([other, role]) => market !== undefined && has(other) && !has(role))
-    .map(
-      ([other, role]) =>
-        `The role \`${other}\` has no part in the market: for its ${other}s, write \`${role}\` under \`nodes\`.`,
-    );
-}
-
 export const ledgerSection: SectionDefinition = {
   key: 'ledger',
   about: 'The genesis of the chain: validators, accounts, council and parameters.',
   schema: LedgerSchema as unknown as SectionDefinition['schema'],
   prepare,
-  advise,
+  advise: (section, counts) => moduleOptions.flatMap((part) => part.advise?.(section, counts) ?? []),
   undeployable,
 };
 

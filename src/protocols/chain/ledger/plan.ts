@@ -2,8 +2,8 @@
 import { compareText, inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { fromBigInt, toBigInt, type Unsigned } from '../../../kernel/integers.ts';
 import { SectionRefused } from '../../define.ts';
-import { marketParametersOf, type MarketOptions } from '../../market/options.ts';
-import type { MarketParameters } from '../../market/parameters.ts';
+import type { OptionsOfModules, PlanOfModules } from '../../ledger-modules/declarations.ts';
+import { ledgerModules } from '../../ledger-modules/modules.ts';
 import type { SchemeName } from '../simplex/signatures.ts';
 import { isLess } from './amounts.ts';
 import { powerOf, voteKeyLengths } from './elections.ts';
@@ -30,9 +30,8 @@ export type LedgerOptions = {
   readonly balances: { readonly [name: string]: WrittenAmount };
   readonly supply?: WrittenAmount;
   readonly council: Council;
-  readonly market?: MarketOptions;
   readonly keys: NamedKeys;
-};
+} & OptionsOfModules;
 
 /** A validator's account has the name of its node. Its stake comes on top of its balance. */
 export type GenesisPlan = {
@@ -42,9 +41,8 @@ export type GenesisPlan = {
   readonly accounts: readonly { readonly name: string; readonly balance: Unsigned }[];
   readonly council: Council;
   readonly parameters: Parameters;
-  readonly market?: MarketParameters;
   readonly keys: NamedKeys;
-};
+} & PlanOfModules;
 
 /** The nodes of each role. */
 export type Cast = { readonly [role: string]: readonly NodeId[] | undefined };
@@ -88,8 +86,9 @@ export function planOf(options: LedgerOptions, cast: Cast): GenesisPlan {
   const parameters = Object.fromEntries(
     parameterNames.map((name) => [name, amountAt([name], options[name])]),
   ) as Parameters;
-  const market = options.market !== undefined && { market: marketParametersOf(options.market) };
-  return { signatures, validators, leaders, accounts, council, parameters, ...market, keys };
+  const ofModules: PlanOfModules = {};
+  for (const module of ledgerModules) Object.assign(ofModules, module.options?.plan(options));
+  return { signatures, validators, leaders, accounts, council, parameters, ...ofModules, keys };
 }
 
 /** Every name whose account key the genesis needs, sorted. The nodes of `plan.validators` also need a vote key. */

@@ -7,8 +7,7 @@ import { encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
-import { receiptBytes, ReceiptSchema, type Receipt } from '../../inference/receipts/receipt.ts';
-import { CallSchema, type Call } from '../../market/calls.ts';
+import { declarations, moduleActionSchemas, type ModuleAction } from '../../ledger-modules/declarations.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
 import { ballotBytes, SignatureSchema, VoteKeySchema, type Digest, type Evidence } from '../simplex/votes.ts';
 import { AmountSchema } from './amounts.ts';
@@ -70,13 +69,7 @@ export type Action =
       readonly model: Digest;
       readonly accepted: readonly string[];
     }
-  | {
-      readonly type: 'settle-receipt';
-      readonly payer: string;
-      readonly receipt: Receipt;
-      readonly countersignature: Uint8Array;
-    }
-  | { readonly type: 'market'; readonly call: Call };
+  | ModuleAction;
 
 export type ActionOf<Type extends Action['type']> = Extract<Action, { readonly type: Type }>;
 
@@ -136,8 +129,7 @@ export const ActionSchema = Schema.Union([
     model: DigestSchema,
     accepted: listOf(AccountSchema, acceptedMax),
   }),
-  typed('settle-receipt', { payer: AccountSchema, receipt: ReceiptSchema, countersignature: SignatureSchema }),
-  typed('market', { call: CallSchema }),
+  ...moduleActionSchemas,
 ]);
 
 export const TransactionSchema = Schema.Struct({
@@ -198,14 +190,9 @@ export function signatureChecksOf(chain: Digest, transaction: Transaction): Sign
   } else if (action.type === 'council') {
     const bytes = councilBytes(chain, action.nonce, action.order);
     for (const { signer, signature } of action.approvals) checks.push({ by: 'account', key: signer, bytes, signature });
-  } else if (action.type === 'settle-receipt') {
-    const { payer, receipt, countersignature: signature } = action;
-    checks.push({
-      by: 'account',
-      key: payer,
-      bytes: receiptBytes('client', receipt, { chain, payer, payee: from }),
-      signature,
-    });
+  } else {
+    const declaration = declarations.find(({ actionType }) => actionType === action.type);
+    checks.push(...(declaration?.signatureChecks?.(chain, from, action) ?? []));
   }
   return checks;
 }

@@ -6,8 +6,6 @@ import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
-import type { InventoryFlags } from '../../../launch/inventory.ts';
-import type { NoticeFlags } from '../../../launch/notices.ts';
 import type { AccessFlags } from './access.ts';
 import type { ArtifactFlags, VerifyFlags } from './artifacts.ts';
 import type { ConsentFlags } from './consents.ts';
@@ -172,41 +170,6 @@ function addInforming(privacy: Command, surroundings: Surroundings, end: End): v
     )
     .action(async (subject: string, scenario: string, folder: string, flags: AccessFlags) => {
       end(await (await import('./access.ts')).access(subject, scenario, folder, flags, surroundings));
-    });
-  privacy
-    .command('inventory')
-    .description('list what nodes store, why, for how long, and how it is deleted')
-    .argument('[network]', 'a scenario, or the folder of a deployment (default: all roles)')
-    .addOption(setOption())
-    .option('--json', 'print the inventory as one line of JSON')
-    .addHelpText(
-      'after',
-      examples(
-        ['of a deployment', 'orrery privacy inventory deploy/clinic'],
-        ['of all roles, as JSON', 'orrery privacy inventory --json'],
-      ),
-    )
-    .action(async (network: string | undefined, flags: InventoryFlags) => {
-      end(await (await import('../../../launch/inventory.ts')).inventory(network, flags, surroundings));
-    });
-  privacy
-    .command('notice')
-    .description('fill the templates of a privacy notice and of terms; they are not legal advice')
-    .argument('<network>', 'a scenario, or the folder of a deployment')
-    .option('--operator <file>', 'a YAML file with your details; those that it lacks are marked TO FILL')
-    .option('--out <folder>', 'where to write privacy-notice.md and terms.md', 'notices')
-    .option('--replace', 'replace these files if they exist')
-    .addOption(setOption())
-    .option('--json', 'print the files and the unfilled fields as one line of JSON')
-    .addHelpText(
-      'after',
-      examples(
-        ['for a deployment', 'orrery privacy notice deploy/clinic --operator operator.yaml'],
-        ['see which details are needed', 'orrery privacy notice clinic.yaml --out draft'],
-      ),
-    )
-    .action(async (network: string, flags: NoticeFlags) => {
-      end(await (await import('../../../launch/notices.ts')).notice(network, flags, surroundings));
     });
 }
 

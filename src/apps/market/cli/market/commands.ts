@@ -1,8 +1,9 @@
-/** Declares `orrery market`. The implementations are imported when they are needed. */
+/** Declares `orrery market` and `orrery chain market`. The implementations are imported when they are needed. */
 import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
+import { extendChain, reading } from '../../../chain/cli/commands.ts';
 import type { EstimateFlags } from './estimate.ts';
 import type { MarketFlags } from './market-scenario.ts';
 
@@ -78,6 +79,14 @@ function addDeterrence(market: Command, surroundings: Surroundings, end: End): v
     });
 }
 
+function addToChain(program: Command, surroundings: Surroundings, end: End): void {
+  const about = 'show the market for training, or one member, sponsor or job of it';
+  extendChain(program, surroundings, end, {
+    verbs: [['market [name]', about, '', reading, async () => (await import('../chain/market.ts')).market]],
+    loadView: async () => (await import('../chain/market.ts')).marketView,
+  });
+}
+
 function addMarket(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
   const market = program
     .command('market')
@@ -85,6 +94,7 @@ function addMarket(program: Command, surroundings: Surroundings, end: End, inFul
     .helpCommand(false)
     .addHelpText('after', examples(estimateExample, deterrenceExample));
   if (inFull) for (const add of [addEstimate, addDeterrence]) add(market, surroundings, end);
+  addToChain(program, surroundings, end);
 }
 
 export const verbs: Verbs = { market: addMarket };

@@ -81,12 +81,17 @@ function addTunnel(
     .action(async (name: string, flags: AddClientFlags) =>
       end(await (await import('./set-up.ts')).add(name, flags, terminal)),
     );
-  const verbs = [
+  addRunning(tunnel, terminal, end);
+  addClassify(tunnel, terminal, end);
+}
+
+function addRunning(tunnel: Command, terminal: Surroundings['terminal'], end: (exitCode: number) => void): void {
+  const listed = [
     ['serve', 'run the server until it is interrupted', 'server'],
     ['connect', 'run the client until it is interrupted', 'client'],
     ['status', 'show the routes, sessions and refusals of a running client or server', 'client'],
   ] as const;
-  for (const [verb, about, usual] of verbs) {
+  for (const [verb, about, usual] of listed) {
     tunnel
       .command(verb)
       .description(about)
@@ -104,7 +109,6 @@ function addTunnel(
         end(await run(path, flags, terminal));
       });
   }
-  addClassify(tunnel, terminal, end);
 }
 
 export const verbs: Verbs = { tunnel: addTunnel };

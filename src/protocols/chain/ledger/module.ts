@@ -1,0 +1,74 @@
+/**
+ * A module adds calls, state and events to the ledger, as in the Cosmos SDK. The ledger imports none by name.
+ *
+ * A system supplies two files in protocols/SYSTEM, which `npm run reference` lists in protocols/ledger-modules:
+ * - ledger-declaration.ts exports `declaration` and `Types`. Whoever reads or signs a transaction loads it.
+ * - ledger-module.ts exports `ledgerModule`, the rules. Only they may import the schemas of transactions and blocks.
+ *
+ * Stored chains must keep their state roots, so a module writes nothing until a call or an option asks for it.
+ */
+import type * as Schema from 'effect/Schema';
+import type { Value } from '../../../kernel/codec.ts';
+import type { Unsigned } from '../../../kernel/integers.ts';
+import type { PrepareInput } from '../../define.ts';
+import type { SignatureCheck } from '../simplex/signatures.ts';
+import type { Digest } from '../simplex/votes.ts';
+import type { Draft, Refusal, Sender } from './draft.ts';
+
+type Counts = PrepareInput['counts'];
+
+/** What a module adds to the ledger's types. Its `Types` extends this interface. */
+export interface ModuleTypes {
+  /** The action of a transaction that calls the module. */
+  readonly action: { readonly type: string };
+  /** Its optional keys in the section `ledger`. */
+  readonly options: Record<never, never>;
+  /** Its optional keys in the plan of a genesis. */
+  readonly plan: Record<never, never>;
+  /** Rules that the builder of a block may replace, to plant a fault. */
+  readonly rules: unknown;
+}
+
+export interface ModuleDeclaration<Types extends ModuleTypes = ModuleTypes> {
+  readonly actionType: Types['action']['type'];
+  readonly actionSchema: Schema.Top;
+  /** The first part of the keys of its entries. */
+  readonly keyKind: string;
+  /** The fields and the description of each kind of event that it emits. */
+  readonly eventFields: Readonly<Record<string, Schema.Struct.Fields>>;
+  readonly eventWords: Readonly<Record<string, string>>;
+  /** The signatures that a call needs beside its sender's. */
+  signatureChecks?(chain: Digest, from: string, action: Types['action']): SignatureCheck[];
+}
+
+export interface LedgerModule<Types extends ModuleTypes = ModuleTypes> extends ModuleDeclaration<Types> {
+  /** Its name in a sentence: "the market". */
+  readonly title: string;
+  readonly options?: ModuleOptions<Types>;
+  /** The roles whose nodes get `ledger.balance` in the genesis. */
+  fundedRoles?(options: Types['options']): readonly string[];
+  /** Its first entries. `origin` tells one chain from another. */
+  genesis?(plan: Types['plan'], origin: Digest): readonly (readonly [string, Value])[];
+  /** Executes a call. The ledger takes back the writes and events of a refused one. */
+  call(draft: Draft, sender: Sender, action: Types['action']): Refusal;
+  /** Whether a call may enlarge a full state. The module must then bound that growth itself. */
+  ignoresStateLimit?(action: Types['action']): boolean;
+  /** Runs after the transactions of every block, and cannot fail. */
+  endBlock?(draft: Draft): void;
+  /** The tokens that one of its entries locks, for the audit of the supply. */
+  lockedIn?(key: string, value: Value): readonly Unsigned[];
+}
+
+/** A module's part of the section `ledger`. `check` and `genesisCounts` may throw `SectionRefused`. */
+export interface ModuleOptions<Types extends ModuleTypes> {
+  readonly fields: Schema.Struct.Fields;
+  plan(options: Types['options']): Types['plan'];
+  check?(options: Types['options']): void;
+  /** The nodes that the genesis is made for, where they are not those of the scenario. */
+  genesisCounts?(options: Types['options'], counts: Counts): Counts | undefined;
+  advise?(options: Types['options'], counts: Counts): readonly string[];
+  /** Why a network with these options must not be deployed. */
+  undeployable?(options: Types['options']): string | undefined;
+  /** Whether it has deadlines that faster blocks would shorten. */
+  needsSteadyBlocks?(options: Types['options']): boolean;
+}

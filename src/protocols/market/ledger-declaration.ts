@@ -1,0 +1,23 @@
+/** What the market adds to the ledger's transactions, events and options. */
+import * as Schema from 'effect/Schema';
+import type { ModuleDeclaration, ModuleTypes } from '../chain/ledger/module.ts';
+import type { MarketRules } from './books.ts';
+import { CallSchema, type Call } from './calls.ts';
+import { marketEventFields, marketEventWords } from './events.ts';
+import type { MarketOptions } from './options.ts';
+import type { MarketParameters } from './parameters.ts';
+
+export interface Types extends ModuleTypes {
+  readonly action: { readonly type: 'market'; readonly call: Call };
+  readonly options: { readonly market?: MarketOptions };
+  readonly plan: { readonly market?: MarketParameters };
+  readonly rules: MarketRules;
+}
+
+export const declaration = {
+  actionType: 'market',
+  actionSchema: Schema.Struct({ type: Schema.Literal('market'), call: CallSchema }),
+  keyKind: 'market',
+  eventFields: marketEventFields,
+  eventWords: marketEventWords,
+} satisfies ModuleDeclaration<Types>;
