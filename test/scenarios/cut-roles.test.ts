@@ -1,9 +1,10 @@
 /** In every system, a node loses its links to one role while all other links stay. `--all` runs every cut. */
 import { describe, expect, test } from 'vitest';
-import { systems } from '../../src/actors/systems.ts';
-import { cutNetworks } from '../support/cut-networks.ts';
 import { cutsOf, runCut } from '../support/cut-runs.ts';
 import { sampled } from '../support/sampled.ts';
+import { adviceOnRoles, systemCases } from '../support/system-cases.ts';
+
+const cutNetworks = systemCases.flatMap(({ cuts = [] }) => cuts);
 
 /** The five rounds of a secure training read the same list of workers. */
 const equalTasksMax = 5;
@@ -11,8 +12,7 @@ const equalTasksMax = 5;
 test('every role that exchanges messages is on a side of some cut', () => {
   const cuts = cutNetworks.flatMap(({ lasting, healing }) => [...Object.entries(lasting), ...Object.entries(healing)]);
   const cut = new Set(cuts.flatMap(([victim, roles]) => [victim.replace(/-\d+$/u, ''), ...roles]));
-  const roles = systems.flatMap((system) => system.roles.map(({ name }) => name));
-  expect(roles.filter((role) => !cut.has(role)).sort()).toEqual(['marketplace', 'mix-observer']);
+  expect(adviceOnRoles(cut, 'rolesWithoutMessages', 'one of the cuts')).toEqual([]);
 });
 
 describe.each(cutNetworks)('$name', (network) => {

@@ -16,7 +16,8 @@ function declarationsSource(systems: readonly string[]): string {
   const names = systems.map(identifierOf);
   const types = (key: string): string[] => names.map((name) => `${name}.Types['${key}']`);
   const intersection = (key: string): string => types(key).join(' & ') || 'Record<never, never>';
-  const rows = (before: string, after: string): string => linesOf(names.map((name) => `  ${before}${name}.declaration${after},`));
+  const rows = (before: string, after: string): string =>
+    linesOf(names.map((name) => `  ${before}${name}.declaration${after},`));
   return `/** What the modules of the ledger declare. */
 ${notice}
 import type { ModuleDeclaration } from '../chain/ledger/module.ts';
@@ -38,7 +39,9 @@ ${rows('...', '.eventWords')}};
 }
 
 function modulesSource(systems: readonly string[]): string {
-  const imports = systems.map((name) => `import { ledgerModule as ${identifierOf(name)} } from '../${name}/ledger-module.ts';`);
+  const imports = systems.map(
+    (name) => `import { ledgerModule as ${identifierOf(name)} } from '../${name}/ledger-module.ts';`,
+  );
   return `/** The modules of the ledger. Their hooks run in this order, that of their systems' names. */
 ${notice}
 import type { LedgerModule } from '../chain/ledger/module.ts';

@@ -1,4 +1,7 @@
-/** Declares the verbs that concern a deployment of any system: `ready`, `privacy inventory` and `privacy notice`. The implementations are imported when they are needed. */
+/**
+ * Declares the verbs that concern a deployment of any system: `ready`, `privacy inventory` and `privacy notice`. The
+ * implementations are imported when they are needed.
+ */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../../terminal/examples.ts';
 import { helpGroups } from '../../terminal/help-layout.ts';

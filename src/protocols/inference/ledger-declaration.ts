@@ -6,7 +6,12 @@ import { SignatureSchema } from '../chain/simplex/votes.ts';
 import { CountSchema, DigestSchema, NodeIdSchema } from '../define.ts';
 import { receiptBytes, ReceiptSchema } from './receipts/receipt.ts';
 
-const SettleReceiptSchema = Schema.Struct({ type: Schema.Literal('settle-receipt'), payer: DigestSchema, receipt: ReceiptSchema, countersignature: SignatureSchema });
+const SettleReceiptSchema = Schema.Struct({
+  type: Schema.Literal('settle-receipt'),
+  payer: DigestSchema,
+  receipt: ReceiptSchema,
+  countersignature: SignatureSchema,
+});
 
 export interface Types extends ModuleTypes {
   readonly action: typeof SettleReceiptSchema.Type;
@@ -17,24 +22,23 @@ export const declaration = {
   actionSchema: SettleReceiptSchema,
   keyKind: 'tab',
   eventFields: {
-  /**
-   * `amount` is that of the receipt. The payer lost `paid`, the part of it that was still due, and the payee got that
-   * less `burned`.
-   */
-  'receipt-settled': {
-    payer: DigestSchema,
-    payee: DigestSchema,
-    client: NodeIdSchema,
-    server: NodeIdSchema,
-    serial: CountSchema,
-    units: CountSchema,
-    amount: CountSchema,
-    paid: CountSchema,
-    burned: AmountSchema,
+    /**
+     * `amount` is that of the receipt. The payer lost `paid`, the part of it that was still due, and the payee got that
+     * less `burned`.
+     */
+    'receipt-settled': {
+      payer: DigestSchema,
+      payee: DigestSchema,
+      client: NodeIdSchema,
+      server: NodeIdSchema,
+      serial: CountSchema,
+      units: CountSchema,
+      amount: CountSchema,
+      paid: CountSchema,
+      burned: AmountSchema,
+    },
   },
-  },
-  eventWords: {   'receipt-settled': "a client's account paid a server for a countersigned receipt",
- },
+  eventWords: { 'receipt-settled': "a client's account paid a server for a countersigned receipt" },
   signatureChecks(chain, payee, { payer, receipt, countersignature }) {
     const bytes = receiptBytes('client', receipt, { chain, payer, payee });
     return [{ by: 'account', key: payer, bytes, signature: countersignature }];

@@ -1,7 +1,7 @@
 /** The settlement of receipts as a module of the ledger. */
 import type { LedgerModule } from '../chain/ledger/module.ts';
-import { declaration, type Types } from './ledger-declaration.ts';
 import { settleReceipt } from '../chain/ledger/receipts.ts';
+import { declaration, type Types } from './ledger-declaration.ts';
 
 export const ledgerModule: LedgerModule<Types> = {
   ...declaration,

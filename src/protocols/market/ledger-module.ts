@@ -30,12 +30,18 @@ function advise({ market }: Types['options'], counts: Counts): string[] {
   const has = (role: string): boolean => (counts[role] ?? 0) > 0;
   return Object.entries({ worker: 'provider', sponsor: 'requester' })
     .filter(([other, role]) => has(other) && !has(role))
-    .map(([other, role]) => `The role \`${other}\` has no part in the market: for its ${other}s, write \`${role}\` under \`nodes\`.`);
+    .map(
+      ([other, role]) =>
+        `The role \`${other}\` has no part in the market: for its ${other}s, write \`${role}\` under \`nodes\`.`,
+    );
 }
 
 const options: ModuleOptions<Types> = {
   fields: {
-    market: described(Schema.optionalKey(switchable(MarketSchema)), 'Gives the ledger a market for training. Write {} for the default parameters.'),
+    market: described(
+      Schema.optionalKey(switchable(MarketSchema)),
+      'Gives the ledger a market for training. Write {} for the default parameters.',
+    ),
   },
   plan: ({ market }) => (market === undefined ? {} : { market: marketParametersOf(market) }),
   check({ market }) {
@@ -43,7 +49,8 @@ const options: ModuleOptions<Types> = {
   },
   genesisCounts,
   advise,
-  undeployable: ({ market }) => market?.allowProfitableCheating === true ? '`market.allowProfitableCheating` is for studies: remove it' : undefined,
+  undeployable: ({ market }) =>
+    market?.allowProfitableCheating === true ? '`market.allowProfitableCheating` is for studies: remove it' : undefined,
   needsSteadyBlocks: ({ market }) => market !== undefined,
 };
 

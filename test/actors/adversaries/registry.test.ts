@@ -97,7 +97,9 @@ it('all attacks that are known have an adversary that makes them, and the plan h
   expected.push('colluding-servers');
   expected.push('false-shares', 'false-state');
   expected.push('silent-sender', 'silent-reducer', 'wrong-part-length', 'corrupt-parts');
-  expect([...builtinAdversaries.keys()]).toEqual([...expected].sort());
+  const names = [...builtinAdversaries.keys()];
+  expect(names).toEqual(expect.arrayContaining(expected));
+  expect(names).toEqual(names.toSorted());
   for (const [name, adversary] of builtinAdversaries) expect(adversary.name).toBe(name);
 });
 

@@ -1,44 +1,19 @@
-/** A new command is either tried with accidents, or listed here. */
+/** A new command is either tried with accidents, or listed as one that needs none. */
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { createProgram } from '../../../src/cli/program.ts';
 import type { Surroundings } from '../../../src/terminal/surroundings.ts';
+import { commandsOfSystems, type Commands } from './of-systems.ts';
 import { fetchingData, writersWithProcesses, writersWithWorkers } from './writers-with-processes.ts';
 import { writers } from './writers.ts';
 
-const below = (verb: string, names: string): string[] => names.split(', ').map((name) => `${verb} ${name}`);
-
-/** They write no file themselves. Some ask a running node or peer to store something. */
-const readers = [
-  ...'list replay status fingerprint lint-transport receipts ready verify completion'.split(' '),
-  ...below('peer', 'page, status, list, ping, nearest, locate, disconnect, remove, key-exchange, chat, encryption'),
-  ...below('peer', 'proxy, dataset, training, gradient, work, bundle send, bundle remove'),
-  ...below('privacy', 'plan, spent, inventory, verify'),
-  ...below(
-    'chain',
-    'status, block, account, validators, parameters, model, market, transfer, stake, unstake, register',
-  ),
-  ...below('chain', 'unjail, propose, vote, proposal, trust, verify, key show, council show, council send'),
-  'market',
-  'vm disassemble',
-  'tunnel status',
-  'tunnel classify',
-  'data list',
-  'data show',
-];
-
-/** They write only through the code of a command that is tried. */
-const delegates = {
-  ui: 'run',
-  chat: 'peer start',
-  'chain start': 'node',
-  'tunnel serve': 'peer start',
-  'tunnel connect': 'peer start',
-  'chain council cancel': 'chain council schedule',
-  'chain council members': 'chain council schedule',
-  infer: 'data fetch',
-  serve: 'data fetch',
+const ofFramework: Commands = {
+  readers: ['list', 'replay', 'status', 'verify', 'completion'],
+  delegates: { ui: 'run' },
 };
+const lists = [ofFramework, ...commandsOfSystems];
+const readers = lists.flatMap((list) => list.readers ?? []);
+const delegates = Object.fromEntries(lists.flatMap((list) => Object.entries(list.delegates ?? {})));
 
 const commandsOf = ({ commands }: Command): string[] =>
   commands.flatMap((command) =>
@@ -51,6 +26,10 @@ test('every command that writes meets accidents', () => {
   const isListed = (command: string): boolean =>
     [...readers, ...Object.keys(delegates)].some((listed) => `${command} `.startsWith(`${listed} `));
   const commands = commandsOf(createProgram({} as Surroundings, () => {}));
-  expect(commands.filter((command) => isTried(command) === isListed(command))).toEqual([]);
+  const advice = 'list each command once: among the readers, delegates or writers of test/apps/SYSTEM/accidents.ts';
+  expect(
+    commands.filter((command) => isTried(command) === isListed(command)),
+    advice,
+  ).toEqual([]);
   expect(Object.values(delegates).filter((command) => !isTried(command))).toEqual([]);
 });

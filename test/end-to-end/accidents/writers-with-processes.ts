@@ -11,9 +11,9 @@ import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { NodeProcess } from '../node-process.ts';
+import { deployChain, moreFaulty, moreTickers, withChain } from './inputs.ts';
 import { simulatedMachine } from './machines.ts';
 import type { Writer } from './project.ts';
-import { deployChain, moreFaulty, moreTickers, withChain } from './writers.ts';
 
 const exitCodeOf = async (folder: string, line: string): Promise<number | null> =>
   (await simulatedMachine({ folder, line })).exitCode;

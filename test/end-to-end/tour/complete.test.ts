@@ -14,6 +14,8 @@ function verbsInFile(file: string): string[] {
 test('every verb has a stop on the tour', () => {
   // A name with a further dot, as in .long.test.ts, takes a file out of `npm test`.
   const files = globSync('*.test.ts', { cwd: import.meta.dirname, exclude: ['*.*.test.ts'] });
+  files.push(...globSync('../../apps/*/tour.test.ts', { cwd: import.meta.dirname }));
   const verbs = createProgram({} as Surroundings, () => {}).commands.map((command) => command.name());
-  expect(new Set(files.flatMap(verbsInFile))).toEqual(new Set(verbs));
+  const advice = "add test('VERB: …') with beginStop() in its first line, here or in test/apps/SYSTEM/tour.test.ts";
+  expect(new Set(files.flatMap(verbsInFile)), advice).toEqual(new Set(verbs));
 });

@@ -5,52 +5,13 @@ import { parse } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
 import type { VerdictFile } from '../../../src/run/folder/verdict-file.ts';
 import { lineOf, pinnedLines } from '../../support/pinned-traces.ts';
+import { systemCases } from '../../support/system-cases.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { Shell } from './stop.ts';
 
-/** A cheap shipped scenario of each system, with the surrogate under which its trace is pinned. */
-const pinned: readonly { system: string; scenario: string; surrogate?: string }[] = [
-  { system: 'learning', scenario: 'budget-runs-out', surrogate: 'training.model=bowl' },
-  { system: 'gossip', scenario: 'rumours' },
-  { system: 'peers', scenario: 'man-in-the-middle' },
-  { system: 'chain', scenario: 'chain-drill' },
-  { system: 'market', scenario: 'marketplace' },
-  { system: 'tunnels', scenario: 'censor-closes-a-transport' },
-  { system: 'asynchronous', scenario: 'half-of-them-slow', surrogate: 'asynchronous.model=bowl' },
-  { system: 'swarm', scenario: 'liar-in-the-ring', surrogate: 'swarm.model=bowl' },
-  { system: 'inference', scenario: 'paid-inference' },
-];
-
-/** Systems whose shipped scenarios are all costly. The witness is a last expectation, which no idle run meets. */
-const tiny: readonly { system: string; witness: string; text: string }[] = [
-  {
-    system: 'mesh',
-    witness: 'a private message crossed three links',
-    text: `
-nodes: { phone: 8 }
-network: { profile: bluetooth }
-radio: { width: 80, height: 5, range: 25 }
-mesh: { messages: 8, posts: 1, sendFrom: 20s, sendUntil: 25s }
-limits: { virtualTime: 40s }
-expect:
-  - always: 99% of the reachable recipients get their private messages
-  - always: 99% of the reachable phones get the posts
-`,
-  },
-  {
-    system: 'mixnet',
-    witness: 'mix-message-answered',
-    text: `
-nodes: { mix-directory: 1, mix: 3, mix-client: 2 }
-mixnet: { size: 64 B, sendEvery: 400ms }
-mix-client: { messages: 2, writeEvery: 1s }
-limits: { virtualTime: 10s }
-expect:
-  - always: a mixed message arrives at most once, intact, at its receiver
-  - eventually: every mixed message is answered
-`,
-  },
-];
+const stops = systemCases.map(({ system, tour }) => ({ system: system.name, ...tour }));
+const pinned = stops.filter((stop) => 'scenario' in stop);
+const tiny = stops.filter((stop) => 'text' in stop);
 
 /** Runs a scenario that must pass, and must have nodes of the system. */
 async function runSystem(shell: Shell, system: string, parameters: readonly string[]): Promise<VerdictFile> {
@@ -62,11 +23,6 @@ async function runSystem(shell: Shell, system: string, parameters: readonly stri
   return verdict;
 }
 
-test('every system has a stop on the tour', () => {
-  const visited = [...pinned, ...tiny].map(({ system }) => system);
-  expect(new Set(visited)).toEqual(new Set(systems.map(({ name }) => name)));
-});
-
 test.each(pinned)('$system: $scenario gives its pinned trace', async ({ system, scenario, surrogate }) => {
   const file = `scenarios/${scenario}.yaml`;
   const flags = surrogate === undefined ? [] : ['--set', surrogate];
@@ -76,7 +32,7 @@ test.each(pinned)('$system: $scenario gives its pinned trace', async ({ system, 
 
 test.each(tiny)('$system: a tiny network meets its expectations', async ({ system, witness, text }) => {
   const shell = new Shell();
-  shell.write('tiny.yaml', `name: tiny\ndraws: 2${text}  - sometimes: ${witness}\n`);
+  shell.write('tiny.yaml', `name: tiny\ndraws: 2\n${text.trim()}\n  - sometimes: ${witness}\n`);
   const verdict = await runSystem(shell, system, ['tiny.yaml']);
   expect(verdict).toMatchObject({ verdict: 'pass', findings: [] });
   expect(verdict.sometimes[witness]).toBeGreaterThan(0);

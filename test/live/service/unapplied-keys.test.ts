@@ -2,11 +2,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, expect, test } from 'vitest';
-import { parse } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
 import { unappliedKeyNotes, type LiveUse } from '../../../src/live/service/unapplied-keys.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { systemCases } from '../../support/system-cases.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 type JsonSchema = { readonly properties?: Record<string, JsonSchema>; readonly items?: JsonSchema };
@@ -20,9 +20,9 @@ const schemaKeys = fieldsOf(JSON.parse(read('../../../scenario.schema.json')).$d
   fieldsOf(schema).length === 0 ? [key] : fieldsOf(schema).map(([inner]) => `${key}.${inner}`),
 );
 
-const ofSections = Object.entries<string>(parse(read('applied-keys.yaml'))).flatMap(([section, keys]) =>
-  keys.split(' ').map((key) => `${section}.${key}`),
-);
+const ofSections = systemCases
+  .flatMap(({ appliedKeys = {} }) => Object.entries(appliedKeys))
+  .flatMap(([section, keys]) => keys.split(/\s+/u).map((key) => `${section}.${key}`));
 const appliedEverywhere = [
   'name',
   'about',
@@ -103,7 +103,8 @@ test.for(['run', 'soak', 'deployment'] as const)(
     const refused = Object.keys({ ...refusedEverywhere, ...(use !== 'deployment' && refusedInRuns) });
     const classified = [...applied[use], ...refused, ...named];
     const classesOf = (key: string): string[] => classified.filter((path) => `${key}.`.startsWith(`${path}.`));
-    const advice = 'list a new key in test/live/service/applied-keys.yaml, or in src/live/service/unapplied-keys.ts';
+    const advice =
+      'list a new key in appliedKeys of test/actors/SYSTEM/cases.ts, or in src/live/service/unapplied-keys.ts';
     expect(
       schemaKeys.filter((key) => classesOf(key).length !== 1),
       advice,

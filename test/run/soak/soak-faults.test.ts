@@ -8,6 +8,7 @@ import { liveRefusals } from '../../../src/live/service/honoured.ts';
 import { drawSoakFaults } from '../../../src/run/soak/soak-faults.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 import { toYaml } from '../../../src/scenario/write.ts';
+import { adviceOnRoles } from '../../support/system-cases.ts';
 
 const hourUs = 3_600_000_000;
 const shipped = await Promise.all(
@@ -18,12 +19,9 @@ const shipped = await Promise.all(
   }),
 );
 
-it('ships a network for every built-in role but the two that cannot run live', () => {
+it('ships a network for every built-in role that its system does not except', () => {
   const soaked = new Set(shipped.flatMap(({ scenario }) => Object.keys(scenario.nodes)));
-  expect(systems.flatMap(({ roles }) => roles.map(({ name }) => name)).filter((name) => !soaked.has(name))).toEqual([
-    'proxy',
-    'phone',
-  ]);
+  expect(adviceOnRoles(soaked, 'rolesWithoutSoak', 'a network in soaks/')).toEqual([]);
 });
 
 it('draws faults that live nodes can read and suffer', async () => {

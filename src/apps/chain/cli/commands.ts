@@ -256,7 +256,13 @@ function addChain(program: Command, surroundings: Surroundings, end: End, inFull
     );
   if (!inFull) return;
   viewsOf.set(chain, []);
-  addVerbs(chain, 'chain', [...networkVerbs(), ...readingVerbs(), ...actionVerbs(), ...proofVerbs()], surroundings, end);
+  addVerbs(
+    chain,
+    'chain',
+    [...networkVerbs(), ...readingVerbs(), ...actionVerbs(), ...proofVerbs()],
+    surroundings,
+    end,
+  );
   const groups = [
     ['key', 'make and show wallets', keyVerbs()],
     ['council', 'write, sign and send orders of the council', councilVerbs()],
@@ -269,7 +275,12 @@ function addChain(program: Command, surroundings: Surroundings, end: End, inFull
 }
 
 /** Adds the verbs and the view of a module of the ledger. Its system must come after the chain in the registry. */
-export function extendChain(program: Command, surroundings: Surroundings, end: End, module: { readonly verbs: readonly Verb[]; readonly loadView: LoadView }): void {
+export function extendChain(
+  program: Command,
+  surroundings: Surroundings,
+  end: End,
+  module: { readonly verbs: readonly Verb[]; readonly loadView: LoadView },
+): void {
   const chain = program.commands.find((command) => viewsOf.has(command));
   if (chain === undefined) return;
   viewsOf.get(chain)?.push(module.loadView);

@@ -149,7 +149,9 @@ function steadinessOf({ scenario: { sections } }: LoadedScenario): { isAdded: bo
   const module = ledgerModules.find(({ options }) => options?.needsSteadyBlocks?.(ledgerOptionsOf(sections)));
   if (module === undefined || steadyBlocks === true) return undefined;
   const isAdded = steadyBlocks === undefined;
-  const setting = isAdded ? 'now has `simplex.steadyBlocks: true`, so that no sender' : 'has `simplex.steadyBlocks: false`, so any sender';
+  const setting = isAdded
+    ? 'now has `simplex.steadyBlocks: true`, so that no sender'
+    : 'has `simplex.steadyBlocks: false`, so any sender';
   return { isAdded, note: `The scenario ${setting} can shorten the deadlines of ${module.title}.` };
 }
 

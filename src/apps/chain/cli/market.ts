@@ -16,12 +16,12 @@ import {
   type Member,
   type Sponsor,
 } from '../../../protocols/market/entries.ts';
+import { entrySchemas } from '../../market/cli/chain/entry-schemas.ts';
 import { decimal, type Call } from './flags.ts';
 import type { AccountPart, ModuleView } from './module-view.ts';
 import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
 import { readerOf, type Reader } from './reader.ts';
 import { accountToRead } from './wallets.ts';
-import { entrySchemas } from '../../market/cli/chain/entry-schemas.ts';
 
 /** How many of a sponsor's newest jobs are looked up, besides its open ones. */
 const newestJobs = 64;
@@ -257,4 +257,9 @@ async function stakeOf(reader: Reader, account: string): Promise<AccountPart | u
   };
 }
 
-export const marketView: ModuleView = { entrySchemas, accountKeyKinds: ['market/member', 'market/sponsor'], account: stakeOf, model: marketModel };
+export const marketView: ModuleView = {
+  entrySchemas,
+  accountKeyKinds: ['market/member', 'market/sponsor'],
+  account: stakeOf,
+  model: marketModel,
+};

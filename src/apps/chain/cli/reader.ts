@@ -109,7 +109,8 @@ export class Reader {
   /** `entry` is null if it is proved to be absent. */
   async read<Entry extends Value>(key: Key<Entry>): Promise<{ readonly entry: Entry | null; readonly header: Header }> {
     const { value, header } = await this.proved(key);
-    if (value === null || Schema.is(entrySchemaOf(key, this.#views))(value)) return { entry: value as Entry | null, header };
+    if (value === null || Schema.is(entrySchemaOf(key, this.#views))(value))
+      return { entry: value as Entry | null, header };
     throw notVerified('malformedEntry', `the entry ${key} does not have the form that this Orrery knows`);
   }
 

@@ -1,0 +1,56 @@
+/** What the tests of all systems need to know of the system `asynchronous`. */
+import { idleCase } from '../../scenario/idle-case.ts';
+import type { SystemCases } from '../../support/system-cases.ts';
+
+const ofRules = { clippingRadius: 0.001, clippingIterations: 7, smoothing: 5, smoothingIterations: 1 };
+
+export const cases: SystemCases = {
+  tour: { scenario: 'half-of-them-slow', surrogate: 'asynchronous.model=bowl' },
+  appliedKeys: {
+    asynchronous: `dataset label ignore categories decimal missing predict targets features testData testLabel
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
+      trainerTimeout trainerProcesses seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
+      evaluateEvery compression buffer stalenessMax stalenessExponent concurrency patience retryAfter aggregate
+      byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize dncFilter
+      dncCoordinates dncIterations rootSamples aggregateOptions strategy strategies serverRate serverRateSchedule`,
+  },
+  storingScenarios: { 'scenarios/half-of-them-slow.yaml': ['asynchronous.model=bowl'] },
+  cuts: [
+    {
+      name: 'asynchronous',
+      words: {
+        nodes: { 'parameter-server': 1, 'async-worker': 4 },
+        limits: { virtualTime: '5m' },
+        asynchronous: { model: 'bowl', dimensions: 8, rounds: 8, buffer: 2 },
+      },
+      goal: { kind: 'buffer-applied', count: 8 },
+      midway: { observe: 'buffer-applied' },
+      healsAfter: '60s',
+      lasting: { 'async-worker-00': ['parameter-server'] },
+      healing: { 'parameter-server-00': ['async-worker'] },
+    },
+  ],
+  idleCases: [
+    idleCase(
+      'a parameter server on the built-in digits',
+      { 'parameter-server': 1, 'async-worker': 2 },
+      {
+        asynchronous: { model: 'softmax', rounds: 3, localSteps: 1, buffer: 1, stalenessMax: 0 },
+      },
+      {
+        asynchronous: {
+          ...ofRules,
+          byzantine: 1,
+          stalenessExponent: 4,
+          label: 'a',
+          ignore: [1],
+          inputs: 'a',
+          channels: 'last',
+          features: 'raw',
+          testData: 'a',
+          missing: 'refuse',
+        },
+      },
+    ),
+  ],
+};

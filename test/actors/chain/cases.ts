@@ -1,0 +1,73 @@
+/** What the tests of all systems need to know of the system `chain`. */
+import { idleCase } from '../../scenario/idle-case.ts';
+import type { SystemCases } from '../../support/system-cases.ts';
+
+const quadratic = { model: 'quadratic', dimensions: 4, rounds: 2 };
+
+export const cases: SystemCases = {
+  tour: { scenario: 'chain-drill' },
+  appliedKeys: {
+    chain: 'statusEvery snapshotEvery keepBlocks mempool checkpointFrom',
+    chainTraining: `dataset label ignore categories decimal missing predict targets features testData testLabel
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate seed
+      rounds localEpochs batch momentum roundTimeout reward deadlineBlocks watchers`,
+    ledger: `signatures validators stake stakes leaders balance balances supply council minimumFee feeBurnBps
+      feeTreasuryBps blockReward epochBlocks unbondingBlocks stakePerPower minimumStake setSizeMax setSizeMin
+      doubleVoteSlashBps downtimeSlashBps downtimeWindowTurns downtimeMissesMax jailBlocks proposalThreshold
+      proposalDeposit votingBlocks quorumBps lateQuorumBlocks timelockBlocks reputationPeriodBlocks reputationDecay
+      reputationTier market keys`,
+    lightClients: 'witnesses transfers script',
+    simplex: 'delta emptyBlockAfter steadyBlocks',
+  },
+  storingScenarios: { 'scenarios/training-on-chain.yaml': [], 'scenarios/validators-turn-over.yaml': [] },
+  cuts: [
+    {
+      name: 'payments',
+      words: {
+        nodes: { validator: 4, 'light-client': 2 },
+        lightClients: { transfers: { payers: 2, count: 3 } },
+        limits: { virtualTime: '40s' },
+      },
+      goal: { kind: 'transfers-finished', count: 2 },
+      midway: { observe: 'order-confirmed' },
+      healsAfter: '15s',
+      lasting: { 'validator-00': ['light-client', 'validator'], 'validator-01': ['light-client', 'validator'] },
+      healing: { 'light-client-00': ['validator'] },
+    },
+    {
+      name: 'chain-training',
+      words: {
+        nodes: { validator: 4, sponsor: 1, contributor: 3, 'light-client': 1 },
+        limits: { virtualTime: '60s' },
+        chainTraining: { model: 'bowl', rounds: 3, roundTimeout: '1s' },
+      },
+      goal: { kind: 'model-verified', count: 1, where: { round: 3 } },
+      midway: { observe: 'job-round-closed' },
+      healsAfter: '15s',
+      lasting: {
+        'validator-00': ['sponsor', 'contributor', 'light-client', 'validator'],
+        'contributor-00': ['sponsor', 'validator'],
+      },
+      healing: { 'sponsor-00': ['validator', 'contributor', 'light-client'] },
+    },
+  ],
+  idleCases: [
+    idleCase(
+      'a chain without a job or payers',
+      { validator: 1, 'light-client': 1 },
+      {},
+      {
+        chainTraining: { rounds: 1, reward: 5 },
+        'lightClients.transfers': { count: 1, every: '1s', inFlight: 1, amount: 1 },
+      },
+    ),
+    idleCase(
+      'a job without light clients',
+      { validator: 1, sponsor: 1, contributor: 1 },
+      { chainTraining: quadratic },
+      {
+        chainTraining: { watchers: 0 },
+      },
+    ),
+  ],
+};

@@ -1,0 +1,147 @@
+/** What the tests of all systems need to know of the system `learning`. */
+import { idleCase } from '../../scenario/idle-case.ts';
+import type { CutNetwork } from '../../support/cut-networks.ts';
+import type { SystemCases } from '../../support/system-cases.ts';
+
+const committee = (name: string, training: object, workers = 6): CutNetwork => ({
+  name,
+  words: {
+    nodes: { bootstrap: 2, aggregator: 3, worker: workers, client: 1 },
+    training: { model: 'bowl', dimensions: 8, rounds: 5, ...training },
+    limits: { virtualTime: '3m' },
+  },
+  goal: { kind: 'client-finished', count: 1, where: { stopped: false } },
+  midway: 'round 2',
+  healsAfter: '40s',
+  lasting: {
+    'aggregator:leader': ['worker', 'client', 'bootstrap', 'aggregator'],
+    'aggregator-00': ['worker', 'client', 'bootstrap', 'aggregator'],
+    'aggregator-01': ['worker', 'client', 'bootstrap'],
+    'aggregator-02': ['worker', 'client', 'bootstrap'],
+    'bootstrap-00': ['worker', 'client', 'bootstrap', 'aggregator'],
+    'worker-00': ['aggregator', 'bootstrap'],
+  },
+  healing: { 'client-00': ['aggregator', 'bootstrap'] },
+});
+
+/** Another way of training in rounds differs only in what passes between aggregators and workers. */
+const variant = (name: string, training: object): CutNetwork => ({
+  ...committee(name, training),
+  lasting: {
+    'aggregator:leader': ['worker', 'aggregator'],
+    'aggregator-00': ['worker'],
+    'aggregator-01': ['worker'],
+    'aggregator-02': ['worker'],
+    'worker-00': ['aggregator'],
+  },
+  healing: {},
+});
+
+const trainingNodes = { bootstrap: 1, aggregator: 1, worker: 3, client: 1 };
+const quadratic = { model: 'quadratic', dimensions: 4, rounds: 2 };
+const arrays = { dataset: 'numpy:keras.npz', model: 'softmax', rounds: 2 };
+const ofRules = { clippingRadius: 0.001, clippingIterations: 7, smoothing: 5, smoothingIterations: 1 };
+
+export const cases: SystemCases = {
+  tour: { scenario: 'budget-runs-out', surrogate: 'training.model=bowl' },
+  appliedKeys: {
+    client: 'stopAfterRound',
+    committee: 'electionTimeout heartbeatEvery checkpointEvery quorum trustDisk',
+    membership: 'announceEvery presenceTimeout exchangeEvery retryAfter',
+    training: `dataset label ignore categories decimal missing predict targets features testData testLabel inputs
+      channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
+      trainerTimeout trainerProcesses seed rounds quorum roundTimeout joinTimeout selection earlyStopping resume
+      aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize
+      dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions localEpochs batch momentum
+      strategy strategies serverRate serverRateSchedule rateSchedule optimizer weightDecay personal averagePersonal
+      clientMetrics clientTest compression secureAggregation privacy consent heartbeatEvery suspectAt deviationMin
+      followEvery retryAfter resendAfter`,
+    worker: 'leaveAfterRound',
+  },
+  storingScenarios: {
+    'scenarios/budget-runs-out.yaml': ['training.model=bowl'],
+    'scenarios/drifting-clients.yaml': ['training.model=bowl'],
+    'scenarios/five-die-while-unmasking.yaml': ['training.model=bowl'],
+  },
+  rolesWithoutStorage: ['bootstrap', 'client'],
+  cuts: [
+    committee('mean', {}),
+    variant('median', { aggregate: 'median', byzantine: 1 }),
+    variant('selection', { selection: { workers: 4 } }),
+    variant('secure-sum', { secureAggregation: { protocol: 'secagg' } }),
+  ],
+  idleCases: [
+    idleCase(
+      'the quadratic model under the mean',
+      trainingNodes,
+      { training: { ...quadratic, suspectAt: 'off' } },
+      {
+        training: {
+          ...ofRules,
+          byzantine: 1,
+          dataset: 'mnist',
+          partition: 'sorted',
+          trainer: 'false',
+          batch: 1,
+          deviationMin: '1ms',
+          dncFilter: 2,
+          dncCoordinates: 1,
+          dncIterations: 2,
+          trustedWorker: 'worker-01',
+          rootSamples: 1,
+          bucketSize: 3,
+          aggregateOptions: { a: 1 },
+        },
+        client: { stopAfterRound: 3 },
+        worker: { leaveAfterRound: 3 },
+        network: { mtu: '100 B' },
+      },
+    ),
+    idleCase(
+      'softmax with Adam on arrays',
+      trainingNodes,
+      {
+        training: { ...arrays, optimizer: 'adam', strategy: 'fedprox', compression: 'off' },
+      },
+      {
+        training: {
+          alpha: 0.01,
+          gamma: 0,
+          hidden: 3,
+          dimensions: 3,
+          momentum: 0.1,
+          targets: 'raw',
+          categories: [1],
+          decimal: 'comma',
+          imageSize: 2,
+          colour: 'grey',
+          trainerTimeout: '1ms',
+          trainerProcesses: 2,
+          averagePersonal: true,
+          'compression.keep': '5%',
+          'compression.levels': 1,
+          'compression.errorFeedback': true,
+        },
+      },
+    ),
+    idleCase(
+      'DP-SGD',
+      trainingNodes,
+      {
+        training: {
+          ...arrays,
+          privacy: { mechanism: 'dp-sgd', epsilon: 99, noiseMultiplier: 5, samplingRate: '100%' },
+        },
+      },
+      { training: { batch: 1, 'consent.rowsAt': { 'worker-00': 9 } } },
+    ),
+    idleCase(
+      'DP-FedAvg',
+      trainingNodes,
+      {
+        training: { ...quadratic, privacy: { mechanism: 'dp-fedavg', epsilon: 99, noiseMultiplier: 5 } },
+      },
+      { training: { 'consent.rowsAt': { 'worker-00': 9 } } },
+    ),
+  ],
+};

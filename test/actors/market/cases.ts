@@ -1,0 +1,75 @@
+/** What the tests of all systems need to know of the system `market`. */
+import { idleCase } from '../../scenario/idle-case.ts';
+import type { SystemCases } from '../../support/system-cases.ts';
+
+const market = {
+  simplex: { steadyBlocks: true },
+  network: { profile: 'lan' },
+  ledger: { market: { auditRateBps: 10_000, segments: 2, samples: 2, beaconMembers: 2, stakeBps: 40_000 } },
+};
+const traders = { validator: 1, requester: 1, provider: 1, auditor: 2 };
+
+export const cases: SystemCases = {
+  tour: { scenario: 'marketplace' },
+  appliedKeys: {
+    market: `jobs kind steps stepGas price baseFeeMax speedMin lifeBlocks jobsPerBlock surge recheck cost
+      checkCost worth interestPpm slots workerStake auditorStake strategies tactics`,
+    marketplace: 'sponsors workers auditors speed speedSpread outages outageBlocks deaths control',
+    requesters: `dataset label ignore categories decimal missing predict targets features testData testLabel
+      inputs channels imageSize colour seed batch hidden rate inFlight purpose retention revokeAt`,
+  },
+  storingScenarios: { 'scenarios/lazy-workers.yaml': [], 'scenarios/marketplace.yaml': [] },
+  rolesWithoutMessages: ['marketplace'],
+  cuts: [
+    {
+      name: 'market',
+      words: {
+        nodes: { validator: 4, requester: 1, provider: 2, auditor: 3 },
+        simplex: { steadyBlocks: true },
+        ledger: { market: {} },
+        market: { jobs: 1, kind: 'softmax', steps: 16 },
+        limits: { virtualTime: '1m' },
+      },
+      goal: { kind: 'job-evaluated', count: 1 },
+      midway: { observe: 'lease-begun' },
+      healsAfter: '5s',
+      lasting: {
+        'validator-00': ['requester', 'provider', 'auditor'],
+        'provider-00': ['requester', 'auditor', 'validator'],
+        'provider-01': ['requester', 'auditor'],
+        'auditor-00': ['requester', 'provider', 'validator'],
+      },
+      healing: { 'requester-00': ['validator', 'provider', 'auditor'] },
+    },
+  ],
+  idleCases: [
+    idleCase(
+      'a marketplace of honest workers',
+      { marketplace: 1 },
+      { ledger: market.ledger, market: { jobs: 2 } },
+      {
+        marketplace: { outageBlocks: 1 },
+        'market.surge': { at: 1, blocks: 1 },
+        'market.tactics': { identities: 2, bank: 0, skip: '50%', patient: false, cautious: true },
+      },
+    ),
+    idleCase(
+      'a market of surrogates',
+      traders,
+      { ...market, market: { jobs: 1, steps: 2 } },
+      {
+        requesters: { dataset: 'numpy:keras.npz', batch: 1, rate: 1, hidden: 1 },
+      },
+    ),
+    idleCase(
+      'a market of softmax jobs',
+      traders,
+      {
+        ...market,
+        market: { jobs: 1, steps: 2, kind: 'softmax', workerStake: 20_000 },
+        requesters: { batch: 1 },
+      },
+      { requesters: { hidden: 1 }, market: { stepGas: 1_000 } },
+    ),
+  ],
+};

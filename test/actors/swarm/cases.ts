@@ -1,0 +1,75 @@
+/** What the tests of all systems need to know of the system `swarm`. */
+import { idleCase } from '../../scenario/idle-case.ts';
+import type { CutNetwork } from '../../support/cut-networks.ts';
+import type { SystemCases } from '../../support/system-cases.ts';
+
+const swarm = (topology: string): CutNetwork => ({
+  name: `swarm-${topology}`,
+  words: {
+    nodes: { 'swarm-peer': 4 },
+    limits: { virtualTime: '15m' },
+    swarm: { model: 'bowl', dimensions: 8, rounds: 4, topology },
+  },
+  goal: { kind: 'swarm-finished', count: 3 },
+  midway: 'round 2',
+  healsAfter: '30s',
+  lasting: { 'swarm-peer-00': ['swarm-peer'], 'swarm-peer-03': ['swarm-peer'] },
+  healing: { 'swarm-peer-00': ['swarm-peer'] },
+});
+
+const quadratic = { model: 'quadratic', dimensions: 4, rounds: 2 };
+const ofRules = { clippingRadius: 0.001, clippingIterations: 7, smoothing: 5, smoothingIterations: 1 };
+
+export const cases: SystemCases = {
+  tour: { scenario: 'liar-in-the-ring', surrogate: 'swarm.model=bowl' },
+  appliedKeys: {
+    'gossip-averaging': `dataset label ignore categories decimal missing predict targets features testData testLabel
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
+      trainerTimeout trainerProcesses seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
+      evaluateEvery compression topology neighbours aggregate byzantine preAggregate clippingRadius
+      clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery`,
+    'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
+    swarm: `method dataset label ignore categories decimal missing predict targets features testData testLabel
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
+      trainerTimeout trainerProcesses seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
+      evaluateEvery compression outerRate outerMomentum divideBySpeed topology aggregate byzantine clippingRadius
+      clippingIterations smoothing smoothingIterations preAggregate bucketSize crossCheck crossCheckTolerance
+      lostParts slack bandwidth minGroup groupWait requestTimeout heartbeatEvery stateTimeout linger`,
+  },
+  storingScenarios: { 'scenarios/silent-reducer.yaml': ['swarm.model=bowl'], 'scenarios/byzantine-neighbour.yaml': [] },
+  cuts: [
+    swarm('ring'),
+    swarm('butterfly'),
+    {
+      name: 'gossip-averaging',
+      words: {
+        nodes: { 'gossip-learner': 5 },
+        limits: { virtualTime: '2m' },
+        'gossip-averaging': { model: 'bowl', dimensions: 8, rounds: 20 },
+      },
+      goal: { kind: 'round-finished', count: 5, where: { round: 20 } },
+      midway: 'round 2',
+      healsAfter: '10s',
+      lasting: { 'gossip-learner-01': ['gossip-learner'] },
+      healing: { 'gossip-learner-00': ['gossip-learner'] },
+    },
+  ],
+  idleCases: [
+    idleCase(
+      'a synchronous swarm',
+      { 'swarm-peer': 3 },
+      { swarm: { ...quadratic, method: 'synchronous' } },
+      {
+        swarm: { ...ofRules, localSteps: 3, outerRate: 9, outerMomentum: 0, momentum: 0, crossCheckTolerance: 0.01 },
+      },
+    ),
+    idleCase(
+      'gossip averaging',
+      { 'gossip-learner': 3 },
+      { 'gossip-averaging': { ...quadratic, compression: 'sign' } },
+      {
+        'gossip-averaging': { ...ofRules, byzantine: 1, 'compression.errorFeedback': false },
+      },
+    ),
+  ],
+};
