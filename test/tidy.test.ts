@@ -15,6 +15,7 @@ import { checkCode, checkText } from './tidy/shape-rules.ts';
 import { isCode, readSources, repositoryRoot } from './tidy/sources.ts';
 import { checkSteadiness } from './tidy/steady-rules.ts';
 import { parseSource, type ParsedSource } from './tidy/syntax.ts';
+import { checkSystems, systemsIn } from './tidy/system-rules.ts';
 import { checkComments, checkWords } from './tidy/word-rules.ts';
 
 const readText = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
@@ -47,6 +48,11 @@ test('imports keep to the folders, and libraries to theirs', () => {
     Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies, ...manifest.peerDependencies }),
   );
   expectNone(checkAll((source) => checkImports(source, dependencies)));
+});
+
+test('each system keeps to its folders, and systems form no cycle', () => {
+  expect(systemsIn(sources)).toContain('chain');
+  expectNone(checkSystems(sources));
 });
 
 test.each(browserEntries)('nothing behind %s needs Node', (entry) => {

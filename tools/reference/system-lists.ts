@@ -8,6 +8,7 @@
  * - actors/name/system.ts exports `name`, its SystemDefinition.
  * - actors/name/outline.ts exports `nameOutline`, its SystemOutline.
  * - actors/name/provenance.ts exports `provenance`, if its deployed nodes keep a model.
+ * - protocols/name/ledger-module.ts, if it extends the ledger; ledger-lists.ts lists those.
  * - each commands.ts or command.ts below apps/name exports `verbs`.
  * - apps/name/services.ts and browser.ts export `services`, if it has any in Node or in a web page (scenario/services).
  */
@@ -17,7 +18,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { SystemDefinition } from '../../src/actors/system.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const notice =
+export const notice =
   '// Written by `npm run reference` from src/actors/systems.ts and the folders of the systems. Do not edit.';
 
 /** The text of each derived file, by its path from the root. */
@@ -31,12 +32,13 @@ export async function systemLists(systems: readonly SystemDefinition[]): Promise
 }
 
 /** `token-ring` → `tokenRing` */
-const identifierOf = (name: string): string => name.replaceAll(/-(.)/gu, (_, letter: string) => letter.toUpperCase());
+export const identifierOf = (name: string): string =>
+  name.replaceAll(/-(.)/gu, (_, letter: string) => letter.toUpperCase());
 
-const linesOf = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
+export const linesOf = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
 
 /** Paths from src, sorted. */
-const filesLike = (pattern: string): string[] =>
+export const filesLike = (pattern: string): string[] =>
   globSync(pattern, { cwd: join(root, 'src') })
     .map((path) => path.replaceAll(sep, '/'))
     .toSorted();

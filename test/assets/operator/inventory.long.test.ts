@@ -28,11 +28,11 @@ test('the inventory lists every record and vault entry that the roles write, and
   expect(
     stored.filter((entry) => !written.some((one) => isListed([entry], one))).flatMap(({ names }) => names),
   ).toEqual(ofOwners);
-  const roles = systems.flatMap((system) => system.roles.map(({ name }) => name));
+  const roles = new Set(systems.flatMap((system) => system.roles.map(({ name }) => name)));
   expect(
     [...inventory.entries, ...inventory.disclosures]
       .flatMap((one) => one.roles ?? [])
-      .filter((role) => !roles.includes(role)),
+      .filter((role) => !roles.has(role)),
   ).toEqual([]);
   const storing = new Set(written.map(({ role }) => role));
   expect(adviceOnRoles(storing, 'rolesWithoutStorage', 'one of the storingScenarios')).toEqual([]);

@@ -2,7 +2,7 @@
  * A module adds calls, state and events to the ledger, as in the Cosmos SDK. The ledger imports none by name.
  *
  * A system supplies two files in protocols/SYSTEM, which `npm run reference` lists in protocols/ledger-modules:
- * - ledger-declaration.ts exports `declaration` and `Types`. Whoever reads or signs a transaction loads it.
+ * - ledger-declaration.ts exports `declaration` and `Types`. All code that handles transactions loads it.
  * - ledger-module.ts exports `ledgerModule`, the rules. Only they may import the schemas of transactions and blocks.
  *
  * Stored chains must keep their state roots, so a module writes nothing until a call or an option asks for it.

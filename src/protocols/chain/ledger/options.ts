@@ -110,8 +110,7 @@ export function withNodeAccounts(section: ValueMap, cast: Cast): ValueMap {
 }
 
 function genesisCounts(section: ValueMap, counts: PrepareInput['counts']): PrepareInput['counts'] {
-  const [replaced] = moduleOptions.flatMap((part) => part.genesisCounts?.(section, counts) ?? []);
-  return replaced ?? counts;
+  return moduleOptions.reduce((current, part) => part.genesisCounts?.(section, current) ?? current, counts);
 }
 
 function prepare(written: ValueMap, input: PrepareInput): ValueMap {

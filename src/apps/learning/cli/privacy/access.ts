@@ -7,7 +7,7 @@ import { scalesOf } from '../../../../ml/data/recoding.ts';
 import { keepFileOutOfGit } from '../../../../platform/git-ignore.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { createFile } from '../../../../platform/whole-file.ts';
-import type { RowForm } from '../../../../protocols/personal-data/rows.ts';
+import type { RowForm } from '../../../../protocols/learning/private-training/personal-rows.ts';
 import { accountsOf, personalHandles, unsealRows } from '../../../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';

@@ -15,10 +15,10 @@ import { gunzipData } from '../../../../platform/gunzip.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { largeDelta } from '../../../../protocols/learning/private-training/delta-advice.ts';
 import { rowsMaxOf, type EnrolledWeights } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
+import { readPersonalRows } from '../../../../protocols/learning/private-training/personal-rows.ts';
 import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
 import { budgetFaults, type Limit } from '../../../../protocols/personal-data/budget.ts';
 import { consentFaults, faultOfConsent, type Consent, type Use } from '../../../../protocols/personal-data/consent.ts';
-import { readPersonalRows } from '../../../../protocols/personal-data/rows.ts';
 import {
   accountsOf,
   enrolPerson,

@@ -1,9 +1,13 @@
 import { expect, test } from 'vitest';
-import { encodeDataset, selectSamples, type NumberDataset } from '../../../src/ml/data/dataset.ts';
-import { drawDigits } from '../../../src/ml/data/digits.ts';
-import { loadParts } from '../../../src/protocols/learning/training/data.ts';
-import { readPersonalRows, rowFormOf, type RowForm } from '../../../src/protocols/personal-data/rows.ts';
-import { publicTable } from '../../support/private-project.ts';
+import { encodeDataset, selectSamples, type NumberDataset } from '../../../../src/ml/data/dataset.ts';
+import { drawDigits } from '../../../../src/ml/data/digits.ts';
+import {
+  readPersonalRows,
+  rowFormOf,
+  type RowForm,
+} from '../../../../src/protocols/learning/private-training/personal-rows.ts';
+import { loadParts } from '../../../../src/protocols/learning/training/data.ts';
+import { publicTable } from '../../../support/private-project.ts';
 
 type Words = Parameters<typeof rowFormOf>[0];
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { digest } from '../../../protocols/chain/ledger/test-chain.ts';
 import { TestMarket } from '../../../protocols/market/test-market.ts';
-import { ServedLedger } from './served-ledger.ts';
+import { ServedLedger } from '../../chain/cli/served-ledger.ts';
 
 /** `wen` and `sponsor` are names of `ledger.keys` without wallets. */
 async function servedMarket(parameters: object) {

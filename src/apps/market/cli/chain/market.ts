@@ -1,6 +1,6 @@
 /** What `orrery chain` shows of the market for training: the whole, or one of its members, sponsors or jobs. */
-import { counted } from '../../../kernel/plain-words.ts';
-import { jobKey } from '../../../protocols/chain/ledger/entries.ts';
+import { counted } from '../../../../kernel/plain-words.ts';
+import { jobKey } from '../../../../protocols/chain/ledger/entries.ts';
 import {
   beaconKey,
   hasEnded,
@@ -15,13 +15,13 @@ import {
   type MarketJob,
   type Member,
   type Sponsor,
-} from '../../../protocols/market/entries.ts';
-import { entrySchemas } from '../../market/cli/chain/entry-schemas.ts';
-import { decimal, type Call } from './flags.ts';
-import type { AccountPart, ModuleView } from './module-view.ts';
-import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
-import { readerOf, type Reader } from './reader.ts';
-import { accountToRead } from './wallets.ts';
+} from '../../../../protocols/market/entries.ts';
+import { decimal, type Call } from '../../../chain/cli/flags.ts';
+import type { AccountPart, ModuleView } from '../../../chain/cli/module-view.ts';
+import { ChainFailed, tableLines, type Shown } from '../../../chain/cli/outcomes.ts';
+import { readerOf, type Reader } from '../../../chain/cli/reader.ts';
+import { accountToRead } from '../../../chain/cli/wallets.ts';
+import { entrySchemas } from './entry-schemas.ts';
 
 /** How many of a sponsor's newest jobs are looked up, besides its open ones. */
 const newestJobs = 64;

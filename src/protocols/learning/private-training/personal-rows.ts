@@ -4,7 +4,7 @@
  * Columns, categories, classes and scaling all come from that public data set, so no person's rows change how another's
  * are encoded.
  */
-import { present } from '../../kernel/assert.ts';
+import { present } from '../../../kernel/assert.ts';
 import {
   DatasetRefused,
   featuresPerSample,
@@ -12,15 +12,15 @@ import {
   type Dataset,
   type DatasetSplit,
   type NamedFile,
-} from '../../ml/data/dataset.ts';
-import { findDataset, type Gunzip } from '../../ml/data/datasets.ts';
-import { fewOf } from '../../ml/data/own-samples.ts';
-import { scaledRows } from '../../ml/data/standardised-features.ts';
-import { columnNamed, layoutOf, type Layout } from '../../ml/data/table/layout.ts';
-import type { FeatureReading, TableOptions } from '../../ml/data/table/reading.ts';
-import { isBlank, rowsOf } from '../../ml/data/table/rows.ts';
-import { decimalOf } from '../../ml/data/table/table-files.ts';
-import { openText } from '../../ml/data/table/text.ts';
+} from '../../../ml/data/dataset.ts';
+import { findDataset, type Gunzip } from '../../../ml/data/datasets.ts';
+import { fewOf } from '../../../ml/data/own-samples.ts';
+import { scaledRows } from '../../../ml/data/standardised-features.ts';
+import { columnNamed, layoutOf, type Layout } from '../../../ml/data/table/layout.ts';
+import type { FeatureReading, TableOptions } from '../../../ml/data/table/reading.ts';
+import { isBlank, rowsOf } from '../../../ml/data/table/rows.ts';
+import { decimalOf } from '../../../ml/data/table/table-files.ts';
+import { openText } from '../../../ml/data/table/text.ts';
 import {
   categoryText,
   isMissing,
@@ -29,10 +29,10 @@ import {
   visibleText,
   writtenNumber,
   type Decimal,
-} from '../../ml/data/table/values.ts';
-import { ownOptionsOf } from '../data-sets/words.ts';
-import type { PrepareInput } from '../define.ts';
-import { loadParts } from '../learning/training/data.ts';
+} from '../../../ml/data/table/values.ts';
+import { ownOptionsOf } from '../../data-sets/words.ts';
+import type { PrepareInput } from '../../define.ts';
+import { loadParts } from '../training/data.ts';
 
 /** How a scenario's data set encodes a row. */
 export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
