@@ -1,11 +1,13 @@
 /** The settlement of receipts as a module of the ledger. */
 import type { LedgerModule } from '../chain/ledger/module.ts';
-import { settleReceipt } from '../chain/ledger/receipts.ts';
+import { sometimes } from '../sometimes.ts';
 import { declaration, type Types } from './ledger-declaration.ts';
+import { settleReceipt } from './receipts/settlement.ts';
 
 export const ledgerModule: LedgerModule<Types> = {
   ...declaration,
   title: 'the settlement of receipts',
+  phrases: [sometimes('a receipt was settled', 'receipt-settled')],
   fundedRoles: () => ['layer-server', 'inference-client'],
   call: (draft, { from }, action) => settleReceipt(draft, from, action),
 };

@@ -10,6 +10,7 @@
 import type * as Schema from 'effect/Schema';
 import type { Value } from '../../../kernel/codec.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
+import type { Property } from '../../../kernel/properties.ts';
 import type { PrepareInput } from '../../define.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
 import type { Digest } from '../simplex/votes.ts';
@@ -45,6 +46,8 @@ export interface LedgerModule<Types extends ModuleTypes = ModuleTypes> extends M
   /** Its name in a sentence: "the market". */
   readonly title: string;
   readonly options?: ModuleOptions<Types>;
+  /** Properties of its events that any scenario with a ledger may expect. */
+  readonly phrases?: readonly Property[];
   /** The roles whose nodes get `ledger.balance` in the genesis. */
   fundedRoles?(options: Types['options']): readonly string[];
   /** Its first entries. `origin` tells one chain from another. */

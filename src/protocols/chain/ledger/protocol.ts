@@ -2,6 +2,7 @@
 import { toBigInt } from '../../../kernel/integers.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
+import { ledgerModules } from '../../ledger-modules/modules.ts';
 import { sometimes as sometimesObserved } from '../../sometimes.ts';
 import { eventWords, observedEventFields, type Events } from './events.ts';
 import { ledgerInvariants } from './invariants.ts';
@@ -39,7 +40,7 @@ const phrases = [
   sometimes('a round was paid', 'job-round-closed'),
   sometimes('a job finished', 'job-ended', ({ status }) => status === 'finished'),
   sometimes('a job was refunded', 'job-ended', ({ status }) => status === 'expired'),
-  sometimes('a receipt was settled', 'receipt-settled'),
+  ...ledgerModules.flatMap((module) => module.phrases ?? []),
   sometimes('a reputation moved on the ledger', 'reputation-changed'),
   sometimes('the ledger was audited', 'ledger-audited'),
 ];

@@ -5,7 +5,6 @@
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { serialsKept } from '../../chain/ledger/receipts.ts';
 import { checkReceipt, signReceipt } from './acts.ts';
 import type { ReceiptCountersigned, ReceiptSigned, ReceiptWanted } from './messages.ts';
 import {
@@ -19,6 +18,7 @@ import {
   type Receipt,
   type Work,
 } from './receipt.ts';
+import { serialsKept } from './settlement.ts';
 import { lostAfter, recordsUnder, type Terms, type ReceiptsStep } from './step.ts';
 
 export const debtorsMax = 1_024;

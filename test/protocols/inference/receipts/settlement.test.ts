@@ -4,7 +4,6 @@ import { scenarioKey } from '../../../../src/crypto/scenario-keys.ts';
 import { toHex } from '../../../../src/kernel/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
 import { reputationKey, supplyKey, tabKey } from '../../../../src/protocols/chain/ledger/entries.ts';
-import { serialsKept } from '../../../../src/protocols/chain/ledger/receipts.ts';
 import { withChanges } from '../../../../src/protocols/chain/ledger/state-tree.ts';
 import { signatureChecksOf, type Action } from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { passesCheck } from '../../../../src/protocols/chain/simplex/signatures.ts';
@@ -20,6 +19,7 @@ import {
 import { allSettled, paidOnce, receiptInvariants } from '../../../../src/protocols/inference/receipts/invariants.ts';
 import { serverStatus } from '../../../../src/protocols/inference/receipts/operations.ts';
 import { digestOf } from '../../../../src/protocols/inference/receipts/receipt.ts';
+import { serialsKept } from '../../../../src/protocols/inference/receipts/settlement.ts';
 import { cheque as chequeOf, digest, signature, TestChain, violationsOf } from '../../chain/ledger/test-chain.ts';
 import { client, counts, Pair, request, second, server } from './pair.ts';
 

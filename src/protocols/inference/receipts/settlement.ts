@@ -5,11 +5,11 @@
  * as the anti-replay window of IPsec does (RFC 4303 §3.4.3). So a pair has one entry of bounded size.
  */
 import { toBigInt, type Unsigned } from '../../../kernel/integers.ts';
-import { minus, plus, shareOf } from './amounts.ts';
-import type { Draft, Refusal } from './draft.ts';
-import { accountKey, tabKey, type TabEntry } from './entries.ts';
-import { moveReputation } from './reputation.ts';
-import type { ActionOf } from './transactions.ts';
+import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
+import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
+import { accountKey, tabKey, type TabEntry } from '../../chain/ledger/entries.ts';
+import { moveReputation } from '../../chain/ledger/reputation.ts';
+import type { ActionOf } from '../../chain/ledger/transactions.ts';
 
 export const serialsKept = 32;
 /**
