@@ -44,6 +44,7 @@ async function loadTasks(ofRoles?: readonly string[]): Promise<Registry['tasks']
 }
 
 let started = loadTasks(roleNames);
+started.catch(() => {}); // The first task reports the rejection; until then it must not count as unhandled.
 
 /** Answers one task. Its blobs are in a store of their own, which is dropped afterwards. */
 async function serve({ number, task: name, input, blobs }: ToThread): Promise<FromThread> {

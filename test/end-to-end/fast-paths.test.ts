@@ -16,6 +16,13 @@ test.skipIf(process.arch !== 'x64')(
   },
 );
 
+test.skipIf(process.arch !== 'x64')('without SIMD, a network is refused with advice (needs x86-64)', () => {
+  const words = ['--no-enable-sse4-1', launcher, 'run', 'calm', '--set', 'nodes.worker=2', '--no-report'];
+  const { stdout, stderr } = spawnSync(process.execPath, words, { cwd: temporaryFolder(), encoding: 'utf8' });
+  expect(verdictLineOf(stdout)['verdict']).toBe('invalid');
+  expect(stderr).toContain('has no WebAssembly SIMD');
+});
+
 test("a user's task on a thread finds process.argv, and changes only its own copy of a blob", async () => {
   const folder = temporaryFolder();
   writeFileSync(
