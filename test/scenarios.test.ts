@@ -5,6 +5,7 @@
  * if it breaks those that it names.
  */
 import { describe, expect, test } from 'vitest';
+import { breaksItsSchema, declaredKinds, kindsByRole } from './support/observation-shapes.ts';
 import { lineOf, pinnedLines, pinnedScenarios } from './support/pinned-traces.ts';
 import { verdictOf } from './support/shipped-scenarios.ts';
 
@@ -14,10 +15,23 @@ test('there are scenarios to run', () => expect(pinnedScenarios()).toContain('sc
 
 describe.each(pinnedScenarios())('%s', (file) => {
   test('passes with seed 1, in the trace that is pinned (npm run pin -- "REASON" pins another)', async () => {
-    const verdict = await verdictOf(file, 1, 'surrogate');
+    const misshapen: Record<string, unknown> = {};
+    const verdict = await verdictOf(file, 1, 'surrogate', {
+      onObservation(observation) {
+        if (breaksItsSchema(observation)) misshapen[observation.kind] ??= observation.data;
+      },
+    });
     expect(verdict).toMatchObject({ findings: [], verdict: 'pass' });
     expect(lineOf(file, verdict)).toBe(pins.get(file)?.line);
+    expect(misshapen, 'these differ from their schemas in observations.ts').toEqual({});
   });
+});
+
+test('each schema of an observation is the only one of a kind that a role declares', () => {
+  const kinds = declaredKinds.map(([kind]) => kind);
+  expect(kinds).toEqual([...new Set(kinds)]);
+  expect(kinds.filter((kind) => ![...kindsByRole.values()].some((own) => own.has(kind)))).toEqual([]);
+  expect(breaksItsSchema({ role: 'mix', kind: 'mix-tags-restored', data: { keys: '2' } })).toBe(true);
 });
 
 test('every pin is of a scenario that ships, and says why it last changed', () => {

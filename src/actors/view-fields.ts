@@ -5,5 +5,5 @@
 import type { ValueMap } from '../kernel/codec.ts';
 
 export const numberIn = (data: ValueMap, field: string): number =>
-  Number.isSafeInteger(data[field]) ? (data[field] as number) : 0;
+  Number.isSafeInteger(data[field]) ? Number(data[field]) : 0;
 export const textIn = (data: ValueMap, field: string): string => (typeof data[field] === 'string' ? data[field] : '');

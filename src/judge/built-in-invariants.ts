@@ -5,17 +5,21 @@
  * `world-killed`. They concern only disks and the incarnations of nodes; a protocol states its own invariants. A
  * violation means that the world or a role's host has a bug, not the network under test.
  */
-import type { ValueMap } from '../kernel/codec.ts';
 import { compareText } from '../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   violated,
   type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../kernel/properties.ts';
+import type { WorldData } from '../kernel/world-kinds.ts';
+
+const { property } = observing<WorldData>();
 
 /** What a node's disk has acknowledged, by record key. */
 type Promised = {
@@ -28,25 +32,8 @@ type Promised = {
 
 type DiskState = { nodes: { [node: string]: { [key: string]: Promised } } };
 
-/** Data of `world-save-acknowledged`; revisions grow with every save of a node. */
-type Acknowledged = { key: string; revision: number; removed?: boolean };
-
-/**
- * Data of `world-restored`. `revisions` are the records that came back whole; `removed` the keys that are
- * absent because the disk kept their removal, with its revision; `damaged` the keys that came back damaged;
- * `lost` the keys that an injected disk fault damaged or took away.
- */
-type Restored = {
-  revisions: { [key: string]: number };
-  removed?: { [key: string]: number };
-  damaged: readonly string[];
-  lost: readonly string[];
-  /** Present if the fault `restore` has replaced the whole disk. */
-  backup?: ValueMap;
-};
-
 /** Acknowledged records come back after a restart unless a declared disk fault hit them. */
-export const acknowledgedRecordsComeBack: Property<DiskState> = {
+export const acknowledgedRecordsComeBack: Property<DiskState> = property({
   name: 'acknowledged records come back unless a declared disk fault hit them',
   kind: 'always',
   watches: ['world-save-acknowledged', 'world-restored'],
@@ -54,14 +41,18 @@ export const acknowledgedRecordsComeBack: Property<DiskState> = {
   observe(state, observation) {
     const promises = (state.nodes[observation.node] ??= {});
     if (observation.kind === 'world-restored') return checkRestored(state, promises, observation);
-    const { key, revision, removed } = observation.data as ValueMap & Acknowledged;
+    const { key, revision, removed } = observation.data;
     promises[key] = { revision, removed: removed === true, sequence: observation.sequence, at: observation.at };
     return irrelevant;
   },
-};
+});
 
-function checkRestored(state: DiskState, promises: { [key: string]: Promised }, observation: Observation): Outcome {
-  const restored = observation.data as ValueMap & Restored;
+function checkRestored(
+  state: DiskState,
+  promises: { [key: string]: Promised },
+  observation: ObservationOf<WorldData, 'world-restored'>,
+): Outcome {
+  const restored = observation.data;
   const keys = Object.keys(promises).sort(compareText);
   let outcome: Outcome = keys.length === 0 ? irrelevant : satisfied;
   for (const key of keys) {
@@ -89,7 +80,7 @@ function promiseWords(key: string, promise: Promised): string {
  * What is wrong with an acknowledged key, in words. A later revision than the acknowledged one is correct: a
  * crash may keep saves that were never acknowledged.
  */
-function brokenPromise(key: string, promise: Promised, restored: Restored): string | undefined {
+function brokenPromise(key: string, promise: Promised, restored: WorldData['world-restored']): string | undefined {
   if (restored.damaged.includes(key)) return `"${key}" came back damaged, and no disk fault was declared`;
   const revision = restored.revisions[key] ?? restored.removed?.[key];
   if (revision === undefined) return promise.removed ? undefined : `"${key}" did not come back`;
@@ -98,7 +89,7 @@ function brokenPromise(key: string, promise: Promised, restored: Restored): stri
 }
 
 /** The restored records were read from the disk, so the disk must keep them from now on. */
-function promisesAfter(observation: Observation, restored: Restored): { [key: string]: Promised } {
+function promisesAfter(observation: Observation, restored: WorldData['world-restored']): { [key: string]: Promised } {
   const { sequence, at } = observation;
   const promises: { [key: string]: Promised } = {};
   for (const key of Object.keys(restored.removed ?? {})) {
@@ -113,7 +104,7 @@ function promisesAfter(observation: Observation, restored: Restored): { [key: st
 type LifeState = { killed: { [node: string]: { incarnation: number; sequence: number; at: number } } };
 
 /** Between its end and its next start a node's disk acknowledges nothing, and no incarnation ends twice. */
-export const deadNodesAcknowledgeNothing: Property<LifeState> = {
+export const deadNodesAcknowledgeNothing: Property<LifeState> = property({
   name: 'dead nodes acknowledge nothing',
   kind: 'always',
   watches: ['world-killed', 'world-restored', 'world-save-acknowledged'],
@@ -126,7 +117,7 @@ export const deadNodesAcknowledgeNothing: Property<LifeState> = {
       return irrelevant;
     }
     if (observation.kind === 'world-killed') {
-      const { incarnation } = observation.data as ValueMap & { incarnation: number };
+      const { incarnation } = observation.data;
       state.killed[node] = { incarnation, sequence, at };
     }
     if (end === undefined) return observation.kind === 'world-killed' ? satisfied : irrelevant;
@@ -134,7 +125,7 @@ export const deadNodesAcknowledgeNothing: Property<LifeState> = {
     const later = observation.kind === 'world-killed' ? 'was killed again' : 'acknowledged a save';
     return violated(`${node} ${later} without having been started`, earlier, factOf(observation, `the node ${later}`));
   },
-};
+});
 
 /** The invariants of the worlds, for every run. */
 export const builtInInvariants: readonly Property[] = [acknowledgedRecordsComeBack, deadNodesAcknowledgeNothing];

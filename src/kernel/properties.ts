@@ -9,9 +9,10 @@ import type { Value, ValueMap } from './codec.ts';
 import type { NodeId } from './ids.ts';
 import type { Micros } from './time.ts';
 import { callUser, isPromise, UserMistake, valueWords } from './user-calls.ts';
+import type { WorldData } from './world-kinds.ts';
 
 /** One fact that a node or the world observed. */
-export interface Observation {
+export interface Observation<Kind extends string = string, Data = ValueMap> {
   readonly sequence: number;
   readonly at: Micros;
   /** The node that observed it; empty for the world itself. */
@@ -19,8 +20,8 @@ export interface Observation {
   readonly role: string;
   /** Whether the node plays its role unaltered; observations of an adversary do not count. */
   readonly honest: boolean;
-  readonly kind: string;
-  readonly data: ValueMap;
+  readonly kind: Kind;
+  readonly data: Data;
 }
 
 /** A fact named in a verdict: node, time and observation, in words. */
@@ -69,6 +70,67 @@ export interface Property<State extends Value = Value> {
   start(): State;
   /** Folds one observation; `state` is the property's own and may be changed in place. */
   observe(state: State, observation: Observation): Outcome;
+}
+
+/** The kinds that `Data` declares, and those of the world. `Data` maps each kind to the type of its data. */
+export type KindOf<Data> = keyof (Data & WorldData) & string;
+
+/** An observation of one of these kinds. Comparing its `kind` narrows its `data`. */
+export type ObservationOf<Data, Kind extends KindOf<Data> = KindOf<Data>> = {
+  [One in Kind]: Observation<One, (Data & WorldData)[One]>;
+}[Kind];
+
+type TypedProperty<State extends Value, Data, Kind extends KindOf<Data>> = Omit<
+  Property,
+  'watches' | 'start' | 'observe'
+> & {
+  readonly start: () => NoInfer<State>;
+  readonly watches: readonly Kind[];
+  readonly observe: (state: State, observation: ObservationOf<Data, NoInfer<Kind>>) => Outcome;
+};
+
+/** The result of `observing`. */
+export interface Observing<Data> {
+  /** Gives `observe` the types of the kinds under `watches`. The state's type comes from where the result goes. */
+  property<State extends Value, Kind extends KindOf<Data>>(
+    definition: TypedProperty<State, Data, Kind>,
+  ): Property<State>;
+  /** Narrows an observation to one kind, for measures and views, which get all kinds. */
+  isKind<Seen extends Pick<Observation, 'kind' | 'data'>, Kind extends KindOf<Data>>(
+    observation: Seen,
+    kind: Kind,
+  ): observation is Seen & Pick<Observation<Kind, (Data & WorldData)[Kind]>, 'kind' | 'data'>;
+}
+
+/**
+ * Reads observations with the types that `Data` declares for their kinds. It checks nothing at run time, so give the
+ * same `Data` to the `Step` that makes them.
+ *
+ * @example
+ * const { property } = observing<{ 'seats-counted': { free: number } }>();
+ * const neverOverbooked: Property<null> = property({
+ *   name: 'no seat is sold twice',
+ *   kind: 'always',
+ *   watches: ['seats-counted'],
+ *   start: () => null,
+ *   observe: (_, { data }) => (data.free >= 0 ? satisfied : violated(`${-data.free} seats are missing`)),
+ * });
+ */
+export function observing<Data>(): Observing<Data>;
+export function observing(): Record<keyof Observing<unknown>, unknown> {
+  return {
+    property: (definition: Property) => definition,
+    isKind: (observation: Observation, kind: string) => observation.kind === kind,
+  };
+}
+
+/** Finds the handler for an observation in a table whose entries each take the data of their own kind. */
+export function handlerOf<Rest extends unknown[], Result>(
+  handlers: { readonly [kind: string]: (data: never, ...rest: Rest) => Result },
+  kind: string,
+): ((data: ValueMap, ...rest: Rest) => Result) | undefined;
+export function handlerOf(handlers: { readonly [kind: string]: unknown }, kind: string): unknown {
+  return handlers[kind];
 }
 
 /** An observation as a stored run has it. */

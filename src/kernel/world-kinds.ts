@@ -1,4 +1,54 @@
-/** The observation kinds that a world makes itself; properties watch them like those of nodes. */
+/** What a world observes itself. Properties watch these kinds like those of nodes. */
+import type { NodeId } from './ids.ts';
+import type { Micros } from './time.ts';
+
+type Revisions = { readonly [key: string]: number };
+
+/** The data of each kind, as far as every world that observes it gives them. */
+export type WorldData = {
+  'world-adversary-started': { as: string };
+  'world-battery-emptied': {};
+  'world-device-read': { batteryPercent: number | null; celsius: number | null; isThrottled: boolean };
+  'world-device-used': {
+    joules: number;
+    batteryJoules: number;
+    meteredBytes: number;
+    throttledSeconds: number;
+    busySeconds: number;
+  };
+  'world-fault-hit': { fault: string; what: string };
+  'world-floods-ended': { clients: number; share: number };
+  'world-frame-fate': { fate: string; frame: string };
+  'world-frame-routed': { from: NodeId; kind: string; sentAt: Micros; isDirect: boolean };
+  'world-intruder-failed': { step: number; reason: string };
+  'world-intruder-finished': {};
+  'world-intruder-learned': { node: NodeId; secret: string };
+  'world-key-leaked': { node: NodeId };
+  'world-killed': { incarnation: number; how: string };
+  'world-left': { incarnation: number; how: string };
+  'world-proxy-failed': { reason: string };
+  'world-radio-linked': { peer: NodeId };
+  'world-radio-unlinked': { peer: NodeId; reason: string };
+  'world-rejected': { reason: string };
+  'world-restored': {
+    incarnation: number;
+    /** The records that came back whole. */
+    revisions: Revisions;
+    /** The keys that are absent because the disk kept their removal. */
+    removed?: Revisions;
+    /** The keys that came back damaged. */
+    damaged: readonly string[];
+    /** The keys that an injected disk fault damaged or took away. */
+    lost: readonly string[];
+    /** Present if the fault `restore` has replaced the whole disk. */
+    backup?: { readonly recoversWithinUs: Micros | null };
+  };
+  'world-run-ended': { complete: boolean };
+  /** Revisions grow with every save of a node. */
+  'world-save-acknowledged': { key: string; revision: number; removed?: boolean };
+  'world-thief-tried': { period: string; read: boolean };
+};
+
 export const worldKinds: Readonly<Record<string, string>> = {
   'world-adversary-started': 'an adversary started an incarnation: `as` says which',
   'world-battery-emptied': 'the battery of a device is empty, and its node stops',
@@ -24,7 +74,7 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-run-ended': 'the run is over: `complete` says whether it was cut short',
   'world-save-acknowledged': 'a record is on a disk',
   'world-thief-tried': 'a thief tried the secrets of this node on a message: its `period`, and whether it was `read`',
-};
+} satisfies Record<keyof WorldData, string>;
 
 /** Kinds that a world observes of itself; no role may record them. */
 export function isWorldKind(kind: string): boolean {

@@ -4,6 +4,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   violated,
   type Fact,
@@ -11,6 +12,9 @@ import {
   type Property,
 } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { WorldData } from '../kernel/world-kinds.ts';
+
+const { isKind } = observing<WorldData>();
 
 export interface SequenceWords {
   /** What the protocol calls a record and a node. */
@@ -34,7 +38,7 @@ type Behind = { readonly owed: number; readonly deadline: Micros | null; readonl
 type Restores = { newest: number; behind: { [node: NodeId]: Behind } };
 
 function noteRestore(state: Restores, observation: Observation): void {
-  const backup = observation.data['backup'] as { readonly recoversWithinUs: Micros | null } | undefined;
+  const backup = isKind(observation, 'world-restored') ? observation.data.backup : undefined;
   if (backup === undefined) return;
   const deadline = backup.recoversWithinUs === null ? null : observation.at + backup.recoversWithinUs;
   state.behind[observation.node] = {
@@ -63,11 +67,11 @@ function nothingLost(
     observe(state, observation) {
       const { kind, node, data } = observation;
       if (kind === 'world-restored') noteRestore(state, observation);
-      const left = kind === 'world-run-ended' && data['complete'] === true ? firstBehind(state) : undefined;
+      const left = kind === 'world-run-ended' && data.complete === true ? firstBehind(state) : undefined;
       if (left !== undefined)
         return violated(`${left.fact.node} did not get ${words.record} ${left.owed} back`, left.fact);
       if (kind !== words.acknowledged) return irrelevant;
-      const [position, identity] = [data[words.position] as number, data[words.identity]!];
+      const [position, identity] = [Number(data[words.position]), data[words.identity]!];
       const place = `${words.record} ${position}`;
       const fact = factOf(observation, `decided ${place} with the ${words.identity} ${String(identity)}`);
       const first = (state.decided[place] ??= { identity, fact });
@@ -107,7 +111,7 @@ function recoversInTime(words: SequenceWords): Property<Restores> {
       const own = state.behind[node];
       if (own !== undefined && (kind === from || kind === until)) own.abstains = kind === from && when(data);
       if (kind !== words.acknowledged) return irrelevant;
-      const position = data[words.position] as number;
+      const position = Number(data[words.position]);
       state.newest = Math.max(state.newest, position);
       if (own === undefined || own.abstains || position <= own.owed) return irrelevant;
       delete state.behind[node];

@@ -12,12 +12,16 @@ import type { NodeId } from '../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   violated,
-  type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../kernel/properties.ts';
+import type { DataByKind } from './define.ts';
+
+const { property } = observing<SecurityData>();
 
 /** A value of 32 bytes that the intruder can choose. */
 export type Atom = 'publicKey' | 'verifyingKey' | 'nonce';
@@ -70,54 +74,45 @@ export const securityRecords: Readonly<Record<string, string>> = {
 };
 
 const optional = Schema.optionalKey;
-const conversation = { peer: Schema.String, binding: Schema.String };
 
-/** The same for the `observations` of a protocol in the short form. The types below explain the fields. */
+/** The same for the `observations` of a protocol in the short form. Keys and bindings are in hexadecimal. */
 export const securityObservations = {
   'key-owned': { key: Schema.String },
-  'agreement-offered': conversation,
+  'agreement-offered': {
+    /** Empty while the node does not know whom it talks to. */
+    peer: Schema.String,
+    /** Identifies the conversation up to this message, such as Noise's handshake hash. */
+    binding: Schema.String,
+  },
   'agreement-claimed': {
-    ...conversation,
+    /** For an initiator, the key that it dialled. */
+    peer: Schema.String,
+    binding: Schema.String,
     side: Schema.Literals(['initiator', 'responder']),
+    /** The key that the other end presented, where that may differ from `peer`. */
     presented: optional(Schema.String),
+    /** 0: no promise. 1: holds unless a static key of either end has leaked. 2, the default: unless the peer's has. */
     source: optional(Schema.Int),
+    /** Whether the node may accept the same binding twice. By default it must not. */
     replayable: optional(Schema.Boolean),
   },
-  'secret-claimed': { secret: Schema.String, peer: Schema.String, destination: optional(Schema.Int) },
+  'secret-claimed': {
+    /** The name that an act of this node gave to `markSecret`. */
+    secret: Schema.String,
+    /** For an initiator, the key that it dialled. */
+    peer: Schema.String,
+    /**
+     * 0, 1: no promise. 2, 3: holds unless the peer's static key ever leaks. 4: that key may leak afterwards, unless
+     * the node's own leaked before. 5, the default: it may leak afterwards.
+     */
+    destination: optional(Schema.Int),
+  },
 };
 
-/** Keys and bindings are in hexadecimal. */
-export type Offer = {
-  /** Empty while the node does not know whom it talks to. */
-  readonly peer: string;
-  /** Identifies the conversation up to this message, such as Noise's handshake hash. */
-  readonly binding: string;
-};
-
-export type AgreementClaim = {
-  readonly side: 'initiator' | 'responder';
-  /** For an initiator, the key that it dialled. */
-  readonly peer: string;
-  /** The key that the other end presented, where that may differ from `peer`. */
-  readonly presented?: string;
-  readonly binding: string;
-  /** 0: no promise. 1: holds unless a static key of either end has leaked. 2, the default: unless the peer's has. */
-  readonly source?: number;
-  /** Whether the node may accept the same binding twice. By default it must not. */
-  readonly replayable?: boolean;
-};
-
-export type SecretClaim = {
-  /** The name that an act of this node gave to `markSecret`. */
-  readonly secret: string;
-  /** For an initiator, the key that it dialled. */
-  readonly peer: string;
-  /**
-   * 0, 1: no promise. 2, 3: holds unless the peer's static key ever leaks. 4: that key may leak afterwards, unless the
-   * node's own leaked before. 5, the default: it may leak afterwards.
-   */
-  readonly destination?: number;
-};
+type SecurityData = DataByKind<typeof securityObservations>;
+export type Offer = SecurityData['agreement-offered'];
+export type AgreementClaim = SecurityData['agreement-claimed'];
+export type SecretClaim = SecurityData['secret-claimed'];
 
 /** Observed when the node has loaded or made its identity. */
 export const ownKey = (key: string): RecordCommand => ({ type: 'record', kind: 'key-owned', data: { key } });
@@ -136,21 +131,28 @@ export const claimSecret = (data: SecretClaim): RecordCommand => ({ type: 'recor
 type Names = Record<string, true>;
 type Keys = { owners: Record<string, NodeId>; leaked: Names };
 
-const keyKinds = ['key-owned', 'world-key-leaked'];
+const keyKinds = ['key-owned', 'world-key-leaked'] as const;
 
 /** Whether the observation was about keys. */
-function noteKeys({ owners, leaked }: Keys, { kind, node, honest, data }: Observation): boolean {
-  if (kind === 'key-owned' && honest) owners[data['key'] as string] = node;
-  if (kind === 'world-key-leaked') leaked[data['node'] as string] = true;
-  return keyKinds.includes(kind);
+function noteKeys(
+  { owners, leaked }: Keys,
+  observation: ObservationOf<SecurityData>,
+): observation is ObservationOf<SecurityData, (typeof keyKinds)[number]> {
+  const { kind, node, honest, data } = observation;
+  if (kind === 'key-owned' && honest) owners[data.key] = node;
+  if (kind === 'world-key-leaked') leaked[data.node] = true;
+  return kind === 'key-owned' || kind === 'world-key-leaked';
 }
 
 /** `offers` holds, by node and binding, the keys to which it was offered. */
 type Agreements = Keys & { offers: Record<string, Names>; accepted: Names };
 
-function judgeClaim({ owners, leaked, offers, accepted }: Agreements, observation: Observation): Outcome {
+function judgeClaim(
+  { owners, leaked, offers, accepted }: Agreements,
+  observation: ObservationOf<SecurityData, 'agreement-claimed'>,
+): Outcome {
   const { node } = observation;
-  const { side, peer, binding, source = 2, replayable = false } = observation.data as AgreementClaim;
+  const { side, peer, binding, source = 2, replayable = false } = observation.data;
   const owner = owners[peer];
   if (owner === undefined || source === 0 || owner in leaked || (source === 1 && node in leaked)) return irrelevant;
   const fact = factOf(observation, `accepts a message as ${owner}'s`);
@@ -168,21 +170,20 @@ function judgeClaim({ owners, leaked, offers, accepted }: Agreements, observatio
 }
 
 function agreementOf(name: string, sides: readonly string[]): Property<Agreements> {
-  return {
+  return property({
     name,
     kind: 'always',
     watches: [...keyKinds, 'agreement-offered', 'agreement-claimed'],
     start: () => ({ owners: {}, leaked: {}, offers: {}, accepted: {} }),
     observe(state, observation) {
-      const { kind, node, honest, data } = observation;
-      if (noteKeys(state, observation) || !honest) return irrelevant;
-      if (kind === 'agreement-claimed')
-        return sides.includes(data['side'] as string) ? judgeClaim(state, observation) : irrelevant;
-      const { peer, binding } = data as Offer;
+      if (noteKeys(state, observation) || !observation.honest) return irrelevant;
+      const { kind, node, data } = observation;
+      if (kind === 'agreement-claimed') return sides.includes(data.side) ? judgeClaim(state, observation) : irrelevant;
+      const { peer, binding } = data;
       (state.offers[`${node} ${binding}`] ??= {})[peer] = true;
       return irrelevant;
     },
-  };
+  });
 }
 
 /**
@@ -200,7 +201,7 @@ type Secrets = Keys & {
 };
 
 /** The intruder learns no value that a node shares with an honest peer. */
-export const secret: Property = {
+export const secret: Property = property({
   name: 'secret',
   kind: 'always',
   watches: [...keyKinds, 'secret-claimed', 'world-intruder-learned'],
@@ -208,11 +209,12 @@ export const secret: Property = {
   observe(state: Secrets, observation) {
     if (noteKeys(state, observation)) return irrelevant;
     const { owners, leaked, claims, learned } = state;
-    const { secret: name, peer, destination = 5 } = observation.data as SecretClaim;
+    const name = observation.data.secret;
     const isClaim = observation.kind === 'secret-claimed';
-    const node = isClaim ? observation.node : (observation.data['node'] as string);
+    const node = isClaim ? observation.node : observation.data.node;
     const id = `${node} ${name}`;
     if (isClaim) {
+      const { peer, destination = 5 } = observation.data;
       if (!observation.honest || destination < 2) return irrelevant;
       claims[id] = {
         peer,
@@ -231,7 +233,7 @@ export const secret: Property = {
       factOf(observation, `"${name}" is lost`),
     );
   },
-};
+});
 
 /** Both by responder: the initiator that dialled it and met a stranger, and whether it met a stranger itself. */
 type Ends = Keys & { diverted: Record<NodeId, NodeId>; reached: Names };
@@ -240,7 +242,7 @@ type Ends = Keys & { diverted: Record<NodeId, NodeId>; reached: Names };
  * Violated when an initiator and the node that it dialled have both finished, each with a stranger's key or a leaked
  * one.
  */
-export const noManInTheMiddle: Property = {
+export const noManInTheMiddle: Property = property({
   name: 'no man in the middle',
   kind: 'always',
   watches: [...keyKinds, 'agreement-claimed'],
@@ -248,7 +250,7 @@ export const noManInTheMiddle: Property = {
   observe(state: Ends, observation) {
     if (noteKeys(state, observation) || !observation.honest) return irrelevant;
     const { owners, leaked, diverted, reached } = state;
-    const { side, peer, presented = peer } = observation.data as AgreementClaim;
+    const { side, peer, presented = peer } = observation.data;
     const responder = side === 'initiator' ? owners[peer] : observation.node;
     if (responder === undefined || responder in leaked) return irrelevant;
     if (presented in owners && leaked[owners[presented]!] !== true) return satisfied;
@@ -258,24 +260,24 @@ export const noManInTheMiddle: Property = {
     const because = `${diverted[responder]} dialled ${responder}, and both have finished with the intruder between them`;
     return violated(because, factOf(observation, 'finishes with a key of the intruder'));
   },
-};
+});
 
 /** Guards the others against a protocol that is safe because it never finishes. */
-export const honestPeersAgree: Property = {
+export const honestPeersAgree: Property = property({
   name: 'two honest peers accept each other',
   kind: 'sometimes',
   watches: ['key-owned', 'agreement-claimed'],
   start: () => ({ owners: {}, leaked: {}, accepts: {} }),
   observe(state: Keys & { accepts: Names }, observation) {
     if (noteKeys(state, observation) || !observation.honest) return irrelevant;
-    const { side, peer, presented = peer } = observation.data as AgreementClaim;
+    const { side, peer, presented = peer } = observation.data;
     const owner = state.owners[presented];
     if (owner === undefined) return irrelevant;
     const pair = side === 'initiator' ? `${observation.node} ${owner}` : `${owner} ${observation.node}`;
     state.accepts[`${side} ${pair}`] = true;
     return { applies: true, holds: `initiator ${pair}` in state.accepts && `responder ${pair}` in state.accepts };
   },
-};
+});
 
 /** In a scenario: the fault `intrude` did not get stuck waiting for a frame. */
 export const intruderFinishes: Property = {

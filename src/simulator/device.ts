@@ -9,18 +9,13 @@ import type { DeviceFault, DeviceModel } from '../faults/device-model.ts';
 import { exp } from '../kernel/arithmetic.ts';
 import { allowanceLeft, type DeviceReading } from '../kernel/device.ts';
 import { microsPerSecond, type Micros } from '../kernel/time.ts';
+import type { WorldData } from '../kernel/world-kinds.ts';
 
 /** Speed falls linearly over so many degrees above the throttling temperature, to the least share of the full speed. */
 const throttling = { overCelsius: 5, leastSpeed: 0.25 } as const;
 
 /** What a device has used since the run began. `busySeconds` sums the durations of its tasks. */
-export type DeviceUse = {
-  joules: number;
-  batteryJoules: number;
-  meteredBytes: number;
-  throttledSeconds: number;
-  busySeconds: number;
-};
+export type DeviceUse = WorldData['world-device-used'];
 
 export type DeviceState = {
   /** The time up to which energy and work are accounted for. */

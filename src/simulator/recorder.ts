@@ -18,7 +18,10 @@ import { withoutNotes } from '../kernel/notes.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { WorldData } from '../kernel/world-kinds.ts';
 import type { SignedFrame } from '../protocols/signed-frames.ts';
+
+type DataOf<Kind> = Kind extends keyof WorldData ? WorldData[Kind] : ValueMap;
 
 /** Kinds of trace records, as the trace format numbers them. */
 export interface TraceKinds {
@@ -322,12 +325,12 @@ export class Recorder {
     this.#observeIfWatched(node, 'world-fault-hit', { fault, what });
   }
 
-  #observeIfWatched(node: NodeId, kind: string, data: ValueMap): void {
+  #observeIfWatched<Kind extends keyof WorldData>(node: NodeId, kind: Kind, data: DataOf<Kind>): void {
     if (this.#watcher.watches(kind)) this.observe(node, kind, data, true);
   }
 
   /** An observation by a node or, for kinds that begin with `world-`, by the world about a node. */
-  observe(node: NodeId, kind: string, data: ValueMap, honest: boolean): void {
+  observe<Kind extends string>(node: NodeId, kind: Kind, data: DataOf<Kind>, honest: boolean): void {
     this.observeBy(this.nodeOf(node), kind, data, honest, undefined);
   }
 

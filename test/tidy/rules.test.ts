@@ -120,6 +120,8 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/run/a.ts', `const short = \`\${text.slice(0, 9)}…\`;`, /may split a character/u],
   ['src/run/a.ts', '// @ts-ignore\nf();', /a rule is silenced/u],
   ['test/a.test.ts', '/* oxlint-disable */', /a rule is silenced/u],
+  ['src/protocols/a.ts', 'const { term } = seen?.data as unknown as Vote;', /a cast of `data`/u],
+  ['src/protocols/a.ts', "const term = data['term'] as number;", /a cast of `data`/u],
   ['src/run/a.ts', 'export default 1;', /export default/u],
   ['src/run/a.ts', "export * from './b.ts';", /a barrel/u],
   ['src/run/a.ts', "import { b } from './b/index.ts';", /an index file/u],
@@ -142,6 +144,7 @@ const innocent: readonly (readonly [path: string, text: string])[] = [
   ],
   ['test/a.test.ts', `describe('x', () => {${'\n'.repeat(linesPerFunctionMax)}});`],
   ['docs/a.md', 'See https://example.org/home/me and src/work/x, or ./tmp/x.'],
+  ['src/protocols/a.ts', '// All data as one file.\nconst x = metadata as Tags;'],
   ['src/run/commonality.ts', ''],
 ];
 

@@ -14,7 +14,7 @@ export function checkText(source: SourceFile): Finding[] {
   return [...checkFileName(source), ...checkSizes(source), ...checkLeftovers(source)];
 }
 
-/** Findings on functions, default exports and comments that silence a tool. */
+/** Findings on functions, casts, default exports and comments that silence a tool. */
 export function checkCode({ path, functions, constructs, comments, errors, imports }: ParsedSource): Finding[] {
   const parsable = 'write what can be parsed';
   const findings: Finding[] = errors.map((what) => ({ file: path, line: 1, what, instead: parsable }));
@@ -30,7 +30,26 @@ export function checkCode({ path, functions, constructs, comments, errors, impor
     const instead = 'mend what it found, or change the rule for all';
     findings.push({ file: path, line, what: 'a rule is silenced', instead });
   }
+  findings.push(...checkCasts({ path, constructs }));
   return path.startsWith('src/') ? [...findings, ...checkExports({ path, constructs, imports })] : findings;
+}
+
+/** The files that may cast `data` once, and why. */
+const filesWithOneCast: Readonly<Record<string, string>> = {
+  'src/actors/chain/adversaries/lying.ts': 'the published signature of observedIn',
+  'src/protocols/chain/simplex/judging.ts': 'the published signature of ballotOf',
+  'src/actors/peers/work/continuations.ts': 'the data of a continuation are no observation',
+  'src/judge/trace-format.ts': "the data of a trace's header are no observation",
+};
+
+/** A cast repeats the shape of an observation where the compiler cannot compare it with its declaration. */
+function checkCasts({ path, constructs }: Pick<ParsedSource, 'path' | 'constructs'>): Finding[] {
+  if (!path.startsWith('src/')) return [];
+  const instead = "declare the kind in its protocol's observations.ts, and use `observing` of kernel/properties.ts";
+  return constructs
+    .filter(({ name }) => name === 'data as')
+    .slice(path in filesWithOneCast ? 1 : 0)
+    .map(({ line }) => ({ file: path, line, what: 'a cast of `data`', instead }));
 }
 
 /** One name, one file: no default exports, and no files that only pass on what others export. */

@@ -48,7 +48,9 @@ export interface ParsedSource extends SourceFile {
   readonly members: readonly NamedFact[];
   /** Keys of object literals. */
   readonly keys: readonly NamedFact[];
-  /** `**`, `async`, `await`, `export default` and `export *`. */
+  /**
+   * `**`, `async`, `await`, `export default`, `export *`, and `data as` for a cast of `data` or of one of its fields.
+   */
   readonly constructs: readonly NamedFact[];
   readonly functions: readonly FunctionFact[];
   readonly calls: readonly CallFact[];
@@ -193,6 +195,16 @@ function collectConstruct(node: SyntaxNode, facts: Facts, lineOf: LineOf): void 
   if (node.type === 'AwaitExpression' || (node.type === 'ForOfStatement' && node['await'] === true)) add('await');
   if (node.type === 'ExportDefaultDeclaration') add('export default');
   if (node.type === 'ExportAllDeclaration') add('export *');
+  if (node.type === 'TSAsExpression' && readsData(node['expression'])) add('data as');
+}
+
+/** Whether an expression is `data`, `seen.data`, or a field of either whose name is written out. */
+function readsData(node: unknown): boolean {
+  if (!isNode(node)) return false;
+  if (node.type === 'ChainExpression' || node.type === 'TSNonNullExpression') return readsData(node['expression']);
+  if (node.type !== 'MemberExpression') return node.type === 'Identifier' && node['name'] === 'data';
+  const field = node['computed'] === true ? literalText(node['property']) : nameOf(node['property']);
+  return field === 'data' || (field !== undefined && readsData(node['object']));
 }
 
 function collectName(node: SyntaxNode, facts: Facts, lineOf: LineOf): void {

@@ -1,20 +1,24 @@
 /** What the report of an asynchronous training shows: each worker's updates, and what was discarded. */
+import { observing } from '../../kernel/properties.ts';
 import { tableOf } from '../../kernel/table.ts';
-import type { BufferApplied } from '../../protocols/asynchronous/invariants.ts';
+import type { AsynchronousData } from '../../protocols/asynchronous/observations.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
+
+const { isKind } = observing<AsynchronousData>();
 
 function read(): ReportReader {
   const workers = new Map<string, { applied: number; lag: number }>();
   const troubles = new Map<string, { what: string; times: number; first: string }>();
   return {
-    observation({ kind, data }) {
+    observation(observation) {
+      const { kind, data } = observation;
       if (kind === 'result-discarded' || kind === 'parameter-server-waiting') {
-        const what = String(data['reason'] ?? 'waiting');
-        const { times, first } = troubles.get(what) ?? { times: 0, first: String(data['words']) };
+        const what = String(data.reason ?? 'waiting');
+        const { times, first } = troubles.get(what) ?? { times: 0, first: String(data.words) };
         troubles.set(what, { what, times: times + 1, first });
       }
-      if (kind !== 'buffer-applied') return;
-      const { round, updates } = data as BufferApplied;
+      if (!isKind(observation, 'buffer-applied')) return;
+      const { round, updates } = observation.data;
       for (const { worker, version } of updates) {
         const { applied, lag } = workers.get(worker) ?? { applied: 0, lag: 0 };
         workers.set(worker, { applied: applied + 1, lag: lag + round - 1 - version });

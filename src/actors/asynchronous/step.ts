@@ -1,8 +1,14 @@
 /** The events and the step of server and worker. */
+import type { ValueMap } from '../../kernel/codec.ts';
 import type { Step } from '../../kernel/step.ts';
 import type { AsynchronousMessage } from '../../protocols/asynchronous/messages.ts';
+import type { AsynchronousData } from '../../protocols/asynchronous/observations.ts';
 import type { RoleEvent } from '../define.ts';
 
 export type AsynchronousEvent = RoleEvent<AsynchronousMessage>;
 export type EventOf<Type extends AsynchronousEvent['type']> = Extract<AsynchronousEvent, { type: Type }>;
-export type AsynchronousStep<State extends object> = Step<State, AsynchronousMessage>;
+export type AsynchronousStep<State extends object> = Step<
+  State,
+  AsynchronousMessage,
+  AsynchronousData & Record<string, ValueMap>
+>;

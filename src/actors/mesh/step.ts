@@ -1,4 +1,5 @@
 /** The state of a phone, and one step of it. */
+import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Step } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -7,6 +8,7 @@ import type { Read } from '../../protocols/mesh/acts.ts';
 import { takeTokens, type Buckets } from '../../protocols/mesh/bounds.ts';
 import { filterKey } from '../../protocols/mesh/filter.ts';
 import { framesOf, type Assembly } from '../../protocols/mesh/fragments.ts';
+import type { MeshData } from '../../protocols/mesh/observations.ts';
 import type { MeshOptions } from '../../protocols/mesh/options.ts';
 import type { Packet, PeerId } from '../../protocols/mesh/packet.ts';
 import type { MeshFrame } from '../../protocols/mesh/protocol.ts';
@@ -74,7 +76,7 @@ export interface Phone {
   plan: readonly Planned[];
 }
 
-export type PhoneStep = Step<Phone, MeshFrame>;
+export type PhoneStep = Step<Phone, MeshFrame, MeshData & Record<string, ValueMap>>;
 
 /** Keys compare faster than ids, and duplicates are mostly of recent packets. */
 export function findStored(entries: readonly Stored[], id: string): Stored | undefined {

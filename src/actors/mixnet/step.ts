@@ -9,8 +9,9 @@
  */
 import type { Step } from '../../kernel/step.ts';
 import type { MixnetMessage } from '../../protocols/mixnet/messages.ts';
+import type { MixnetData } from '../../protocols/mixnet/observations.ts';
 import type { RoleEvent } from '../define.ts';
 
 export type MixnetEvent = RoleEvent<MixnetMessage>;
 export type EventOf<Type extends MixnetEvent['type']> = Extract<MixnetEvent, { type: Type }>;
-export type MixnetStep<State extends object> = Step<State, MixnetMessage>;
+export type MixnetStep<State extends object> = Step<State, MixnetMessage, MixnetData>;

@@ -1,7 +1,11 @@
 /** What the report of a run shows of sessions. */
 import { inIdOrder } from '../../kernel/ids.ts';
+import { observing } from '../../kernel/properties.ts';
 import { tableOf } from '../../kernel/table.ts';
+import type { SessionData } from '../../protocols/peers/sessions/observations.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
+
+const { isKind } = observing<SessionData>();
 
 const loads = ['connections', 'handshakes', 'requests'] as const;
 const peersShownMax = 100;
@@ -12,18 +16,19 @@ function read(): ReportReader {
   const peers = new Map<string, PeerRow>();
   const ends = new Map<string, { stage: string; reason: string; count: number }>();
   return {
-    observation({ node, kind, data }) {
+    observation(seen) {
+      const { node, kind, data } = seen;
       // Only the role `peer` says `outsider`; a user's role may use the same kinds.
       if (kind === 'peer-started' && 'outsider' in data && !peers.has(node)) {
         peers.set(node, { opened: 0, connections: 0, handshakes: 0, requests: 0, bans: 0 });
       }
       const row = peers.get(node);
       if (row === undefined) return;
-      if (kind === 'peer-load') for (const load of loads) row[load] = Math.max(row[load], data[load] as number);
+      if (isKind(seen, 'peer-load')) for (const load of loads) row[load] = Math.max(row[load], seen.data[load]);
       if (kind === 'session-opened') row.opened += 1;
       if (kind === 'ban-imposed') row.bans += 1;
-      if (kind !== 'session-ended') return;
-      const { stage, reason } = data as { stage: string; reason: string };
+      if (!isKind(seen, 'session-ended')) return;
+      const { stage, reason } = seen.data;
       ends.set(`${stage} ${reason}`, { stage, reason, count: (ends.get(`${stage} ${reason}`)?.count ?? 0) + 1 });
     },
     tables() {

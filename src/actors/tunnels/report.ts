@@ -1,9 +1,12 @@
 /** What the report of a run shows of tunnels: which route carried each session when, and what that cost. */
 import { compareText } from '../../kernel/ids.ts';
+import { observing } from '../../kernel/properties.ts';
 import { tableOf } from '../../kernel/table.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
-import type { TunnelObserved } from '../../protocols/tunnels/tunnel/observations.ts';
+import type { TunnelData, TunnelObserved } from '../../protocols/tunnels/tunnel/observations.ts';
 import type { ReportDefinition, ReportReader } from '../system.ts';
+
+const { isKind } = observing<TunnelData>();
 
 const movesShownMax = 200;
 
@@ -18,16 +21,16 @@ function read(): ReportReader {
   const clients = new Map<string, Client & { empty_at_s?: number }>();
   const moves: Move[] = [];
   return {
-    observation({ at, node, kind, data }) {
-      if (kind === 'tunnel-client-started')
-        clients.set(node, { ...clients.get(node), ...(data as TunnelObserved<typeof kind>) });
+    observation(seen) {
+      const { at, node } = seen;
+      if (isKind(seen, 'tunnel-client-started')) clients.set(node, { ...clients.get(node), ...seen.data });
       const client = clients.get(node);
       if (client === undefined) return;
       const at_s = rounded(at / microsPerSecond);
-      if (kind === 'tunnel-account') client.account = data as TunnelObserved<typeof kind>;
-      if (kind === 'tunnel-battery-empty') client.empty_at_s ??= at_s;
-      if (kind !== 'tunnel-moved' || moves.length === movesShownMax) return;
-      const { from, to, why, silentUs } = data as TunnelObserved<typeof kind>;
+      if (isKind(seen, 'tunnel-account')) client.account = seen.data;
+      if (isKind(seen, 'tunnel-battery-empty')) client.empty_at_s ??= at_s;
+      if (!isKind(seen, 'tunnel-moved') || moves.length === movesShownMax) return;
+      const { from, to, why, silentUs } = seen.data;
       moves.push({ at_s, client: node, from: from ?? '', to, why, silent_ms: Math.round(silentUs / 1_000) });
     },
     tables() {

@@ -4,9 +4,10 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { tunnelClient } from '../../actors/tunnels/client.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { observing } from '../../kernel/properties.ts';
 import { policyText } from '../../protocols/tunnels/htx/ticket-text.ts';
 import { ticketPadding } from '../../protocols/tunnels/htx/tickets.ts';
-import type { TunnelObserved } from '../../protocols/tunnels/tunnel/observations.ts';
+import type { TunnelData } from '../../protocols/tunnels/tunnel/observations.ts';
 import type { ClientStatus, RouteStatus } from '../../protocols/tunnels/tunnel/operations.ts';
 import { batteryLevel } from './battery.ts';
 import { CarrierFailure, parseAddress, ticketPlaces, type CarrierName, type TicketPlace } from './carriers/carrier.ts';
@@ -18,6 +19,8 @@ import { readChain, readKey } from './key-files.ts';
 import { describeRoute, startEnd, type Log, type RouteDescription, type RunningEnd } from './live-end.ts';
 import { refuseListening } from './refused.ts';
 import type { Dial } from './transport.ts';
+
+const { isKind } = observing<TunnelData>();
 
 export type ClientView = Omit<ClientStatus, 'routes'> & {
   readonly end: 'client';
@@ -83,25 +86,26 @@ class Dialer {
   };
 
   observed(kind: string, data: ValueMap): void {
-    if (kind === 'tunnel-link-ready') {
-      const { route } = data as TunnelObserved<typeof kind>;
+    const seen = { kind, data };
+    if (isKind(seen, 'tunnel-link-ready')) {
+      const { route } = seen.data;
       this.#stages.set(route, 'ready');
       this.problems.delete(route);
-    } else if (kind === 'tunnel-link-closed') {
-      const { route, reason } = data as TunnelObserved<typeof kind>;
+    } else if (isKind(seen, 'tunnel-link-closed')) {
+      const { route, reason } = seen.data;
       const stage = this.#stages.get(route);
       this.#stages.delete(route);
       if (stage === 'failed' || reason === 'surplus' || reason === 'sessionEnded') return;
       const words =
         reason === 'noAnswer' || stage === undefined ? 'It gave no answer within giveUpAfter' : closeWords[stage];
       this.#note(route, `${stage} ${reason}`, `${words} (${reason}).`);
-    } else if (kind === 'tunnel-moved') {
-      const { from, to, why } = data as TunnelObserved<typeof kind>;
+    } else if (isKind(seen, 'tunnel-moved')) {
+      const { from, to, why } = seen.data;
       this.#log(
         (from ?? to) === to ? `The session uses ${to}.` : `The session has moved from ${from} to ${to} (${why}).`,
       );
-    } else if (kind === 'tunnel-session-ended')
-      this.#log(`The session has ended (${String(data['reason'])}); its connections are reset.`);
+    } else if (isKind(seen, 'tunnel-session-ended'))
+      this.#log(`The session has ended (${seen.data.reason}); its connections are reset.`);
   }
 
   #note(route: string, reason: string, message: string): void {

@@ -80,7 +80,7 @@ export class IntrudedStates {
         `${this.ids[place]} owns several keys, and only one could leak: observe one, and derive the others from it`,
       );
     }
-    const key = this.terms.readHex(owned.data['key'] as string);
+    const key = this.terms.readHex(String(owned.data['key']));
     if (key?.is === 'publicKey' || key?.is === 'verifyingKey') return key;
     throw new CheckRefused(
       `${this.ids[place]} observes "key-owned" without a key: give ownKey an act's public key, in hexadecimal`,

@@ -1,22 +1,16 @@
 /** What holds in every training without rounds, and what its scenarios may ask for. */
-import type { ValueMap } from '../../kernel/codec.ts';
-import { factOf, irrelevant, satisfied, violated, type Property } from '../../kernel/properties.ts';
+import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../kernel/properties.ts';
 import { sometimes } from '../sometimes.ts';
+import type { AsynchronousData } from './observations.ts';
+
+const { property } = observing<AsynchronousData>();
 
 /** The data of `buffer-applied`. Each update names the version that it was trained on. */
-export type BufferApplied = {
-  readonly round: number;
-  readonly updates: readonly { readonly worker: string; readonly assignment: number; readonly version: number }[];
-  readonly staleness: number;
-  readonly stalenessMax: number;
-  readonly takesOneEach: boolean;
-};
-
-const appliedIn = (data: ValueMap): BufferApplied => data as BufferApplied;
+export type BufferApplied = AsynchronousData['buffer-applied'];
 
 type LastCounted = { [worker: string]: { assignment: number; round: number; sequence: number; at: number } };
 
-const countsOnce: Property<LastCounted> = {
+const countsOnce: Property<LastCounted> = property({
   name: 'each update counts at most once',
   kind: 'always',
   watches: ['buffer-applied', 'parameter-server-started'],
@@ -25,10 +19,10 @@ const countsOnce: Property<LastCounted> = {
     const { kind, data, node, sequence, at } = observation;
     if (kind === 'parameter-server-started') {
       // A model that a disk has lost takes its updates with it.
-      for (const [worker, { round }] of Object.entries(last)) if (round > Number(data['version'])) delete last[worker];
+      for (const [worker, { round }] of Object.entries(last)) if (round > data.version) delete last[worker];
       return irrelevant;
     }
-    const { round, updates } = appliedIn(data);
+    const { round, updates } = data;
     for (const { worker, assignment } of [...updates].sort((a, b) => a.assignment - b.assignment)) {
       const earlier = last[worker];
       last[worker] = { assignment, round, sequence, at };
@@ -46,23 +40,23 @@ const countsOnce: Property<LastCounted> = {
     }
     return satisfied;
   },
-};
+});
 
 /** A property of each buffer alone; `faultOf` says what is wrong with one. */
 function ofEveryBuffer(name: string, faultOf: (applied: BufferApplied) => string | undefined): Property<null> {
-  return {
+  return property({
     name,
     kind: 'always',
     watches: ['buffer-applied'],
     start: () => null,
     observe(_, observation) {
-      const applied = appliedIn(observation.data);
+      const applied = observation.data;
       const fault = faultOf(applied);
       return fault === undefined
         ? satisfied
         : violated(fault, factOf(observation, `round ${applied.round} applied its buffer`));
     },
-  };
+  });
 }
 
 const withinStaleness = ofEveryBuffer(
@@ -82,7 +76,7 @@ const oneEach = ofEveryBuffer('a robust rule gets one update of each worker', ({
 
 type Acknowledged = { version: number; buffered: number; sequence: number; at: number };
 
-const keepsAcknowledged: Property<{ last: Acknowledged | null }> = {
+const keepsAcknowledged: Property<{ last: Acknowledged | null }> = property({
   name: 'the parameter server keeps what it has acknowledged',
   kind: 'always',
   watches: ['result-counted', 'parameter-server-started', 'world-restored'],
@@ -90,11 +84,11 @@ const keepsAcknowledged: Property<{ last: Acknowledged | null }> = {
   observe(state, observation) {
     const { kind, data, node, role, sequence, at } = observation;
     if (kind === 'world-restored') {
-      if (role === 'parameter-server' && (data['lost'] as readonly string[]).length > 0) state.last = null;
+      if (role === 'parameter-server' && data.lost.length > 0) state.last = null;
       return irrelevant;
     }
     const { last } = state;
-    const [version, buffered] = [Number(data['version']), Number(data['buffered'])];
+    const { version, buffered } = data;
     state.last = { version, buffered, sequence, at };
     if (last === null || kind === 'result-counted') return irrelevant;
     if (version > last.version || (version === last.version && buffered >= last.buffered)) return satisfied;
@@ -109,13 +103,13 @@ const keepsAcknowledged: Property<{ last: Acknowledged | null }> = {
       factOf(observation, `it came back with version ${version} and ${buffered} in its buffer`),
     );
   },
-};
+});
 
 export const asynchronousInvariants: readonly Property[] = [countsOnce, withinStaleness, oneEach, keepsAcknowledged];
 
 export const asynchronousPhrases: readonly Property[] = [
   { ...sometimes('the last buffer was applied', 'parameter-server-finished'), kind: 'eventually' },
-  sometimes('a stale update counted', 'buffer-applied', (data) => appliedIn(data).staleness > 0),
+  sometimes('a stale update counted', 'buffer-applied', ({ staleness }) => Number(staleness) > 0),
   sometimes('an update was too stale', 'result-discarded', ({ reason }) => reason === 'tooStale'),
   sometimes(
     'the parameter server resumed',

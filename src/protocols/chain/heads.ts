@@ -7,38 +7,25 @@
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema } from '../define.ts';
-import { headerDigest, HeaderSchema, setDigest, type Header } from './ledger/blocks.ts';
+import { headerDigest, HeaderSchema, setDigest } from './ledger/blocks.ts';
 import { isValidCertificate, type VoteScheme } from './simplex/signatures.ts';
-import {
-  CertificateSchema,
-  ValidatorSetSchema,
-  type Certificate,
-  type Digest,
-  type ValidatorSet,
-} from './simplex/votes.ts';
-
-/**
- * A header with its finalization. If it ends an epoch, it is a *handover*, and `next` is the set that the header names.
- */
-export type Head = { readonly header: Header; readonly certificate: Certificate; readonly next: ValidatorSet | null };
-
-/** A final block, and the set that votes on its children. The genesis is the first checkpoint. */
-export type Checkpoint = {
-  readonly chain: Digest;
-  readonly height: number;
-  readonly digest: Digest;
-  readonly set: ValidatorSet;
-};
+import { CertificateSchema, ValidatorSetSchema, type Digest, type ValidatorSet } from './simplex/votes.ts';
 
 /** A validator keeps so many handovers, and their references fit into one frame. */
 export const handoversMax = 400;
 
+/**
+ * A header with its finalization. If it ends an epoch, it is a *handover*, and `next` is the set that the header names.
+ */
+export type Head = typeof HeadSchema.Type;
 export const HeadSchema = Schema.Struct({
   header: HeaderSchema,
   certificate: CertificateSchema,
   next: Schema.NullOr(ValidatorSetSchema),
 }).annotate({ identifier: 'Head' });
 
+/** A final block, and the set that votes on its children. The genesis is the first checkpoint. */
+export type Checkpoint = typeof CheckpointSchema.Type;
 export const CheckpointSchema = Schema.Struct({
   chain: DigestSchema,
   height: CountSchema,

@@ -3,14 +3,25 @@
  * protocols/chain/ledger.
  */
 import type { NodeId } from '../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated, type Fact, type Property } from '../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  observing,
+  satisfied,
+  violated,
+  type Fact,
+  type Property,
+} from '../../kernel/properties.ts';
 import { sometimes } from '../sometimes.ts';
+import type { ChainData } from './observations.ts';
 import { chainRecoveryPhrases } from './recovery.ts';
+
+const { property } = observing<ChainData>();
 
 type Reached = { readonly height: number; readonly fact: { [Field in keyof Fact]: Fact[Field] } };
 
 /** A disk that reports lost records excuses the validator. */
-const noFinalBlockLost: Property<{ [node: NodeId]: Reached }> = {
+const noFinalBlockLost: Property<{ [node: NodeId]: Reached }> = property({
   name: 'a restarted validator has every block that it finalized',
   kind: 'always',
   watches: ['block-finalized', 'state-synced', 'chain-restored', 'world-restored'],
@@ -18,10 +29,10 @@ const noFinalBlockLost: Property<{ [node: NodeId]: Reached }> = {
   observe(reached, observation) {
     const { node, kind, data } = observation;
     if (kind === 'world-restored') {
-      if ([data['lost'], data['damaged']].some((keys) => Array.isArray(keys) && keys.length > 0)) delete reached[node];
+      if ([data.lost, data.damaged].some((keys) => Array.isArray(keys) && keys.length > 0)) delete reached[node];
       return irrelevant;
     }
-    const [before, height] = [reached[node], data['height'] as number];
+    const [before, height] = [reached[node], data.height];
     reached[node] = { height, fact: factOf(observation, `${node} had the final block ${height}`) };
     if (kind !== 'chain-restored' || before === undefined) return irrelevant;
     if (height >= before.height) return satisfied;
@@ -31,19 +42,19 @@ const noFinalBlockLost: Property<{ [node: NodeId]: Reached }> = {
       factOf(observation, `${node} restarted at ${height}`),
     );
   },
-};
+});
 
-const finalBlocksExecute: Property<null> = {
+const finalBlocksExecute: Property<null> = property({
   name: 'every final block executes',
   kind: 'always',
   watches: ['block-finalized', 'chain-halted'],
   start: () => null,
   observe(_, observation) {
     if (observation.kind !== 'chain-halted') return satisfied;
-    const words = `${observation.node} cannot execute the final block ${String(observation.data['height'])}`;
-    return violated(`${words}: ${String(observation.data['reason'])}`, factOf(observation, words));
+    const words = `${observation.node} cannot execute the final block ${observation.data.height}`;
+    return violated(`${words}: ${observation.data.reason}`, factOf(observation, words));
   },
-};
+});
 
 export const chainInvariants: readonly Property[] = [noFinalBlockLost, finalBlocksExecute];
 

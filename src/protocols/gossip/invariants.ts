@@ -8,24 +8,29 @@ import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   unmet,
   violated,
   type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../../kernel/properties.ts';
+import type { GossipData } from './observations.ts';
+
+const { property } = observing<GossipData>();
 
 /** By living node and teller: how many rumours were heard. */
 type HeardByNode = { nodes: { [node: NodeId]: { [teller: NodeId]: number } } };
 
-const heardKinds = ['gossiper-started', 'rumour-heard'];
+const heardKinds = ['gossiper-started', 'rumour-heard'] as const;
 
 /** Notes an observation, and returns how many rumours of that teller the node had heard before. */
-function note({ nodes }: HeardByNode, { node, kind, data }: Observation): number {
+function note({ nodes }: HeardByNode, { node, kind, data }: ObservationOf<GossipData>): number {
   if (kind === 'gossiper-started') nodes[node] = {};
   if (kind !== 'rumour-heard') return 0;
-  const { teller, number } = data as { teller: NodeId; number: number };
+  const { teller, number } = data;
   const heard = (nodes[node] ??= {});
   const before = heard[teller] ?? 0;
   heard[teller] = number;
@@ -33,7 +38,7 @@ function note({ nodes }: HeardByNode, { node, kind, data }: Observation): number
 }
 
 /** No rumour is heard twice, and none before an older one of its teller. */
-export const heardOnceInOrder: Property<HeardByNode> = {
+export const heardOnceInOrder: Property<HeardByNode> = property({
   name: 'a node hears each rumour once, in order',
   kind: 'always',
   watches: heardKinds,
@@ -41,17 +46,17 @@ export const heardOnceInOrder: Property<HeardByNode> = {
   observe(state, observation) {
     const before = note(state, observation);
     if (observation.kind !== 'rumour-heard') return irrelevant;
-    const { teller, number } = observation.data as { teller: NodeId; number: number };
+    const { teller, number } = observation.data;
     if (number === before + 1) return satisfied;
     return violated(
       `${observation.node} heard rumour ${number} of ${teller} where rumour ${before + 1} was due`,
       factOf(observation, `${observation.node} heard rumour ${number} of ${teller}`),
     );
   },
-};
+});
 
 /** At the end every living node has heard every rumour that any living node has heard. */
-export const everybodyHears: Property<HeardByNode> = {
+export const everybodyHears: Property<HeardByNode> = property({
   name: 'every rumour reaches every living node',
   kind: 'eventually',
   watches: [...heardKinds, 'world-killed', 'world-run-ended'],
@@ -61,7 +66,7 @@ export const everybodyHears: Property<HeardByNode> = {
     if (observation.kind === 'world-killed') delete state.nodes[observation.node];
     return observation.kind === 'world-run-ended' ? conclude(state, observation) : irrelevant;
   },
-};
+});
 
 /** The outcome at the end of the run. */
 function conclude({ nodes }: HeardByNode, ended: Observation): Outcome {
@@ -86,19 +91,19 @@ function conclude({ nodes }: HeardByNode, ended: Observation): Outcome {
 }
 
 /** A rumour reached a node other than its teller. */
-export const heardFromAnother: Property<null> = {
+export const heardFromAnother: Property<null> = property({
   name: 'a rumour was heard from another',
   kind: 'sometimes',
   watches: ['rumour-heard'],
   start: () => null,
-  observe: (_, { data }) => (data['by'] === 'itself' ? irrelevant : satisfied),
-};
+  observe: (_, { data }) => (data.by === 'itself' ? irrelevant : satisfied),
+});
 
 /** A rumour reached a node only because two nodes compared what they had heard. */
-export const heardByComparing: Property<null> = {
+export const heardByComparing: Property<null> = property({
   name: 'a rumour was heard by comparing',
   kind: 'sometimes',
   watches: ['rumour-heard'],
   start: () => null,
-  observe: (_, { data }) => (data['by'] === 'comparing' ? satisfied : irrelevant),
-};
+  observe: (_, { data }) => (data.by === 'comparing' ? satisfied : irrelevant),
+});

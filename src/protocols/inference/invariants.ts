@@ -6,64 +6,73 @@ import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   unmet,
   violated,
-  type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { sometimes } from '../sometimes.ts';
-import { isComplete, type InferenceObservations } from './observations.ts';
+import { isComplete, type Dismissal, type InferenceObservations } from './observations.ts';
 
-type Data<Kind extends string> = InferenceObservations[`inference-${Kind}` & keyof InferenceObservations];
+const { property } = observing<InferenceObservations>();
 
 /** `killedAt` is the first death since its last token. */
 type Open = { client: NodeId; expected: readonly number[] | null; released: number; killedAt: Micros | null };
 type Requests = { open: Record<string, Open>; ended: number; failure: string | null };
 
-const deaths = ['world-killed', 'world-left'];
-const lifeKinds = ['inference-begun', 'inference-token', 'inference-ended'];
+const deaths = ['world-killed', 'world-left'] as const;
+const lifeKinds = ['inference-begun', 'inference-token', 'inference-ended'] as const;
 
-function follow(requests: Requests, name: string, { node, kind, data, at }: Observation): void {
+function follow(
+  requests: Requests,
+  name: string,
+  { node, kind, data, at }: ObservationOf<InferenceObservations>,
+): void {
   const { open } = requests;
-  if (kind === 'inference-begun')
-    open[name] = { client: node, expected: (data as Data<'begun'>).expected, released: 0, killedAt: null };
+  if (kind === 'inference-begun') open[name] = { client: node, expected: data.expected, released: 0, killedAt: null };
   if (kind === 'inference-token' && name in open)
     Object.assign(open[name]!, { released: open[name]!.released + 1, killedAt: null });
   if (kind === 'inference-ended') {
-    const { end, words } = data as Data<'ended'>;
+    const { end, words } = data;
     delete open[name];
     requests.ended += 1;
     if (!isComplete(end) && end !== 'cancelled') requests.failure ??= `the ${name} failed: ${words}`;
   }
-  for (const [other, request] of deaths.includes(kind) ? Object.entries(open) : []) {
+  for (const [other, request] of deaths.some((death) => death === kind) ? Object.entries(open) : []) {
     if (request.client === node) delete open[other];
     else if (request.released > 0 && kind === 'world-killed') request.killedAt ??= at;
   }
 }
 
-type Judge = (observation: Observation, request: Open | undefined, requests: Requests) => Outcome | string;
+type Judge = (
+  observation: ObservationOf<InferenceObservations>,
+  request: Open | undefined,
+  requests: Requests,
+) => Outcome | string;
 
 /**
  * Follows the requests of living clients. `judge` sees them as they were before the observation; a text is a violation.
  */
 function following(name: string, kind: Property['kind'], judge: Judge): Property<Requests> {
-  return {
+  return property({
     name,
     kind,
     watches: [...lifeKinds, ...deaths, 'world-run-ended'],
     start: () => ({ open: {}, ended: 0, failure: null }),
     observe(requests, observation) {
-      const request = `request ${String(observation.data['request'])} of ${observation.node}`;
+      const { node, data } = observation;
+      const request = 'request' in data ? `request ${data.request} of ${node}` : '';
       const outcome = judge(observation, requests.open[request], requests);
       follow(requests, request, observation);
       return typeof outcome === 'string'
         ? violated(`the ${request} ${outcome}`, factOf(observation, outcome))
         : outcome;
     },
-  };
+  });
 }
 
 const rightTokens = following(
@@ -73,11 +82,11 @@ const rightTokens = following(
     const expected = request?.expected ?? null;
     if (expected === null) return irrelevant;
     if (kind === 'inference-token') {
-      const { index, token } = data as Data<'token'>;
+      const { index, token } = data;
       const right = expected[index] ?? 'none';
       return token === right ? satisfied : `got ${token} as its token ${index}, where one machine gives ${right}`;
     }
-    if (kind !== 'inference-ended' || !isComplete((data as Data<'ended'>).end)) return irrelevant;
+    if (kind !== 'inference-ended' || !isComplete(data.end)) return irrelevant;
     return request!.released === expected.length
       ? satisfied
       : `ended after ${request!.released} tokens of ${expected.length}`;
@@ -87,16 +96,14 @@ const rightTokens = following(
 const orderedTokens = following('tokens are released in order and once', 'always', ({ kind, data }, request) => {
   if (kind !== 'inference-token') return irrelevant;
   if (request === undefined) return 'got a token after its end';
-  return data['index'] === request.released
-    ? satisfied
-    : `got its token ${String(data['index'])} after ${request.released} tokens`;
+  return data.index === request.released ? satisfied : `got its token ${data.index} after ${request.released} tokens`;
 });
 
 const pauseUsMax = 2_000_000;
 
 const shortPause = following('the next token comes within 2 s of a kill', 'always', ({ kind, at }, request) => {
   const killedAt = request?.killedAt ?? null;
-  if (killedAt === null || !lifeKinds.includes(kind)) return irrelevant;
+  if (killedAt === null || !lifeKinds.some((lifeKind) => lifeKind === kind)) return irrelevant;
   return at - killedAt <= pauseUsMax
     ? satisfied
     : `had no token for ${((at - killedAt) / 1e6).toFixed(2)} s after a kill`;
@@ -111,7 +118,7 @@ const atTheEnd = (name: string, mayFail: boolean) =>
     return mayFail || failure === null ? satisfied : { ...unmet, because: failure };
   });
 
-const justConvictions: Property<Record<NodeId, true>> = {
+const justConvictions: Property<Record<NodeId, true>> = property({
   name: 'only Byzantine servers are convicted',
   kind: 'always',
   watches: ['world-adversary-started', 'inference-convicted'],
@@ -121,13 +128,13 @@ const justConvictions: Property<Record<NodeId, true>> = {
       byzantine[observation.node] = true;
       return irrelevant;
     }
-    const { server, reason } = observation.data as Data<'convicted'>;
+    const { server, reason } = observation.data;
     if (server in byzantine) return satisfied;
     return violated(`the honest ${server} was convicted`, factOf(observation, `convicted ${server} as ${reason}`));
   },
-};
+});
 
-const replaced = (name: string, reason: Data<'replaced'>['reason']) =>
+const replaced = (name: string, reason: Dismissal) =>
   sometimes(name, 'inference-replaced', (data) => data['reason'] === reason);
 
 export const inferenceInvariants: readonly Property[] = [rightTokens, orderedTokens, justConvictions];

@@ -6,15 +6,19 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   violated,
   type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../../kernel/properties.ts';
+import type { InBlock } from '../chain/observations.ts';
 import { defineProtocol } from '../define.ts';
 import { sometimes } from '../sometimes.ts';
 import type { MarketEvents } from './events.ts';
+import type { MarketData } from './observations.ts';
 import {
   book,
   bookedKinds,
@@ -27,6 +31,9 @@ import {
   type Reports,
 } from './profits.ts';
 import { workloadSection } from './workload.ts';
+
+type EconomyData = MarketData & Reports & InBlock<MarketEvents>;
+const { property } = observing<EconomyData>();
 
 const runEnded = 'world-run-ended';
 const short = (hex: string): string => hex.slice(0, 8);
@@ -46,8 +53,8 @@ type Pay = {
   };
 };
 
-function judgePay({ names, backAt, leases }: Pay, observation: Observation): Outcome {
-  const { job, outcome, lease: number } = observation.data as MarketEvents['lease-ended'];
+function judgePay({ names, backAt, leases }: Pay, observation: ObservationOf<EconomyData, 'lease-ended'>): Outcome {
+  const { job, outcome, lease: number } = observation.data;
   const lease = leases[job];
   delete leases[job];
   if (lease?.isCommitted !== true) return irrelevant;
@@ -62,10 +69,10 @@ function judgePay({ names, backAt, leases }: Pay, observation: Observation): Out
   );
 }
 
-const dutyKinds = ['challenge-drawn', 'lease-revealed', 'dispute-opened'];
+const dutyKinds = ['challenge-drawn', 'lease-revealed', 'dispute-opened'] as const;
 
 /** A worker that was down during its last duty may have missed the deadline. */
-const honestWorkersArePaid: Property<Pay> = {
+const honestWorkersArePaid: Property<Pay> = property({
   name: 'every honest worker is paid',
   kind: 'always',
   watches: [
@@ -86,31 +93,31 @@ const honestWorkersArePaid: Property<Pay> = {
     const { kind, data, node, sequence } = observation;
     if (!isFirstReport(state.booked, data)) return irrelevant;
     if (kind === 'lease-ended') return judgePay(state, observation);
-    const lease = state.leases[data['job'] as string];
+    const lease = 'job' in data && data.job !== null ? state.leases[data.job] : undefined;
     if (kind === 'participant-declared') {
-      const { name, account, side, strategy } = data as Reports['participant-declared'];
+      const { name, account, side, strategy } = data;
       if (side === 'worker' && strategy === 'honest') state.names[account] = name;
     } else if (kind === 'lease-begun') {
-      const { job, worker, pay } = data as MarketEvents['lease-begun'];
+      const { job, worker, pay } = data;
       if (worker in state.names)
         state.leases[job] = { worker, calledAt: sequence, due: tokensOf(pay), paid: 0, isCommitted: false };
     } else if (kind === 'market-paid') {
-      const { account, amount, for: earning } = data as MarketEvents['market-paid'];
+      const { account, amount, for: earning } = data;
       if (lease?.worker === account && earning === 'work') lease.paid += tokensOf(amount);
     } else if (kind === 'lease-committed') {
       if (lease !== undefined) lease.isCommitted = true;
-    } else if (dutyKinds.includes(kind)) {
+    } else if (dutyKinds.some((duty) => duty === kind)) {
       if (lease !== undefined && lease.calledAt !== null) lease.calledAt = sequence;
     } else if (kind === 'step-refereed') {
-      if (lease?.worker === data['defender'] && data['found'] !== data['claimed']) lease!.calledAt = null;
+      if (lease?.worker === data.defender && data.found !== data.claimed) lease!.calledAt = null;
     } else if (kind === 'participant-absent') {
-      state.backAt[data['name'] as string] = data['is'] === 'back' ? sequence : null;
+      state.backAt[data.name] = data.is === 'back' ? sequence : null;
     } else if (kind !== 'world-restored' || node in state.backAt) {
       state.backAt[node] = kind === 'world-restored' ? sequence : null;
     }
     return irrelevant;
   },
-};
+});
 
 /** Judges the accounts when the run is over. */
 const atTheEnd = (name: string, judge: (profits: Profits, end: Observation) => Outcome): Property<Profits> => ({
@@ -120,7 +127,7 @@ const atTheEnd = (name: string, judge: (profits: Profits, end: Observation) => O
   start: noProfits,
   observe(profits, observation) {
     if (observation.kind === runEnded)
-      return observation.data['complete'] === true ? judge(profits, observation) : irrelevant;
+      return observation.data.complete === true ? judge(profits, observation) : irrelevant;
     book(profits, observation.kind, observation.data);
     return irrelevant;
   },
@@ -149,7 +156,7 @@ const accountsReconcile = atTheEnd('profit accounts agree with the balances', (p
 
 type OpenJobs = { booked: Profits['booked']; open: { [job: string]: number } };
 
-const allJobsEnd: Property<OpenJobs> = {
+const allJobsEnd: Property<OpenJobs> = property({
   name: 'every job has ended when the run ends',
   kind: 'always',
   watches: ['job-drafted', 'job-closed', runEnded],
@@ -157,16 +164,16 @@ const allJobsEnd: Property<OpenJobs> = {
   observe({ booked, open }, observation) {
     const { kind, data } = observation;
     if (kind === runEnded) {
-      const jobs = data['complete'] === true ? Object.keys(open).sort() : [];
+      const jobs = data.complete === true ? Object.keys(open).sort() : [];
       const words = `${jobs.length} jobs are open, such as ${short(jobs[0] ?? '')} of height ${open[jobs[0] ?? '']}`;
       return jobs.length === 0 ? irrelevant : violated(words, factOf(observation, words));
     }
     if (!isFirstReport(booked, data)) return irrelevant;
-    if (kind === 'job-closed') delete open[data['job'] as string];
-    else open[data['job'] as string] = data['height'] as number;
+    if (kind === 'job-closed') delete open[data.job];
+    else open[data.job] = data.height;
     return kind === 'job-closed' ? satisfied : irrelevant;
   },
-};
+});
 
 export const economyProtocol = defineProtocol({
   name: 'market-economy',
@@ -187,7 +194,7 @@ export const economyProtocol = defineProtocol({
     accountsReconcile,
     allJobsEnd,
     sometimes('a participant cheated', 'work-falsified'),
-    sometimes('a participant paid for a ticket', 'effort-spent', (data: ValueMap) => data['on'] === 'ticket'),
+    sometimes('a participant paid for a ticket', 'effort-spent', (data: ValueMap) => data.on === 'ticket'),
   ],
   measures: [],
 });

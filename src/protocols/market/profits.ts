@@ -6,6 +6,7 @@
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { toBigInt, type Unsigned } from '../../kernel/integers.ts';
+import { handlerOf } from '../../kernel/properties.ts';
 import type { Events } from '../chain/ledger/events.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
 import type { Side, Strategy } from './strategies.ts';
@@ -116,47 +117,47 @@ function add(profits: Profits, account: string, changes: Partial<Sums>): void {
 const holding = (held: number, height: number): Partial<Sums> => ({ held, heldSince: held * height });
 
 type Bookings = {
-  [Kind in keyof (Events & Reports)]?: (profits: Profits, data: (Events & Reports)[Kind] & { height: number }) => void;
+  [Kind in keyof (Events & Reports)]?: (data: (Events & Reports)[Kind] & { height: number }, profits: Profits) => void;
 };
 
 const bookings: Bookings = {
-  'participant-declared'(profits, { name, account, side, strategy, worth, interestPpm }) {
+  'participant-declared'({ name, account, side, strategy, worth, interestPpm }, profits) {
     profits.owners[account] = name;
     profits.accounts[name] ??= { name, side, strategy, worth, interestPpm, ...noSums };
   },
-  'effort-spent': (profits, { account, cost }) => add(profits, account, { effort: cost }),
-  'work-falsified'(profits, { account, job, lease }) {
+  'effort-spent': ({ account, cost }, profits) => add(profits, account, { effort: cost }),
+  'work-falsified'({ account, job, lease }, profits) {
     const before = profits.jobs[job] ?? noJob;
     const cheaters = before.lease === lease ? before.cheaters : [];
     if (cheaters.includes(account)) return;
     profits.jobs[job] = { ...before, lease, cheaters: [...cheaters, account] };
     add(profits, account, { cheats: 1 });
   },
-  'transaction-finalized'(profits, { from, fee, to, amount }) {
+  'transaction-finalized'({ from, fee, to, amount }, profits) {
     const sent = to === null ? 0 : tokensOf(amount ?? 0);
     add(profits, from, { fees: tokensOf(fee), transferred: -sent });
     if (to !== null) add(profits, to, { transferred: sent });
   },
-  'balance-changed': (profits, { account, before, balance }) =>
+  'balance-changed': ({ account, before, balance }, profits) =>
     add(profits, account, { gained: tokensOf(balance) - tokensOf(before) }),
-  'member-joined': (profits, { account, stake, height }) => add(profits, account, holding(tokensOf(stake), height)),
-  'member-staked': (profits, { account, amount, height }) => add(profits, account, holding(tokensOf(amount), height)),
-  'member-withdrew': (profits, { account, amount, height }) =>
+  'member-joined': ({ account, stake, height }, profits) => add(profits, account, holding(tokensOf(stake), height)),
+  'member-staked': ({ account, amount, height }, profits) => add(profits, account, holding(tokensOf(amount), height)),
+  'member-withdrew': ({ account, amount, height }, profits) =>
     add(profits, account, holding(-tokensOf(amount), height)),
-  'lock-opened': (profits, { account, amount, height }) => add(profits, account, holding(tokensOf(amount), height)),
-  'lock-ended'(profits, { account, purpose, returned, spent, height }) {
+  'lock-opened': ({ account, amount, height }, profits) => add(profits, account, holding(tokensOf(amount), height)),
+  'lock-ended'({ account, purpose, returned, spent, height }, profits) {
     // A forfeited deposit is also reported as a charge.
     const charged = purpose === 'escrow' ? tokensOf(spent) : 0;
     add(profits, account, { ...holding(-tokensOf(returned) - tokensOf(spent), height), charged });
   },
-  'market-paid'(profits, { account, amount, job, for: earning }) {
+  'market-paid'({ account, amount, job, for: earning }, profits) {
     const isFalse =
       (earning === 'work' || earning === 'audit') && profits.jobs[job ?? '']?.cheaters.includes(account) === true;
     add(profits, account, { earned: tokensOf(amount), spoils: isFalse ? tokensOf(amount) : 0 });
     const isInRing = [account, profits.charged].every((one) => ownerOf(profits, one)?.strategy === 'colluding');
     if (earning === 'bounty' && isInRing) add(profits, profits.charged, { slashed: -tokensOf(amount) });
   },
-  'market-charged'(profits, { account, amount, for: charge, height }) {
+  'market-charged'({ account, amount, for: charge, height }, profits) {
     const ofStake = charge === 'baseFee' || charge === 'deposit' ? 0 : tokensOf(amount);
     profits.charged = account;
     add(profits, account, {
@@ -165,7 +166,7 @@ const bookings: Bookings = {
       ...holding(-ofStake, height),
     });
   },
-  'lease-ended'(profits, { job, lease, outcome, pay }) {
+  'lease-ended'({ job, lease, outcome, pay }, profits) {
     const before = profits.jobs[job] ?? noJob;
     const isSpoilt = before.isSpoilt || (outcome === 'paid' && before.lease === lease && before.cheaters.length > 0);
     profits.jobs[job] = {
@@ -175,7 +176,7 @@ const bookings: Bookings = {
       isSpoilt,
     };
   },
-  'job-closed'(profits, { job, sponsor }) {
+  'job-closed'({ job, sponsor }, profits) {
     const { pay, isSpoilt } = profits.jobs[job] ?? noJob;
     add(profits, sponsor, { received: isSpoilt ? 0 : pay * (ownerOf(profits, sponsor)?.worth ?? 0) });
     delete profits.jobs[job];
@@ -198,8 +199,8 @@ export function isFirstReport(booked: Profits['booked'], { height, index }: Valu
 /** Books an observation, in place. False if it is a repeated report. */
 export function book(profits: Profits, kind: string, data: ValueMap): boolean {
   if (!isFirstReport(profits.booked, data)) return false;
-  if (typeof data['height'] === 'number') profits.height = Math.max(profits.height, data['height']);
-  bookings[kind as keyof Bookings]?.(profits, data as never);
+  if (typeof data.height === 'number') profits.height = Math.max(profits.height, data.height);
+  handlerOf(bookings, kind)?.(data, profits);
   return true;
 }
 

@@ -3,6 +3,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   violated,
   type Observation,
@@ -12,81 +13,87 @@ import {
 import { toSecondsText } from '../../kernel/time.ts';
 import { sometimes } from '../sometimes.ts';
 import { bounds } from './bounds.ts';
+import type { MeshData } from './observations.ts';
 import { emptyHistory, fatesOf, historyKinds, note, type Fate, type History } from './reach.ts';
+
+const { property } = observing<MeshData>();
 
 const broken = (observation: Observation, words: string): Outcome => violated(words, factOf(observation, words));
 
-const deliveredOnce: Property<Record<string, true>> = {
+const deliveredOnce: Property<Record<string, true>> = property({
   name: 'a phone shows a message at most once',
   kind: 'always',
   watches: ['mesh-delivered'],
   start: () => ({}),
   observe(shown, observation) {
-    const key = `${observation.node} showed the message ${observation.data['message'] as string}`;
+    const key = `${observation.node} showed the message ${observation.data.message}`;
     if (key in shown) return broken(observation, `${key} again`);
     shown[key] = true;
     return satisfied;
   },
-};
+});
 
 /** Adversaries may write what they like under their own ids. */
-const deliveredAsSent: Property<{ honest: Record<string, NodeId>; recipients: Record<string, NodeId | null> }> = {
-  name: 'a phone shows only what its author sent to it',
-  kind: 'always',
-  watches: ['phone-started', 'mesh-sent', 'mesh-delivered'],
-  start: () => ({ honest: {}, recipients: {} }),
-  observe({ honest, recipients }, observation) {
-    const { kind, node, data } = observation;
-    const { id, author, message, to } = data as { id: string; author: string; message: string; to: NodeId | null };
-    if (kind === 'phone-started') honest[id] = node;
-    if (kind === 'mesh-sent') recipients[message] = to;
-    if (kind !== 'mesh-delivered' || !(author in honest)) return irrelevant;
-    const recipient = recipients[message];
-    if (recipient === undefined)
-      return broken(observation, `${node} showed a message that ${honest[author]!} never sent`);
-    return (recipient ?? node) === node ? satisfied : broken(observation, `${node} showed a message for ${recipient!}`);
-  },
-};
+const deliveredAsSent: Property<{ honest: Record<string, NodeId>; recipients: Record<string, NodeId | null> }> =
+  property({
+    name: 'a phone shows only what its author sent to it',
+    kind: 'always',
+    watches: ['phone-started', 'mesh-sent', 'mesh-delivered'],
+    start: () => ({ honest: {}, recipients: {} }),
+    observe({ honest, recipients }, observation) {
+      const { kind, node, data } = observation;
+      if (kind === 'phone-started') honest[data.id] = node;
+      if (kind === 'mesh-sent') recipients[data.message] = data.to;
+      if (kind !== 'mesh-delivered' || !(data.author in honest)) return irrelevant;
+      const { author, message } = data;
+      const recipient = recipients[message];
+      if (recipient === undefined)
+        return broken(observation, `${node} showed a message that ${honest[author]!} never sent`);
+      return (recipient ?? node) === node
+        ? satisfied
+        : broken(observation, `${node} showed a message for ${recipient!}`);
+    },
+  });
 
 /**
  * It counts the links itself, and does not read the packets' TTL. A post that came by sync sets out again from there.
  */
-const ttlRespected: Property<{ ttl: number; hops: Record<string, Record<NodeId, number>> }> = {
+const ttlRespected: Property<{ ttl: number; hops: Record<string, Record<NodeId, number>> }> = property({
   name: 'a flood crosses no more links than its TTL',
   kind: 'always',
   watches: ['phone-started', 'mesh-flood-taken'],
   start: () => ({ ttl: 0, hops: {} }),
   observe(state, observation) {
-    const { ttl, packet, from } = observation.data as { ttl: number; packet: string; from: NodeId | null };
     if (observation.kind === 'phone-started') {
-      state.ttl = ttl;
+      state.ttl = observation.data.ttl;
       return irrelevant;
     }
+    const { packet, from } = observation.data;
     const known = (state.hops[packet] ??= {});
     const hops = from === null ? 0 : (known[from] ?? 0) + 1;
     known[observation.node] = Math.min(hops, known[observation.node] ?? hops);
     if (hops <= state.ttl) return satisfied;
     return broken(observation, `a packet with the TTL ${state.ttl} reached ${observation.node} over ${hops} links`);
   },
-};
+});
 
-const storesBounded: Property<{ carries: number }> = {
+const storesBounded: Property<{ carries: number }> = property({
   name: 'the stores of a phone stay within their limits',
   kind: 'always',
   watches: ['phone-started', 'phone-stores-counted'],
   start: () => ({ carries: 0 }),
   observe(state, observation) {
-    const counts = observation.data as Readonly<Record<string, number>>;
     if (observation.kind === 'phone-started') {
-      state.carries = counts['carries']!;
+      state.carries = observation.data.carries;
       return irrelevant;
     }
+    const counts: Readonly<Record<string, number>> = observation.data;
     const [store, most] =
       Object.entries({ ...bounds, carried: state.carries }).find(([name, limit]) => counts[name]! > limit) ?? [];
     if (store === undefined) return satisfied;
     return broken(observation, `${observation.node} holds ${counts[store]!} in "${store}", above ${most!}`);
   },
-};
+});
 
 export const meshInvariants = [deliveredOnce, deliveredAsSent, ttlRespected, storesBounded];
 
@@ -103,7 +110,7 @@ function atTheEnd(
     start: emptyHistory,
     observe(history, observation) {
       note(history, observation);
-      return observation.data['complete'] === true ? decide(fatesOf(history, observation.at), observation) : irrelevant;
+      return observation.data.complete === true ? decide(fatesOf(history, observation.at), observation) : irrelevant;
     },
   };
 }
@@ -148,7 +155,7 @@ export const meshPhrases = [
   sometimes(
     'a private message crossed three links',
     'mesh-delivered',
-    ({ by, hops }) => by === 'direct' && (hops as number) >= 3,
+    ({ by, hops }) => by === 'direct' && Number(hops) >= 3,
   ),
   sometimes('a courier delivered a message', 'mesh-delivered', ({ by }) => by === 'courier'),
   sometimes('a post came by sync', 'mesh-delivered', ({ by }) => by === 'sync'),

@@ -6,9 +6,12 @@
  * lifetime limits it.
  */
 import type { NodeId } from '../../kernel/ids.ts';
-import type { Observation } from '../../kernel/properties.ts';
+import { observing, type SeenObservation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { MeshData } from './observations.ts';
 import { ttlMax } from './packet.ts';
+
+const { isKind } = observing<MeshData>();
 
 /** How long a link has to stand for a message to cross it. */
 export const crossingUs = 2_000_000;
@@ -32,28 +35,25 @@ export const historyKinds = [
 
 export const emptyHistory = (): History => ({ contacts: {}, sent: {}, adversaries: [] });
 
-export function note(
-  history: History,
-  { kind, node, at, data }: Pick<Observation, 'kind' | 'node' | 'at' | 'data'>,
-): void {
+export function note(history: History, seen: SeenObservation): void {
   const { contacts, sent, adversaries } = history;
-  const { peer, message, to, lifetime } = data as {
-    peer: NodeId;
-    message: string;
-    to: NodeId | null;
-    lifetime: Micros;
-  };
+  const { kind, node, at } = seen;
   if (kind === 'world-adversary-started') adversaries.push(node);
   if (kind === 'phone-started' && !adversaries.includes(node)) contacts[node] ??= [];
-  if (kind === 'mesh-sent') sent[message] = { from: node, to, at, until: at + lifetime, deliveredAt: {} };
-  if (kind === 'mesh-delivered' && sent[message] !== undefined) sent[message].deliveredAt[node] ??= at;
-  if (kind === 'world-radio-linked' && node in contacts && peer in contacts) {
+  if (isKind(seen, 'mesh-sent')) {
+    const { message, to, lifetime } = seen.data;
+    sent[message] = { from: node, to, at, until: at + lifetime, deliveredAt: {} };
+  }
+  const delivered = isKind(seen, 'mesh-delivered') ? sent[seen.data.message] : undefined;
+  if (delivered !== undefined) delivered.deliveredAt[node] ??= at;
+  if (isKind(seen, 'world-radio-linked') && node in contacts && seen.data.peer in contacts) {
+    const { peer } = seen.data;
     contacts[node]!.push({ peer, from: at, until: null });
     contacts[peer]!.push({ peer: node, from: at, until: null });
   }
   if (kind !== 'world-radio-unlinked' && kind !== 'world-killed') return;
   for (const contact of contacts[node] ?? []) {
-    if (contact.until !== null || (kind === 'world-radio-unlinked' && contact.peer !== peer)) continue;
+    if (contact.until !== null || (isKind(seen, 'world-radio-unlinked') && contact.peer !== seen.data.peer)) continue;
     contact.until = at;
     contacts[contact.peer]!.findLast((back) => back.peer === node)!.until = at;
   }

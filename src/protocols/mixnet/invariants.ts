@@ -1,41 +1,65 @@
 /** Properties of a mixnet. A client keeps its messages in memory, so a restart ends what it has promised. */
 import type { NodeId } from '../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, unmet, violated, type Fact, type Property } from '../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  observing,
+  satisfied,
+  unmet,
+  violated,
+  type Fact,
+  type ObservationOf,
+  type Outcome,
+  type Property,
+} from '../../kernel/properties.ts';
 import { sometimes } from '../sometimes.ts';
+import type { MixnetData } from './observations.ts';
+
+const { property } = observing<MixnetData>();
 
 type Facts = Record<string, { [Field in keyof Fact]: Fact[Field] }>;
 
 /** A packet that leaves a mix twice shows an observer where it goes. This holds across restarts and epochs. */
-const forwardedOnce: Property<Facts> = {
+const forwardedOnce: Property<Facts> = property({
   name: 'no mix forwards a packet twice',
   kind: 'always',
   watches: ['mix-forwarded'],
   start: () => ({}),
   observe(facts, observation) {
-    const words = `${observation.node} forwarded the packet ${String(observation.data['packet'])}`;
+    const words = `${observation.node} forwarded the packet ${observation.data.packet}`;
     const earlier = facts[words];
     facts[words] = factOf(observation, words);
     return earlier === undefined ? satisfied : violated(`${words} twice`, earlier, facts[words]);
   },
-};
+});
 
 type Written = { from: NodeId; to: NodeId; text: string; hasArrived: boolean; isKnown: boolean; isSettled: boolean };
 type Messages = Record<string, Written>;
 
 /** Follows each message of an honest client. `isKnown` says whether the receiver's current incarnation has it. */
-function following(name: string, kind: Property['kind'], judge: Property<Messages>['observe']): Property<Messages> {
-  return {
+function following(
+  name: string,
+  kind: Property['kind'],
+  judge: (messages: Messages, observation: ObservationOf<MixnetData>) => Outcome,
+): Property<Messages> {
+  return property({
     name,
     kind,
     watches: ['mix-message-written', 'mix-message-received', 'mix-message-answered', 'world-killed', 'world-run-ended'],
     start: () => ({}),
     observe(messages, observation) {
       const outcome = judge(messages, observation);
-      const { node, kind: what } = observation;
-      const { id = '', to, text } = observation.data as { id?: string; to: NodeId; text: string };
-      const known = messages[id];
+      const { node, kind: what, data } = observation;
       if (what === 'mix-message-written')
-        messages[id] = { from: node, to, text, hasArrived: false, isKnown: false, isSettled: false };
+        messages[data.id] = {
+          from: node,
+          to: data.to,
+          text: data.text,
+          hasArrived: false,
+          isKnown: false,
+          isSettled: false,
+        };
+      const known = 'id' in data ? messages[data.id] : undefined;
       if (what === 'mix-message-received' && known !== undefined) known.hasArrived = known.isKnown = true;
       if (what === 'mix-message-answered' && known !== undefined) known.isSettled = true;
       for (const message of what === 'world-killed' ? Object.values(messages) : []) {
@@ -44,19 +68,17 @@ function following(name: string, kind: Property['kind'], judge: Property<Message
       }
       return outcome;
     },
-  };
+  });
 }
 
 const arrivesOnce = following(
   'a mixed message arrives at most once, intact, at its receiver',
   'always',
   (messages, observation) => {
-    const {
-      node,
-      kind,
-      data: { id, text },
-    } = observation;
-    const message = kind === 'mix-message-received' ? messages[String(id)] : undefined;
+    const { node, kind, data } = observation;
+    if (kind !== 'mix-message-received') return irrelevant;
+    const { id, text } = data;
+    const message = messages[id];
     if (message === undefined) return irrelevant;
     const wrong = message.isKnown
       ? 'twice'
@@ -65,7 +87,7 @@ const arrivesOnce = following(
         : message.text === text
           ? ''
           : 'changed';
-    const words = `${node} received the message ${String(id)} ${wrong}`;
+    const words = `${node} received the message ${id} ${wrong}`;
     return wrong === '' ? satisfied : violated(words, factOf(observation, words));
   },
 );
@@ -75,14 +97,11 @@ const arrivesOnce = following(
  * arrived.
  */
 const answersEcho = following('a reply through the mixnet echoes its message', 'always', (messages, observation) => {
-  const {
-    node,
-    kind,
-    data: { id, text },
-  } = observation;
+  const { node, kind, data } = observation;
   if (kind !== 'mix-message-answered') return irrelevant;
-  const words = `${node} took ${String(text)} as the reply to its message ${String(id)}`;
-  return messages[String(id)]?.text === text ? satisfied : violated(words, factOf(observation, words));
+  const { id, text } = data;
+  const words = `${node} took ${text} as the reply to its message ${id}`;
+  return messages[id]?.text === text ? satisfied : violated(words, factOf(observation, words));
 });
 
 const allAnswered = following('every mixed message is answered', 'eventually', (messages, observation) => {

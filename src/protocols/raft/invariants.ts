@@ -9,9 +9,21 @@
  */
 import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated, type Observation, type Property } from '../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  observing,
+  satisfied,
+  violated,
+  type Observation,
+  type ObservationOf,
+  type Property,
+} from '../../kernel/properties.ts';
+import type { RaftData } from './observations.ts';
 import { raftRecoveryPhrases } from './recovery.ts';
 import { majorityOf } from './rules.ts';
+
+const { property } = observing<RaftData>();
 
 const nameOfTerm = (term: number): string => `term ${term}`;
 const nameOfIndex = (index: number): string => `entry ${index}`;
@@ -19,24 +31,20 @@ const nameOfIndex = (index: number): string => `entry ${index}`;
 /** A fact as it is in the state of a property. */
 type Said = { sequence: number; at: number; node: NodeId; words: string };
 
-type Elected = { readonly term: number; readonly votes: readonly NodeId[]; readonly members: number };
-type Vote = { readonly term: number; readonly candidate: NodeId };
-type Committed = { readonly index: number; readonly term: number; readonly members: number };
-
 /** Election Safety. */
-export const oneLeaderATerm: Property<{ leaders: { [term: string]: Said } }> = {
+export const oneLeaderATerm: Property<{ leaders: { [term: string]: Said } }> = property({
   name: 'one leader a term',
   kind: 'always',
   watches: ['leader-elected'],
   start: () => ({ leaders: {} }),
   observe(state, observation) {
-    const { term } = observation.data as unknown as Elected;
+    const { term } = observation.data;
     const fact = factOf(observation, `was elected in term ${term}`);
     const before = (state.leaders[nameOfTerm(term)] ??= fact);
     if (before === fact) return satisfied;
     return violated(`${before.node} and ${observation.node} lead term ${term}`, before, fact);
   },
-};
+});
 
 const plain = ({ sequence, at, node, words }: Said): Said => ({ sequence, at, node, words });
 
@@ -46,38 +54,42 @@ type VotesState = { votes: { [node: NodeId]: { [term: string]: Said & { term: nu
  * Tracks a member's votes and returns a conflicting earlier one. Recovery voids votes above the recovered term
  * (returning.ts).
  */
-function takeVote(state: VotesState, observation: Observation): Said | undefined {
+function takeVote(
+  state: VotesState,
+  observation: ObservationOf<RaftData, 'vote-granted' | 'member-returned'>,
+): Said | undefined {
   const { node, kind, data } = observation;
   const votes = (state.votes[node] ??= {});
-  const { term, candidate } = data as unknown as Vote;
   if (kind === 'member-returned') {
-    for (const [name, vote] of Object.entries(votes)) if (vote.term > term) delete votes[name];
+    for (const [name, vote] of Object.entries(votes)) if (vote.term > data.term) delete votes[name];
     return undefined;
   }
+  const { term, candidate } = data;
   const before = votes[nameOfTerm(term)];
   if (before !== undefined && before.candidate !== candidate) return before;
   votes[nameOfTerm(term)] = { ...factOf(observation, `voted for ${candidate} in term ${term}`), term, candidate };
   return undefined;
 }
 
-export const oneVoteATerm: Property<VotesState> = {
+export const oneVoteATerm: Property<VotesState> = property({
   name: 'one vote a term',
   kind: 'always',
   watches: ['vote-granted', 'member-returned'],
   start: () => ({ votes: {} }),
   observe(state, observation) {
     const before = takeVote(state, observation);
-    if (before === undefined) return observation.kind === 'vote-granted' ? satisfied : irrelevant;
-    const { term, candidate } = observation.data as unknown as Vote;
+    if (observation.kind !== 'vote-granted') return irrelevant;
+    if (before === undefined) return satisfied;
+    const { term, candidate } = observation.data;
     return violated(
       `${observation.node} voted twice in term ${term}`,
       plain(before),
       factOf(observation, `voted for ${candidate} in term ${term}`),
     );
   },
-};
+});
 
-export const leaderHasMajority: Property<VotesState> = {
+export const leaderHasMajority: Property<VotesState> = property({
   name: 'a leader has the votes of a majority',
   kind: 'always',
   watches: ['vote-granted', 'member-returned', 'leader-elected'],
@@ -88,13 +100,13 @@ export const leaderHasMajority: Property<VotesState> = {
       return irrelevant;
     }
     const { node } = observation;
-    const { term, votes, members } = observation.data as unknown as Elected;
+    const { term, votes, members } = observation.data;
     const granted = [...new Set(votes)].filter((voter) => state.votes[voter]?.[nameOfTerm(term)]?.candidate === node);
     if (granted.length >= majorityOf(members)) return satisfied;
     const said = `has ${granted.length} votes of ${members} members, and ${majorityOf(members)} are a majority`;
     return violated(`${node} leads term ${term} without a majority`, factOf(observation, said));
   },
-};
+});
 
 type Decided = Said & { term: number; command: string };
 
@@ -115,14 +127,14 @@ const textOf = (value: Value): string =>
   typeof value === 'object' ? JSON.stringify(decode(encode(value))) : String(value);
 
 /** State Machine Safety. */
-export const oneEntryAtEachIndex: Property<{ decided: { [index: string]: Decided } }> = {
+export const oneEntryAtEachIndex: Property<{ decided: { [index: string]: Decided } }> = property({
   name: 'one decree at each index',
   alias: 'one log entry at each index',
   kind: 'always',
   watches: ['entry-committed'],
   start: () => ({ decided: {} }),
   observe(state, observation) {
-    const { index, term } = observation.data as unknown as Committed;
+    const { index, term } = observation.data;
     const command = commandIn(observation.data);
     const fact = factOf(observation, `entry ${index} is ${command} of term ${term}`);
     const before = (state.decided[nameOfIndex(index)] ??= { ...fact, term, command });
@@ -133,18 +145,18 @@ export const oneEntryAtEachIndex: Property<{ decided: { [index: string]: Decided
       fact,
     );
   },
-};
+});
 
 type StoredState = { stored: { [index: string]: { [term: string]: { [node: NodeId]: true } } }; decided: number };
 
 /** An entry is committed only if a majority has it on disk (Leader Completeness depends on this). */
-export const decidedIsStored: Property<StoredState> = {
+export const decidedIsStored: Property<StoredState> = property({
   name: 'a committed entry is on the disks of a majority',
   kind: 'always',
   watches: ['entry-stored', 'entry-committed'],
   start: () => ({ stored: {}, decided: 0 }),
   observe(state, observation) {
-    const { index, term, members } = observation.data as unknown as Committed;
+    const { index, term } = observation.data;
     // Only the first commit of an entry is judged, so what was counted for earlier ones may go.
     if (index <= state.decided) return irrelevant;
     const holders = ((state.stored[nameOfIndex(index)] ??= {})[nameOfTerm(term)] ??= {});
@@ -152,6 +164,7 @@ export const decidedIsStored: Property<StoredState> = {
       holders[observation.node] = true;
       return irrelevant;
     }
+    const { members } = observation.data;
     const count = Object.keys(holders).length;
     state.decided = index;
     delete state.stored[nameOfIndex(index)];
@@ -159,29 +172,21 @@ export const decidedIsStored: Property<StoredState> = {
     const said = `says so, and ${count} of ${members} members have it on disk`;
     return violated(`entry ${index} of term ${term} was decided without a majority`, factOf(observation, said));
   },
-};
+});
 
-type Restored = {
-  life: number;
-  index: number;
-  checkpoint: number;
-  checkpointsFound: readonly number[];
-  returning: boolean;
-};
-
-export const newestCheckpointRestored: Property<null> = {
+export const newestCheckpointRestored: Property<null> = property({
   name: 'a restored member takes its newest checkpoint',
   kind: 'always',
   watches: ['member-restored'],
   start: () => null,
   observe(_, observation) {
-    const { checkpoint, checkpointsFound } = observation.data as unknown as Restored;
+    const { checkpoint, checkpointsFound } = observation.data;
     const newest = Math.max(0, ...checkpointsFound);
     if (checkpoint === newest) return satisfied;
     const said = `restored the checkpoint of entry ${checkpoint}, and its disk held that of entry ${newest}`;
     return violated(`${observation.node} restored an old checkpoint`, factOf(observation, said));
   },
-};
+});
 
 /** A phrase that holds as soon as one observation satisfies `holds`. */
 function happened(
@@ -198,25 +203,25 @@ function happened(
   };
 }
 
-export const leaderElectedAgain: Property<{ term: number }> = {
+export const leaderElectedAgain: Property<{ term: number }> = property({
   name: 'a leader was elected again',
   kind: 'sometimes',
   watches: ['leader-elected'],
   start: () => ({ term: 0 }),
   observe(state, { data }) {
-    const term = Number(data['term']);
+    const { term } = data;
     const again = state.term !== 0 && state.term !== term;
     state.term = term;
     return again ? satisfied : irrelevant;
   },
-};
+});
 
 export const leaderSteppedDown = happened('a leader stepped down', ['leader-stepped-down']);
 
 export const restoredFromDisk = happened(
   'a member restored from its own disk',
   ['member-restored'],
-  ({ data }) => Number(data['life']) > 0 && Number(data['index']) > 0 && data['returning'] === false,
+  ({ data }) => Number(data.life) > 0 && Number(data.index) > 0 && data.returning === false,
 );
 
 export const restoredFromPeers = happened('a member restored from its peers', [

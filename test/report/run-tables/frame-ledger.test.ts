@@ -5,10 +5,10 @@ import { signatureBytes } from '../../../src/crypto/identity.ts';
 import { envelopeBytes } from '../../../src/host/frames.ts';
 import type { TraceRecord } from '../../../src/judge/trace-reader.ts';
 import { encode, type Value } from '../../../src/kernel/codec.ts';
-import { CountSchema, defineMessage } from '../../../src/protocols/define.ts';
+import { CountSchema, defineMessage, type MessageDefinition } from '../../../src/protocols/define.ts';
 import { FrameLedger } from '../../../src/report/run-tables/frame-ledger.ts';
 
-const definitions = new Map([
+const definitions = new Map<string, MessageDefinition>([
   ['Called', defineMessage('Called', { attempt: CountSchema }, ['attempt'])],
   ['Sung', defineMessage('Sung', { line: Schema.String, verse: CountSchema }, ['line', 'verse'])],
   ['Pledged', defineMessage('Pledged', { round: CountSchema }, ['round'], { signed: true })],

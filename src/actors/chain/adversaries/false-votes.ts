@@ -7,10 +7,10 @@ import { nullifyBallot, type Ballot } from '../../../protocols/chain/simplex/vot
 import { defineAdversary } from '../../adversaries/define.ts';
 import { send } from '../../define.ts';
 import {
+  dataIn,
   firstPlace,
   isVote,
   lied,
-  observedIn,
   ofValidators,
   post,
   reseated,
@@ -40,7 +40,7 @@ export const conflicter = defineAdversary<Place>({
   speak(place, command) {
     if (command.type === 'send' && command.message.kind === 'VoteCast' && command.message['vote'] !== 'nullify')
       return { say: [] };
-    const ballot = observedIn<Ballot>(command, 'vote-cast');
+    const ballot = dataIn(command, 'vote-cast');
     if (ballot === undefined || ballot.vote === 'nullify') return reseated(place, command);
     const [real, madeUp] = [unsigned(ballot, seatOf(place)), unsigned(forAnotherBlock(ballot), seatOf(place))];
     const half = (side: number) => place.peers.filter((_, index) => (index + ballot.view) % 2 === side);
@@ -58,7 +58,7 @@ export const nullifier = defineAdversary<Place>({
   name: 'nullifier',
   about: 'Votes to nullify each view as it enters it, and still votes to notarize and to finalize.',
   speak(place, command) {
-    const entered = observedIn<Ballot>(command, 'view-entered');
+    const entered = dataIn(command, 'view-entered');
     if (entered === undefined || seatOf(place) < 0) return reseated(place, command);
     const message = unsigned(nullifyBallot(entered.epoch, entered.view), seatOf(place));
     return { say: [command, signing(place, 'nullified at once', [{ to: place.peers, message }])] };
@@ -113,6 +113,5 @@ export const forker = defineAdversary<null>({
     const message = event['message'] as Message | undefined;
     return message?.['vote'] === 'notarize' && message.kind !== 'BlockProposed' ? { give: [] } : undefined;
   },
-  speak: (_, command) =>
-    observedIn<object>(command, 'block-proposed') && { say: [command, lied('extended the last final block')] },
+  speak: (_, command) => dataIn(command, 'block-proposed') && { say: [command, lied('extended the last final block')] },
 });

@@ -5,7 +5,10 @@
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { observing, type ObservationOf } from '../../../kernel/properties.ts';
 import { secretOf, trustIn } from '../../../protocols/chain/acts.ts';
+import type { Events } from '../../../protocols/chain/ledger/events.ts';
+import type { ChainData, InBlock } from '../../../protocols/chain/observations.ts';
 import { ballotIn, type BlockProposed, type VoteCast } from '../../../protocols/chain/simplex/messages.ts';
 import { ballotBytes, type Ballot } from '../../../protocols/chain/simplex/votes.ts';
 import { ownPrefix, type AdversaryCommand, type AdversaryStart, type Turn } from '../../adversaries/define.ts';
@@ -23,13 +26,25 @@ export function firstPlace({ self, config }: AdversaryStart): Place {
 
 export const seatOf = ({ self, members }: Place): number => members.indexOf(self);
 
+type ValidatorData = ChainData & InBlock<Events>;
+const { isKind } = observing<ValidatorData>();
+
+/** The data of a command, if it is an observation of this kind. */
+export function dataIn<Kind extends keyof ValidatorData>(
+  command: IssuedCommand,
+  kind: Kind,
+): ObservationOf<ValidatorData, Kind>['data'] | undefined {
+  return command.type === 'record' && isKind(command, kind) ? command.data : undefined;
+}
+
+/** The former `dataIn`, kept for programs that import it: the caller names the type. */
 export function observedIn<Data>(command: IssuedCommand, kind: string): Data | undefined {
   return command.type === 'record' && command.kind === kind ? (command.data as Data) : undefined;
 }
 
 /** Follows the copy into a new epoch. */
 export function reseated<Memory extends Place>(memory: Memory, command: IssuedCommand): Turn<Memory> | undefined {
-  const entered = observedIn<{ readonly members: readonly { readonly node: NodeId }[] }>(command, 'epoch-entered');
+  const entered = dataIn(command, 'epoch-entered');
   return entered && { memory: { ...memory, members: entered.members.map(({ node }) => node) } };
 }
 

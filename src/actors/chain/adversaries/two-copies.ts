@@ -19,7 +19,7 @@ import {
   type Turn,
 } from '../../adversaries/define.ts';
 import { vault, type IssuedCommand } from '../../define.ts';
-import { firstPlace, lied, observedIn, ofValidators } from './lying.ts';
+import { dataIn, firstPlace, lied, ofValidators } from './lying.ts';
 
 type Sides = readonly (readonly NodeId[])[];
 
@@ -49,8 +49,8 @@ const signRivalTransfers = defineAct(
 
 /** The nonce for which a command of the first copy calls for new transfers. */
 function nextNonce({ account }: Memory, command: IssuedCommand): number | undefined {
-  if (observedIn(command, 'chain-restored') !== undefined) return 0;
-  const finalized = observedIn<{ readonly from: string; readonly nonce: number }>(command, 'transaction-finalized');
+  if (dataIn(command, 'chain-restored') !== undefined) return 0;
+  const finalized = dataIn(command, 'transaction-finalized');
   return finalized?.from === account ? finalized.nonce + 1 : undefined;
 }
 

@@ -3,9 +3,13 @@
  * one role.
  */
 import * as Schema from 'effect/Schema';
+import { observing } from '../../../kernel/properties.ts';
+import type { WorldData } from '../../../kernel/world-kinds.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import type { DeviceUse } from '../../../simulator/device.ts';
 import type { StudyMeasure } from './define.ts';
+
+const { isKind } = observing<WorldData>();
 
 type Seen = { readonly uses: DeviceUse[]; readonly emptied: Set<string> };
 
@@ -25,9 +29,10 @@ const measure = (name: string, about: string, unit: string, take: (seen: Seen) =
   start({ role: wanted }) {
     const seen: Seen = { uses: [], emptied: new Set() };
     return {
-      observe({ kind, node, role, data }) {
+      observe(observation) {
+        const { kind, node, role } = observation;
         if (wanted !== undefined && role !== wanted) return;
-        if (kind === 'world-device-used') seen.uses.push(data as DeviceUse);
+        if (isKind(observation, 'world-device-used')) seen.uses.push(observation.data);
         else if (kind === 'world-battery-emptied') seen.emptied.add(node);
       },
       end: () => take(seen),

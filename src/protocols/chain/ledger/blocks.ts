@@ -22,20 +22,6 @@ export const blockBytesMax = 56 * 1024;
 export const transactionsPerBlockMax = 512;
 export const evidencePerBlockMax = 4;
 
-export type Header = {
-  readonly height: number;
-  readonly epoch: number;
-  /** The view that first proposed it; 0 for the genesis. */
-  readonly view: number;
-  readonly parent: Digest;
-  /** `bodyRoot` of its transactions and evidence. */
-  readonly body: Digest;
-  /** The root of the state after it. */
-  readonly state: Digest;
-  /** `setDigest` of the next epoch's validators, if this block ends its epoch. The genesis names those of epoch 0. */
-  readonly next: Digest | null;
-};
-
 export type Block = {
   readonly header: Header;
   readonly transactions: readonly Transaction[];
@@ -80,13 +66,18 @@ export function blockDigest(block: Block): Digest | null {
   return digest;
 }
 
+export type Header = typeof HeaderSchema.Type;
 export const HeaderSchema = Schema.Struct({
   height: CountSchema,
   epoch: EpochSchema,
+  /** The view that first proposed it; 0 for the genesis. */
   view: ViewSchema,
   parent: DigestSchema,
+  /** `bodyRoot` of its transactions and evidence. */
   body: DigestSchema,
+  /** The root of the state after it. */
   state: DigestSchema,
+  /** `setDigest` of the next epoch's validators, if this block ends its epoch. The genesis names those of epoch 0. */
   next: Schema.NullOr(DigestSchema),
 }).annotate({ identifier: 'Header' });
 

@@ -10,6 +10,7 @@ import { encode, type Value } from '../../../kernel/codec.ts';
 import { toBigInt as big, type Unsigned } from '../../../kernel/integers.ts';
 import {
   factOf,
+  handlerOf,
   irrelevant,
   satisfied,
   violated,
@@ -17,9 +18,10 @@ import {
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
+import type { InBlock } from '../observations.ts';
 import type { Events } from './events.ts';
 
-type Observed<Kind extends keyof Events> = Events[Kind] & { height: number; index: number };
+type Observed<Kind extends keyof Events> = InBlock<Events>[Kind];
 
 /** The first report of a fact. `place` is equal for all reports of one event. */
 type Report = { place: string; height: number; detail: Value; sequence: number; at: number; node: string };
@@ -48,8 +50,8 @@ class Memory {
   /** Notes a fact. If it was reported at another place, says so after `words`. */
   once(identity: string, words: string, detail: Value = null): string | undefined {
     const { data, sequence, at, node } = this.observation;
-    const height = data['height'] as number;
-    const place = `${height}/${(data['index'] as number | undefined) ?? ''}/${detail === null ? '' : toHex(encode(detail))}`;
+    const height = Number(data['height']);
+    const place = `${height}/${data['index'] ?? ''}/${detail === null ? '' : toHex(encode(detail))}`;
     const first = (this.reports[identity] ??= { place, height, detail, sequence, at, node });
     if (first.place === place) return undefined;
     this.recalled = first;
@@ -65,10 +67,10 @@ function always(name: string, judges: Judges): Property<Reports> {
     start: () => ({}),
     observe(reports, observation): Outcome {
       const { kind, data, node } = observation;
-      const judge = judges[kind as keyof Events];
+      const judge = handlerOf(judges, kind);
       if (judge === undefined) return irrelevant;
       const memory = new Memory(reports, observation);
-      const because = judge(data as never, memory);
+      const because = judge(data, memory);
       if (because === undefined) return satisfied;
       const { recalled: first } = memory;
       const earlier =
@@ -82,11 +84,7 @@ function always(name: string, judges: Judges): Property<Reports> {
                 words: `${first.node} reported height ${first.height}`,
               },
             ];
-      return violated(
-        because,
-        ...earlier,
-        factOf(observation, `${node} observed ${kind} at height ${data['height'] as number}`),
-      );
+      return violated(because, ...earlier, factOf(observation, `${node} observed ${kind} at height ${data['height']}`));
     },
   };
 }

@@ -7,6 +7,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   unmet,
   violated,
@@ -17,6 +18,10 @@ import {
 } from '../../../kernel/properties.ts';
 import { vaultRecord } from '../../../kernel/vault.ts';
 import { sometimes } from '../../sometimes.ts';
+import type { Events } from '../ledger/events.ts';
+import type { ChainData, InBlock } from '../observations.ts';
+
+const { property } = observing<ChainData & InBlock<Events>>();
 
 export type KeptFact = { [Field in keyof Fact]: Fact[Field] };
 type Table<Item> = { [key: string]: Item };
@@ -25,11 +30,16 @@ type Said = { readonly value: string; readonly fact: KeptFact };
 const short = (digest: string): string => digest.slice(0, 8);
 
 const hasLostVault = ({ data }: Observation): boolean =>
-  [data['lost'], data['damaged']].some((keys) => Array.isArray(keys) && keys.includes(vaultRecord));
+  [data.lost, data.damaged].some((keys) => Array.isArray(keys) && keys.includes(vaultRecord));
 
 /** Compares one value of a height between validators and clients. */
-function agree(said: Table<Said>, observation: Observation, what: string, value: string): Outcome {
-  const [height, isClient] = [observation.data['height'] as number, observation.kind !== 'block-finalized'];
+function agree(
+  said: Table<Said>,
+  observation: Observation<string, { height: number }>,
+  what: string,
+  value: string,
+): Outcome {
+  const [height, isClient] = [observation.data.height, observation.kind !== 'block-finalized'];
   const [own, other] = isClient ? [`client ${height}`, `final ${height}`] : [`final ${height}`, `client ${height}`];
   const fact = (): Fact =>
     factOf(observation, `${observation.node} ${isClient ? 'accepted' : 'finalized'} ${what} ${short(value)}`);
@@ -39,7 +49,7 @@ function agree(said: Table<Said>, observation: Observation, what: string, value:
   return said[other] === undefined ? irrelevant : satisfied;
 }
 
-const onlyFinalHeaders: Property<{ said: Table<Said>; voted: Table<true> }> = {
+const onlyFinalHeaders: Property<{ said: Table<Said>; voted: Table<true> }> = property({
   name: 'a light client accepts only headers that honest validators finalize',
   kind: 'always',
   watches: ['head-verified', 'checkpoint-trusted', 'block-finalized', 'vote-cast', 'world-run-ended'],
@@ -54,38 +64,37 @@ const onlyFinalHeaders: Property<{ said: Table<Said>; voted: Table<true> }> = {
         ? irrelevant
         : violated('no honest validator voted to finalize a header', unfounded[1].fact);
     }
-    if (kind === 'block-finalized' || (kind === 'vote-cast' && data['vote'] === 'finalize'))
-      voted[data['digest'] as string] = true;
-    return kind === 'vote-cast' ? irrelevant : agree(said, observation, 'the header', data['digest'] as string);
+    if (kind === 'block-finalized' || (kind === 'vote-cast' && data.vote === 'finalize')) voted[data.digest] = true;
+    return kind === 'vote-cast' ? irrelevant : agree(said, observation, 'the header', data.digest);
   },
-};
+});
 
 type History = { heights: number[]; ids: string[] };
 
 /** The transactions of the blocks are an account of each nonce that does not depend on the state tree. */
-const onlyTrueValues: Property<{ said: Table<Said>; sent: Table<History>; executed: number }> = {
+const onlyTrueValues: Property<{ said: Table<Said>; sent: Table<History>; executed: number }> = property({
   name: 'a light client accepts only true values',
   kind: 'always',
   watches: ['proof-verified', 'block-finalized', 'transaction-finalized'],
   start: () => ({ said: {}, sent: {}, executed: 0 }),
   observe(state, observation) {
     const { kind, data, node } = observation;
-    const height = data['height'] as number;
+    const height = data.height;
     if (kind === 'transaction-finalized') {
-      const { heights, ids } = (state.sent[`account/${data['from'] as string}`] ??= { heights: [], ids: [] });
-      if (data['nonce'] !== ids.length) return irrelevant;
+      const { heights, ids } = (state.sent[`account/${data.from}`] ??= { heights: [], ids: [] });
+      if (data.nonce !== ids.length) return irrelevant;
       heights.push(height);
-      ids.push(data['id'] as string);
+      ids.push(data.id);
       return irrelevant;
     }
     if (kind === 'block-finalized') {
       // The events of a block may follow it.
       state.executed = Math.max(state.executed, height - 1);
-      return agree(state.said, observation, 'the state root', data['state'] as string);
+      return agree(state.said, observation, 'the state root', data.state);
     }
-    const key = data['key'] as string;
+    const key = data.key;
     if (key.startsWith('account/') && height <= state.executed + 1) {
-      const { nonce, last } = (data['value'] ?? { nonce: 0, last: null }) as { nonce: number; last: string | null };
+      const { nonce, last } = (data.value ?? { nonce: 0, last: null }) as { nonce: number; last: string | null };
       const { heights = [], ids = [] } = state.sent[key] ?? {};
       const count = heights.findLastIndex((one) => one <= height) + 1;
       if (
@@ -97,19 +106,19 @@ const onlyTrueValues: Property<{ said: Table<Said>; sent: Table<History>; execut
         return violated(`${words}, which differs from its ${count} final transactions`, factOf(observation, words));
       }
     }
-    return agree(state.said, observation, 'the state root', data['root'] as string);
+    return agree(state.said, observation, 'the state root', data.root);
   },
-};
+});
 
 /** A crash may lose the heads whose save had not ended. `checkpoint-restored` is then the start of a new count. */
-const neverBack: Property<Table<number>> = {
+const neverBack: Property<Table<number>> = property({
   name: 'a light client never goes back in height',
   kind: 'always',
   watches: ['head-verified', 'checkpoint-trusted', 'checkpoint-restored', 'proof-verified'],
   start: () => ({}),
   observe(reached, observation) {
     const { node, kind, data } = observation;
-    const [before = 0, height] = [reached[node], data['height'] as number];
+    const [before = 0, height] = [reached[node], data.height];
     reached[node] = height;
     if (kind === 'checkpoint-restored') return irrelevant;
     if (kind === 'proof-verified' ? height >= before : height > before) return satisfied;
@@ -118,7 +127,7 @@ const neverBack: Property<Table<number>> = {
       factOf(observation, `${node} accepted height ${height}`),
     );
   },
-};
+});
 
 type Orders = {
   /** By transaction, its order. */
@@ -130,7 +139,7 @@ type Orders = {
   forgetful: { [node: NodeId]: true };
 };
 
-const nothingLostOrDoubled: Property<Orders> = {
+const nothingLostOrDoubled: Property<Orders> = property({
   name: 'every confirmed order is in the final chain exactly once',
   alias: 'nothing is lost or doubled',
   kind: 'always',
@@ -141,89 +150,86 @@ const nothingLostOrDoubled: Property<Orders> = {
     if (kind === 'world-restored' && hasLostVault(observation)) forgetful[node] = true;
     if (kind === 'world-restored' || (forgetful[node] === true && kind.startsWith('order'))) return irrelevant;
     if (kind === 'block-finalized') {
-      const lost = Object.entries(owed).find(([, { height }]) => height < (data['height'] as number));
+      const lost = Object.entries(owed).find(([, { height }]) => height < data.height);
       return lost === undefined
         ? irrelevant
         : violated(`${lost[0]} was confirmed, and no final block holds it`, lost[1].fact);
     }
-    const id = data['id'] as string;
-    const order =
-      kind === 'transaction-finalized'
-        ? signed[id]
-        : `order ${data['order'] as number} of ${short(data['account'] as string)}`;
+    const order = kind === 'transaction-finalized' ? signed[data.id] : `order ${data.order} of ${short(data.account)}`;
     if (order === undefined) return irrelevant;
     if (kind === 'order-signed') {
-      signed[id] = order;
+      signed[data.id] = order;
       return irrelevant;
     }
     if (kind === 'order-confirmed') {
       if (final[order] !== undefined) return satisfied;
-      owed[order] = { height: data['height'] as number, fact: factOf(observation, `${node} confirmed ${order}`) };
+      owed[order] = { height: data.height, fact: factOf(observation, `${node} confirmed ${order}`) };
       return irrelevant;
     }
+    const { id } = data;
     const fact = factOf(observation, `${node} finalized ${order} as ${short(id)}`);
     const first = (final[order] ??= { value: id, fact });
     delete owed[order];
     return first.value === id ? satisfied : violated(`${order} was executed twice`, first.fact, fact);
   },
-};
+});
 
-const stepsEndAsExpected: Property<null> = {
+const stepsEndAsExpected: Property<null> = property({
   name: 'every step of the script ends as it expects',
   kind: 'always',
   watches: ['step-ended'],
   start: () => null,
   observe(_, observation) {
-    const { step, account, action, reason, expected } = observation.data as Table<string | null>;
+    const { step, account, action, reason, expected } = observation.data;
     if (reason === expected) return satisfied;
-    const words = (one: string | null | undefined): string => (one === null ? 'executed' : `refused as ${one}`);
+    const words = (one: string | null): string => (one === null ? 'executed' : `refused as ${one}`);
     const what = `step ${step} of the script (${action} by ${account}) was ${words(reason)}`;
     return violated(`${what}, and should be ${words(expected)}`, factOf(observation, what));
   },
-};
+});
 
-const allTransfersConfirmed: Property<Table<true>> = {
+const allTransfersConfirmed: Property<Table<true>> = property({
   name: 'every transfer is confirmed',
   kind: 'eventually',
   watches: ['transfers-finished'],
   start: () => ({}),
   observe(finished, { node, data }) {
-    if (data['refused'] === 0) finished[node] = true;
-    return Object.keys(finished).length === data['payers'] ? satisfied : unmet;
+    if (data.refused === 0) finished[node] = true;
+    return Object.keys(finished).length === data.payers ? satisfied : unmet;
   },
-};
+});
 
 /** Its state has the members of each epoch. */
-const followedATurnOver: Property<NodeId[][]> = {
+const followedATurnOver: Property<NodeId[][]> = property({
   name: 'a light client follows none of the validators that it began with',
   kind: 'sometimes',
   watches: ['epoch-entered', 'head-verified'],
   start: () => [],
   observe(members, { kind, data }) {
-    const epoch = data['epoch'] as number;
+    const epoch = data.epoch;
     if (kind === 'head-verified')
       return members[epoch]?.every((node) => members[0]?.includes(node) === false) === true ? satisfied : unmet;
-    if (epoch === members.length) members.push((data['members'] as { node: NodeId }[]).map(({ node }) => node));
+    if (epoch === members.length) members.push(data.members.map(({ node }) => node));
     return irrelevant;
   },
-};
+});
 
-const scriptEnds: Property<{ ended: number[]; height: number }> = {
+const scriptEnds: Property<{ ended: number[]; height: number }> = property({
   name: 'the script ends',
   kind: 'eventually',
   watches: ['script-finished', 'step-ended', 'head-verified', 'world-run-ended'],
   start: () => ({ ended: [], height: 0 }),
   observe(state, { kind, data }) {
     if (kind === 'script-finished') return satisfied;
-    if (kind === 'step-ended') state.ended.push(data['step'] as number);
-    if (kind === 'head-verified') state.height = Math.max(state.height, data['height'] as number);
+    if (kind === 'step-ended') state.ended.push(data.step);
+    if (kind === 'head-verified') state.height = Math.max(state.height, data.height);
     if (kind !== 'world-run-ended') return irrelevant;
     let step = 1;
     while (state.ended.includes(step)) step += 1;
     const because = `step ${step} had not ended at block ${state.height}: see its at, after and when, or give the run more time`;
     return { ...unmet, because };
   },
-};
+});
 
 export const lightClientInvariants: readonly Property[] = [
   onlyFinalHeaders,

@@ -8,14 +8,16 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   violated,
   type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
+import type { ChainData } from '../observations.ts';
 import {
-  ballotOf,
   ballotWords,
   choiceOf,
   noneRecent,
@@ -30,6 +32,8 @@ import {
   type SeenMember,
 } from './judging.ts';
 
+const { property } = observing<ChainData>();
+
 const graceUs = 5_000_000;
 /** Views of each validator, and epochs, that are remembered. */
 const rememberedFew = 64;
@@ -38,8 +42,8 @@ type Kind = SeenBallot['vote'];
 type Held = { choice: string; fact: Said };
 type HeldInView = { [kind in Kind]?: Held };
 
-const accepted = (observation: Observation): Said =>
-  factOf(observation, `accepted a certificate to ${ballotWords(ballotOf(observation))}`);
+const accepted = (observation: ObservationOf<ChainData, 'certificate-accepted'>): Said =>
+  factOf(observation, `accepted a certificate to ${ballotWords(observation.data)}`);
 
 /** A property of two certificates of one view, whichever validators hold them. */
 function neverInOneView(
@@ -48,13 +52,13 @@ function neverInOneView(
   clash: (a: Kind, b: Kind, isSameChoice: boolean) => boolean,
   subject: Kind,
 ) {
-  const property: Property<Recent<HeldInView>> = {
+  const invariant: Property<Recent<HeldInView>> = property({
     name,
     kind: 'always',
     watches: ['certificate-accepted'],
     start: noneRecent,
     observe(views, observation) {
-      const ballot = ballotOf(observation);
+      const ballot = observation.data;
       const held = recentEntry(views, placeOf(ballot), remembered, (): HeldInView => ({}));
       if (held === undefined) return irrelevant;
       const choice = choiceOf(ballot);
@@ -66,8 +70,8 @@ function neverInOneView(
       held[ballot.vote] ??= { choice, fact: accepted(observation) };
       return ballot.vote === subject ? satisfied : irrelevant;
     },
-  };
-  return property;
+  });
+  return invariant;
 }
 
 export const finalizedIsNotNullified = neverInOneView(
@@ -94,18 +98,18 @@ export const oneNotarizationAView = neverInOneView(
 /** A property of two ballots of one view that one validator observes. */
 function neverByOneValidator(
   name: string,
-  kind: string,
+  kind: 'certificate-accepted' | 'vote-cast',
   verb: string,
   clash: (a: Kind, b: Kind, isSameChoice: boolean) => boolean,
 ) {
   type Brief = readonly [choice: string, sequence: number, at: number];
-  const property: Property<{ [node: NodeId]: Recent<{ [vote in Kind]?: Brief }> }> = {
+  const invariant: Property<{ [node: NodeId]: Recent<{ [vote in Kind]?: Brief }> }> = property({
     name,
     kind: 'always',
     watches: [kind],
     start: () => ({}),
     observe(nodes, observation) {
-      const [{ node, sequence, at }, ballot] = [observation, ballotOf(observation)];
+      const [{ node, sequence, at }, ballot] = [observation, observation.data];
       const held = recentEntry(
         (nodes[node] ??= noneRecent()),
         placeOf(ballot),
@@ -128,8 +132,8 @@ function neverByOneValidator(
       held[ballot.vote] ??= [choice, sequence, at];
       return satisfied;
     },
-  };
-  return property;
+  });
+  return invariant;
 }
 
 export const noValidatorHoldsBoth = neverByOneValidator(
@@ -148,13 +152,13 @@ export const noConflictingVotes = neverByOneValidator(
 
 type Passing = { final?: Said; passedBy?: Said };
 
-export const noneOverAFinalizedView: Property<Recent<Passing>> = {
+export const noneOverAFinalizedView: Property<Recent<Passing>> = property({
   name: 'no notarized block passes over a finalized view',
   kind: 'always',
   watches: ['certificate-accepted'],
   start: noneRecent,
   observe(views, observation) {
-    const ballot = ballotOf(observation);
+    const ballot = observation.data;
     const { vote, epoch, view, parent } = ballot;
     if (vote === 'nullify') return irrelevant;
     for (let one = Math.max(parent + 1, view - remembered / 2); one <= view; one += 1) {
@@ -171,11 +175,11 @@ export const noneOverAFinalizedView: Property<Recent<Passing>> = {
     }
     return satisfied;
   },
-};
+});
 
 /** Removes and gives the effects that have waited long enough for their causes. */
 function due<Owed extends { fact: Said }>(owed: Owed[], { kind, data, at }: Observation): Owed[] {
-  if (kind === 'world-run-ended' && data['complete'] === true) return owed.splice(0);
+  if (kind === 'world-run-ended' && data.complete === true) return owed.splice(0);
   const waiting = owed.findIndex(({ fact }) => at - fact.at <= graceUs);
   return owed.splice(0, waiting === -1 ? owed.length : waiting);
 }
@@ -184,7 +188,7 @@ type Notarized = { [choice: string]: true };
 
 /** One validator may see a finalization alone, but the honest ones among its signers saw the notarization. */
 export const finalizedWasNotarized: Property<{ views: Recent<Notarized>; owed: { ballot: SeenBallot; fact: Said }[] }> =
-  {
+  property({
     name: 'a finalized block was notarized',
     kind: 'always',
     watches: ['certificate-accepted', 'world-run-ended'],
@@ -198,15 +202,15 @@ export const finalizedWasNotarized: Property<{ views: Recent<Notarized>; owed: {
           fact,
         );
       }
-      const ballot = ballotOf(observation);
-      if (observation.kind !== 'certificate-accepted' || ballot.vote === 'nullify') return irrelevant;
+      const { kind, data: ballot } = observation;
+      if (kind !== 'certificate-accepted' || ballot.vote === 'nullify') return irrelevant;
       const notarized = recentEntry(views, placeOf(ballot), remembered, (): Notarized => ({}));
       if (notarized === undefined) return irrelevant;
       if (ballot.vote === 'notarize') notarized[choiceOf(ballot)] = true;
       else if (notarized[choiceOf(ballot)] !== true) owed.push({ ballot, fact: accepted(observation) });
       return ballot.vote === 'finalize' ? satisfied : irrelevant;
     },
-  };
+  });
 
 type Nodes = { [node: NodeId]: true };
 /**
@@ -236,8 +240,8 @@ function unseen(state: Signing, ballot: SeenBallot, signers: readonly NodeId[]):
   return signers.filter((node) => voters[node] !== true && state.liars[node] !== true && cast.excused[node] !== true);
 }
 
-function judgeCertificate(state: Signing, observation: Observation): Outcome {
-  const [ballot, bitmap] = [ballotOf(observation), observation.data['signers'] as Uint8Array];
+function judgeCertificate(state: Signing, observation: ObservationOf<ChainData, 'certificate-accepted'>): Outcome {
+  const [ballot, bitmap] = [observation.data, observation.data.signers];
   const members = recentAt(state.epochs, ballot.epoch);
   if (members === undefined) return irrelevant;
   const signers: NodeId[] = [];
@@ -258,7 +262,7 @@ function judgeCertificate(state: Signing, observation: Observation): Outcome {
   return satisfied;
 }
 
-export const certificatesAreValid: Property<Signing> = {
+export const certificatesAreValid: Property<Signing> = property({
   name: 'certificates are valid',
   kind: 'always',
   watches: [
@@ -279,12 +283,12 @@ export const certificatesAreValid: Property<Signing> = {
     }
     if (kind === 'certificate-accepted') return judgeCertificate(state, observation);
     if (kind === 'vote-cast') {
-      const ballot = ballotOf(observation);
+      const ballot = observation.data;
       const cast = castIn(state, ballot);
       if (cast !== undefined) (cast.voters[voteOf(ballot)] ??= {})[node] = true;
       state.newest[node] = Math.max(state.newest[node] ?? 0, placeOf(ballot));
     } else if (kind === 'epoch-entered') {
-      recentEntry(state.epochs, data['epoch'] as number, rememberedFew, () => data['members'] as readonly SeenMember[]);
+      recentEntry(state.epochs, data.epoch, rememberedFew, () => data.members);
     } else if (kind === 'world-adversary-started') state.liars[node] = true;
     else if (kind === 'world-killed') {
       for (const place of state.views.order)
@@ -292,4 +296,4 @@ export const certificatesAreValid: Property<Signing> = {
     }
     return irrelevant;
   },
-};
+});

@@ -5,8 +5,9 @@
  * or of the quorum arithmetic, so that a bug there cannot hide itself.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated, type Property } from '../../../kernel/properties.ts';
+import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { sometimes } from '../../sometimes.ts';
+import type { ChainData } from '../observations.ts';
 import {
   certificatesAreValid,
   finalizedHasNoRival,
@@ -18,7 +19,6 @@ import {
   oneNotarizationAView,
 } from './certificate-invariants.ts';
 import {
-  ballotOf,
   noneRecent,
   placeOf,
   recentAt,
@@ -28,20 +28,18 @@ import {
   viewWords,
   type Recent,
   type Said,
-  type SeenMember,
-  type Slot,
 } from './judging.ts';
 import { allReachOneHeight, finalizesAfterHealing } from './liveness.ts';
 
-type Final = Slot & { readonly height: number; readonly digest: string; readonly parent: string };
+const { property } = observing<ChainData>();
 
-const oneBlockAHeight: Property<Recent<{ digest: string; fact: Said }>> = {
+const oneBlockAHeight: Property<Recent<{ digest: string; fact: Said }>> = property({
   name: 'one final block at each height',
   kind: 'always',
   watches: ['block-finalized', 'state-synced', 'chain-restored'],
   start: noneRecent,
   observe(heights, observation) {
-    const { height, digest } = observation.data as Final;
+    const { height, digest } = observation.data;
     const said = (): Said => factOf(observation, `has the final block ${short(digest)} at height ${height}`);
     const first = recentEntry(heights, height, 4 * remembered, () => ({ digest, fact: said() }));
     if (first === undefined) return irrelevant;
@@ -52,15 +50,15 @@ const oneBlockAHeight: Property<Recent<{ digest: string; fact: Said }>> = {
       said(),
     );
   },
-};
+});
 
-const finalBlocksFormAChain: Property<Recent<{ digest: string; parent: string; fact: Said }>> = {
+const finalBlocksFormAChain: Property<Recent<{ digest: string; parent: string; fact: Said }>> = property({
   name: 'each final block extends the one before it',
   kind: 'always',
   watches: ['block-finalized'],
   start: noneRecent,
   observe(heights, observation) {
-    const { height, digest, parent } = observation.data as Final;
+    const { height, digest, parent } = observation.data;
     const said = (): Said =>
       factOf(observation, `finalized ${short(digest)} at height ${height}, a child of ${short(parent)}`);
     recentEntry(heights, height, remembered, () => ({ digest, parent, fact: said() }));
@@ -70,26 +68,24 @@ const finalBlocksFormAChain: Property<Recent<{ digest: string; parent: string; f
     if (above !== undefined && above.parent !== digest) return violated(broken(height + 1), above.fact, said());
     return below === undefined && above === undefined ? irrelevant : satisfied;
   },
-};
+});
 
-const oneSetAnEpoch: Property<Recent<{ members: string; fact: Said }>> = {
+const oneSetAnEpoch: Property<Recent<{ members: string; fact: Said }>> = property({
   name: 'one validator set in each epoch',
   kind: 'always',
   watches: ['epoch-entered'],
   start: noneRecent,
   observe(epochs, observation) {
-    const epoch = observation.data['epoch'] as number;
-    const members = (observation.data['members'] as readonly SeenMember[])
-      .map(({ node, power }) => `${node} (${power})`)
-      .join(', ');
+    const epoch = observation.data.epoch;
+    const members = observation.data.members.map(({ node, power }) => `${node} (${power})`).join(', ');
     const fact = factOf(observation, `entered epoch ${epoch} with ${members}`);
     const first = recentEntry(epochs, epoch, 64, () => ({ members, fact }));
     if (first === undefined) return irrelevant;
     return first.members === members ? satisfied : violated(`epoch ${epoch} has two validator sets`, first.fact, fact);
   },
-};
+});
 
-const noHonestNodeIsAccused: Property<{ [node: NodeId]: true }> = {
+const noHonestNodeIsAccused: Property<{ [node: NodeId]: true }> = property({
   name: 'no honest validator is accused',
   kind: 'always',
   watches: ['double-vote-found', 'world-adversary-started'],
@@ -99,32 +95,34 @@ const noHonestNodeIsAccused: Property<{ [node: NodeId]: true }> = {
       liars[observation.node] = true;
       return irrelevant;
     }
-    const accused = observation.data['accused'] as NodeId;
+    const accused = observation.data.accused;
     if (liars[accused] === true) return satisfied;
-    const fact = factOf(observation, `found a double vote of ${accused} in ${viewWords(observation.data as Slot)}`);
+    const fact = factOf(observation, `found a double vote of ${accused} in ${viewWords(observation.data)}`);
     return violated(`${observation.node} accuses ${accused}, which is honest`, fact);
   },
-};
+});
 
 /** The newest final block, and the blocks of later views that are notarized. */
 type Open = { height: number; place: number; digest: string; notarized: { place: number; digest: string }[] };
 
 /** Holds when a block becomes final that passes over at least `count` notarized blocks. */
 function abandoned(name: string, count: number): Property<Open> {
-  return {
+  return property({
     name,
     kind: 'sometimes',
     watches: ['certificate-accepted', 'block-finalized'],
     start: () => ({ height: 0, place: 0, digest: '', notarized: [] }),
     observe(open, observation) {
-      const { vote, digest } = ballotOf(observation);
-      const [place, height] = [placeOf(ballotOf(observation)), observation.data['height'] as number];
-      if (observation.kind === 'certificate-accepted') {
+      const { kind, data } = observation;
+      const [place, digest] = [placeOf(data), data.digest];
+      if (kind === 'certificate-accepted') {
         const isNew =
           place > open.place && digest !== open.digest && !open.notarized.some((one) => one.digest === digest);
-        if (vote === 'notarize' && isNew) open.notarized = [...open.notarized.slice(1 - remembered), { place, digest }];
+        if (data.vote === 'notarize' && isNew)
+          open.notarized = [...open.notarized.slice(1 - remembered), { place, digest }];
         return irrelevant;
       }
+      const { height } = data;
       if (height <= open.height) return irrelevant;
       const others = open.notarized.filter((one) => one.digest !== digest);
       const waiting = others.filter((one) => one.place > place);
@@ -132,26 +130,26 @@ function abandoned(name: string, count: number): Property<Open> {
       Object.assign(open, { height, place, digest, notarized: waiting });
       return follows && others.length - waiting.length >= count ? satisfied : irrelevant;
     },
-  };
+  });
 }
 
 /** Holds when a validator finalizes a block, and no honest one has seen a finalization of it. */
-const finalThroughDescendant: Property<Recent<string>> = {
+const finalThroughDescendant: Property<Recent<string>> = property({
   name: 'a block became final through a descendant',
   kind: 'sometimes',
   watches: ['certificate-accepted', 'block-finalized'],
   start: noneRecent,
   observe(finalized, observation) {
-    const ballot = ballotOf(observation);
+    const { kind, data: ballot } = observation;
     const place = placeOf(ballot);
-    if (observation.kind === 'certificate-accepted') {
+    if (kind === 'certificate-accepted') {
       if (ballot.vote === 'finalize') recentEntry(finalized, place, remembered, () => ballot.digest);
       return irrelevant;
     }
     const later = finalized.order.filter((one) => one >= place).map((one) => recentAt(finalized, one));
     return place > finalized.floor && later.length > 0 && !later.includes(ballot.digest) ? satisfied : irrelevant;
   },
-};
+});
 
 export const simplexInvariants: readonly Property[] = [
   oneBlockAHeight,
@@ -177,5 +175,5 @@ export const simplexPhrases: readonly Property[] = [
   finalThroughDescendant,
   sometimes('a double vote was found', 'double-vote-found'),
   sometimes('a proposal was refused', 'proposal-refused'),
-  sometimes('an epoch ended', 'epoch-entered', ({ epoch }) => (epoch as number) > 0),
+  sometimes('an epoch ended', 'epoch-entered', ({ epoch }) => Number(epoch) > 0),
 ];

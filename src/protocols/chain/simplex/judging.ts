@@ -6,18 +6,16 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import type { ChainData } from '../observations.ts';
 
 /** A fact as it is in the state of a property. */
 export type Said = { sequence: number; at: Micros; node: NodeId; words: string };
 
 export type Slot = { readonly epoch: number; readonly view: number };
-export type SeenBallot = Slot & {
-  readonly vote: 'notarize' | 'nullify' | 'finalize';
-  readonly parent: number;
-  readonly digest: string;
-};
-export type SeenMember = { readonly node: NodeId; readonly power: number };
+export type SeenBallot = ChainData['vote-cast'];
+export type SeenMember = ChainData['epoch-entered']['members'][number];
 
+/** Kept for programs that import it. It does not look at the kind, so prefer `observing`. */
 export const ballotOf = ({ data }: Observation): SeenBallot => data as SeenBallot;
 
 /** Orders the views of all epochs. */

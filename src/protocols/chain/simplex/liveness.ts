@@ -13,23 +13,29 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { placeOf, viewWords, type Said, type SeenMember, type Slot } from './judging.ts';
+import type { ChainData } from '../observations.ts';
+import { placeOf, viewWords, type Said, type Slot } from './judging.ts';
+
+const { property } = observing<ChainData>();
 
 /** The final height of each honest validator that is up. */
 type Heights = { [node: NodeId]: number };
 
-const heightKinds = ['block-finalized', 'state-synced', 'chain-restored'];
-const endKinds = ['world-killed', 'world-left'];
+const heightKinds = ['block-finalized', 'state-synced', 'chain-restored'] as const;
+const endKinds = ['world-killed', 'world-left'] as const;
+const isEnd = (kind: string): boolean => kind === 'world-killed' || kind === 'world-left';
 
-function takeHeight(heights: Heights, { kind, node, data }: Observation): void {
-  if (heightKinds.includes(kind)) heights[node] = data['height'] as number;
-  else if (endKinds.includes(kind)) delete heights[node];
+function takeHeight(heights: Heights, { kind, node, data }: ObservationOf<ChainData>): void {
+  if (kind === 'block-finalized' || kind === 'state-synced' || kind === 'chain-restored') heights[node] = data.height;
+  else if (isEnd(kind)) delete heights[node];
 }
 
 const failed = (because: string, ...facts: readonly Said[]): Outcome => ({
@@ -68,9 +74,7 @@ const viewsSince = ({ since }: Recovery, { epoch, view }: Slot): number =>
  * What an adversary does is no fault that heals. A validator that starts late disturbs the others as a restart does.
  */
 const isFault = ({ kind, data }: Observation): boolean =>
-  kind === 'world-fault-hit'
-    ? !String(data['fault']).startsWith('wrap.')
-    : kind === 'chain-restored' || endKinds.includes(kind);
+  kind === 'world-fault-hit' ? !String(data.fault).startsWith('wrap.') : kind === 'chain-restored' || isEnd(kind);
 
 const aftermathUs = 10_000_000;
 const hitsOnFrames: ReadonlySet<unknown> = new Set(['cut', 'drop', 'hold', 'delay', 'loss']);
@@ -79,10 +83,10 @@ function takeFault(state: Recovery, observation: Observation): void {
   const { kind, data, at } = observation;
   const fault = factOf(
     observation,
-    kind === 'world-fault-hit' ? `the fault "${String(data['fault'])}" hit` : 'started or stopped',
+    kind === 'world-fault-hit' ? `the fault "${String(data.fault)}" hit` : 'started or stopped',
   );
   const isOver =
-    kind === 'world-fault-hit' ? hitsOnFrames.has(data['what']) : kind === 'chain-restored' && state.front.view === 0;
+    kind === 'world-fault-hit' ? hitsOnFrames.has(data.what) : kind === 'chain-restored' && state.front.view === 0;
   Object.assign(state, {
     fault,
     healedAt: Math.max(state.healedAt, isOver ? at : at + aftermathUs),
@@ -127,7 +131,7 @@ function concludeRecovery(state: Recovery): Outcome {
   return { applies: true, holds: false, because, facts };
 }
 
-export const finalizesAfterHealing: Property<Recovery> = {
+export const finalizesAfterHealing: Property<Recovery> = property({
   name: 'every validator finalizes a block within f + 2 views of the last fault',
   kind: 'eventually',
   watches: [
@@ -154,30 +158,29 @@ export const finalizesAfterHealing: Property<Recovery> = {
   }),
   observe(state, observation) {
     const { kind, data, node } = observation;
-    if (kind === 'world-run-ended') return data['complete'] === true ? concludeRecovery(state) : irrelevant;
+    if (kind === 'world-run-ended') return data.complete === true ? concludeRecovery(state) : irrelevant;
     takeHeight(state.heights, observation);
     state.highest = Math.max(state.highest, state.heights[node] ?? 0);
-    const slot = { epoch: data['epoch'] as number, view: data['view'] as number };
     if (isFault(observation)) takeFault(state, observation);
-    else if (kind === 'view-entered' && placeOf(slot) > placeOf(state.front)) {
-      state.front = slot;
-      if (observation.at < state.healedAt) state.since = slot;
-    } else if (kind === 'certificate-accepted' && data['vote'] === 'finalize')
-      takeFinalization(state, observation, slot);
-    else if (kind === 'epoch-entered' && slot.epoch > state.members.epoch) {
+    else if (kind === 'view-entered' && placeOf(data) > placeOf(state.front)) {
+      state.front = { epoch: data.epoch, view: data.view };
+      if (observation.at < state.healedAt) state.since = state.front;
+    } else if (kind === 'certificate-accepted' && data.vote === 'finalize')
+      takeFinalization(state, observation, { epoch: data.epoch, view: data.view });
+    else if (kind === 'epoch-entered' && data.epoch > state.members.epoch) {
       state.members = {
-        epoch: slot.epoch,
-        nodes: (data['members'] as readonly SeenMember[]).map((member) => member.node),
+        epoch: data.epoch,
+        nodes: data.members.map((member) => member.node),
       };
     }
     return irrelevant;
   },
-};
+});
 
 /** The chain never rests, so heights are compared with those of a moment ago. */
 const catchUpUs = 3_000_000;
 
-export const allReachOneHeight: Property<{ heights: Heights; firsts: { height: number; fact: Said }[] }> = {
+export const allReachOneHeight: Property<{ heights: Heights; firsts: { height: number; fact: Said }[] }> = property({
   name: 'every validator has the blocks that were final 3 s before the end',
   kind: 'eventually',
   watches: [...heightKinds, ...endKinds, 'world-run-ended'],
@@ -189,7 +192,7 @@ export const allReachOneHeight: Property<{ heights: Heights; firsts: { height: n
     if (height > (firsts.at(-1)?.height ?? 0))
       firsts.push({ height, fact: factOf(observation, `had the final block ${height}`) });
     while (firsts.length > 1 && at - firsts[1]!.fact.at >= catchUpUs) firsts.shift();
-    if (kind !== 'world-run-ended' || data['complete'] !== true) return irrelevant;
+    if (kind !== 'world-run-ended' || data.complete !== true) return irrelevant;
     const [old, last] = [firsts[0], lowest(heights)];
     if (old === undefined || at - old.fact.at < catchUpUs || last === undefined) {
       return {
@@ -202,4 +205,4 @@ export const allReachOneHeight: Property<{ heights: Heights; firsts: { height: n
       ? satisfied
       : failed(`${last[0]} is at height ${last[1]}, below ${old.height}`, old.fact);
   },
-};
+});

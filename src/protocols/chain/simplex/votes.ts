@@ -1,7 +1,6 @@
 /** Validator sets, votes and certificates: what they are, and who may make them. */
 import * as Schema from 'effect/Schema';
 import { statementBytes } from '../../../crypto/statements.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
 import { between, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
 
 /** A SHA-256 in hexadecimal. */
@@ -16,52 +15,8 @@ export const epochMax = 0x1f_ffff;
 export const viewMax = 0xffff_ffff;
 export const leadersMax = 64;
 
-/** `account` owns the stake, `key` signs the votes (both hexadecimal), and `node` is where the votes come from. */
-export type Member = { readonly account: string; readonly node: NodeId; readonly key: string; readonly power: number };
-
-/**
- * The validators of one epoch. `leaders` names members by index for the first views; it is empty unless a genesis sets
- * it.
- */
-export type ValidatorSet = {
-  readonly epoch: number;
-  readonly members: readonly Member[];
-  readonly leaders: readonly number[];
-};
-
 export const voteKinds = ['notarize', 'nullify', 'finalize'] as const;
 export type VoteKind = (typeof voteKinds)[number];
-
-/**
- * What a vote says. Views count from 1 in each epoch, and view 0 stands for the last block of the epoch before.
- * `parent` is the view that the block `digest` builds on. A nullify names no block: its `parent` is 0 and its `digest`
- * is empty.
- */
-export type Ballot = {
-  readonly vote: VoteKind;
-  readonly epoch: number;
-  readonly view: number;
-  readonly parent: number;
-  readonly digest: Digest;
-};
-
-/** `signer` is an index into the members of the ballot's epoch. */
-export type Vote = { readonly ballot: Ballot; readonly signer: number; readonly signature: Uint8Array };
-
-/**
- * The votes of a quorum. Bit i of `signers` stands for member i. It has their signatures in that order, or one
- * aggregate.
- */
-export type Certificate = {
-  readonly ballot: Ballot;
-  readonly signers: Uint8Array;
-  readonly signatures: readonly Uint8Array[];
-};
-
-export type SignedBallot = { readonly ballot: Ballot; readonly signature: Uint8Array };
-
-/** Two ballots under one vote key that no honest validator signs both. */
-export type Evidence = { readonly key: string; readonly first: SignedBallot; readonly second: SignedBallot };
 
 export const nullifyBallot = (epoch: number, view: number): Ballot => ({
   vote: 'nullify',
@@ -139,6 +94,12 @@ export const SignatureSchema = bytesUpTo(96);
 export const EpochSchema = between(0, epochMax);
 export const ViewSchema = between(0, viewMax);
 
+/**
+ * What a vote says. Views count from 1 in each epoch, and view 0 stands for the last block of the epoch before.
+ * `parent` is the view that the block `digest` builds on. A nullify names no block: its `parent` is 0 and its `digest`
+ * is empty.
+ */
+export type Ballot = typeof BallotSchema.Type;
 export const BallotSchema = Schema.Struct({
   vote: Schema.Literals(voteKinds),
   epoch: EpochSchema,
@@ -147,25 +108,38 @@ export const BallotSchema = Schema.Struct({
   digest: Schema.String.check(Schema.isPattern(/^(?:[0-9a-f]{64})?$/u)),
 });
 
+/** `signer` is an index into the members of the ballot's epoch. */
+export type Vote = typeof VoteSchema.Type;
 export const VoteSchema = Schema.Struct({
   ballot: BallotSchema,
   signer: between(0, validatorsMax - 1),
   signature: SignatureSchema,
 });
 
+/**
+ * The votes of a quorum. Bit i of `signers` stands for member i. It has their signatures in that order, or one
+ * aggregate.
+ */
+export type Certificate = typeof CertificateSchema.Type;
 export const CertificateSchema = Schema.Struct({
   ballot: BallotSchema,
   signers: bytesUpTo(validatorsMax / 8),
   signatures: listOf(SignatureSchema, validatorsMax),
 }).annotate({ identifier: 'Certificate' });
 
+export type SignedBallot = typeof SignedBallotSchema.Type;
 const SignedBallotSchema = Schema.Struct({ ballot: BallotSchema, signature: SignatureSchema });
+
+/** Two ballots under one vote key that no honest validator signs both. */
+export type Evidence = typeof EvidenceSchema.Type;
 export const EvidenceSchema = Schema.Struct({
   key: VoteKeySchema,
   first: SignedBallotSchema,
   second: SignedBallotSchema,
 });
 
+/** `account` owns the stake, `key` signs the votes (both hexadecimal), and `node` is where the votes come from. */
+export type Member = typeof MemberSchema.Type;
 const MemberSchema = Schema.Struct({
   account: DigestSchema,
   node: NodeIdSchema,
@@ -173,6 +147,11 @@ const MemberSchema = Schema.Struct({
   power: between(1, powerMax),
 });
 
+/**
+ * The validators of one epoch. `leaders` names members by index for the first views; it is empty unless a genesis sets
+ * it.
+ */
+export type ValidatorSet = typeof ValidatorSetSchema.Type;
 export const ValidatorSetSchema = Schema.Struct({
   epoch: EpochSchema,
   members: listOf(MemberSchema, validatorsMax).check(Schema.isMinLength(1)),

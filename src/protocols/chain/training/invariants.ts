@@ -4,16 +4,21 @@ import { encode, type Value } from '../../../kernel/codec.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   unmet,
   violated,
-  type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import { sometimes } from '../../sometimes.ts';
 import type { Earner } from '../ledger/entries.ts';
+import type { Events } from '../ledger/events.ts';
 import type { KeptFact } from '../light-client/invariants.ts';
+import type { ChainData, InBlock } from '../observations.ts';
+
+const { property } = observing<ChainData & InBlock<Events>>();
 
 type Table<Item> = { [key: string]: Item };
 type Verified = {
@@ -69,44 +74,55 @@ function judge(rounds: Rounds, job: string, place: string): Outcome {
   return satisfied;
 }
 
-function note(rounds: Rounds, observation: Observation, job: string, place: string): void {
+const roundKinds = [
+  'update-trained',
+  'model-merged',
+  'job-round-closed',
+  'contributor-paid',
+  'model-verified',
+] as const;
+
+function note(
+  rounds: Rounds,
+  observation: ObservationOf<ChainData & InBlock<Events>, (typeof roundKinds)[number]>,
+  job: string,
+  place: string,
+): void {
   const { kind, data, node } = observation;
-  const { model, base, account, update } = data as { model: string; base: string; account: string; update: string };
   if (kind === 'update-trained') {
+    const { base, account, update } = data;
     rounds.honest[account] = true;
     rounds.made[textOf(place, base, account, update)] = true;
   } else if (kind === 'model-merged') {
     rounds.honest[job] = true;
-    rounds.made[textOf(place, base, model, (data['updates'] as string[]).toSorted())] = true;
+    rounds.made[textOf(place, data.base, data.model, data.updates.toSorted())] = true;
   } else if (kind === 'job-round-closed') {
-    rounds.closed[place] ??= { model, base, count: data['contributors'] as number, paid: {} };
+    rounds.closed[place] ??= { model: data.model, base: data.base, count: data.contributors, paid: {} };
   } else if (kind === 'contributor-paid') {
+    const { account, update, samples, pay } = data;
     const closed = rounds.closed[place];
-    if (closed !== undefined)
-      closed.paid[account] = { account, update, samples: data['samples'] as number, pay: data['pay'] as number };
+    if (closed !== undefined) closed.paid[account] = { account, update, samples, pay };
   } else {
-    const fact = factOf(
-      observation,
-      `${node} verified the model ${model.slice(0, 8)} of round ${data['round'] as number}`,
-    );
-    (rounds.waiting[place] ??= []).push({ model, base, contributors: data['contributors'] as Earner[], fact });
+    const { model, base, contributors } = data;
+    const fact = factOf(observation, `${node} verified the model ${model.slice(0, 8)} of round ${data.round}`);
+    (rounds.waiting[place] ??= []).push({ model, base, contributors, fact });
   }
 }
 
-const verifiedModelsWereEarned: Property<Rounds> = {
+const verifiedModelsWereEarned: Property<Rounds> = property({
   name: 'a verified model was merged from the updates that were trained and paid',
   kind: 'always',
-  watches: ['update-trained', 'model-merged', 'job-round-closed', 'contributor-paid', 'model-verified'],
+  watches: roundKinds,
   start: () => ({ closed: {}, waiting: {}, made: {}, honest: {} }),
   observe(rounds, observation) {
-    const job = observation.data['job'] as string;
-    const place = `${job}/${observation.data['round'] as number}`;
+    const job = observation.data.job;
+    const place = `${job}/${observation.data.round}`;
     note(rounds, observation, job, place);
     return judge(rounds, job, place);
   },
-};
+});
 
-const trainsOnCurrentModels: Property<Table<{ readonly model: string; readonly fact: KeptFact }>> = {
+const trainsOnCurrentModels: Property<Table<{ readonly model: string; readonly fact: KeptFact }>> = property({
   name: 'a contributor trains only on a model that the chain made current',
   kind: 'always',
   watches: ['job-posted', 'job-round-closed', 'update-trained'],
@@ -114,15 +130,15 @@ const trainsOnCurrentModels: Property<Table<{ readonly model: string; readonly f
   observe(models, observation) {
     const { kind, data, node } = observation;
     const isTraining = kind === 'update-trained';
-    const round = ((data['round'] as number | undefined) ?? 0) - (isTraining ? 1 : 0);
-    const model = data[isTraining ? 'base' : 'model'] as string;
+    const round = (kind === 'job-posted' ? 0 : data.round) - (isTraining ? 1 : 0);
+    const model = isTraining ? data.base : data.model;
     const did = isTraining ? 'trained on' : 'finalized';
     const fact = factOf(observation, `${node} ${did} ${model.slice(0, 8)} as the model of round ${round}`);
-    const first = (models[`${data['job'] as string}/${round}`] ??= { model, fact });
+    const first = (models[`${data.job}/${round}`] ??= { model, fact });
     if (first.model !== model) return violated(`round ${round} has two models`, first.fact, fact);
     return isTraining ? satisfied : irrelevant;
   },
-};
+});
 
 export const chainTrainingInvariants: readonly Property[] = [verifiedModelsWereEarned, trainsOnCurrentModels];
 
@@ -132,7 +148,7 @@ export const chainTrainingPhrases: readonly Property[] = [
     kind: 'eventually',
     watches: ['model-verified'],
     start: () => null,
-    observe: (_, { data }) => (data['isLast'] === true ? satisfied : unmet),
+    observe: (_, { data }) => (data.isLast === true ? satisfied : unmet),
   },
   sometimes('a sponsor merged a round without a contributor', 'model-merged', ({ missing }) => missing !== 0),
 ];

@@ -1,31 +1,42 @@
 /** Properties of placement. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated, type Fact, type Property } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  observing,
+  satisfied,
+  violated,
+  type Fact,
+  type Property,
+} from '../../../kernel/properties.ts';
 import { sometimes } from '../../sometimes.ts';
+import type { PlacementData } from './observations.ts';
 import { comparePlans } from './plans.ts';
 import { includes, layersOf, type Span } from './spans.ts';
 
-type Planned = { epoch: number; plan: string; potential: readonly number[] };
+const { property } = observing<PlacementData>();
+
+type Planned = PlacementData['layers-planned'];
 
 /** This is why moves end: see plans.ts. */
-const plansRise: Property<Record<NodeId, Planned & { fact: Pick<Fact, keyof Fact> }>> = {
+const plansRise: Property<Record<NodeId, Planned & { fact: Pick<Fact, keyof Fact> }>> = property({
   name: 'while its peers stay the same, a server takes only better plans',
   kind: 'always',
   watches: ['layers-planned', 'world-restored'],
   start: () => ({}),
   observe(last, observation) {
     const { node } = observation;
-    const [before, planned] = [last[node], observation.data as Planned];
     if (observation.kind === 'world-restored') {
       delete last[node];
       return irrelevant;
     }
+    const [before, planned] = [last[node], observation.data];
     const fact = factOf(observation, `took the plan ${planned.plan}`);
     last[node] = { ...planned, fact };
     if (before?.epoch !== planned.epoch || comparePlans(planned, before) > 0) return satisfied;
     return violated(`${node} left a plan for one that is no better`, before.fact, fact);
   },
-};
+});
 
 const restsAfterSeconds = 30;
 const causes = [
@@ -56,13 +67,13 @@ const serversRest: Property<{ disturbedAt: number }> = {
   },
 };
 
-const coveredAtEnd: Property<{ layers: number; spans: Record<NodeId, Span> }> = {
+const coveredAtEnd: Property<{ layers: number; spans: Record<NodeId, Span> }> = property({
   name: 'honest servers hold every layer at the end',
   kind: 'always',
   watches: ['layers-served', 'world-killed', 'world-left', 'world-run-ended'],
   start: () => ({ layers: 1, spans: {} }),
   observe(state, observation) {
-    const { kind, node } = observation;
+    const { kind, node, data } = observation;
     if (kind === 'world-run-ended') {
       const spans = Object.values(state.spans);
       const holes = layersOf({ from: 0, to: state.layers }).filter(
@@ -72,13 +83,13 @@ const coveredAtEnd: Property<{ layers: number; spans: Record<NodeId, Span> }> = 
     }
     delete state.spans[node];
     if (kind === 'layers-served') {
-      const { from, to, layers } = observation.data as Span & { layers: number };
+      const { from, to, layers } = data;
       state.layers = layers;
       state.spans[node] = { from, to };
     }
     return irrelevant;
   },
-};
+});
 
 export const placementInvariants: readonly Property[] = [plansRise];
 

@@ -3,7 +3,9 @@
  */
 import {
   factOf,
+  handlerOf,
   irrelevant,
+  observing,
   satisfied,
   unmet,
   violated,
@@ -11,13 +13,14 @@ import {
   type Property,
 } from '../../../kernel/properties.ts';
 import type { Events } from '../../chain/ledger/events.ts';
+import type { InBlock } from '../../chain/observations.ts';
 import { sometimes } from '../../sometimes.ts';
+import type { InferenceObservations } from '../observations.ts';
 import type { ReceiptObservations } from './observations.ts';
 
-type Observed = ReceiptObservations & {
-  'receipt-settled': Events['receipt-settled'] & { height: number; index: number };
-  'inference-convicted': { request: string; server: string };
-};
+const { property } = observing<Observed>();
+
+type Observed = ReceiptObservations & InferenceObservations & InBlock<Events>;
 type Sums = Record<string, number>;
 
 /** A judge returns what is wrong, true if all is well, and nothing if it only took a note. */
@@ -31,7 +34,7 @@ function always(name: string, judges: Judges): Property<Sums> {
     start: () => ({}),
     observe(sums, observation): Outcome {
       const { kind, data, node } = observation;
-      const verdict = judges[kind as keyof Observed]?.(data as never, node, sums);
+      const verdict = handlerOf(judges, kind)?.(data, node, sums);
       if (typeof verdict === 'string') return violated(verdict, factOf(observation, `${node} observed ${kind}`));
       return verdict === true ? satisfied : irrelevant;
     },
@@ -101,7 +104,7 @@ export const paidOnce = always('a receipt is paid at most once, and never above 
 });
 
 /** Fulfilled when every request that a client began has its receipts, and the ledger has paid them all. */
-export const allSettled: Property<Sums> = {
+export const allSettled: Property<Sums> = property({
   name: 'the ledger pays every receipt that an honest client has countersigned',
   kind: 'eventually',
   watches: ['inference-begun', 'request-receipted', 'receipt-countersigned', 'receipt-settled'],
@@ -110,14 +113,15 @@ export const allSettled: Property<Sums> = {
     if (kind === 'inference-begun' || kind === 'request-receipted') {
       add(sums, 'open', kind === 'inference-begun' ? 1 : -1);
     } else {
-      const { client = node, server, serial, amount } = data as Partial<Observed['receipt-settled']>;
+      const { server, serial, amount } = data;
+      const client = kind === 'receipt-settled' ? data.client : node;
       const receipt = `${client} ${server} ${serial}`;
-      if (kind === 'receipt-countersigned') add(sums, 'unpaid', raise(sums, `signed ${receipt}`, amount!));
-      else if (`signed ${receipt}` in sums) add(sums, 'unpaid', -raise(sums, `paid ${receipt}`, amount!));
+      if (kind === 'receipt-countersigned') add(sums, 'unpaid', raise(sums, `signed ${receipt}`, amount));
+      else if (`signed ${receipt}` in sums) add(sums, 'unpaid', -raise(sums, `paid ${receipt}`, amount));
     }
     return sums['open'] === 0 && sums['unpaid'] === 0 ? satisfied : unmet;
   },
-};
+});
 
 export const receiptInvariants: readonly Property[] = [acceptedWorkIsReceipted, convictedIsNotPaid];
 

@@ -10,14 +10,18 @@
 import { inIdOrder } from '../../../kernel/ids.ts';
 import {
   irrelevant,
+  observing,
   satisfied,
   unmet,
   type Fact,
-  type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import type { MembershipData } from './observations.ts';
+
+const { property } = observing<MembershipData>();
 
 /** This many exchanges may pass until bootstraps agree again, and until a silent one no longer counts. */
 const exchangesOfGrace = 5;
@@ -45,9 +49,9 @@ function compare(state: Agreement, nowUs: Micros): void {
   if (agree && views.length > 1 && views[0]!.present > 0) state.everAgreed = true;
 }
 
-function take(state: Agreement, observation: Observation): void {
+function take(state: Agreement, observation: ObservationOf<MembershipData, 'view-held'>): void {
   const { node, sequence, at, data } = observation;
-  const { present, digest, everyUs } = data as { present: number; digest: string; everyUs: Micros };
+  const { present, digest, everyUs } = data;
   state.held[node] = { present, digest, graceUs: exchangesOfGrace * everyUs, sequence, at };
 }
 
@@ -69,7 +73,7 @@ function conclude(state: Agreement, nowUs: Micros): Outcome {
 }
 
 /** Live bootstraps hold the same view, except for short periods. */
-export const bootstrapsAgree: Property<Agreement> = {
+export const bootstrapsAgree: Property<Agreement> = property({
   name: 'bootstraps agree on who is there',
   kind: 'eventually',
   // The judge emits `world-run-ended` itself; the property is undecided until then.
@@ -81,4 +85,4 @@ export const bootstrapsAgree: Property<Agreement> = {
     compare(state, observation.at);
     return observation.kind === 'world-run-ended' ? conclude(state, observation.at) : irrelevant;
   },
-};
+});

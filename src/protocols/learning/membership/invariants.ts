@@ -1,13 +1,15 @@
 /** Properties of membership. A bootstrap keeps what it knows in memory, so it starts again after each restart. */
-import { factOf, irrelevant, satisfied, violated, type Property } from '../../../kernel/properties.ts';
-import type { PeerEntry } from './messages.ts';
+import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
+import type { MembershipData } from './observations.ts';
 import { compareVersions } from './rules.ts';
+
+const { property } = observing<MembershipData>();
 
 type Version = { life: number; announcement: number; departed: boolean };
 type Versions = { bootstraps: { [bootstrap: string]: { [peer: string]: Version } } };
 
 /** What a bootstrap knows of a peer is only ever replaced by something newer. */
-export const knowledgeOnlyGrows: Property<Versions> = {
+export const knowledgeOnlyGrows: Property<Versions> = property({
   name: "a bootstrap's knowledge of a peer only grows",
   kind: 'always',
   watches: ['bootstrap-started', 'peer-known'],
@@ -18,7 +20,7 @@ export const knowledgeOnlyGrows: Property<Versions> = {
       state.bootstraps[node] = {};
       return irrelevant;
     }
-    const { peer, life, announcement, departed } = observation.data as unknown as PeerEntry & { peer: string };
+    const { peer, life, announcement, departed } = observation.data;
     const known = (state.bootstraps[node] ??= {});
     const before = known[peer];
     const said = { life, announcement, departed };
@@ -32,16 +34,16 @@ export const knowledgeOnlyGrows: Property<Versions> = {
       ),
     );
   },
-};
+});
 
 /** A bootstrap learned of a node from another bootstrap before the node itself had told it. */
-export const learnedByExchange: Property<null> = {
+export const learnedByExchange: Property<null> = property({
   name: 'a bootstrap learned of a node from another',
   kind: 'sometimes',
   watches: ['peer-known'],
   start: () => null,
-  observe: (_, { data }) => (data['from'] === 'exchange' ? satisfied : irrelevant),
-};
+  observe: (_, { data }) => (data.from === 'exchange' ? satisfied : irrelevant),
+});
 
 /** A node that had fallen silent was removed from a view. */
 export const peerExpired: Property<null> = {

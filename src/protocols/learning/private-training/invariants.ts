@@ -3,17 +3,20 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   unmet,
   violated,
   type Fact as FactOfVerdict,
   type Property,
 } from '../../../kernel/properties.ts';
-import type { Revealed } from '../secure-sum/client.ts';
+import type { WorkSharingData } from '../work-sharing/observations.ts';
+import type { PrivateTrainingData } from './observations.ts';
+
+const { property } = observing<PrivateTrainingData & WorkSharingData>();
 
 /** As a plain value, which a property's state must be. */
 type Fact = Readonly<Pick<FactOfVerdict, keyof FactOfVerdict>>;
-type Revealing = Revealed & { readonly round: number };
 type ByRound<Item> = { [round: string]: { [worker: NodeId]: Item } };
 
 /** A worker answers only for its newest sum, but others may be many rounds ahead. */
@@ -25,13 +28,13 @@ function ofRound<Item>(rounds: ByRound<Item>, round: number): { [worker: NodeId]
 }
 
 /** It counts what all workers gave together, and allows not one share of the other kind. */
-export const neverBothShares: Property<ByRound<{ readonly survived: boolean; readonly fact: Fact }>> = {
+export const neverBothShares: Property<ByRound<{ readonly survived: boolean; readonly fact: Fact }>> = property({
   name: 'no aggregator gets both kinds of shares of one worker',
   kind: 'always',
   watches: ['shares-revealed'],
   start: () => ({}),
   observe(state, observation) {
-    const { round, of, survivors } = observation.data as Revealing;
+    const { round, of, survivors } = observation.data;
     const known = ofRound(state, round);
     for (const worker of of) {
       const survived = survivors.includes(worker);
@@ -47,16 +50,16 @@ export const neverBothShares: Property<ByRound<{ readonly survived: boolean; rea
     }
     return satisfied;
   },
-};
+});
 
-export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: number }; sums: ByRound<string> }> = {
+export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: number }; sums: ByRound<string> }> = property({
   name: 'an update enters one unmasked sum at most',
   kind: 'always',
   watches: ['update-masked', 'shares-revealed'],
   start: () => ({ masked: {}, sums: {} }),
   observe({ masked, sums }, observation) {
     const { node, kind } = observation;
-    const { round, survivors } = observation.data as Revealing;
+    const { round } = observation.data;
     if (kind === 'update-masked') {
       const isAgain = (masked[node] ?? 0) >= round;
       masked[node] = round;
@@ -64,6 +67,7 @@ export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: number }; s
         ? violated(`${node} masked a second update`, factOf(observation, `${node} masked one in round ${round}`))
         : satisfied;
     }
+    const { survivors } = observation.data;
     const [known, list] = [ofRound(sums, round), survivors.join(', ')];
     const twice = survivors.find((worker) => (known[worker] ??= list) !== list);
     if (twice === undefined) return satisfied;
@@ -72,15 +76,15 @@ export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: number }; s
       factOf(observation, `${node} helped to unmask ${list} after ${known[twice]}`),
     );
   },
-};
+});
 
-export const nothingBelowThreshold: Property<null> = {
+export const nothingBelowThreshold: Property<null> = property({
   name: 'no sum of fewer workers than the threshold is revealed',
   kind: 'always',
   watches: ['shares-revealed'],
   start: () => null,
   observe(_, observation) {
-    const { round, survivors, threshold } = observation.data as Revealing;
+    const { round, survivors, threshold } = observation.data;
     if (survivors.length >= threshold) return satisfied;
     const fact = factOf(observation, `${observation.node} revealed shares for ${survivors.join(', ')}`);
     return violated(
@@ -88,27 +92,23 @@ export const nothingBelowThreshold: Property<null> = {
       fact,
     );
   },
-};
+});
 
 export const chargedBeforeRelease: Property<{ [worker: NodeId]: { readonly round: number; readonly isDue: boolean } }> =
-  {
+  property({
     name: 'every release is charged first, within the budget',
     kind: 'always',
     watches: ['rows-opened', 'budget-charged', 'update-sent'],
     start: () => ({}),
     observe(state, observation) {
       const { node, kind } = observation;
-      const { round, epsilon, budget, isCharged } = observation.data as {
-        round: number;
-        epsilon: number;
-        budget: number;
-        isCharged: boolean;
-      };
+      const { round } = observation.data;
       if (kind === 'rows-opened') {
-        if (isCharged) state[node] = { round, isDue: true };
+        if (observation.data.isCharged) state[node] = { round, isDue: true };
         return irrelevant;
       }
       if (kind === 'budget-charged') {
+        const { epsilon, budget } = observation.data;
         state[node] = { round, isDue: false };
         return epsilon <= budget
           ? satisfied
@@ -122,16 +122,16 @@ export const chargedBeforeRelease: Property<{ [worker: NodeId]: { readonly round
         factOf(observation, `${node} sent one in round ${round}`),
       );
     },
-  };
+  });
 
-export const onlyWithConsent: Property<{ [worker: NodeId]: { [person: string]: Fact } }> = {
+export const onlyWithConsent: Property<{ [worker: NodeId]: { [person: string]: Fact } }> = property({
   name: 'no row is used after its consent ended',
   kind: 'always',
   watches: ['consent-revoked', 'rows-deleted', 'rows-opened'],
   start: () => ({}),
   observe(state, observation) {
     const { node, kind } = observation;
-    const { round, persons } = observation.data as { round: number; persons: readonly number[] };
+    const { round, persons } = observation.data;
     const ended = (state[node] ??= {});
     if (kind !== 'rows-opened') {
       for (const person of persons)
@@ -146,13 +146,12 @@ export const onlyWithConsent: Property<{ [worker: NodeId]: { [person: string]: F
       factOf(observation, `it opened them in round ${round}`),
     );
   },
-};
+});
 
-export const unmaskedAfterDropouts: Property<null> = {
+export const unmaskedAfterDropouts: Property<null> = property({
   name: 'a sum was unmasked although workers dropped out',
   kind: 'sometimes',
   watches: ['sum-unmasked'],
   start: () => null,
-  observe: (_, { data }) =>
-    Number(data['revealers']) < Number(data['cohort']) && Number(data['groups']) > 0 ? satisfied : unmet,
-};
+  observe: (_, { data }) => (data.revealers < data.cohort && data.groups > 0 ? satisfied : unmet),
+});

@@ -7,15 +7,20 @@
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   unmet,
   violated,
   type Observation,
+  type ObservationOf,
   type Property,
 } from '../../../kernel/properties.ts';
 import { sometimes } from '../training/invariants.ts';
+import type { WorkSharingData } from './observations.ts';
 
-type Cohort = { readonly round: number; readonly draw: number; readonly workers: readonly string[] };
+const { isKind, property } = observing<WorkSharingData>();
+
+type Cohort = WorkSharingData['workers-selected'];
 /** The newest draws, where workers are selected. */
 type Cohorts = { cohorts?: readonly Cohort[] };
 
@@ -24,11 +29,14 @@ const cohortsKept = 16;
 
 /** The workers of the draw that an observation names. */
 const cohortOf = ({ cohorts }: Cohorts, { data }: Observation): readonly string[] | undefined =>
-  cohorts?.find(({ round, draw }) => round === data['round'] && draw === data['draw'])?.workers;
+  cohorts?.find(({ round, draw }) => round === data.round && draw === data.draw)?.workers;
 
-function noteCohort(state: Cohorts, observation: Observation): typeof irrelevant {
+function noteCohort(
+  state: Cohorts,
+  observation: ObservationOf<WorkSharingData, 'workers-selected'>,
+): typeof irrelevant {
   if (cohortOf(state, observation) !== undefined) return irrelevant;
-  state.cohorts = [...(state.cohorts ?? []), observation.data as Cohort].slice(-cohortsKept);
+  state.cohorts = [...(state.cohorts ?? []), observation.data].slice(-cohortsKept);
   return irrelevant;
 }
 
@@ -43,19 +51,12 @@ type Counted = Cohorts & {
   /** The newest updates that each worker sent. */
   sent: { [worker: string]: readonly Sent[] };
 };
-type Proposed = {
-  readonly round: number;
-  readonly complete: boolean;
-  readonly updates: readonly { worker: string; update: string }[];
-};
 
 /** A worker that is told of a round again may send again; more than these few are never asked for. */
 const sentKept = 4;
 
-const proposalOf = ({ data }: Observation) => data as unknown as Proposed;
-
-function checkCounted(state: Counted, observation: Observation) {
-  const { round, updates } = proposalOf(observation);
+function checkCounted(state: Counted, observation: ObservationOf<WorkSharingData, 'round-proposed'>) {
+  const { round, updates } = observation.data;
   const { node } = observation;
   const seen = new Set<string>();
   const cohort = cohortOf(state, observation);
@@ -75,30 +76,30 @@ function checkCounted(state: Counted, observation: Observation) {
   return satisfied;
 }
 
-export const countedUpdatesWereSent: Property<Counted> = {
+export const countedUpdatesWereSent: Property<Counted> = property({
   name: 'every counted update was sent for that round by an admitted worker, once',
   kind: 'always',
   watches: ['world-adversary-started', 'worker-admitted', 'workers-selected', 'update-sent', 'round-proposed'],
   start: () => ({ liars: {}, admitted: {}, sent: {} }),
   observe(state, observation) {
-    const { node, data } = observation;
-    if (observation.kind === 'workers-selected') return noteCohort(state, observation);
-    if (observation.kind === 'world-adversary-started') {
+    const { node, kind, data } = observation;
+    if (kind === 'workers-selected') return noteCohort(state, observation);
+    if (kind === 'world-adversary-started') {
       state.liars[node] = true;
       return irrelevant;
     }
-    if (observation.kind === 'worker-admitted') {
-      state.admitted[String(data['worker'])] = true;
+    if (kind === 'worker-admitted') {
+      state.admitted[String(data.worker)] = true;
       return irrelevant;
     }
-    if (observation.kind === 'update-sent') {
-      const sent = { round: Number(data['round']), update: String(data['update']) };
+    if (kind === 'update-sent') {
+      const sent = { round: Number(data.round), update: String(data.update) };
       state.sent[node] = [...(state.sent[node] ?? []), sent].slice(-sentKept);
       return irrelevant;
     }
     return checkCounted(state, observation);
   },
-};
+});
 
 type Awaited = Cohorts & {
   /**
@@ -123,7 +124,7 @@ const departures = new Set(['worker-removed', 'worker-left']);
 const returns = new Set(['worker-returned', 'update-refused']);
 
 function noteWorker(state: Awaited, { kind, data }: Observation): void {
-  const worker = String(data['worker']);
+  const worker = String(data.worker);
   const known = state.awaitedFrom[worker];
   if (departures.has(kind)) state.awaitedFrom[worker] = -1;
   else if (excuses.has(kind)) state.awaitedFrom[worker] = 0;
@@ -154,17 +155,17 @@ export const completeRoundsCountAll: Property<Awaited> = {
   start: () => ({ round: 0, awaitedFrom: {} }),
   observe(state, observation) {
     const { kind, data } = observation;
-    if (kind === 'workers-selected') return noteCohort(state, observation);
-    if (kind === 'round-opened') state.round = Math.max(state.round, Number(data['round']));
-    else if (kind === 'round-closed') state.round = Math.max(state.round, Number(data['round']) + 1);
+    if (isKind(observation, 'workers-selected')) return noteCohort(state, observation);
+    if (kind === 'round-opened') state.round = Math.max(state.round, Number(data.round));
+    else if (kind === 'round-closed') state.round = Math.max(state.round, Number(data.round) + 1);
     else if (kind !== 'round-proposed') noteWorker(state, observation);
-    if (kind !== 'round-proposed') return irrelevant;
-    const { round, complete, updates } = proposalOf(observation);
+    if (!isKind(observation, 'round-proposed')) return irrelevant;
+    const { round, complete, updates } = observation.data;
     if (!complete) return irrelevant;
     const counted = new Set(updates.map((update) => update.worker));
     const isMissing = (worker: string) =>
       state.awaitedFrom[worker]! > 0 && state.awaitedFrom[worker]! <= round && !counted.has(worker);
-    const asked = data['draw'] === undefined ? Object.keys(state.awaitedFrom).sort() : cohortOf(state, observation);
+    const asked = data.draw === undefined ? Object.keys(state.awaitedFrom).sort() : cohortOf(state, observation);
     const missing = asked?.find(isMissing);
     if (missing === undefined) return satisfied;
     return violated(
@@ -185,18 +186,18 @@ export const roundOverdue = sometimes('a round was overdue', 'round-overdue');
 
 export const workersSelected = sometimes('workers were selected', 'workers-selected');
 
-export const replacementsSelected: Property<null> = {
+export const replacementsSelected: Property<null> = property({
   name: 'missing workers were replaced',
   kind: 'sometimes',
   watches: ['workers-selected'],
   start: () => null,
-  observe: (_, { data }) => (Number(data['draw']) > 1 ? satisfied : unmet),
-};
+  observe: (_, { data }) => (Number(data.draw) > 1 ? satisfied : unmet),
+});
 
 type ByzantineNodes = { liars: { [node: string]: boolean } };
 
 /** A merging rule was tested: the update of a Byzantine worker was well-formed enough to be counted. */
-export const lieCounted: Property<ByzantineNodes> = {
+export const lieCounted: Property<ByzantineNodes> = property({
   name: 'a round counted the update of an adversary',
   kind: 'sometimes',
   watches: ['world-adversary-started', 'round-proposed'],
@@ -206,6 +207,6 @@ export const lieCounted: Property<ByzantineNodes> = {
       state.liars[observation.node] = true;
       return irrelevant;
     }
-    return proposalOf(observation).updates.some(({ worker }) => state.liars[worker] === true) ? satisfied : unmet;
+    return observation.data.updates.some(({ worker }) => state.liars[worker] === true) ? satisfied : unmet;
   },
-};
+});

@@ -4,43 +4,46 @@
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { irrelevant, satisfied, unmet, type Property } from '../../../kernel/properties.ts';
+import { irrelevant, observing, satisfied, unmet, type Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { sometimes } from '../../sometimes.ts';
 import type { MarketEvents } from '../events.ts';
+import type { MarketData } from '../observations.ts';
 import { exchangeMessages } from './messages.ts';
+
+const { property } = observing<MarketData & MarketEvents>();
 
 const bringsModel = ({ status, state }: ValueMap): boolean => status === 'settled' && state !== null;
 
 /** `settled` has the requester of each job that brought it a model, and `finished` those that got all of theirs. */
-const allJobsSettle: Property<{ settled: { [job: string]: NodeId }; finished: { [node: NodeId]: true } }> = {
+const allJobsSettle: Property<{ settled: { [job: string]: NodeId }; finished: { [node: NodeId]: true } }> = property({
   name: 'every job of the requesters is settled',
   kind: 'eventually',
   watches: ['job-concluded', 'requester-finished'],
   start: () => ({ settled: {}, finished: {} }),
   observe({ settled, finished }, { kind, node, data }) {
     if (kind === 'job-concluded') {
-      if (bringsModel(data)) settled[data['job'] as string] = node;
+      if (bringsModel(data)) settled[data.job] = node;
       return unmet;
     }
-    if (Object.values(settled).filter((one) => one === node).length === data['jobs']) finished[node] = true;
-    return Object.keys(finished).length === data['requesters'] ? satisfied : unmet;
+    if (Object.values(settled).filter((one) => one === node).length === data.jobs) finished[node] = true;
+    return Object.keys(finished).length === data.requesters ? satisfied : unmet;
   },
-};
+});
 
 /** The first ticket has the easiest target. */
-const ticketsHarden: Property<{ first: string | null }> = {
+const ticketsHarden: Property<{ first: string | null }> = property({
   name: 'a ticket was four times as hard as the first',
   kind: 'sometimes',
   watches: ['member-joined'],
   start: () => ({ first: null }),
   observe(state, { data }) {
-    const { target } = data as MarketEvents['member-joined'];
+    const { target } = data;
     if (target === null) return irrelevant;
     state.first ??= target;
     return 4n * BigInt(`0x${target}`) <= BigInt(`0x${state.first}`) ? satisfied : irrelevant;
   },
-};
+});
 
 export const exchangeProtocol = defineProtocol({
   name: 'market-exchange',

@@ -9,7 +9,9 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,
+  handlerOf,
   irrelevant,
+  observing,
   satisfied,
   violated,
   type Observation,
@@ -17,9 +19,12 @@ import {
   type Property,
 } from '../../../kernel/properties.ts';
 import type { Events } from '../../chain/ledger/events.ts';
+import type { InBlock } from '../../chain/observations.ts';
 import type { MarketParameters } from '../parameters.ts';
 
-export type Observed<Kind extends keyof Events> = Events[Kind] & { height: number; index: number };
+const { isKind } = observing<InBlock<Events>>();
+
+export type Observed<Kind extends keyof Events> = InBlock<Events>[Kind];
 export type ById<Item> = { [id: string]: Item };
 
 /** What is wrong; true if the property applied and holds; undefined if the event was only noted. */
@@ -56,17 +61,18 @@ export function always<Memory extends ValueMap>(
 ): Property<History<Memory>> {
   const { atNewBlock, ...ofKinds } = judges;
 
-  function judgementOf(history: History<Memory>, { kind, node, data }: Observation): Judgement {
+  function judgementOf(history: History<Memory>, observation: Observation): Judgement {
+    const { kind, node, data } = observation;
     if (kind === 'world-restored') return void delete history.reporting[node];
-    const [height, index] = [data['height'] as number, kind === 'block-finalized' ? -1 : (data['index'] as number)];
+    const [height, index] = [Number(data['height']), kind === 'block-finalized' ? -1 : Number(data['index'])];
     if (kind === 'block-finalized' && followsGap(history, node, height))
       [history.memory, history.isWhole] = [fresh(), false];
-    if (kind === 'market-opened') history.parameters ??= data as MarketParameters;
+    if (isKind(observation, 'market-opened')) history.parameters ??= observation.data;
     if (height < history.height || (height === history.height && index <= history.index)) return undefined;
     const isNewBlock = height > history.height;
     [history.height, history.index] = [height, index];
     const ofBlock = isNewBlock ? atNewBlock?.(history.memory, history) : undefined;
-    const ofEvent = ofKinds[kind as keyof Events]?.(data as never, history.memory, history);
+    const ofEvent = handlerOf(ofKinds, kind)?.(data, history.memory, history);
     return typeof ofBlock === 'string' ? ofBlock : (ofEvent ?? ofBlock);
   }
 

@@ -3,20 +3,22 @@
  * the ground truth.
  */
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import type { Scorer, SeenObservation } from '../../../kernel/properties.ts';
+import { observing, type Scorer, type SeenObservation } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { Measure } from '../../define.ts';
-import type { MixnetOptions } from '../options.ts';
+import type { MixnetData } from '../observations.ts';
 import { correlateFlows, discloseStatistically, type Scores } from './contacts.ts';
 import { bitsOf, entropyOf, traceSenders } from './senders.ts';
 import type { Crossing, View } from './view.ts';
 
+const { isKind } = observing<MixnetData>();
+
 type Figures = Record<string, number>;
 type Named = ReadonlyMap<string, number>;
-type Sighting = { readonly [Field in keyof Crossing]: Crossing[Field] } & { readonly bytes: number };
+type Sighting = MixnetData['mix-link-seen'];
 
-const ofKind = (observations: readonly SeenObservation[], wanted: string): SeenObservation[] =>
-  observations.filter(({ kind }) => kind === wanted);
+const ofKind = <Kind extends keyof MixnetData>(observations: readonly SeenObservation[], kind: Kind) =>
+  observations.filter((observation) => isKind(observation, kind));
 const meanOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 const hasRole =
   (role: string) =>
@@ -29,7 +31,7 @@ function sightingsIn(observations: readonly SeenObservation[]): Sighting[] {
   const isMember = (node: NodeId): boolean => hasRole('mix')(node) || hasRole('mix-client')(node);
   return seen
     .filter(({ node }) => node === seen[0]!.node)
-    .map(({ data }) => data as Sighting)
+    .map(({ data }) => data)
     .filter(({ from, to }) => isMember(from) && isMember(to))
     .sort((a, b) => a.arrivedAt - b.arrivedAt);
 }
@@ -40,14 +42,14 @@ function sightingsIn(observations: readonly SeenObservation[]): Sighting[] {
  */
 function crossingsByName(crossings: readonly Crossing[], observations: readonly SeenObservation[]): Named {
   const sends = observations.filter(({ kind }) => kind === 'mix-packet-sent' || kind === 'mix-forwarded');
-  const links = Map.groupBy(sends, ({ node, data }) => `${node} ${String(data['to'])}`);
+  const links = Map.groupBy(sends, ({ node, data }) => `${node} ${data.to}`);
   const found = new Map<string, number>();
   for (let index = crossings.length - 1; index >= 0; index -= 1) {
     const { from, to, sentAt } = crossings[index]!;
     const link = links.get(`${from} ${to}`) ?? [];
     let sent = link.pop();
     while (sent !== undefined && sent.at > sentAt) sent = link.pop();
-    if (sent !== undefined) found.set(String(sent.data['as'] ?? sent.data['packet']), index);
+    if (sent !== undefined) found.set(String(sent.data.as ?? sent.data.packet), index);
   }
   return found;
 }
@@ -61,12 +63,10 @@ function viewOf(
   sightings: readonly Sighting[],
   named: Named,
 ): View | undefined {
-  const parameters = observations.find(({ kind }) => kind === 'mix-epoch-began')?.data as
-    | Pick<MixnetOptions, PublicOption>
-    | undefined;
+  const parameters = observations.find((observation) => isKind(observation, 'mix-epoch-began'))?.data;
   const nodes = inIdOrder(new Set(sightings.flatMap(({ from, to }) => [from, to])));
   const disclosures = ofKind(observations, 'mix-disclosed');
-  const crossingOf = (name: unknown): number => named.get(String(name)) ?? -1;
+  const crossingOf = (name: string): number => named.get(name) ?? -1;
   return (
     parameters && {
       clients: nodes.filter(hasRole('mix-client')),
@@ -75,21 +75,19 @@ function viewOf(
       meanDelay: parameters.delay,
       mixLoopEvery: parameters.mixLoopEvery,
       crossings: sightings,
-      disclosed: new Map(disclosures.map(({ data }) => [crossingOf(data['as']), crossingOf(data['packet'])])),
+      disclosed: new Map(disclosures.map(({ data }) => [crossingOf(data.as), crossingOf(data.packet)])),
       corrupt: new Set(disclosures.map(({ node }) => node)),
     }
   );
 }
 
-type PublicOption = 'layers' | 'delay' | 'mixLoopEvery';
-
 /** The ground truth of a message that arrived. */
 type Delivery = { readonly from: NodeId; readonly to: NodeId; readonly latency: number };
 
 function deliveriesIn(observations: readonly SeenObservation[]): Delivery[] {
-  const written = new Map(ofKind(observations, 'mix-message-written').map((one) => [one.data['id'], one]));
+  const written = new Map(ofKind(observations, 'mix-message-written').map((one) => [one.data.id, one]));
   return ofKind(observations, 'mix-message-received').flatMap(({ node, at, data }) => {
-    const source = written.get(data['id']);
+    const source = written.get(data.id);
     return source === undefined ? [] : [{ from: source.node, to: node, latency: at - source.at }];
   });
 }
@@ -109,9 +107,9 @@ function originsOf(
   named: Named,
 ): Map<number | undefined, NodeId | undefined> {
   const origins = new Map<string, NodeId | undefined>();
-  for (const { node, kind, data } of observations) {
-    if (kind === 'mix-packet-sent') origins.set(String(data['packet']), node);
-    if (kind === 'mix-forwarded') origins.set(String(data['as']), origins.get(String(data['packet'])));
+  for (const seen of observations) {
+    if (isKind(seen, 'mix-packet-sent')) origins.set(seen.data.packet, seen.node);
+    if (isKind(seen, 'mix-forwarded')) origins.set(seen.data.as, origins.get(seen.data.packet));
   }
   return new Map(Array.from(origins, ([name, origin]) => [named.get(name), origin]));
 }

@@ -7,16 +7,19 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   unmet,
   violated,
   type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import { sometimes } from '../../sometimes.ts';
+import type { ChatData } from './observations.ts';
 
-type Data = { chat: string; from: NodeId; by: NodeId; number: number; index: number; digest: string; nonce: string };
+const { property } = observing<ChatData>();
 
 const broken = (observation: Observation, words: string): Outcome => violated(words, factOf(observation, words));
 
@@ -26,19 +29,20 @@ const broken = (observation: Observation, words: string): Outcome => violated(wo
 type Reader = { confirmed: number; unconfirmed: string[]; shown: number; last: Record<NodeId, number> };
 
 /** A restart may show a message again that its reader has not confirmed, but only under the same index. */
-export const readOnceInOrder: Property<Record<string, Reader>> = {
+export const readOnceInOrder: Property<Record<string, Reader>> = property({
   name: 'a chat message is read once, in order',
   kind: 'always',
   watches: ['chat-read', 'chat-confirmed', 'chat-resumed'],
   start: () => ({}),
   observe(readers, observation) {
-    const { node, kind, honest } = observation;
+    const { node, kind, honest, data } = observation;
     if (!honest) return irrelevant;
-    const { chat, from, number, index } = observation.data as Data;
-    const reader = (readers[`${chat} ${node}`] ??= { confirmed: 0, unconfirmed: [], shown: 0, last: {} });
+    const reader = (readers[`${data.chat} ${node}`] ??= { confirmed: 0, unconfirmed: [], shown: 0, last: {} });
     if (kind === 'chat-resumed') reader.shown = reader.confirmed;
-    if (kind === 'chat-confirmed') reader.confirmed += reader.unconfirmed.splice(0, index - reader.confirmed).length;
+    if (kind === 'chat-confirmed')
+      reader.confirmed += reader.unconfirmed.splice(0, data.index - reader.confirmed).length;
     if (kind !== 'chat-read') return irrelevant;
+    const { from, number, index } = data;
     const message = `message ${number} of ${from}`;
     if (index <= reader.shown) return broken(observation, `${node} read index ${index} again, with ${message}`);
     reader.shown = index;
@@ -50,15 +54,15 @@ export const readOnceInOrder: Property<Record<string, Reader>> = {
     reader.unconfirmed.push(message);
     return number === due ? satisfied : broken(observation, `${node} read ${message} where message ${due} was due`);
   },
-};
+});
 
 /** All observations of one subject give the same value. */
-function consistent(
+function consistent<Kind extends keyof ChatData>(
   name: string,
-  watches: string[],
-  claim: (observation: Observation) => readonly [string, string],
+  watches: readonly Kind[],
+  claim: (observation: ObservationOf<ChatData, Kind>) => readonly [string, string],
 ): Property {
-  const property: Property<Record<string, string>> = {
+  return property<Record<string, string>, Kind>({
     name,
     kind: 'always',
     watches,
@@ -70,44 +74,46 @@ function consistent(
         ? satisfied
         : broken(observation, `${subject} is ${value} at ${observation.node}, and was ${first} before`);
     },
-  };
-  return property;
+  });
 }
 
 export const readAsWritten = consistent(
   'a chat message is read as it was written',
   ['chat-sent', 'chat-read'],
-  ({ node, data }) => {
-    const { chat, from, number, digest } = data as Omit<Data, 'from'> & { from?: NodeId };
-    return [`message ${number} of ${from ?? node} in chat ${chat}`, digest];
+  ({ node, kind, data }) => {
+    const { chat, number, digest } = data;
+    const author = kind === 'chat-read' ? data.from : node;
+    return [`message ${number} of ${author} in chat ${chat}`, digest];
   },
 );
 
 export const oneMode = consistent('all members of a chat see one mode', ['chat-joined', 'chat-resumed'], ({ data }) => [
-  `the mode of chat ${data['chat'] as string}`,
-  data['mode'] as string,
+  `the mode of chat ${data.chat}`,
+  data.mode,
 ]);
 
 export const freshNonces = consistent('no two chat messages share a nonce', ['chat-stored'], ({ node, data }) => {
-  const { chat, from, number, nonce } = data as Data;
+  const { chat, from, number, nonce } = data;
   return [`nonce ${nonce}`, `that of message ${number} from ${from} to ${node} in chat ${chat}`];
 });
 
 type Seat = { isIn: boolean; sent: number; read: Record<NodeId, number>; acknowledged: Record<NodeId, number> };
 type Ledger = { down: Record<NodeId, boolean>; chats: Record<string, Record<NodeId, Seat>> };
 
-function enter({ down, chats }: Ledger, { node, kind, data }: Observation): void {
+function enter(
+  { down, chats }: Ledger,
+  { node, kind, data }: ObservationOf<ChatData, keyof ChatData | 'world-killed'>,
+): void {
   if (kind === 'world-killed' || kind === 'chat-started') {
     down[node] = kind === 'world-killed';
-    if (data['vaultLost'] === true)
+    if (kind === 'chat-started' && data.vaultLost)
       for (const seats of Object.values(chats)) if (node in seats) seats[node]!.isIn = false;
     return;
   }
-  const { chat, from, by, number } = data as Data;
-  const seat = ((chats[chat] ??= {})[node] ??= { isIn: true, sent: 0, read: {}, acknowledged: {} });
-  if (kind === 'chat-sent') seat.sent = number;
-  if (kind === 'chat-read') seat.read[from] = Math.max(seat.read[from] ?? 0, number);
-  if (kind === 'chat-acknowledged') seat.acknowledged[by] = number;
+  const seat = ((chats[data.chat] ??= {})[node] ??= { isIn: true, sent: 0, read: {}, acknowledged: {} });
+  if (kind === 'chat-sent') seat.sent = data.number;
+  if (kind === 'chat-read') seat.read[data.from] = Math.max(seat.read[data.from] ?? 0, data.number);
+  if (kind === 'chat-acknowledged') seat.acknowledged[data.by] = data.number;
   if (kind === 'chat-erased') seat.isIn = false;
 }
 
@@ -119,9 +125,6 @@ function readInTheEnd(
   name: string,
   owes: (author: Seat, reader: NodeId, isAuthorUp: boolean) => number,
 ): Property<Ledger> {
-  const kinds = ['started', 'joined', 'resumed', 'sent', 'read', 'acknowledged', 'erased'].map(
-    (kind) => `chat-${kind}`,
-  );
   function conclude({ down, chats }: Ledger): Outcome {
     let isAnyRead = false;
     for (const chat of Object.keys(chats).sort()) {
@@ -138,17 +141,27 @@ function readInTheEnd(
     }
     return isAnyRead ? satisfied : { ...unmet, because: 'no chat message was read' };
   }
-  return {
+  return property({
     name,
     kind: 'eventually',
-    watches: [...kinds, 'world-killed', 'world-run-ended'],
+    watches: [
+      'chat-started',
+      'chat-joined',
+      'chat-resumed',
+      'chat-sent',
+      'chat-read',
+      'chat-acknowledged',
+      'chat-erased',
+      'world-killed',
+      'world-run-ended',
+    ],
     start: () => ({ down: {}, chats: {} }),
     observe(ledger, observation) {
       if (observation.kind === 'world-run-ended') return conclude(ledger);
       enter(ledger, observation);
       return irrelevant;
     },
-  };
+  });
 }
 
 export const acknowledgedIsRead = readInTheEnd(
@@ -161,20 +174,20 @@ export const sentIsRead = readInTheEnd('every chat message reaches every member'
 );
 
 /** Restricts a property to what honest nodes observe of honest authors. */
-export function amongHonest(property: Property): Property<{ byzantine: NodeId[]; inner: Value }> {
-  const seesStarts = property.watches.includes('chat-started');
+export function amongHonest(wrapped: Property): Property<{ byzantine: NodeId[]; inner: Value }> {
+  const seesStarts = wrapped.watches.includes('chat-started');
   return {
-    ...property,
-    watches: seesStarts ? property.watches : [...property.watches, 'chat-started'],
-    start: () => ({ byzantine: [], inner: property.start() }),
+    ...wrapped,
+    watches: seesStarts ? wrapped.watches : [...wrapped.watches, 'chat-started'],
+    start: () => ({ byzantine: [], inner: wrapped.start() }),
     observe({ byzantine, inner }, observation) {
       const { node, honest, kind, data } = observation;
       if (kind === 'chat-started' && !honest && !byzantine.includes(node)) byzantine.push(node);
       const isSkipped =
         byzantine.includes(node) ||
-        byzantine.includes(data['from'] as NodeId) ||
+        byzantine.some((liar) => liar === data['from']) ||
         (kind === 'chat-started' && !seesStarts);
-      return isSkipped ? irrelevant : property.observe(inner, observation);
+      return isSkipped ? irrelevant : wrapped.observe(inner, observation);
     },
   };
 }

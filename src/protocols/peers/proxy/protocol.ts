@@ -4,9 +4,10 @@
  */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated, type Property } from '../../../kernel/properties.ts';
+import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
+import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import type { WorldData } from '../../../kernel/world-kinds.ts';
 import {
   defineProtocol,
   NodeIdSchema,
@@ -16,6 +17,8 @@ import {
 } from '../../define.ts';
 import { onlyBeside } from '../../idle-keys.ts';
 import { described, withDefault } from '../../quantities.ts';
+
+const { property } = observing<WorldData>();
 
 const OptionsSchema = Schema.Struct({
   clients: described(
@@ -41,13 +44,11 @@ function checkOptions(section: ValueMap, { counts }: PrepareInput): ValueMap {
   return section;
 }
 
-type Routed = { readonly from: NodeId; readonly kind: string; readonly sentAt: Micros; readonly isDirect: boolean };
-
 /**
  * It does not rely on the reported route alone: a frame that was sent and received while the proxy was dead took
  * another one.
  */
-const nothingGoesAround: Property<{ deadSince: Micros | null }> = {
+const nothingGoesAround: Property<{ deadSince: Micros | null }> = property({
   name: 'nothing goes around the proxy',
   kind: 'always',
   watches: ['world-frame-routed', 'world-killed', 'world-restored'],
@@ -57,14 +58,14 @@ const nothingGoesAround: Property<{ deadSince: Micros | null }> = {
       if (observation.role === 'proxy') state.deadSince = observation.kind === 'world-killed' ? observation.at : null;
       return irrelevant;
     }
-    const { from, kind, sentAt, isDirect } = observation.data as Routed;
+    const { from, kind, sentAt, isDirect } = observation.data;
     if (!isDirect && sentAt <= (state.deadSince ?? Infinity)) return satisfied;
     return violated(
       `${from} reached ${observation.node} without the proxy`,
       factOf(observation, `receives ${kind} from ${from} directly`),
     );
   },
-};
+});
 
 const dialFailed: Property<null> = {
   name: 'a dial failed at the proxy',

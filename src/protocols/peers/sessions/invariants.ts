@@ -1,10 +1,23 @@
 /** Properties of sessions. Those of the handshakes' cryptography are in protocols/security. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  observing,
+  satisfied,
+  unmet,
+  violated,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import type { SessionData } from './observations.ts';
 
-const withinCaps: Property<null> = {
+const { property } = observing<SessionData>();
+
+const loads = ['connections', 'handshakes', 'requests'] as const;
+
+const withinCaps: Property<null> = property({
   name: 'a peer stays within its caps',
   kind: 'always',
   watches: ['peer-load'],
@@ -12,17 +25,15 @@ const withinCaps: Property<null> = {
   observe(_, observation) {
     const { node, honest, data } = observation;
     if (!honest) return irrelevant;
-    const exceeded = Object.entries(data['caps'] as Record<string, number>).find(
-      ([name, cap]) => (data[name] as number) > cap,
-    );
+    const exceeded = loads.find((load) => data[load] > data.caps[load]);
     if (exceeded === undefined) return satisfied;
-    const words = `${node} has ${data[exceeded[0]] as number} ${exceeded[0]}`;
-    return violated(`${words}, and its cap is ${exceeded[1]}`, factOf(observation, words));
+    const words = `${node} has ${data[exceeded]} ${exceeded}`;
+    return violated(`${words}, and its cap is ${data.caps[exceeded]}`, factOf(observation, words));
   },
-};
+});
 
 /** The state maps the keys and addresses of honest peers to their nodes. An outsider's address is not protected. */
-const noHonestBan: Property<Record<string, NodeId>> = {
+const noHonestBan: Property<Record<string, NodeId>> = property({
   name: 'no honest peer is banned',
   kind: 'always',
   watches: ['peer-started', 'ban-imposed'],
@@ -31,11 +42,11 @@ const noHonestBan: Property<Record<string, NodeId>> = {
     const { kind, node, honest, data } = observation;
     if (!honest) return irrelevant;
     if (kind === 'peer-started') {
-      owners[`key ${data['key'] as string}`] = node;
-      if (data['outsider'] === false) owners[`address ${node}`] = node;
+      owners[`key ${data.key}`] = node;
+      if (data.outsider === false) owners[`address ${node}`] = node;
       return irrelevant;
     }
-    const { what, name, reason } = data as { what: string; name: string; reason: string };
+    const { what, name, reason } = data;
     const victim = owners[`${what} ${name}`];
     if (victim === undefined) return satisfied;
     return violated(
@@ -43,17 +54,17 @@ const noHonestBan: Property<Record<string, NodeId>> = {
       factOf(observation, `bans ${victim} for ${reason}`),
     );
   },
-};
+});
 
 /** The state has the last probe of each session. */
-const probesInOrder: Property<Record<string, number>> = {
+const probesInOrder: Property<Record<string, number>> = property({
   name: 'a session delivers each probe once, in order',
   kind: 'always',
   watches: ['probe-received'],
   start: () => ({}),
   observe(last, observation) {
     if (!observation.honest) return irrelevant;
-    const { peer, session, number } = observation.data as { peer: string; session: string; number: number };
+    const { peer, session, number } = observation.data;
     const name = `${observation.node} ${peer} ${session}`;
     const before = last[name] ?? 0;
     last[name] = number;
@@ -61,17 +72,17 @@ const probesInOrder: Property<Record<string, number>> = {
     const words = `${observation.node} got probe ${number} of ${peer}`;
     return violated(`${words} after probe ${before}`, factOf(observation, words));
   },
-};
+});
 
 /** The state has, by living node and peer, the time of the last answer. */
-const allReached: Property<Record<NodeId, Record<string, Micros>>> = {
+const allReached: Property<Record<NodeId, Record<string, Micros>>> = property({
   name: 'all honest peers reach each other',
   kind: 'eventually',
   watches: ['peer-started', 'probe-answered', 'world-killed', 'world-run-ended'],
   start: () => ({}),
   observe(answers, { kind, node, honest, at, data }) {
-    if (kind === 'peer-started' && honest && data['outsider'] === false) answers[node] = {};
-    if (kind === 'probe-answered' && node in answers) answers[node]![data['peer'] as string] = at;
+    if (kind === 'peer-started' && honest && data.outsider === false) answers[node] = {};
+    if (kind === 'probe-answered' && node in answers) answers[node]![data.peer] = at;
     if (kind === 'world-killed') delete answers[node];
     if (kind !== 'world-run-ended') return irrelevant;
     const nodes = inIdOrder(Object.keys(answers));
@@ -82,7 +93,7 @@ const allReached: Property<Record<NodeId, Record<string, Micros>>> = {
     }
     return nodes.length > 1 ? satisfied : { ...unmet, because: 'fewer than two honest peers are alive' };
   },
-};
+});
 
 function happens(name: string, kind: string, matches: (data: ValueMap) => boolean = () => true): Property<null> {
   const observe: Property['observe'] = (_, { honest, data }) => (honest && matches(data) ? satisfied : irrelevant);

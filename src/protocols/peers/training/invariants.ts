@@ -3,51 +3,60 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   unmet,
   violated,
+  type KindOf,
   type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import { isWorldKind } from '../../../kernel/world-kinds.ts';
 import { errorCodes } from '../requests/messages.ts';
+import type { PeerTrainingData } from './observations.ts';
 
-function always<Entry extends Value>(
+const { property } = observing<PeerTrainingData>();
+
+function always<Entry extends Value, Kind extends KindOf<PeerTrainingData>>(
   name: string,
-  watches: readonly string[],
-  observe: (state: Record<string, Entry>, seen: Observation) => Outcome,
+  watches: readonly Kind[],
+  observe: (state: Record<string, NoInfer<Entry>>, seen: ObservationOf<PeerTrainingData, Kind>) => Outcome,
 ): Property<Record<string, Entry>> {
   const counts = ({ honest, kind }: Observation): boolean => honest || isWorldKind(kind);
-  return {
+  return property({
     name,
     kind: 'always',
     watches,
     start: () => ({}),
     observe: (state, seen) => (counts(seen) ? observe(state, seen) : irrelevant),
-  };
+  });
 }
 
 const unless = (isBroken: boolean, seen: Observation, words: string): Outcome =>
   isBroken ? violated(`${seen.node} ${words}`, factOf(seen, words)) : satisfied;
 
-export const onlyAuthorized = always<readonly string[]>(
+export const onlyAuthorized: Property<Record<string, readonly string[]>> = always(
   'a peer works only for those that its owner authorised',
   ['work-authorized', 'request-served', 'work-begun', 'bundle-accepted'],
   (state, seen) => {
-    const { peer, peers } = seen.data as { peer: string; peers: readonly string[] };
     if (seen.kind !== 'work-authorized')
-      return unless(!state[seen.node]?.includes(peer), seen, `served ${peer} without authorisation`);
-    state[seen.node] = peers;
+      return unless(
+        !state[seen.node]?.includes(seen.data.peer),
+        seen,
+        `served ${seen.data.peer} without authorisation`,
+      );
+    state[seen.node] = seen.data.peers;
     return irrelevant;
   },
 );
 
-export const requestsEndOnce = always<string>(
+export const requestsEndOnce: Property<Record<string, string>> = always(
   'a request ends at most once, at the peer that was asked',
   ['request-made', 'request-ended'],
   (state, seen) => {
-    const { id, peer, code } = seen.data as { id: string; peer: string; code: number };
+    const { id, peer } = seen.data;
     const key = `${seen.node} ${id}`;
     const asked = state[key];
     if (seen.kind === 'request-made') {
@@ -56,19 +65,22 @@ export const requestsEndOnce = always<string>(
     }
     delete state[key];
     return unless(
-      asked === undefined || (code === 0 && asked !== peer),
+      asked === undefined || (seen.data.code === 0 && asked !== peer),
       seen,
       `ended request ${id}, which did not wait for ${peer}`,
     );
   },
 );
 
-export const bundlesAreAuthentic = always<boolean>(
+export const bundlesAreAuthentic: Property<Record<string, boolean>> = always(
   'an accepted bundle has the files that its sender sealed',
   ['bundle-sealed', 'bundle-accepted', 'world-adversary-started'],
   (state, seen) => {
-    const { peer, root } = seen.data as { peer: string; root: string };
-    if (seen.kind === 'world-adversary-started') state[seen.node] = true;
+    if (seen.kind === 'world-adversary-started') {
+      state[seen.node] = true;
+      return irrelevant;
+    }
+    const { peer, root } = seen.data;
     if (seen.kind === 'bundle-sealed') state[`${seen.node} ${peer} ${root}`] = true;
     // A Byzantine sender need not report what it seals.
     if (seen.kind !== 'bundle-accepted' || state[peer] === true) return irrelevant;
@@ -76,33 +88,31 @@ export const bundlesAreAuthentic = always<boolean>(
   },
 );
 
-export const pausesHold = always<{ isStopped: boolean; until: number }>(
+export const pausesHold: Property<Record<string, { isStopped: boolean; until: number }>> = always(
   'a stopped or paused worker begins no round',
   ['work-switched', 'work-paused', 'work-begun'],
   (state, seen) => {
-    const data = seen.data as { life: number; state: string; until: number; mono: number };
+    const { kind, data } = seen;
     const key = `${seen.node} ${data.life}`;
     const { isStopped = false, until = 0 } = state[key] ?? {};
-    if (seen.kind === 'work-begun')
+    if (kind === 'work-begun')
       return unless(isStopped || data.mono < until, seen, 'began a round while it was stopped or paused');
     state[key] =
-      seen.kind === 'work-paused'
-        ? { isStopped, until: data.until }
-        : { isStopped: data.state === 'stopped', until: 0 };
+      kind === 'work-paused' ? { isStopped, until: data.until } : { isStopped: data.state === 'stopped', until: 0 };
     return irrelevant;
   },
 );
 
-export const roundsOnlyGrow = always<{ training: string; round: number }>(
+export const roundsOnlyGrow: Property<Record<string, { training: string; round: number }>> = always(
   'a coordinator closes no round twice',
   ['peer-round-closed', 'world-restored'],
   (state, seen) => {
     if (seen.kind === 'world-restored') {
       // A disk that lied about a save has taken the rounds back.
-      if ((seen.data['lost'] as readonly string[]).length > 0) delete state[seen.node];
+      if (seen.data.lost.length > 0) delete state[seen.node];
       return irrelevant;
     }
-    const [{ training, round }, last] = [seen.data as { training: string; round: number }, state[seen.node]];
+    const [{ training, round }, last] = [seen.data, state[seen.node]];
     state[seen.node] = { training, round };
     return unless(
       last?.training === training && round <= last.round,

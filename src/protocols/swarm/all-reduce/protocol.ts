@@ -1,35 +1,35 @@
 /** All-reduce as a protocol: a role lists it, and embeds the module of all-reduce.ts. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated, type Property } from '../../../kernel/properties.ts';
+import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { sometimes } from '../../sometimes.ts';
+import type { SwarmData } from '../observations.ts';
 import { allReduceMessages } from './messages.ts';
+
+const { property } = observing<SwarmData>();
 
 const ended = 'all-reduce-ended';
 const has =
   (field: string) =>
   (data: ValueMap): boolean =>
-    (data[field] as readonly unknown[]).length > 0;
+    Array.isArray(data[field]) && data[field].length > 0;
 
 /** For scenarios without crashes and partitions, where only an adversary is silent. */
-const honestPartsArrive: Property<{ honest: Record<NodeId, true>; lost: Record<NodeId, true> }> = {
+const honestPartsArrive: Property<{ honest: Record<NodeId, true>; lost: Record<NodeId, true> }> = property({
   name: 'no part of an honest reducer is lost',
   kind: 'always',
   watches: [ended],
   start: () => ({ honest: {}, lost: {} }),
   observe({ honest, lost }, observation) {
-    const reducers = observation.data['lostReducers'] as readonly NodeId[];
+    const reducers = observation.data.lostReducers;
     honest[observation.node] = true;
     for (const reducer of reducers) lost[reducer] = true;
     const victim = [observation.node, ...reducers].find((node) => honest[node] && lost[node]);
     if (victim === undefined) return reducers.length === 0 ? irrelevant : satisfied;
-    return violated(
-      `the part of ${victim} was lost`,
-      factOf(observation, `ended group ${String(observation.data['group'])}`),
-    );
+    return violated(`the part of ${victim} was lost`, factOf(observation, `ended group ${observation.data.group}`));
   },
-};
+});
 
 export const allReduceProtocol = defineProtocol({
   name: 'all-reduce',

@@ -1,22 +1,25 @@
 /** The matchmaking protocol, and what holds of every group. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, satisfied, violated, type Property } from '../../../kernel/properties.ts';
+import { factOf, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { sometimes } from '../../sometimes.ts';
+import type { SwarmData } from '../observations.ts';
 import { matchmakingMessages } from './messages.ts';
 
-type Joined = { group: string; step: number; ticket: string; members: readonly NodeId[] };
+const { property } = observing<SwarmData>();
+
+type Joined = SwarmData['group-joined'];
 type Seen = Joined & { sequence: number; at: number };
 
 /** Each join is compared with the last join of every peer, so the state does not grow with the run. */
-const membersAgree: Property<Record<NodeId, Seen>> = {
+const membersAgree: Property<Record<NodeId, Seen>> = property({
   name: 'the members of a group agree, and each search joins one group',
   kind: 'always',
   watches: ['group-joined'],
   start: () => ({}),
   observe(last, observation) {
     const { node, sequence, at } = observation;
-    const joined = observation.data as Joined;
+    const joined = observation.data;
     const wordsOf = ({ group, step, members }: Joined): string =>
       `joined ${group} for step ${step} with ${members.join(', ')}`;
     const conflicts = (peer: NodeId): boolean =>
@@ -34,7 +37,7 @@ const membersAgree: Property<Record<NodeId, Seen>> = {
     const first = { sequence: earlier.sequence, at: earlier.at, node: other, words: wordsOf(earlier) };
     return violated(because, first, factOf(observation, wordsOf(joined)));
   },
-};
+});
 
 export const matchmakingProtocol = defineProtocol({
   name: 'matchmaking',

@@ -1,8 +1,20 @@
 /** Properties of shared checkpoints. */
 import type { NodeId } from '../../../kernel/ids.ts';
-import { factOf, irrelevant, satisfied, violated, type Property } from '../../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  observing,
+  satisfied,
+  violated,
+  type ObservationOf,
+  type Outcome,
+  type Property,
+} from '../../../kernel/properties.ts';
 import { sometimes } from '../../sometimes.ts';
+import type { SwarmData } from '../observations.ts';
 import { compareCheckpoints, quorumOf, type CheckpointName } from './rules.ts';
+
+const { isKind, property } = observing<SwarmData>();
 
 /** Who has saved each checkpoint, and the newest that a quorum has saved. */
 type Saves = { savers: Record<string, NodeId[]>; newest: CheckpointName | null };
@@ -14,7 +26,11 @@ const isReplaced = (one: CheckpointName, { newest }: Saves): boolean =>
  * Judges an honest peer's observation of one kind by who has saved what. An adversary's share counts: it is one of the
  * third.
  */
-function bySaves(name: string, kind: string, judge: Property<Saves>['observe']): Property<Saves> {
+function bySaves<Kind extends keyof SwarmData>(
+  name: string,
+  kind: Kind,
+  judge: (saves: Saves, observation: ObservationOf<SwarmData, Kind>) => Outcome,
+): Property<Saves> {
   return {
     name,
     kind: 'always',
@@ -22,8 +38,9 @@ function bySaves(name: string, kind: string, judge: Property<Saves>['observe']):
     hearsAdversaries: true,
     start: () => ({ savers: {}, newest: null }),
     observe(saves, observation) {
-      if (observation.kind === kind) return observation.honest ? judge(saves, observation) : irrelevant;
-      const { step, id, holders } = observation.data as CheckpointName & { holders: number };
+      if (isKind(observation, kind)) return observation.honest ? judge(saves, observation) : irrelevant;
+      if (!isKind(observation, 'checkpoint-share-saved')) return irrelevant;
+      const { step, id, holders } = observation.data;
       const savers = (saves.savers[id] ??= []);
       if (!savers.includes(observation.node)) savers.push(observation.node);
       if (savers.length >= quorumOf(holders) && !isReplaced({ step, id }, saves)) saves.newest = { step, id };
@@ -36,7 +53,7 @@ const completeIsSaved = bySaves(
   'a complete checkpoint survives any third of its holders',
   'checkpoint-complete',
   (saves, observation) => {
-    const { step, id, holders } = observation.data as CheckpointName & { holders: number };
+    const { step, id, holders } = observation.data;
     const saved = saves.savers[id]?.length ?? 0;
     if (saved >= quorumOf(holders)) return satisfied;
     const words = `${observation.node} took the checkpoint of step ${step} as complete`;
@@ -51,7 +68,7 @@ const dropIsSafe = bySaves(
   'a share is dropped only for a newer complete checkpoint',
   'checkpoint-share-dropped',
   (saves, observation) => {
-    const dropped = observation.data as CheckpointName & { reason: string };
+    const dropped = observation.data;
     if (dropped.reason !== 'replaced') return irrelevant;
     if (isReplaced(dropped, saves)) return satisfied;
     const words = `${observation.node} dropped its share of step ${dropped.step}`;
@@ -59,13 +76,13 @@ const dropIsSafe = bySaves(
   },
 );
 
-const takenWasCut: Property<Record<string, boolean>> = {
+const takenWasCut: Property<Record<string, boolean>> = property({
   name: 'a state from shares is one that an honest peer held',
   kind: 'always',
   watches: ['checkpoint-share-cut', 'checkpoint-taken'],
   start: () => ({}),
   observe(cut, observation) {
-    const { step, digest } = observation.data as { step: number; digest: string };
+    const { step, digest } = observation.data;
     if (observation.kind === 'checkpoint-share-cut') {
       cut[`${step} ${digest}`] = true;
       return irrelevant;
@@ -75,7 +92,7 @@ const takenWasCut: Property<Record<string, boolean>> = {
       ? satisfied
       : violated(`${words} that no honest peer had`, factOf(observation, words));
   },
-};
+});
 
 export const checkpointInvariants: readonly Property[] = [completeIsSaved, dropIsSafe, takenWasCut];
 

@@ -1,42 +1,35 @@
 /** What tunnels promise. These properties read observations only, and share no code with the choice of routes. */
-import type { Value } from '../../../kernel/codec.ts';
 import {
   factOf,
   irrelevant,
+  observing,
   satisfied,
   unmet,
   violated,
   type Observation,
+  type ObservationOf,
   type Outcome,
   type Property,
 } from '../../../kernel/properties.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import { sometimes } from '../../sometimes.ts';
 import { flowWindow } from './delivery.ts';
-import type { TunnelObserved } from './observations.ts';
+import type { TunnelData, TunnelObserved } from './observations.ts';
 import type { Route } from './options.ts';
 
-function property<State extends Value>(
-  kind: Property['kind'],
-  name: string,
-  watches: readonly string[],
-  start: () => State,
-  observe: Property<State>['observe'],
-): Property<State> {
-  return { name, kind, watches, start, observe };
-}
+const { property } = observing<TunnelData>();
 
 const broken = (observation: Observation, words: string): Outcome =>
   violated(`${observation.node} ${words}`, factOf(observation, words));
 
 /** Its state holds what each direction of each flow has written and not read. */
-const deliveredOnce = property(
-  'always',
-  'a tunnel loses, doubles and reorders nothing',
-  ['tunnel-written', 'tunnel-read'],
-  (): Record<string, string[]> => ({}),
-  (unread, observation) => {
-    const { session, flow, writer, content } = observation.data as TunnelObserved<'tunnel-read'>;
+const deliveredOnce: Property<Record<string, string[]>> = property({
+  name: 'a tunnel loses, doubles and reorders nothing',
+  kind: 'always',
+  watches: ['tunnel-written', 'tunnel-read'],
+  start: () => ({}),
+  observe(unread, observation) {
+    const { session, flow, writer, content } = observation.data;
     const queue = (unread[`${session} ${flow} ${writer}`] ??= []);
     if (observation.kind === 'tunnel-written') {
       queue.push(content);
@@ -47,37 +40,37 @@ const deliveredOnce = property(
       ? satisfied
       : broken(observation, `read ${content} from flow ${flow} of ${session}, where ${due} was due`);
   },
-);
+});
 
-const ticketsHold = property(
-  'always',
-  'only fresh tickets of clients open a link',
-  ['tunnel-server-started', 'tunnel-ticket-made', 'tunnel-ticket-admitted'],
-  (): Record<string, boolean> => ({}),
-  (isSpent, observation) => {
-    const { ticket } = observation.data as TunnelObserved<'tunnel-ticket-made'>;
+const ticketsHold: Property<Record<string, boolean>> = property({
+  name: 'only fresh tickets of clients open a link',
+  kind: 'always',
+  watches: ['tunnel-server-started', 'tunnel-ticket-made', 'tunnel-ticket-admitted'],
+  start: () => ({}),
+  observe(isSpent, observation) {
     // The replay window is in memory.
     if (observation.kind === 'tunnel-server-started') for (const made of Object.keys(isSpent)) isSpent[made] = false;
-    if (observation.kind === 'tunnel-ticket-made') isSpent[ticket] = false;
+    if (observation.kind === 'tunnel-ticket-made') isSpent[observation.data.ticket] = false;
     if (observation.kind !== 'tunnel-ticket-admitted') return irrelevant;
+    const { ticket } = observation.data;
     if (isSpent[ticket] !== false)
       return broken(observation, `admitted the ${ticket in isSpent ? 'spent' : 'forged'} ticket ${ticket}`);
     isSpent[ticket] = true;
     return satisfied;
   },
-);
+});
 
-const buffersHold = property(
-  'always',
-  'the buffers of a tunnel are bounded',
-  ['tunnel-held'],
-  () => null,
-  (_, observation) => {
-    const { unacknowledged, unacknowledgedMax, mostUnread } = observation.data as TunnelObserved<'tunnel-held'>;
+const buffersHold: Property<null> = property({
+  name: 'the buffers of a tunnel are bounded',
+  kind: 'always',
+  watches: ['tunnel-held'],
+  start: () => null,
+  observe(_, observation) {
+    const { unacknowledged, unacknowledgedMax, mostUnread } = observation.data;
     if (unacknowledged > unacknowledgedMax) return broken(observation, `holds ${unacknowledged} unacknowledged bytes`);
     return mostUnread > flowWindow ? broken(observation, `holds ${mostUnread} unread bytes of one flow`) : satisfied;
   },
-);
+});
 
 type Client = TunnelObserved<'tunnel-client-started'> & {
   /** By route. One without an entry has never been tried, or was closed although it worked. */
@@ -86,6 +79,15 @@ type Client = TunnelObserved<'tunnel-client-started'> & {
   /** The accounts in a row at which the client had something to change. */
   lingered: number;
 };
+
+const choiceKinds = [
+  'tunnel-link-dialled',
+  'tunnel-link-ready',
+  'tunnel-link-silent',
+  'tunnel-link-closed',
+  'tunnel-moved',
+  'tunnel-account',
+] as const;
 
 /** Whether the policy demands `one` before `other` under all measurements. */
 function comesBefore({ policy, lowBattery }: Client, battery: number, one: Route, other: Route): boolean {
@@ -116,21 +118,18 @@ function debtOf(client: Client, battery: number): string | undefined {
     : undefined;
 }
 
-function judgeChoice(client: Client, observation: Observation): Outcome {
-  const { route, to, reason, battery } = observation.data as {
-    route: string;
-    to: string;
-    reason?: string;
-    battery: number;
-  };
-  switch (observation.kind) {
+function judgeChoice(client: Client, observation: ObservationOf<TunnelData, (typeof choiceKinds)[number]>): Outcome {
+  const { kind, data } = observation;
+  switch (kind) {
     case 'tunnel-link-dialled': {
+      const { route } = data;
       client.links[route] = 'opening';
       const { privacy } = client.routes.find(({ name }) => name === route)!;
       const isExposed = client.policy === 'privacy-first' && privacy < client.privacyFloor;
       return isExposed ? broken(observation, `opened ${route}, which is below its privacy floor`) : irrelevant;
     }
     case 'tunnel-moved': {
+      const { to, battery } = data;
       Object.assign(client, { active: to, lingered: 0 });
       const missed = betterThanActive(client, battery).find(({ name }) => client.links[name] === 'ready');
       return missed === undefined
@@ -138,75 +137,76 @@ function judgeChoice(client: Client, observation: Observation): Outcome {
         : broken(observation, `moved to ${to}, although ${client.policy} prefers ${missed.name}`);
     }
     case 'tunnel-account': {
-      const debt = debtOf(client, battery);
+      const debt = debtOf(client, data.battery);
       client.lingered = debt === undefined ? 0 : client.lingered + 1;
       return client.lingered > client.dwellUs / microsPerSecond + 3 ? broken(observation, debt!) : irrelevant;
     }
+    case 'tunnel-link-closed':
+      if (data.reason === 'surplus' || data.reason === 'sessionEnded') delete client.links[data.route];
+      else client.links[data.route] = 'failed';
+      return irrelevant;
     default:
-      if (reason === 'surplus' || reason === 'sessionEnded') delete client.links[route];
-      else client.links[route] = observation.kind === 'tunnel-link-ready' ? 'ready' : 'failed';
+      client.links[data.route] = kind === 'tunnel-link-ready' ? 'ready' : 'failed';
       return irrelevant;
   }
 }
 
-const policyKept = property(
-  'always',
-  'a tunnel keeps its policy',
-  ['client-started', 'link-dialled', 'link-ready', 'link-silent', 'link-closed', 'moved', 'account'].map(
-    (kind) => `tunnel-${kind}`,
-  ),
-  (): Record<string, Client> => ({}),
-  (clients, observation) => {
+const policyKept: Property<Record<string, Client>> = property({
+  name: 'a tunnel keeps its policy',
+  kind: 'always',
+  watches: ['tunnel-client-started', ...choiceKinds],
+  start: () => ({}),
+  observe(clients, observation) {
     if (observation.kind !== 'tunnel-client-started') return judgeChoice(clients[observation.node]!, observation);
     clients[observation.node] = {
-      ...(observation.data as TunnelObserved<'tunnel-client-started'>),
+      ...observation.data,
       links: {},
       active: null,
       lingered: 0,
     };
     return irrelevant;
   },
-);
+});
 
 export const tunnelInvariants: readonly Property[] = [deliveredOnce, policyKept, ticketsHold, buffersHold];
 
-const allDelivered = property(
-  'eventually',
-  'every tunnel delivers all its messages',
-  ['tunnel-client-started', 'tunnel-workload-done'],
-  (): Record<string, boolean> => ({}),
-  (isDone, { kind, node }) => {
+const allDelivered: Property<Record<string, boolean>> = property({
+  name: 'every tunnel delivers all its messages',
+  kind: 'eventually',
+  watches: ['tunnel-client-started', 'tunnel-workload-done'],
+  start: () => ({}),
+  observe(isDone, { kind, node }) {
     isDone[node] ||= kind === 'tunnel-workload-done';
     return Object.values(isDone).every(Boolean) ? satisfied : unmet;
   },
-);
+});
 
 /**
  * A session that ends takes its unread messages with it, and the workload begins again: no other property sees that.
  */
-const sessionsLast = property(
-  'always',
-  'no session of a tunnel ends',
-  ['tunnel-read', 'tunnel-session-ended'],
-  () => null,
-  (_, observation) => {
+const sessionsLast: Property<null> = property({
+  name: 'no session of a tunnel ends',
+  kind: 'always',
+  watches: ['tunnel-read', 'tunnel-session-ended'],
+  start: () => null,
+  observe(_, observation) {
     if (observation.kind === 'tunnel-read') return satisfied;
-    const { session, reason } = observation.data as TunnelObserved<'tunnel-session-ended'>;
+    const { session, reason } = observation.data;
     return broken(observation, `ended the session ${session} (${reason})`);
   },
-);
+});
 
-const outlives = property(
-  'eventually',
-  'battery-aware outlives performance-first by half',
-  ['tunnel-battery-empty'],
-  (): Record<string, number> => ({}),
-  (lifetimes, { data }) => {
-    const { policy, seconds } = data as TunnelObserved<'tunnel-battery-empty'>;
+const outlives: Property<Record<string, number>> = property({
+  name: 'battery-aware outlives performance-first by half',
+  kind: 'eventually',
+  watches: ['tunnel-battery-empty'],
+  start: () => ({}),
+  observe(lifetimes, { data }) {
+    const { policy, seconds } = data;
     lifetimes[policy] = seconds;
     return (lifetimes['battery-aware'] ?? 0) >= 1.5 * (lifetimes['performance-first'] ?? Infinity) ? satisfied : unmet;
   },
-);
+});
 
 const refused = (name: string, ...reasons: readonly string[]): Property =>
   sometimes(name, 'tunnel-refused', ({ reason }) => reasons.includes(reason as string));

@@ -1,6 +1,6 @@
 /** What the ends of a tunnel observe. Those marked "workload" are never made for a live owner. */
 import * as Schema from 'effect/Schema';
-import { CountSchema as Count, type Measure } from '../../define.ts';
+import { CountSchema as Count, type DataByKind, type Measure } from '../../define.ts';
 import { policies, Route } from './options.ts';
 
 const { Finite, String: Text } = Schema;
@@ -43,9 +43,8 @@ export const tunnelObservations = {
   'tunnel-held': { unacknowledged: Count, unacknowledgedMax: Count, mostUnread: Count },
 };
 
-export type TunnelObserved<Kind extends keyof typeof tunnelObservations> = Schema.Struct<
-  (typeof tunnelObservations)[Kind]
->['Type'];
+export type TunnelData = DataByKind<typeof tunnelObservations>;
+export type TunnelObserved<Kind extends keyof TunnelData> = TunnelData[Kind];
 
 export const tunnelMeasures: readonly Measure[] = [
   {

@@ -1,5 +1,5 @@
 /** What must hold of each step. Those properties that runs also judge have the same names here. */
-import type { ValueMap } from '../../../../kernel/codec.ts';
+import { observing, type ObservationOf } from '../../../../kernel/properties.ts';
 import type { Events } from '../../../../protocols/chain/ledger/events.ts';
 import { tokensAddUp } from '../../../../protocols/chain/ledger/invariants.ts';
 import type { Call } from '../../../../protocols/market/calls.ts';
@@ -24,6 +24,8 @@ import { consentIsValid, slashedOnce } from '../../../../protocols/market/invari
 import { accounts, entryOf, grant, jobId, now, parties, type Entries, type Stepped } from './steps.ts';
 import { committedIn } from './work.ts';
 
+const { isKind } = observing<Events>();
+
 /** `call` and `sender` are undefined where a deadline passed. */
 export type Step = Stepped & {
   readonly before: Entries;
@@ -34,8 +36,8 @@ export type Step = Stepped & {
 
 export const jobIn = (entries: Entries): MarketJob => entryOf(entries, marketJobKey(jobId))!;
 
-const eventsOf = <Kind extends keyof Events>({ events }: Step, kind: Kind): Events[Kind][] =>
-  events.filter((event) => event.kind === kind).map(({ data }) => data as ValueMap & Events[Kind]);
+const eventsOf = <Kind extends keyof Events>({ events }: Step, kind: Kind): ObservationOf<Events, Kind>['data'][] =>
+  events.filter((event) => isKind(event, kind)).map(({ data }) => data);
 
 /** With the end of every path, this shows that the job ends even if all parties but a stranger are silent. */
 const claimMoves =

@@ -1,0 +1,21 @@
+/** The fields of the observations that the properties of Raft read. */
+import * as Schema from 'effect/Schema';
+import { CountSchema, NodeIdSchema, type DataByKind } from '../define.ts';
+
+export const raftRecordFields = {
+  'vote-granted': { term: CountSchema, candidate: NodeIdSchema },
+  'leader-elected': { term: CountSchema, votes: Schema.Array(NodeIdSchema), members: CountSchema },
+  'entry-stored': { index: CountSchema, term: CountSchema },
+  /** The user of the log adds fields that describe the entry. */
+  'entry-committed': { index: CountSchema, term: CountSchema, members: CountSchema },
+  'member-restored': {
+    life: CountSchema,
+    index: CountSchema,
+    checkpoint: CountSchema,
+    checkpointsFound: Schema.Array(CountSchema),
+    returning: Schema.Boolean,
+  },
+  'member-returned': { term: CountSchema, lastIndex: CountSchema },
+};
+
+export type RaftData = DataByKind<typeof raftRecordFields>;
