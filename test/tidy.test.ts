@@ -10,6 +10,7 @@ import { formatFinding, type Finding } from './tidy/finding.ts';
 import { browserEntries, pageBuilder } from './tidy/folders.ts';
 import { findDeadFiles, findNodeBehind } from './tidy/import-graph.ts';
 import { checkImports } from './tidy/import-rules.ts';
+import { checkMechanisms } from './tidy/mechanism-rules.ts';
 import { checkExplanations, checkLock, checkPins, dependenciesOf, type Manifest } from './tidy/package-rules.ts';
 import { checkCode, checkText } from './tidy/shape-rules.ts';
 import { isCode, readSources, repositoryRoot } from './tidy/sources.ts';
@@ -66,6 +67,10 @@ test('no word of code reads a clock, chance, locale or host where results must r
 
 test('no test depends on chance, on the speed of the machine or on a port that others may take', () => {
   expectNone(checkAll(checkSteadiness));
+});
+
+test('one file loads WebAssembly, one renames drafts, and one starts live nodes', () => {
+  expectNone(checkAll(checkMechanisms));
 });
 
 test('comments name their subjects', () => {
