@@ -174,9 +174,9 @@ test.each<[string, () => unknown]>([
   ['needs a `protocol`', () => role('a', {})],
   // @ts-expect-error Not a schema.
   ['the field "n" of the message Ping is not a schema', () => protocol('a', { messages: { Ping: { n: Number } } })],
-  // @ts-expect-error A missing field.
   [
     'needs a value for its field "n"',
+    // @ts-expect-error A missing field.
     () => replica('a', { protocol: ping, schema: { n: Count }, state: {}, apply: {} }),
   ],
   ['begins with "world-"', () => protocol('a', { messages: {}, observations: { 'world-killed': {} } })],
