@@ -6,27 +6,14 @@ import { toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { CountSchema, DigestSchema, listOf } from '../../define.ts';
 import { rememberedByIdentity } from '../../remembered.ts';
-import {
-  EpochSchema,
-  EvidenceSchema,
-  ViewSchema,
-  type Digest,
-  type Evidence,
-  type ValidatorSet,
-} from '../simplex/votes.ts';
+import { EpochSchema, EvidenceSchema, ViewSchema, type Digest, type ValidatorSet } from '../simplex/votes.ts';
 import type { StateTree } from './state-tree.ts';
-import { TransactionSchema, type Transaction } from './transactions.ts';
+import { TransactionSchema } from './transactions.ts';
 
 /** A block travels inside its proposal, which is one frame. The bytes are those of its encoded transactions. */
 export const blockBytesMax = 56 * 1024;
 export const transactionsPerBlockMax = 512;
 export const evidencePerBlockMax = 4;
-
-export type Block = {
-  readonly header: Header;
-  readonly transactions: readonly Transaction[];
-  readonly evidence: readonly Evidence[];
-};
 
 /** What a block did. Validators observe each event, with the block's height, once the block is final. */
 export type LedgerEvent = { readonly kind: string; readonly data: ValueMap };
@@ -81,6 +68,7 @@ export const HeaderSchema = Schema.Struct({
   next: Schema.NullOr(DigestSchema),
 }).annotate({ identifier: 'Header' });
 
+export type Block = typeof BlockSchema.Type;
 export const BlockSchema = Schema.Struct({
   header: HeaderSchema,
   transactions: listOf(TransactionSchema, transactionsPerBlockMax),

@@ -4,14 +4,11 @@ import { sha256Pure } from '../../../crypto/digest.ts';
 import { statementBytes } from '../../../crypto/statements.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
-import type { Unsigned } from '../../../kernel/integers.ts';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
-import { declarations, moduleActionSchemas, type ModuleAction } from '../../ledger-modules/declarations.ts';
+import { declarations, moduleActionSchemas } from '../../ledger-modules/declarations.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
 import { ballotBytes, SignatureSchema, VoteKeySchema, type Digest, type Evidence } from '../simplex/votes.ts';
 import { AmountSchema } from './amounts.ts';
-import type { ParameterChange } from './parameters.ts';
 
 export const transactionBytesMax = 6 * 1024;
 export const councilMax = 16;
@@ -23,64 +20,6 @@ export const samplesMax = 0xffff_ffff;
 
 export const choices = ['for', 'against', 'abstain'] as const;
 export type Choice = (typeof choices)[number];
-
-export type CouncilOrder =
-  | { readonly type: 'cancel'; readonly proposal: Digest }
-  | { readonly type: 'schedule'; readonly title: string; readonly changes: readonly ParameterChange[] }
-  | { readonly type: 'set-members'; readonly members: readonly string[]; readonly threshold: number };
-
-/** A councillor's signature of `councilBytes`. */
-export type Approval = { readonly signer: string; readonly signature: Uint8Array };
-
-/** A job and a proposal are named by the id of the transaction that made them. Rounds count from 1. */
-export type Action =
-  | { readonly type: 'transfer'; readonly to: string; readonly amount: Unsigned }
-  | { readonly type: 'stake'; readonly amount: Unsigned }
-  | { readonly type: 'unstake'; readonly amount: Unsigned }
-  | { readonly type: 'register'; readonly node: NodeId; readonly key: string; readonly possession: Uint8Array }
-  | { readonly type: 'unjail' }
-  | { readonly type: 'propose'; readonly title: string; readonly changes: readonly ParameterChange[] }
-  | { readonly type: 'vote'; readonly proposal: Digest; readonly choice: Choice }
-  | {
-      readonly type: 'council';
-      readonly nonce: number;
-      readonly order: CouncilOrder;
-      readonly approvals: readonly Approval[];
-    }
-  | {
-      readonly type: 'post-job';
-      readonly model: Digest;
-      readonly rounds: number;
-      readonly reward: Unsigned;
-      readonly deadline: number;
-    }
-  | {
-      readonly type: 'contribute';
-      readonly job: Digest;
-      readonly round: number;
-      readonly base: Digest;
-      readonly update: Digest;
-      readonly samples: number;
-    }
-  | {
-      readonly type: 'close-round';
-      readonly job: Digest;
-      readonly round: number;
-      readonly model: Digest;
-      readonly accepted: readonly string[];
-    }
-  | ModuleAction;
-
-export type ActionOf<Type extends Action['type']> = Extract<Action, { readonly type: Type }>;
-
-/** `from` is the account: an Ed25519 key in hexadecimal. Its nonces count from 0. */
-export type UnsignedTransaction = {
-  readonly from: string;
-  readonly nonce: number;
-  readonly fee: Unsigned;
-  readonly action: Action;
-};
-export type Transaction = UnsignedTransaction & { readonly signature: Uint8Array };
 
 const typed = <Type extends string, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
   Schema.Struct({ type: Schema.Literal(type), ...fields });
@@ -96,12 +35,19 @@ const motion = {
   changes: listOf(ChangeSchema, changesMax),
 };
 
+export type CouncilOrder = typeof CouncilOrderSchema.Type;
 export const CouncilOrderSchema = Schema.Union([
   typed('cancel', { proposal: DigestSchema }),
   typed('schedule', motion),
   typed('set-members', { members: listOf(AccountSchema, councilMax), threshold: between(0, councilMax) }),
 ]);
 
+/** A councillor's signature of `councilBytes`. */
+export type Approval = typeof ApprovalSchema.Type;
+const ApprovalSchema = Schema.Struct({ signer: AccountSchema, signature: SignatureSchema });
+
+/** A job and a proposal are named by the id of the transaction that made them. Rounds count from 1. */
+export type Action = typeof ActionSchema.Type;
 export const ActionSchema = Schema.Union([
   typed('transfer', { to: AccountSchema, amount: AmountSchema }),
   typed('stake', { amount: AmountSchema }),
@@ -113,7 +59,7 @@ export const ActionSchema = Schema.Union([
   typed('council', {
     nonce: CountSchema,
     order: CouncilOrderSchema,
-    approvals: listOf(Schema.Struct({ signer: AccountSchema, signature: SignatureSchema }), councilMax),
+    approvals: listOf(ApprovalSchema, councilMax),
   }),
   typed('post-job', { model: DigestSchema, rounds: RoundSchema, reward: AmountSchema, deadline: CountSchema }),
   typed('contribute', {
@@ -132,6 +78,10 @@ export const ActionSchema = Schema.Union([
   ...moduleActionSchemas,
 ]);
 
+export type ActionOf<Type extends Action['type']> = Extract<Action, { readonly type: Type }>;
+
+/** `from` is the account: an Ed25519 key in hexadecimal. Its nonces count from 0. */
+export type Transaction = typeof TransactionSchema.Type;
 export const TransactionSchema = Schema.Struct({
   from: AccountSchema,
   nonce: CountSchema,
@@ -139,6 +89,8 @@ export const TransactionSchema = Schema.Struct({
   action: ActionSchema,
   signature: SignatureSchema,
 }).annotate({ identifier: 'Transaction' });
+
+export type UnsignedTransaction = Omit<Transaction, 'signature'>;
 
 const ids = new WeakMap<UnsignedTransaction, Digest>();
 const sizes = new WeakMap<Transaction, number>();
