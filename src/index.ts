@@ -1,6 +1,8 @@
 /**
  * Protocols, roles, properties, adversaries and faults of your own. Most roles need only `protocol` and `role`.
  *
+ * `Schema` is the module of that name from Effect, for fields such as `Schema.String` and `Schema.Array(Count)`.
+ *
  * @module orrery
  */
 
@@ -31,7 +33,7 @@ export { stepActions, type EventOf } from './actors/step-actions.ts';
 export { Step } from './kernel/step.ts';
 export type { Message, StartInput } from './kernel/contract.ts';
 export { choose, uniform } from './kernel/draws.ts';
-export { defineMessage, defineProtocol } from './protocols/define.ts';
+export { defineMessage, defineProtocol, type TypedMessage } from './protocols/define.ts';
 
 // Actions that return commands
 export {

@@ -22,6 +22,10 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { pageFiles } from '../src/explorer/page-files.ts';
+import { formerPaths } from '../src/scenario/former-paths.ts';
+import { readPromises } from './compatibility/promises.ts';
+import { writeLiveNetwork } from './support/live-network-folder.ts';
+import { writeExamples } from './support/public-names.ts';
 import { testSeed } from './support/seed.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -84,6 +88,34 @@ const { verdict } = checkLinearizable(history.slice(0, 1), clock);
 console.log([run.verdict, run.observations.filter(({ kind }) => kind === 'tick').length, verdict].join(' '));
 `;
 
+/** Starts a node, asks it for its status, and stops it. */
+const liveProgram = `
+import { NodeClient } from 'orrery/client';
+import { runNode } from 'orrery/live';
+
+const stop = new AbortController();
+const address = Promise.withResolvers<string>();
+const write = (line: string): void => {
+  const found = /metrics at (\\S+)/u.exec(line)?.[1];
+  if (found !== undefined) address.resolve(found);
+};
+const flags = { control: '127.0.0.1:0', log: 'text', logLevel: 'info' };
+const running = runNode({ config: process.argv[2], flags, write, signal: stop.signal });
+const { role } = await new NodeClient(await address.promise).status();
+stop.abort();
+console.log(role, (await running).how);
+`;
+
+/** A module that takes every promised name, types too, from its promised path. */
+function promisedImports(): string {
+  const lists = Object.values(readPromises()).flatMap(({ imports }) => Object.entries(imports));
+  const statements = lists.map(([path, names], index) => {
+    const renamed = names.map((name) => `${name} as ${name}_${index}`);
+    return `export type { ${renamed.join(', ')} } from '${path}';`;
+  });
+  return statements.join('\n');
+}
+
 describe('the packed package', () => {
   beforeAll(() => {
     execFileSync('npm', ['pack', '--silent', '--pack-destination', project], { cwd: root, stdio: 'pipe' });
@@ -126,6 +158,62 @@ describe('the packed package', () => {
     });
     expect(documents.length).toBeGreaterThan(10);
     expect(missing).toEqual([]);
+  });
+
+  test('leads every former path to the values of its module', () => {
+    const script = `
+      import { deepStrictEqual } from 'node:assert';
+      for (const [path, module] of ${JSON.stringify([...formerPaths()])}) {
+        const present = await import('./node_modules/orrery/dist/' + module + '.js');
+        deepStrictEqual({ ...(await import(path)) }, { ...present }, path);
+      }`;
+    expect(plainNode(script)).toMatchObject({ stderr: '', status: 0 });
+  });
+
+  test.each(['kernel/step', 'protocols/chain/simplex/rules', 'scenario/load'])('keeps %s private', (module) => {
+    expect(existsSync(join(installed, 'dist', `${module}.js`))).toBe(true);
+    expect(plainNode(`import 'orrery/${module}';`).stderr).toContain('ERR_MODULE_NOT_FOUND');
+  });
+
+  test('has the types for all promised names, for the examples of its API, and for files of earlier users', () => {
+    const folder = join(project, 'typed');
+    writeExamples(folder);
+    cpSync(join(root, 'test/compatibility/stored/1f64f5b0/src'), join(folder, 'earlier'), { recursive: true });
+    writeFileSync(join(folder, 'promised.ts'), promisedImports());
+    writeFileSync(join(folder, 'live-program.ts'), liveProgram);
+    const config = {
+      extends: join(root, 'tsconfig.json'),
+      compilerOptions: { paths: {}, incremental: false, tsBuildInfoFile: null },
+      include: ['.'],
+    };
+    writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(config));
+    const words = [join(root, 'node_modules/typescript/bin/tsc'), '-p', folder, '--singleThreaded'];
+    expect(spawnSync(process.execPath, words, { encoding: 'utf8' })).toMatchObject({ stdout: '', status: 0 });
+  });
+
+  test('runs the examples of its API in plain Node', () => {
+    const folder = join(project, 'api');
+    const imports = writeExamples(folder).map((file) => `await import('./${file}');`);
+    const script = [`(await import('fast-check')).configureGlobal({ seed: ${testSeed} });`, ...imports].join('\n');
+    expect(plainNode(script, folder)).toMatchObject({ stderr: '', status: 0 });
+  });
+
+  test('lets a program run a live node and ask it', async () => {
+    const { folder } = await writeLiveNetwork(mkdtempSync(join(project, 'network-')), {});
+    writeFileSync(join(folder, 'program.ts'), liveProgram);
+    const ended = spawnSync(process.execPath, ['program.ts', 'bootstrap-00.yaml'], { cwd: folder, encoding: 'utf8' });
+    expect(ended.stdout, ended.stderr).toBe('bootstrap stopped\n');
+  });
+
+  test('checks the model of a built-in system by the name of its example', () => {
+    const { stdout, stderr } = run(
+      'check',
+      'node_modules/orrery/dist/examples/simplex.ts',
+      '--states',
+      '20',
+      '--quiet',
+    );
+    expect(stdout, stderr).toMatch(/ model=simplex unique=[1-9]/u);
   });
 
   test('brings examples that run where a user copies them', () => {
@@ -223,4 +311,8 @@ function run(...words: string[]) {
     cwd: project,
     encoding: 'utf8',
   });
+}
+
+function plainNode(script: string, folder: string = project) {
+  return spawnSync(process.execPath, ['--input-type=module'], { cwd: folder, input: script, encoding: 'utf8' });
 }

@@ -87,11 +87,11 @@ test('files have sizes, names and contents that a reader can live with', () => {
 
 test('every file of src is reached from the command line, and every file of the page from its beginning', () => {
   const testing = [...sources.keys()].filter((path) => path.startsWith('src/testing/'));
-  // What models of systems import, and former import paths (src/former-paths.txt).
+  // Entry points, and former import paths (src/former-paths.txt).
   const formerPlaces = [...sources.keys()].filter(
     (path) => path.startsWith('src/worlds/') || path.endsWith('/former-names.ts'),
   );
-  const models = ['src/checker.ts', 'src/ml.ts', ...formerPlaces];
+  const models = ['src/checker.ts', 'src/ml.ts', 'src/live.ts', ...formerPlaces];
   // What roles of others import, and lists of what ships.
   const roles = [
     'src/index.ts',
@@ -111,23 +111,21 @@ test('every file of src is reached from the command line, and every file of the 
 });
 
 test('dependencies are pinned, explained and locked without a registry', () => {
-  const node26 = 'test/node26/package.json';
-  const names = [...dependenciesOf(manifest), ...dependenciesOf(JSON.parse(readText(node26)) as Manifest)];
+  const manifests = ['package.json', 'test/node26/package.json', 'tools/api-reference/package.json'];
+  const names = manifests.flatMap((file) => [...dependenciesOf(JSON.parse(readText(file)) as Manifest).keys()]);
   const reasons = 'docs/dependencies.md';
   expectNone([
-    ...checkPins('package.json', manifestText),
-    ...checkPins(node26, readText(node26)),
-    ...checkExplanations(
-      names.map(([name]) => name),
-      reasons,
-      readText(reasons),
-    ),
+    ...manifests.flatMap((file) => checkPins(file, readText(file))),
+    ...checkExplanations(new Set(names), reasons, readText(reasons)),
     ...checkLock('package-lock.json', readText('package-lock.json')),
   ]);
 });
 
 test('links in documents lead to files that exist', () => {
-  const documents = globSync('{*,{docs,examples,canaries,tools}/**/*}.md', { cwd: repositoryRoot });
+  const documents = globSync('{*,{docs,examples,canaries,tools}/**/*}.md', {
+    cwd: repositoryRoot,
+    exclude: ['**/node_modules'],
+  });
   expect(documents).toContain('ARCHITECTURE.md');
   const link = /\]\((?!https?:|#)([^)\s#]+)/gu;
   const pathsIn = (document: string): string[] => Array.from(readText(document).matchAll(link), ([, path]) => path!);

@@ -1,4 +1,8 @@
-/** The page's side of a simulator in a worker: runs one scenario after another; each can be interrupted. */
+/**
+ * The simulator in a web page. It runs one scenario after another in a worker; each can be interrupted.
+ *
+ * @module orrery/browser/simulator
+ */
 import type { BrowserProgress, FromSimulator, SimulationEnd, ToSimulator } from './messages.ts';
 
 /** The scenario of a run in the browser, and how to follow it. */

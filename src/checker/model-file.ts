@@ -60,9 +60,9 @@ export interface ModelDeclaration<State, Action, Declared extends Parameters> {
  *   build: ({ hours }) => ({
  *     init: () => [0],
  *     actions: () => [1, 2],
- *     next: (hour, move) => (hour + move) % hours,
- *     properties: [{ name: 'the hand stays on the dial', kind: 'always', holds: (hour) => hour < hours }],
- *     actionText: (move) => `${move} forward`,
+ *     next: (hour: number, move: number) => (hour + move) % hours,
+ *     properties: [{ name: 'the hand stays on the dial', kind: 'always', holds: (hour: number) => hour < hours }],
+ *     actionText: (move: number) => `${move} forward`,
  *   }),
  * });
  * ```

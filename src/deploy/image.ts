@@ -69,7 +69,7 @@ const onlyOrrery: ImageContents = {
 };
 
 /** What Orrery's own repository needs to install, and to run. */
-const checkoutPackages = ['build.mjs', 'test/node26/package.json'];
+const checkoutPackages = ['build.mjs', 'test/node26/package.json', 'tools/api-reference/package.json'];
 const checkoutFiles = [
   'bin/',
   'src/',

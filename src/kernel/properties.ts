@@ -56,6 +56,7 @@ export function checkKind(name: string, kind: unknown): void {
   throw new UserMistake(`\`kind\` of the property "${name}" is ${valueWords(kind)}: ${remedy}`);
 }
 
+/** A claim about a run, as a fold over its observations. `always`, `sometimes` and `eventually` make one. */
 export interface Property<State extends Value = Value> {
   /** The property as a sentence, as scenarios and verdicts show it. */
   readonly name: string;
@@ -146,16 +147,47 @@ export interface Scorer {
   score(observations: readonly SeenObservation[]): Readonly<Record<string, number>>;
 }
 
+/** The outcome for an observation that says nothing about the property. */
 export const irrelevant: Outcome = { applies: false, holds: true };
+/** The outcome for an observation at which the property holds. */
 export const satisfied: Outcome = { applies: true, holds: true };
+/** The outcome for an observation at which a `sometimes` or an `eventually` does not hold yet. */
 export const unmet: Outcome = { applies: true, holds: false };
 
-/** The fact of an observation, in words. */
+/**
+ * The fact of an observation, in words.
+ *
+ * @example
+ * ```ts
+ * import { factOf, violated, type Property } from 'orrery';
+ *
+ * export const noneGivesUp: Property = {
+ *   name: 'no node gives up',
+ *   kind: 'always',
+ *   watches: ['gave-up'],
+ *   start: () => null,
+ *   observe: (_state, observation) => violated('a node gave up', factOf(observation, 'gave up')),
+ * };
+ * ```
+ */
 export function factOf(observation: Observation, words: string): Fact {
   return { sequence: observation.sequence, at: observation.at, node: observation.node, words };
 }
 
-/** A violated `always`, with the facts that conflict. */
+/**
+ * A violated `always`, with the facts that conflict.
+ *
+ * @example
+ * ```ts
+ * import { always, violated } from 'orrery';
+ * import { ping } from './ping.ts';
+ *
+ * export const bounded = always('at most 100 pings are answered', {
+ *   protocol: ping,
+ *   on: { answered: ({ n }, { fact }) => n <= 100 || violated(`ping ${n} was answered`, fact()) },
+ * });
+ * ```
+ */
 export function violated(because: string, ...facts: readonly Fact[]): Outcome {
   return { applies: true, holds: false, because, facts };
 }

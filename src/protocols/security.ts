@@ -54,6 +54,13 @@ export const SignatureSchema: Schema.Codec<Uint8Array> = bytesSchema({ is: 'sign
 /**
  * An output of `seal`, which an act passes to `open`. `contents` lists the plaintexts that make sense:
  * `[['publicKey']]` is one key, `[[]]` nothing. `bytesMax` allows longer ciphertexts than those.
+ *
+ * @example
+ * ```ts
+ * import { protocol, sealedSchema } from 'orrery';
+ *
+ * export const login = protocol('login', { messages: { Open: { sealed: sealedSchema([['nonce', 'publicKey']]) } } });
+ * ```
  */
 export function sealedSchema(contents: readonly (readonly Atom[])[], bytesMax = 0): Schema.Codec<Uint8Array> {
   const lengths = contents.map((atoms) => 32 * atoms.length + 16);
@@ -75,7 +82,7 @@ export const securityRecords: Readonly<Record<string, string>> = {
 
 const optional = Schema.optionalKey;
 
-/** The same for the `observations` of a protocol in the short form. Keys and bindings are in hexadecimal. */
+/** The observations that `secret` and `agreement` read, for the `observations` of a protocol. */
 export const securityObservations = {
   'key-owned': { key: Schema.String },
   'agreement-offered': {
@@ -262,7 +269,7 @@ export const noManInTheMiddle: Property = property({
   },
 });
 
-/** Guards the others against a protocol that is safe because it never finishes. */
+/** Two honest peers finish the protocol. It exposes a protocol that is safe only because it never finishes. */
 export const honestPeersAgree: Property = property({
   name: 'two honest peers accept each other',
   kind: 'sometimes',
@@ -288,7 +295,7 @@ export const intruderFinishes: Property = {
   observe: () => satisfied,
 };
 
-/** For the `phrases` of a protocol. */
+/** All properties of secrecy and authentication, for the `phrases` of a protocol or role. */
 export const securityProperties: readonly Property[] = [
   secret,
   agreement,

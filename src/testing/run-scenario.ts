@@ -156,7 +156,7 @@ export async function runScenario(source: ScenarioSource, options: RunOptions = 
  * import { scenarioOf } from 'orrery/testing';
  *
  * const { scenario } = await scenarioOf('ping.yaml', { set: { 'nodes.ponger': 5 } });
- * scenario.nodes['ponger']; // => 5
+ * scenario.nodes['ponger']?.length; // => 5
  * ```
  */
 export async function scenarioOf(source: ScenarioSource, options: ScenarioOptions = {}): Promise<LoadedScenario> {

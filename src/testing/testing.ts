@@ -1,15 +1,21 @@
 /**
- * `orrery/testing`: the module that users' own tests import, with any test runner.
+ * Tests of roles and scenarios, for any test runner.
  *
- * This is the only file that re-exports names of several others, because it is a public entry point of the
- * package. Each name is documented where it is defined, and docs/guides/testing.md shows how to use them together.
- * fast-check is a peer dependency, so that its settings and arbitraries are the user's.
+ * Helpers that draw values need fast-check. It is a peer dependency, so that its settings and arbitraries are yours.
+ *
+ * @module orrery/testing
  */
+
+// One actor
 export { actorHarness, ActorHarness, type HarnessOptions } from './actor-harness.ts';
 export { modelTest, type ModelStep, type ModelTestOptions } from './model-test.ts';
+
+// Drawn values and messages
 export { valuesOf } from './schema-arbitrary.ts';
 export { nearMissesOf } from './hostile-values.ts';
 export { hostileMessagesOf, messagesOf, type MessageChoice } from './message-arbitrary.ts';
+
+// Whole runs
 export {
   runScenario,
   scenarioOf,
@@ -20,6 +26,8 @@ export {
   type ScenarioRun,
   type ScenarioSource,
 } from './run-scenario.ts';
+
+// Runs with drawn seeds and faults
 export { faultsOf, type DrawnFaultKind, type FaultChoice, type FaultInWords } from './fault-arbitrary.ts';
 export {
   assertScenario,
@@ -29,6 +37,8 @@ export {
   type ScenarioCase,
   type ScenarioPropertyOptions,
 } from './scenario-property.ts';
+
+// Linearizability
 export {
   checkLinearizable,
   historyOf,

@@ -32,6 +32,7 @@ const knownExceptions: readonly Exception[] = [
     licence: 'Python-2.0',
     reason: "js-yaml's command line, which dclint brings; permissive, with longer terms",
   },
+  { names: /^minimatch$/u, licence: 'BlueOak-1.0.0', reason: 'TypeDoc matches paths with it; permissive' },
   { names: /^spdx-exceptions$/u, licence: 'CC-BY-3.0', reason: 'a list of names, which only this check reads' },
 ];
 

@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { NodeIdSchema } from '../../protocols/define.ts';
 
+/** The module `Schema` of Effect, for other fields: `Schema.String`, `Schema.Array(Count)`, `Schema.Struct({ … })`. */
 export { Schema };
 export { CountSchema as Count } from '../../protocols/define.ts';
 export { DurationUs as Duration, Share, withDefault } from '../../protocols/quantities.ts';

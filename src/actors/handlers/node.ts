@@ -57,6 +57,7 @@ export interface AfterSave<Messages extends Kinds, Observations extends Kinds> {
   thenObserve<Kind extends keyof Observations & string>(kind: Kind, ...data: DataArgument<Observations[Kind]>): this;
 }
 
+/** The node as a handler sees it. A handler reads and acts only through this object. */
 export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T['observations']> {
   readonly self: NodeId;
   /** Rises with each restart. */

@@ -79,7 +79,24 @@ function raftProtocolOf(
   });
 }
 
-/** Defines a role whose nodes form one Raft group. A scenario sets its timing under `raft`. */
+/**
+ * Defines a role whose nodes form one Raft group. A scenario sets its timing under `raft`.
+ *
+ * @example
+ * ```ts
+ * import { Count, NodeId, protocol, replica } from 'orrery';
+ *
+ * const ids = protocol('ids', { messages: { Ask: { client: NodeId }, Give: { id: Count } } });
+ *
+ * export const issuer = replica('issuer', {
+ *   protocol: ids,
+ *   schema: { last: Count },
+ *   state: { last: 0 },
+ *   apply: { Ask: (_request, { last }) => ({ last: last + 1 }) },
+ *   answer: { Ask: ({ client }, leader) => leader.send(client, 'Give', { id: leader.state.last }) },
+ * });
+ * ```
+ */
 export function replica<Messages extends Kinds, Observations extends Kinds, State extends Fields>(
   name: string,
   parts: ReplicaParts<Messages, Observations, State>,

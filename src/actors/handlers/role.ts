@@ -77,6 +77,7 @@ type Handlers<T extends RoleTypes> = {
   readonly saveFailed?: (record: SavedRecord<T['disk']> & { readonly reason: string }, node: RoleNode<T>) => Nothing;
 };
 
+/** The second argument of `role`: state, options and handlers. */
 export interface RoleParts<
   P extends Protocol,
   State extends object,
@@ -146,7 +147,20 @@ const partNames = [
   'immutable',
 ];
 
-/** Defines a role by its handlers. A role with states of its own writes a chart and calls `defineRole`. */
+/**
+ * Defines a role by its handlers. A role with states of its own writes a chart and calls `defineRole`.
+ *
+ * @example
+ * ```ts
+ * import { role } from 'orrery';
+ * import { ping } from './ping.ts';
+ *
+ * export const ponger = role('ponger', {
+ *   protocol: ping,
+ *   on: { Ping: ({ n }, node) => node.send(node.from, 'Pong', { n }) },
+ * });
+ * ```
+ */
 export function role<
   P extends Protocol,
   State extends object = None,

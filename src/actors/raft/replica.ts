@@ -47,6 +47,22 @@ const entriesPerCheckpoint = 64;
 /** Canonical bytes of a command: with the rest of its entry it fits one record of 1 KiB. */
 const commandBytesMax = 900;
 
+/**
+ * The chart of a role whose nodes replicate a state machine by Raft. `replica` is the short form.
+ *
+ * @example
+ * ```ts
+ * import { observe, replicaChart } from 'orrery';
+ * import { total } from './replicated.ts'; // The example of `replicated`.
+ *
+ * export const machine = replicaChart<number, number, { kind: 'Add'; amount: number }>({
+ *   machine: total,
+ *   section: 'totals',
+ *   asks: { Add: ({ amount }) => amount },
+ *   answer: (_amount, sum) => [observe('added', { sum })],
+ * });
+ * ```
+ */
 export function replicaChart<Command extends Value, State extends Value, Asked extends Message>(
   replica: Replica<Command, State, Asked>,
 ) {

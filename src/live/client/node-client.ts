@@ -1,4 +1,8 @@
-/** The import `orrery/client`: the client of Node API v1, with the requests and operations of the systems that ship. */
+/**
+ * The client of a live node's HTTP API, with the requests and operations of the built-in systems.
+ *
+ * @module orrery/client
+ */
 import * as Schema from 'effect/Schema';
 import { chainOperations } from '../../protocols/chain/operations.ts';
 import { inferenceOperations } from '../../protocols/inference/operations.ts';
@@ -26,7 +30,11 @@ export {
 export const shippedOperations = { ...chainOperations, ...inferenceOperations, ...clientReceiptOperations };
 
 const trainingSchema = Schema.Struct({ ...workFields, accuracy: Schema.NullOr(Schema.Finite) });
-/** The progress of a training, as one node knows it. */
+/**
+ * The progress of a training, as one node knows it.
+ *
+ * @interface
+ */
 export type Training = typeof trainingSchema.Type;
 
 /**

@@ -13,7 +13,11 @@ const Check = Schema.Struct({
 }).annotate({ identifier: 'Check' });
 
 export const healthSchema = Schema.Struct({ checks: Schema.Array(Check) }).annotate({ identifier: 'Health' });
-/** The answer of `/healthz` and `/readyz`. */
+/**
+ * The answer of `/healthz` and `/readyz`.
+ *
+ * @interface
+ */
 export type Health = (typeof healthSchema)['Type'];
 
 /** The name of an operation follows it. */
@@ -46,7 +50,11 @@ export const statusSchema = Schema.Struct({
   ),
   trainsOn: Schema.optionalKey(Schema.String.annotate(about('With `numerics`: its device, or why it has none now.'))),
 }).annotate({ identifier: 'Status' });
-/** The answer of `/v1/status`. */
+/**
+ * The answer of `/v1/status`.
+ *
+ * @interface
+ */
 export type NodeStatus = (typeof statusSchema)['Type'];
 
 export const peersSchema = Schema.Struct({
@@ -58,7 +66,11 @@ export const peersSchema = Schema.Struct({
     }),
   ),
 }).annotate({ identifier: 'Peers' });
-/** The answer of `/v1/peers`. */
+/**
+ * The answer of `/v1/peers`.
+ *
+ * @interface
+ */
 export type NodePeers = (typeof peersSchema)['Type'];
 
 /** The body of every refusal. */

@@ -1,0 +1,121 @@
+/** What a role declares about itself. */
+import type * as Schema from 'effect/Schema';
+import type { AnyStateMachine } from 'xstate';
+import type { AnyAct, SessionCipher } from '../crypto/acts.ts';
+import type { ValueMap } from '../kernel/codec.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import type { Property } from '../kernel/properties.ts';
+import type { RecoveryRule } from '../kernel/recovery.ts';
+import type { TaskDefinition } from '../kernel/tasks.ts';
+import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
+import type { AdversaryDefinition } from './adversaries/define.ts';
+
+/** A kind of node, as scenarios, the checker and live nodes run it. `role` and `defineRole` make one. */
+export interface RoleDefinition {
+  readonly name: string;
+  readonly about: string;
+  readonly machine: AnyStateMachine;
+  /** Protocols that it speaks; their sections become its configuration, under their keys. */
+  readonly protocols: readonly ProtocolDefinition[];
+  /**
+   * Those of `protocols` that it speaks only in a network with nodes of `role`. Other scenarios lack their sections and
+   * properties.
+   */
+  readonly onlyBeside?: { readonly role: string; readonly protocols: readonly ProtocolDefinition[] };
+  /** Roles whose addresses are in its configuration, as `config.known[role]`. */
+  readonly knows: readonly string[];
+  /** Roles whose public keys are in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */
+  readonly knowsKeysOf?: readonly string[];
+  readonly tasks: readonly TaskDefinition[];
+  /** What its `vault` commands may call. A role without `acts` and `ciphers` has no vault. */
+  readonly acts?: readonly AnyAct[];
+  /**
+   * The ciphers of its sessions. Sealed messages of all kinds travel on the role's first protocol, so that they keep
+   * one order.
+   */
+  readonly ciphers?: readonly SessionCipher[];
+  /** Whether a node of this configuration calls any of those; by default it does. */
+  readonly needsVault?: (config: ValueMap) => boolean;
+  /** How a node is restored from a backup. A role without a rule is neither backed up nor restored. */
+  readonly recovery?: RecoveryRule;
+  /** Whether a node of this configuration gets the event `deviceRead`. The model checker gives none. */
+  readonly sensesDevice?: (config: ValueMap) => boolean;
+  /** Why a node of this configuration cannot work with so much memory, or null. `orrery node` then refuses to start. */
+  readonly whyUnfit?: (config: ValueMap, self: NodeId, memoryBytes: number | null) => string | null;
+  /**
+   * Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the
+   * level `debug`.
+   */
+  readonly confidential?: boolean;
+  /** The observation kinds of a confidential role that its operator needs, and that are logged as usual. */
+  readonly logged?: readonly string[];
+  /**
+   * What the owner of a deployed node may ask of it, as `POST /v1/operations/NAME`. Each arrives as the event
+   * `operation`.
+   */
+  readonly operations?: OperationDefinitions;
+  /** Makes its node a proxy in the simulator: all connections of the clients lead through it (simulator/proxying). */
+  readonly proxies?: (config: ValueMap) => {
+    readonly clients: readonly NodeId[];
+    readonly fallback: 'none' | 'direct';
+  };
+  /** Whether a run is over once every living node of this role has reached a final state. */
+  readonly concludes?: boolean;
+  /**
+   * Whether it reads clocks (`at`, `mono`). The model checker has no time: a role that declares this reads 0, and a
+   * clock read by any other role is an error.
+   */
+  readonly ticks?: boolean;
+  /** Promises that its code changes no message, record or observation in place, which saves copying them. */
+  readonly immutable?: boolean;
+  /** Its buggify points (kernel/buggify) by name, each with what the role does there when it fires. */
+  readonly buggifyPoints?: Readonly<Record<string, string>>;
+  /** Invariants between its chart's states and its context; a step that violates one is a crash. */
+  readonly agreements?: readonly ChartAgreement[];
+  /** What a scenario may set for this role alone. */
+  readonly section?: SectionDefinition;
+  /** Observation kinds of its own. */
+  readonly records?: Readonly<Record<string, string>>;
+  readonly invariants?: readonly Property[];
+  readonly phrases?: readonly Property[];
+  readonly measures?: readonly Measure[];
+  /** Adversaries that a scenario with this role may name under `wrap`. */
+  readonly adversaries?: readonly AdversaryDefinition[];
+  /** Set on a built-in role if a scenario's own roles use some of its names (scenario/beside-own). */
+  readonly goesBy?: OtherNames;
+}
+
+export interface OperationDefinition {
+  readonly about: string;
+  /** Whether it needs the owner's token even where reading does not. */
+  readonly changes: boolean;
+  /** It only validates: the actor gets the input as it was sent. */
+  readonly input: Schema.Struct<Schema.Struct.Fields>;
+  /**
+   * What the actor answers. The API's description shows it, and clients check it. Without it, a result may be any
+   * value.
+   */
+  readonly result?: Schema.Top;
+}
+
+export type OperationDefinitions = Readonly<Record<string, OperationDefinition>>;
+
+/** Maps the names in the role's code to the names that the rest of the run uses. */
+export interface OtherNames {
+  readonly observations: ReadonlyMap<string, string>;
+  readonly tasks: ReadonlyMap<string, string>;
+}
+
+/**
+ * An invariant between a chart's active states and its context, checked after every step. It detects a chart that is
+ * out of sync with its actions.
+ */
+export interface ChartAgreement {
+  /** As a sentence: `the seat is the one that the committee's protocol says`. */
+  readonly name: string;
+  /** `states` is the value of the chart, by region; `context` is the role's own. */
+  readonly holds: (states: ChartStates, context: never) => boolean;
+}
+
+/** The value of a chart: of a parallel one the value of each region, of any other the name of its state. */
+export type ChartStates = string | { readonly [region: string]: ChartStates };

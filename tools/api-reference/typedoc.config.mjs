@@ -1,0 +1,51 @@
+/** One page for each entry point. Pages name no source file or line, so they change only when the API does. */
+import { readFileSync } from 'node:fs';
+import { load } from './plugin.mjs';
+
+const { paths } = JSON.parse(readFileSync(new URL('../../tsconfig.json', import.meta.url), 'utf8')).compilerOptions;
+// The worker exports nothing.
+const { 'orrery/browser/worker': _, ...documented } = paths;
+
+export default {
+  name: 'API',
+  // A name is documented in the first module that has it, and `orrery` repeats some of `orrery/ml`.
+  entryPoints: Object.values(documented)
+    .map(([source]) => `../../${source}`)
+    .toReversed(),
+  out: '../../docs/reference/api',
+  plugin: ['typedoc-plugin-markdown', load],
+  readme: 'introduction.md',
+  mergeReadme: true,
+  theme: 'compact',
+  router: 'module',
+  flattenOutputFiles: true,
+  sortEntryPoints: false,
+  sort: ['source-order'],
+  // `npm test` checks the types, with the project's own compiler.
+  skipErrorChecking: true,
+  validation: { notExported: false },
+  treatWarningsAsErrors: true,
+  logLevel: 'Warn',
+  disableSources: true,
+  excludeExternals: true,
+  excludeInternal: true,
+  excludeProtected: true,
+  hidePageHeader: true,
+  useCodeBlocks: true,
+  expandParameters: true,
+  expandObjects: true,
+  indexFormat: 'table',
+  parametersFormat: 'none',
+  interfacePropertiesFormat: 'table',
+  classPropertiesFormat: 'table',
+  typeAliasPropertiesFormat: 'table',
+  typeDeclarationFormat: 'table',
+  typeDeclarationVisibility: 'compact',
+  tableColumnSettings: {
+    hideDefaults: true,
+    hideInherited: true,
+    hideModifiers: true,
+    hideOverrides: true,
+    hideSources: true,
+  },
+};
