@@ -213,9 +213,8 @@ describe('orrery check', () => {
 describe('docs/guides/checking.md', () => {
   it('shows a model that can be checked as it stands, and what comes of it', async () => {
     const shown = /```ts\n(.*?)```/su.exec(readFileSync('docs/guides/checking.md', 'utf8'))![1]!;
-    const source = new URL('../../src/checker/model-file.ts', import.meta.url).href;
     const file = join(temporaryFolder(), 'lock.ts');
-    writeFileSync(file, shown.replace("'../src/checker/model-file.ts'", JSON.stringify(source)));
+    writeFileSync(file, shown);
     const [racing, atomic] = [await orrery(['check', file]), await orrery(['check', file, '--set', 'atomic=true'])];
     expect([racing.exitCode, atomic.exitCode]).toEqual([20, 0]);
     expect(racing.results.at(-1)).toContain('check=fail model=lock unique=8 states=10 depth=4 ');

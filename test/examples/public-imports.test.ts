@@ -30,6 +30,12 @@ test('examples and templates import only entry points', () => {
   expect(otherImports('{examples,assets/templates}/**/*.{ts,md}')).toEqual({});
 });
 
+test('the manual imports only entry points, except where it shows a packet format as a library', () => {
+  // No entry point offers these two. Their former paths are promised, and packets.test.ts runs both scripts.
+  const libraries = ['docs/systems/mixnet/sphinx.md', 'docs/systems/tunnels/htx.md'];
+  expect(Object.keys(otherImports('{*,docs/**/*}.md')).toSorted()).toEqual(libraries);
+});
+
 test('the type check knows the entry points of the package, and no other path', () => {
   expect(entrySources).toEqual(new Map([...entries.keys()].map((name) => [name, exportOfOrrery(name)])));
 });
