@@ -1,0 +1,245 @@
+/** The guards, delays and actions of the worker's chart, under the names by which the chart refers to them. */
+import { buggify } from '../../../kernel/buggify.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { deviceFailed } from '../../../kernel/tasks.ts';
+import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
+import { redirectsAtOnceMax } from '../../../protocols/learning/training/rules.ts';
+import { isUnderWay, patienceUs } from '../../../protocols/learning/training/transfers.ts';
+import { rememberedByText } from '../../../protocols/remembered.ts';
+import { roleSetup } from '../../define.ts';
+import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../../delays.ts';
+import { takeReading } from '../device-reports.ts';
+import { presenceDelays } from '../presence.ts';
+import {
+  askAnother,
+  askToJoin,
+  askWhoServes,
+  avoidAggregator,
+  beat,
+  chooseAggregator,
+  confirm,
+  confirmAgain,
+  giveUpRound,
+  noteLostUpdate,
+  noteReceipt,
+  recordFailure,
+  refuseStale,
+  sayGoodbye,
+  saveShard,
+  seek,
+  submit,
+  takeRecords,
+  takeRound,
+  takeServer,
+  takeShare,
+  takeUpdate,
+  train,
+  trainTask,
+  tryAnew,
+  turnTo,
+  confirmReach,
+} from './actions.ts';
+import { compress, hasUpdateToCompress, isCompression, restoreResidual, takeCompressed } from './compressing.ts';
+import { holdingOf, shardKey, storedShardOf, type WorkerContext, type WorkerEvent } from './context.ts';
+import {
+  answerSum,
+  askVaultForAnswer,
+  diskRefused,
+  isMasking,
+  isOfSum,
+  isOpening,
+  isSealing,
+  isWithdrawal,
+  mask,
+  noteRefusal,
+  openRows,
+  restoreEnrolled,
+  saveSealed,
+  sumsSecurely,
+  takeMasked,
+  trainOnOpened,
+} from './privacy.ts';
+import {
+  evaluate,
+  givesMore,
+  hasModelToEvaluate,
+  hasStateToSave,
+  isEvaluation,
+  isSaveOfRound,
+  releaseUpdate,
+  restoreTrained,
+  saveTrained,
+  takeEvaluation,
+  takeTrained,
+} from './training.ts';
+
+/** Unanswered heartbeats after which the worker asks other aggregators which one serves it. */
+const heartbeatsUnheardMax = 5;
+
+const isAggregator = rememberedByText(
+  limits.nodesMax,
+  (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator',
+);
+
+type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
+
+/** The round that the event opens; 0 unless it is RoundOpened from an aggregator. */
+const roundOpenedBy = ({ event }: Step): number =>
+  event.type === 'RoundOpened' && isAggregator(event.from) ? event.message.round : 0;
+
+const repeatsRound = ({ context, event }: Step): boolean =>
+  event.type === 'RoundOpened' && isAggregator(event.from) && event.message.round === context.round;
+
+/** Whether the update is on its way to the sender of this event. */
+const isOnItsWay = ({ context: { submitted, pace }, event }: Step): boolean =>
+  'from' in event &&
+  submitted !== null &&
+  submitted.to === event.from &&
+  submitted.bytes > 0 &&
+  isUnderWay(submitted, pace, 0, event.mono);
+
+const isReceiptOfRound = ({ context, event }: Step): boolean =>
+  event.type === 'UpdateReceived' && isAggregator(event.from) && event.message.round === context.round;
+
+const isTrainingOfRound = ({ context, event }: Step): boolean =>
+  (event.type === 'computed' || event.type === 'computeFailed') &&
+  (event.task === trainTask || event.task === trainPrivatelyTask.name) &&
+  event.key === `round-${context.round}`;
+
+const reopensSavedRound = (step: Step): boolean =>
+  step.context.round === 0 && roundOpenedBy(step) === step.context.trained?.round;
+
+const privacyGuards = {
+  isSealing,
+  isWithdrawal,
+  isOpening,
+  isMasking,
+  isOfSum,
+  diskRefused,
+  sumsSecurely,
+  reopensSavedSum: (step: Step): boolean => sumsSecurely(step) && reopensSavedRound(step),
+  isSaveOfSum: (step: Step): boolean => sumsSecurely(step) && isSaveOfRound(step),
+};
+
+const compressionGuards = {
+  hasUpdateToCompress,
+  isCompression,
+  mayCompressAgain: (step: Step): boolean =>
+    isCompression(step) && step.event.type === 'computeFailed' && step.event.reason === deviceFailed,
+};
+
+const guards = {
+  // If buggify drops the stored shard, the aggregator sends it again.
+  hasShard: ({ event }: Step) =>
+    event.type === 'restored' && storedShardOf(event.records) !== undefined && !buggify(event.dice, 'share dropped'),
+  foundSomebody: ({ event }: Step) => event.type === 'PeersFound' && event.message.peers.length > 0,
+  isFromCommittee: ({ event }: Step) => 'from' in event && isAggregator(event.from),
+  leadsOn: ({ context, event }: Step) =>
+    event.type === 'Redirected' && isAggregator(event.from) && context.redirects < redirectsAtOnceMax,
+  isToItsServer: ({ context, event }: Step) =>
+    event.type === 'Redirected' && isAggregator(event.from) && event.message.to === context.aggregator,
+  isLinkToServer: ({ context, event }: Step) =>
+    (event.type === 'linkDown' && event.peer === context.aggregator) ||
+    (event.type === 'sendRefused' && event.to === context.aggregator && event.kind === 'UpdateSubmitted'),
+  // With `kept`, the message carries no shard; a worker whose disk has since lost the shard needs it sent.
+  bringsShare: ({ context, event }: Step) =>
+    event.type === 'JoinAccepted' &&
+    isAggregator(event.from) &&
+    (!event.message.kept || holdingOf(context.held) !== null),
+  isEmptyShare: ({ event }: Step) =>
+    event.type === 'JoinAccepted' && isAggregator(event.from) && event.message.samples === 0,
+  // Every fourth try asks the bootstraps again, in case the aggregator has changed.
+  shouldLookElsewhere: ({ context }: Step) => context.attempt % 4 === 0,
+  isShard: ({ event }: Step) => (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey,
+  // After a restart only its disk knows which rounds it has trained in.
+  opensNewRound: (step: Step) => roundOpenedBy(step) > Math.max(step.context.round, step.context.trained?.round ?? 0),
+  reopensSavedRound,
+  repeatsRound,
+  ...privacyGuards,
+  ...compressionGuards,
+  // Do not resend while the update is in flight: the aggregator may just not have received it yet.
+  repeatsAnswered: ({ context, event }: Step) =>
+    repeatsRound({ context, event }) && context.update !== null && !isOnItsWay({ context, event }),
+  isUnheard: ({ context }: Step) => context.unheard >= heartbeatsUnheardMax,
+  isWondering: ({ context }: Step) => context.wondering,
+  isTrainingOfRound,
+  gaveMoreThanUpdate: (step: Step) => givesMore(step) && isTrainingOfRound(step),
+  hasModelToEvaluate,
+  isEvaluation,
+  hasStateToSave,
+  isSaveOfRound,
+  mayTrainAgain: ({ context, event }: Step) =>
+    isTrainingOfRound({ context, event }) && event.type === 'computeFailed' && event.reason === deviceFailed,
+  isReceiptOfRound,
+  mayLeave: ({ context, event }: Step) =>
+    isReceiptOfRound({ context, event }) &&
+    context.leaveAfterRound !== null &&
+    context.round >= context.leaveAfterRound,
+};
+
+const actions = {
+  takeRecords,
+  seek,
+  chooseAggregator,
+  askToJoin,
+  takeShare,
+  saveShard,
+  confirm,
+  confirmAgain,
+  avoidAggregator,
+  turnTo,
+  tryAnew,
+  askWhoServes,
+  askAnother,
+  beat,
+  takeRound,
+  takeServer,
+  train,
+  takeUpdate,
+  recordFailure,
+  giveUpRound,
+  submit,
+  noteLostUpdate,
+  noteReceipt,
+  sayGoodbye,
+  refuseStale,
+  restoreTrained,
+  takeTrained,
+  evaluate,
+  takeEvaluation,
+  saveTrained,
+  releaseUpdate,
+  restoreEnrolled,
+  saveSealed,
+  openRows,
+  trainOnOpened,
+  noteRefusal,
+  mask,
+  takeMasked,
+  askVaultForAnswer,
+  answerSum,
+  compress,
+  takeCompressed,
+  restoreResidual,
+  takeReading,
+  confirmReach,
+};
+
+export function workerSetup() {
+  return roleSetup<WorkerContext, WorkerEvent>().extend({
+    guards,
+    delays: {
+      ...presenceDelays,
+      heartbeatEvery: ({ context, event }) =>
+        perhapsLater(periodMs(context.options.heartbeatEvery), event.dice, 'heartbeat late'),
+      // Wait longer while an update may be in flight; all other requests are small.
+      tryAgain: ({ context: { options, attempt, submitted, pace }, event }) => {
+        const usualMs = retryDelayMs(options.retryAfter, attempt, event.dice);
+        const onItsWayMs = submitted === null ? 0 : patienceUs(submitted, pace, 0) / 1_000;
+        return perhapsSooner(Math.max(usualMs, onItsWayMs), event.dice, 'asked again early');
+      },
+    },
+    actions,
+  });
+}
