@@ -17,7 +17,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -92,6 +92,7 @@ console.log([run.verdict, run.observations.filter(({ kind }) => kind === 'tick')
 const liveProgram = `
 import { NodeClient } from 'orrery/client';
 import { runNode } from 'orrery/live';
+import { brokenLinks, readPages } from './docs/pages.ts';
 
 const stop = new AbortController();
 const address = Promise.withResolvers<string>();
@@ -142,22 +143,9 @@ describe('the packed package', () => {
     expect(readdirSync(installed)).not.toContain('test');
   });
 
-  test('brings its documents, with all that they and the README show or link among them', () => {
-    const pages = readdirSync(join(installed, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) =>
-      name.endsWith('.md'),
-    );
-    const documents = ['README.md', 'ARCHITECTURE.md', ...pages.map((name) => `docs/${name}`)];
-    const missing = documents.flatMap((document) => {
-      const links = readFileSync(join(installed, document), 'utf8').matchAll(/\]\((?<path>(?!https?:)[^)#\s]+)/gu);
-      const paths = [...links].map(({ groups }) =>
-        relative(installed, resolve(installed, dirname(document), groups!['path']!)),
-      );
-      return paths
-        .filter((path) => path.startsWith('docs/') && !existsSync(join(installed, path)))
-        .map((path) => `${document}: ${path}`);
-    });
-    expect(documents.length).toBeGreaterThan(10);
-    expect(missing).toEqual([]);
+  test('brings its documents, with all that they show or link', () => {
+    expect([...readPages(installed).keys()]).toEqual([...readPages(repositoryRoot).keys()]);
+    expect(brokenLinks(installed)).toEqual([]);
   });
 
   test('leads every former path to the values of its module', () => {
