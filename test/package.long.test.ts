@@ -17,7 +17,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -144,7 +144,7 @@ describe('the packed package', () => {
   });
 
   test('brings its documents, with all that they show or link', () => {
-    expect([...readPages(installed).keys()]).toEqual([...readPages(repositoryRoot).keys()]);
+    expect([...readPages(installed).keys()]).toEqual([...readPages(root).keys()]);
     expect(brokenLinks(installed)).toEqual([]);
   });
 

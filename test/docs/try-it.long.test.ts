@@ -24,7 +24,7 @@ test.each([...pages.keys()].filter((path) => /^docs\/systems\/.*README/u.test(pa
 test('the role and the scenario of the README', async () => {
   const folder = temporaryFolder();
   const readme = pages.get('README.md')!;
-  writeFileSync(join(folder, 'counter.ts'), blocksOf(readme, 'ts')[0]!);
+  writeFileSync(join(folder, 'counter.mts'), blocksOf(readme, 'ts')[0]!);
   writeFileSync(join(folder, 'counting.yaml'), blocksOf(readme, 'yaml')[0]!);
   await expectThreeToPass(blocksOf(readme, 'sh')[1]!, folder);
 });
