@@ -40,7 +40,7 @@ function hold(turn: Turn, request: Request): void {
     alike.length <= byzantineOf(turn.setup) &&
     !alike.includes(request.peer) &&
     readyOf(turn.setup, before) === undefined;
-  if (waitsAgain) turn.set({ closeAt: turn.now + turn.setup.groupWait });
+  if (waitsAgain) turn.set({ closeAt: turn.mono + turn.setup.groupWait });
   if (before.length === 0) offer(turn);
   closeIfComplete(turn);
 }
@@ -49,15 +49,15 @@ function hold(turn: Turn, request: Request): void {
 function offer(turn: Turn): void {
   const {
     setup,
-    now,
+    mono,
     state: { expected, latest, decision, requests, offerAt },
   } = turn;
-  if (now < offerAt) return;
+  if (mono < offerAt) return;
   const isSettled = latest !== null && (decision === null || readyOf(setup, decision.requests) !== undefined);
   const found = isSettled ? expected : peersOf(requests);
   const missed = setup.peers.filter((peer) => turn.precedes(setup.self, peer) && !found.includes(peer));
   for (const peer of missed) turn.send(peer, { kind: 'GroupOffered' });
-  if (missed.length > 0) turn.set({ offerAt: now + setup.groupWait });
+  if (missed.length > 0) turn.set({ offerAt: mono + setup.groupWait });
 }
 
 /** The earlier of two leaders takes over. Only the leader releases a request, so no peer is left in its list. */

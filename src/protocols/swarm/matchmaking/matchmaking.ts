@@ -75,8 +75,8 @@ function hear(turn: Turn, from: NodeId, message: MatchmakingMessage): void {
 
 function wake(turn: Turn): void {
   const { search, closeAt } = turn.state;
-  if (closeAt !== null && closeAt <= turn.now) close(turn);
-  if (search !== null && search.repeatAt !== null && search.repeatAt <= turn.now) repeatOrMoveOn(turn, search);
+  if (closeAt !== null && closeAt <= turn.mono) close(turn);
+  if (search !== null && search.repeatAt !== null && search.repeatAt <= turn.mono) repeatOrMoveOn(turn, search);
 }
 
 /** `now` is the input's `mono`. */

@@ -15,7 +15,7 @@ const repeatsMax = 2;
 function ask(turn: Turn, search: Omit<Search, 'repeatAt'>): void {
   const { ticket, step, profile, asked, silent, repeats } = search;
   turn.set({
-    search: { ...search, repeatAt: asked === turn.setup.self ? null : turn.now + turn.setup.requestTimeout },
+    search: { ...search, repeatAt: asked === turn.setup.self ? null : turn.mono + turn.setup.requestTimeout },
   });
   turn.send(asked, { kind: 'GroupAsked', ticket, step, profile, silent, again: repeats > 0 });
 }

@@ -1,7 +1,7 @@
 /** What a peer knows about groups, and the step in progress on which both halves of matchmaking work. */
-import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { CopyingStep } from '../../../kernel/step.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Group, GroupRefused, MatchmakingMessage, Profile } from './messages.ts';
 import type { GroupSizes, MatchmakingOptions } from './options.ts';
@@ -62,36 +62,26 @@ export type MatchmakingOutcome =
 export type MatchmakingCommand = SendCommand | RecordCommand | RejectCommand;
 
 /** One input's work. `state` is replaced, never changed. */
-export class Turn {
+export class Turn extends CopyingStep<Matchmaking, MatchmakingMessage> {
+  declare readonly commands: MatchmakingCommand[];
   readonly setup: MatchmakingSetup;
-  readonly now: Micros;
-  state: Matchmaking;
   outcome: MatchmakingOutcome | null = null;
-  readonly commands: MatchmakingCommand[] = [];
   /** What the peer has sent to itself, and has yet to handle. */
   readonly own: MatchmakingMessage[] = [];
 
-  constructor(setup: MatchmakingSetup, state: Matchmaking, now: Micros) {
+  constructor(setup: MatchmakingSetup, state: Matchmaking, mono: Micros) {
+    super(state, { mono });
     this.setup = setup;
-    this.state = state;
-    this.now = now;
   }
 
-  set(changes: Partial<Matchmaking>): void {
-    this.state = { ...this.state, ...changes };
+  /** The former name of `mono`. */
+  get now(): Micros {
+    return this.mono;
   }
 
-  send(to: NodeId, message: MatchmakingMessage): void {
+  override send(to: NodeId, message: MatchmakingMessage): void {
     if (to === this.setup.self) this.own.push(message);
-    else this.commands.push({ type: 'send', to, message });
-  }
-
-  observe(kind: string, data: ValueMap): void {
-    this.commands.push({ type: 'record', kind, data });
-  }
-
-  reject(reason: string, from: NodeId): void {
-    this.commands.push({ type: 'reject', reason, data: { from } });
+    else super.send(to, message);
   }
 
   /** Whether `a` is a known peer that comes before `b`. */
