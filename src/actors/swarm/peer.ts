@@ -16,6 +16,7 @@ import { sharedCheckpointsProtocol } from '../../protocols/swarm/shared-checkpoi
 import { thirdOf } from '../../protocols/swarm/shared-checkpoints/rules.ts';
 import { cutTask, joinTask } from '../../protocols/swarm/shared-checkpoints/tasks.ts';
 import { stateBytes, stateTasks } from '../../protocols/swarm/state.ts';
+import { alarm } from '../alarms.ts';
 import { act, defineRole, roleSetup } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { learnerTasks } from '../learning/learner-role.ts';
@@ -121,24 +122,25 @@ const phaseRegion = {
   },
 };
 
+const peerAlarm = alarm<Peer, PeerEvent>(dueAt);
+
 const machine = roleSetup<Peer, PeerEvent>()
   .extend({
     guards: {
       ...checkpointTicks.guards,
-      // Deadlines mostly move later or end, and an early alarm does no harm.
-      needsEarlierAlarm: ({ context }) => dueAt(context) < (context.alarmAt ?? Infinity),
+      ...peerAlarm.guards,
     },
     delays: {
       ...checkpointTicks.delays,
       heartbeat: ({ context }) => periodMs(context.options.heartbeatEvery),
-      alarm: ({ context, event }) => Math.max(1, Math.ceil((context.alarmAt! - event.mono) / 1_000)),
+      ...peerAlarm.delays,
     },
     actions: {
       handle: step(handle),
       beat: step(beat),
       wake: step(wake),
       tickCheckpoints: step((turn) => stepShares(turn, { type: 'tick' })),
-      setAlarm: act(({ context }) => ({ context: { alarmAt: dueAt(context) } })),
+      ...peerAlarm.actions,
     },
   })
   .createMachine({
@@ -155,16 +157,7 @@ const machine = roleSetup<Peer, PeerEvent>()
             initial: 'beating',
             states: { beating: { after: { heartbeat: { target: 'beating', reenter: true, actions: 'beat' } } } },
           },
-          alarm: {
-            initial: 'off',
-            states: {
-              off: { always: { guard: 'needsEarlierAlarm', target: 'set', actions: 'setAlarm' } },
-              set: {
-                always: { guard: 'needsEarlierAlarm', target: 'off' },
-                after: { alarm: { target: 'off', actions: 'wake' } },
-              },
-            },
-          },
+          alarm: peerAlarm.region,
           checkpoints: checkpointTicks.region,
         },
       },
