@@ -7,7 +7,7 @@
  */
 import type { Stamp } from '../kernel/contract.ts';
 import type { Micros } from '../kernel/time.ts';
-import { act } from './define.ts';
+import { act, type GuardArguments } from './define.ts';
 
 /**
  * The id and event type of a timer that handlers arm, in the state `running` of a chart. It is the one that xstate
@@ -59,7 +59,7 @@ type WithAlarm = { readonly alarmAt: Micros | null };
 export function alarm<Context extends WithAlarm, Event extends Stamp & { type: string }>(
   dueAt: (context: Context) => Micros,
 ) {
-  type Given = { readonly context: Context; readonly event: Event };
+  type Given = GuardArguments<Context, Event>;
   return {
     guards: { needsEarlierAlarm: ({ context }: Given): boolean => isBeforeAlarm(dueAt(context), context.alarmAt) },
     delays: { alarm: ({ context, event }: Given): number => delayUntilMs(context.alarmAt!, event.mono) },

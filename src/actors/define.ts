@@ -76,6 +76,9 @@ export interface Effects<Context> {
   readonly commands?: readonly IssuedCommand[];
 }
 
+/** What a guard or a delay of a chart is called with. */
+export type GuardArguments<Context, Event> = { readonly context: Context; readonly event: Event };
+
 /** An action of a chart, in the one form that roles use. */
 export type RoleAction<Context extends object, Event extends { type: string }> = ActionFunction<
   Context,

@@ -36,7 +36,17 @@ import { workersPerCheckpointMax } from '../../../protocols/learning/round-commi
 import { committedAfter, entriesAfter, heldIndex } from '../../../protocols/raft/rules.ts';
 import { record } from '../../define.ts';
 import { reportEvaluation } from './assessing.ts';
-import { adopt, isLarge, leads, patch, seat, step, type AggregatorContext, type Draft, type Step } from './context.ts';
+import {
+  adopt,
+  isLarge,
+  leads,
+  patch,
+  seat,
+  step,
+  type AggregatorArguments,
+  type AggregatorContext,
+  type Draft,
+} from './context.ts';
 import { openNextRound, redivide } from './dividing.ts';
 import { fetchUpdates, letGoOfUpdates } from './exchanging.ts';
 import { beginLeading, endLeading, hearMember, leadOn } from './leadership.ts';
@@ -214,7 +224,7 @@ export const tryToSaveAgain = step((draft) => settle(draft, saveAgain(draft.cont
 export const { stands, isCommitteeSave } = seat;
 
 /** Whether a message of the committee restarts the election timer (Figure 2, Followers). */
-export const restartsElectionWait = ({ context, event }: Step): boolean => {
+export const restartsElectionWait = ({ context, event }: AggregatorArguments): boolean => {
   if (!('from' in event) || !isRoundCommitKind(event.type)) return false;
   const { agreement, committee } = context;
   return receive(agreement, event.from, event.message as RoundCommitMessage, committee, event.mono).heard === true;

@@ -13,7 +13,15 @@ import { progressAfter, type Evaluation } from '../../../protocols/learning/trai
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { compute, record, send } from '../../define.ts';
 import { waitedUsOf } from './cohort.ts';
-import { clipOf, patch, step, type AggregatorContext, type Draft, type Merged, type Step } from './context.ts';
+import {
+  clipOf,
+  patch,
+  step,
+  type AggregatorArguments,
+  type AggregatorContext,
+  type Draft,
+  type Merged,
+} from './context.ts';
 
 export const evaluateTask = 'learning/evaluate';
 
@@ -29,7 +37,7 @@ const lacksEvaluation = ({ options }: AggregatorContext, { loss }: Merged): bool
 const lacksHistory = ({ options }: AggregatorContext, { history }: Merged): boolean =>
   selectionNeedsMetrics(options) && history === undefined;
 
-export const assessmentIsDue = ({ context, event }: Step): boolean => {
+export const assessmentIsDue = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
   const merged = mergedWith(context, event.result);
   return lacksEvaluation(context, merged) || lacksHistory(context, merged);

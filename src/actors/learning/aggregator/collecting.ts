@@ -39,9 +39,9 @@ import {
   patch,
   step,
   updateBytesOf,
+  type AggregatorArguments,
   type AggregatorContext,
   type Draft,
-  type Step,
   type Summed,
 } from './context.ts';
 import { knowing } from './dividing.ts';
@@ -125,7 +125,7 @@ function isRequested({ requested, agreement, openRound }: AggregatorContext): bo
 }
 
 /** Whether to make a part now: no update is awaited, or the leader has requested those received so far. */
-export const partIsDue = ({ context }: Step): boolean => {
+export const partIsDue = ({ context }: AggregatorArguments): boolean => {
   const { agreement, openRound, dividedBy } = context;
   if (openRound === 0 || isOver(context) || agreement.leader === null || !knowsCohort(context)) return false;
   if (!agreement.bulletin.serving.includes(agreement.self)) return false;
@@ -178,9 +178,9 @@ export const makePart = step((draft) => {
   draft.commands.push(compute(task, making.key, { ...form, seed: options.seed, round, updates }));
 });
 
-export const isPart = ({ context, event }: Step): boolean =>
+export const isPart = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.making?.key;
-export const nothingIsMade = ({ context }: Step): boolean => context.making === null;
+export const nothingIsMade = ({ context }: AggregatorArguments): boolean => context.making === null;
 
 export const takePart = step((draft, event) => {
   if (event.type !== 'computed') return;

@@ -44,7 +44,7 @@ import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.t
 import type { PartOffered, WorkSharingMessage } from '../../../protocols/learning/work-sharing/messages.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import type { SignedFrame } from '../../../protocols/signed-frames.ts';
-import { act, stampOf, type IssuedCommand, type RoleEvent } from '../../define.ts';
+import { act, stampOf, type GuardArguments, type IssuedCommand, type RoleEvent } from '../../define.ts';
 import { seatGuards } from '../../raft/seat.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 import type { RosterTree } from '../roster-tree.ts';
@@ -238,7 +238,10 @@ export type AggregatorEvent = RoleEvent<
   MembershipMessage | TrainingMessage | RoundCommitMessage | WorkSharingMessage | SecureSumMessage,
   Leaving
 >;
-export type Step = { readonly context: AggregatorContext; readonly event: AggregatorEvent };
+/** What the aggregator's guards are called with. */
+export type AggregatorArguments = GuardArguments<AggregatorContext, AggregatorEvent>;
+/** The former name of `AggregatorArguments`. */
+export type Step = AggregatorArguments;
 
 export function firstContext(input: StartInput): AggregatorContext {
   const { self, incarnation, config } = input;

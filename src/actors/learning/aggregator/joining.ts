@@ -28,10 +28,10 @@ import {
   leads,
   patch,
   step,
+  type AggregatorArguments,
   type AggregatorContext,
   type Applicant,
   type Draft,
-  type Step,
 } from './context.ts';
 import { cutManyTask, cutShares, cutTask, isBeingCut, knowing, openFor, serverOf, workerOfCut } from './dividing.ts';
 import { takeFailure } from './failures.ts';
@@ -161,17 +161,17 @@ function proposedWorkers({ agreement, ledger }: AggregatorContext): readonly Nod
 const enough = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
   count >= quorumOf(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
-export const everybodyApplied = ({ context }: Step): boolean =>
+export const everybodyApplied = ({ context }: AggregatorArguments): boolean =>
   sizeOf(applicantsOf(context)) >= context.declaredWorkers;
-export const enoughApplied = ({ context }: Pick<Step, 'context'>): boolean =>
+export const enoughApplied = ({ context }: Pick<AggregatorArguments, 'context'>): boolean =>
   enough(sizeOf(applicantsOf(context)), context);
-export const somebodyTakesPart = ({ context }: Step): boolean => countTakingPart(context.ledger) > 0;
+export const somebodyTakesPart = ({ context }: AggregatorArguments): boolean => countTakingPart(context.ledger) > 0;
 
 // Shares.
 
 const isCut = (task: string): boolean => task === cutTask || task === cutManyTask;
 
-export const isCutEvent = ({ event }: Step): boolean =>
+export const isCutEvent = ({ event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && isCut(event.task);
 
 type Share = Pick<ServedWorker, 'shard' | 'samples'>;

@@ -31,10 +31,10 @@ import {
   patch,
   seat,
   step,
+  type AggregatorArguments,
   type AggregatorContext,
   type Merged,
   type OfferedPart,
-  type Step,
   type Summing,
 } from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
@@ -59,7 +59,7 @@ export const computeFirstWeights = step((draft) => {
   draft.commands.push(compute(firstWeightsTask, `${beginning}${attempts}`, { model, seed, start }));
 });
 
-export const isFirstWeights = ({ event }: Step): boolean =>
+export const isFirstWeights = ({ event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(beginning);
 
 export const proposeBeginning = step((draft, event) => {
@@ -71,15 +71,15 @@ export const proposeBeginning = step((draft, event) => {
 });
 
 /** Whether this leader's whole log is committed, so that it knows everything that earlier terms committed. */
-export const isSettled = ({ context }: Step): boolean => {
+export const isSettled = ({ context }: AggregatorArguments): boolean => {
   const { agreement, ledger } = context;
   const last = agreement.log.at(-1);
   return last === undefined || (ledger.index >= last.index && last.term === agreement.term);
 };
 
-export const hasBegun = ({ context }: Step): boolean => context.ledger.model !== null;
-export const isStopped = ({ context }: Step): boolean => context.ledger.stopReason !== null;
-export const isFinished = ({ context }: Step): boolean => hasAllRounds(context);
+export const hasBegun = ({ context }: AggregatorArguments): boolean => context.ledger.model !== null;
+export const isStopped = ({ context }: AggregatorArguments): boolean => context.ledger.stopReason !== null;
+export const isFinished = ({ context }: AggregatorArguments): boolean => hasAllRounds(context);
 export const { leadsNow, leadsNoMore } = seat;
 
 // Collecting.
@@ -137,7 +137,7 @@ function canMerge(context: AggregatorContext, parts: readonly OfferedPart[]): bo
 }
 
 /** Whether every serving member has offered a complete part, and together they are enough. */
-export const roundIsComplete = ({ context }: Step): boolean => {
+export const roundIsComplete = ({ context }: AggregatorArguments): boolean => {
   if (context.ledger.stopReason !== null || context.stopReason !== null) return false;
   const { serving } = context.agreement.bulletin;
   if (context.parts.rows.length < serving.length) return false;
@@ -152,7 +152,7 @@ export const allHaveAnswered = ({ requests, agreement }: AggregatorContext, part
   parts.filter(({ complete, attempt }) => complete || attempt >= requests).length === agreement.bulletin.serving.length;
 
 /** Whether all members that can answer the newest request have done so, and their parts together are enough. */
-export const requestIsAnswered = ({ context }: Step): boolean => {
+export const requestIsAnswered = ({ context }: AggregatorArguments): boolean => {
   const parts = offeredParts(context);
   return (allHaveAnswered(context, parts) || context.requests > requestsAwaitedMax) && canMerge(context, parts);
 };
@@ -234,7 +234,7 @@ function unmaskedParts({ parts, totals = [] }: Summing): readonly OfferedPart[] 
 
 const mergeKey = (round: number, attempts: number): string => `round-${round}-${attempts}`;
 
-export const isMerge = ({ context, event }: Step): boolean =>
+export const isMerge = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.merging?.key;
 
 /** The model is computed: propose it. */
@@ -283,7 +283,7 @@ function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Merge
 }
 
 /** Whether the total that was computed is the sum of the parts that were offered. */
-export const mergeAddsUp = ({ context, event }: Step): boolean => {
+export const mergeAddsUp = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || context.merging === null || event.key !== context.merging.key) return false;
   return addsUp(context.merging.parts, mergedWith(context, event.result));
 };
@@ -293,13 +293,13 @@ const addsUp = (parts: readonly OfferedPart[], { fingerprint }: Merged): boolean
   fingerprint === combineFingerprints(parts.filter(({ sum }) => sum !== null).map((part) => part.fingerprint));
 
 /** Whether a valid merge lacks only its evaluation for early stopping, as when a trainer process crashed during it. */
-export const onlyEvaluationFailed = ({ context: { merging }, event }: Step): boolean => {
+export const onlyEvaluationFailed = ({ context: { merging }, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computeFailed' || event.key !== merging?.key || merging.merged === undefined) return false;
   return event.task === evaluateTask && event.reason !== deviceFailed && addsUp(merging.parts, merging.merged);
 };
 
 /** Whether the round or selection that was proposed is committed. */
-export const nothingIsProposed = ({ context }: Step): boolean =>
+export const nothingIsProposed = ({ context }: AggregatorArguments): boolean =>
   !isProposed(
     context,
     ({ kind }) =>
@@ -318,7 +318,7 @@ function isAbandoned(context: AggregatorContext): boolean {
 /**
  * Whether the training is to end before its last round: a client asked, no progress is possible, or no worker is left.
  */
-export const stopIsAsked = ({ context }: Step): boolean =>
+export const stopIsAsked = ({ context }: AggregatorArguments): boolean =>
   (context.stopReason !== null || isAbandoned(context)) && !isOver(context);
 
 export const proposeStop = step((draft) => {

@@ -17,7 +17,15 @@ import { admittedLists, countedLists, selectedLists } from '../../../protocols/l
 import { compute, record } from '../../define.ts';
 import { withoutRow, withRow } from '../roster.ts';
 import { isNewestDraw, takeCohort } from './cohort.ts';
-import { adopt, patch, step, type AggregatorContext, type Draft, type OfferedPart, type Step } from './context.ts';
+import {
+  adopt,
+  patch,
+  step,
+  type AggregatorArguments,
+  type AggregatorContext,
+  type Draft,
+  type OfferedPart,
+} from './context.ts';
 
 /** Keys of the tasks of this file begin with this. */
 const listing = 'list-';
@@ -85,7 +93,7 @@ export function readParts(draft: Draft): void {
   }
 }
 
-export const isListing = ({ event }: Step): boolean =>
+export const isListing = ({ event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(listing);
 
 /** Puts the result of a task where it is awaited; a newer part or checkpoint may have taken that place. */

@@ -13,7 +13,7 @@ import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { compute, record, reject, send } from '../../define.ts';
 import { settle } from './agreement.ts';
 import { evaluateTask, reportEvaluation } from './assessing.ts';
-import { leads, patch, step, type AggregatorContext, type Draft, type Step } from './context.ts';
+import { leads, patch, step, type AggregatorArguments, type AggregatorContext, type Draft } from './context.ts';
 import { noteStrayRequest } from './reaching.ts';
 import { firstWeightsTask } from './verifying.ts';
 
@@ -60,7 +60,7 @@ export const tellStarted = step((draft) => {
 // Evaluations run concurrently with the next round, since no decision depends on their results.
 
 /** Whether the newest committed model has yet to be evaluated by this leader. */
-export const evaluationIsDue = ({ context }: Step): boolean =>
+export const evaluationIsDue = ({ context }: AggregatorArguments): boolean =>
   leads(context) && context.ledger.round > context.evaluated && context.evaluating === 0;
 
 export const evaluate = step((draft) => {
@@ -71,7 +71,7 @@ export const evaluate = step((draft) => {
   draft.commands.push(compute(evaluateTask, `evaluate-${ledger.round}`, { model, weights, test, seed }));
 });
 
-export const isEvaluation = ({ event }: Step): boolean =>
+export const isEvaluation = ({ event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') &&
   event.task === evaluateTask &&
   event.key.startsWith('evaluate-');
@@ -91,7 +91,7 @@ export const reportRound = step((draft, event) => {
   reportEvaluation(draft, round, event.result as Evaluation);
 });
 
-export const lastIsEvaluated = ({ context }: Step): boolean => context.evaluated >= context.ledger.round;
+export const lastIsEvaluated = ({ context }: AggregatorArguments): boolean => context.evaluated >= context.ledger.round;
 
 // The end.
 

@@ -17,14 +17,14 @@ import { quorumOf } from '../../../protocols/learning/training/rules.ts';
 import { compute, record } from '../../define.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { isProposed, proposeCommand } from './agreement.ts';
-import { patch, step, type Step } from './context.ts';
+import { patch, step, type AggregatorArguments } from './context.ts';
 import { stopIfTooManyFailed } from './failures.ts';
 import { offeredParts } from './leadership.ts';
 import { allHaveAnswered, countedIn, makeQuorum, requestsAwaitedMax, tooFewLeft } from './leading.ts';
 import { isUnread } from './listing.ts';
 
 /** Whether the open round has no workers yet, or waits for none of them and lacks a quorum. */
-export const selectionIsDue = ({ context }: Step): boolean => {
+export const selectionIsDue = ({ context }: AggregatorArguments): boolean => {
   const { options, ledger, agreement } = context;
   if (options.selection === undefined) return false;
   // Admitting the first workers takes many entries; wait for all, so that every worker can be selected.
@@ -37,7 +37,7 @@ export const selectionIsDue = ({ context }: Step): boolean => {
 };
 
 /** Like `selectionIsDue`, after the round's time-out: the members' updates do not make a quorum. */
-export const replacementsAreDue = (now: Step): boolean => {
+export const replacementsAreDue = (now: AggregatorArguments): boolean => {
   const { context } = now;
   // No worker can join a secure sum once its keys are exchanged.
   if (context.options.secureAggregation !== undefined) return false;
@@ -80,11 +80,11 @@ export const select = step((draft) => {
   draft.commands.push(compute(selectTask.name, key, input));
 });
 
-export const isDraw = ({ context, event }: Step): boolean =>
+export const isDraw = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.drawing?.key;
 
 /** Whether a draw found workers, and enough of them for the aggregation rule. */
-export const drawFoundWorkers = ({ context, event }: Step): boolean => {
+export const drawFoundWorkers = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || !isDraw({ context, event })) return false;
   const { added, count } = event.result as Drawn;
   return added > 0 && count >= leastUpdates(context.options.aggregate);

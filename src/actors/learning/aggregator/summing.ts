@@ -41,9 +41,9 @@ import {
   patch,
   ruleWithout,
   step,
+  type AggregatorArguments,
   type AggregatorContext,
   type Draft,
-  type Step,
   type Summing,
 } from './context.ts';
 import { serverOf } from './dividing.ts';
@@ -73,14 +73,15 @@ const poissonRateOf = ({ options: { privacy } }: AggregatorContext): number =>
   privacy?.mechanism === 'dp-fedavg' ? privacy.samplingRate : 1;
 
 /** Whether the open round needs keys, can be unmasked, or waits for no worker and cannot be. */
-export const sumIsDue = (now: Step): boolean =>
+export const sumIsDue = (now: AggregatorArguments): boolean =>
   now.context.options.secureAggregation !== undefined && (roundIsComplete(now) || selectionIsDue(now));
-export const overdueSumIsDue = (now: Step): boolean =>
+export const overdueSumIsDue = (now: AggregatorArguments): boolean =>
   now.context.options.secureAggregation !== undefined && (sumIsDue(now) || requestIsAnswered(now));
 
-export const sumIsUnmasked = ({ context }: Step): boolean => context.summing?.totals !== undefined;
-export const sumIsProposed = (now: Step): boolean => now.context.summing === null && !nothingIsProposed(now);
-export const nothingIsSummed = ({ context }: Step): boolean => context.summing === null;
+export const sumIsUnmasked = ({ context }: AggregatorArguments): boolean => context.summing?.totals !== undefined;
+export const sumIsProposed = (now: AggregatorArguments): boolean =>
+  now.context.summing === null && !nothingIsProposed(now);
+export const nothingIsSummed = ({ context }: AggregatorArguments): boolean => context.summing === null;
 
 export const beginSum = step((draft) => {
   const { context } = draft;
@@ -205,7 +206,7 @@ function endStep(draft: Draft): void {
   draft.commands.push(vault('sum', finishStep.call({ options: optionsOf(context), serving, answers, isWeighted })));
 }
 
-export const isAwaitedAnswer = ({ context: { summing }, event }: Step): boolean => {
+export const isAwaitedAnswer = ({ context: { summing }, event }: AggregatorArguments): boolean => {
   if ((event.type !== 'SumAnswered' && event.type !== 'SumDeclined') || !summing?.serving) return false;
   const { from, message } = event;
   const { serving, answers, declined } = summing;

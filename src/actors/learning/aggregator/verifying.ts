@@ -39,10 +39,10 @@ import {
   patch,
   ruleWithout,
   step,
+  type AggregatorArguments,
   type AggregatorContext,
   type Draft,
   type Merged,
-  type Step,
 } from './context.ts';
 import { fetchUpdates, heldUpdates } from './exchanging.ts';
 import { compareClaims } from './removing.ts';
@@ -60,7 +60,7 @@ function nextEntry(context: AggregatorContext): HeldEntry | undefined {
   return evidence.kind === 'updates' && heldUpdates(context, evidence.updates) === undefined ? undefined : entry;
 }
 
-export const hasEntryToVerify = ({ context }: Step): boolean => nextEntry(context) !== undefined;
+export const hasEntryToVerify = ({ context }: AggregatorArguments): boolean => nextEntry(context) !== undefined;
 
 /**
  * What an entry builds on: model and state of the newest entry before it that names a model, and the model before that.
@@ -169,9 +169,9 @@ function takeRows(draft: Draft, rows: readonly CountedUpdate[]): void {
   fetchUpdates(draft);
 }
 
-export const isVerification = ({ context, event }: Step): boolean =>
+export const isVerification = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.verifying?.key;
-export const nothingIsVerified = ({ context }: Step): boolean => context.verifying === null;
+export const nothingIsVerified = ({ context }: AggregatorArguments): boolean => context.verifying === null;
 
 export const takeVerification = step((draft, event) => {
   if (event.type !== 'computed') return;

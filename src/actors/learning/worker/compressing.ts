@@ -10,16 +10,14 @@ import { compressionName } from '../../../ml/compression/compression.ts';
 import { compressUpdateTask, type CompressedUpdate } from '../../../ml/tasks/compressed-updates.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
 import { act, compute, record } from '../../define.ts';
-import type { WorkerContext, WorkerEvent } from './context.ts';
-
-type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
+import type { WorkerArguments, WorkerContext, WorkerEvent } from './context.ts';
 
 const keyOf = ({ round }: WorkerContext): string => `compress-${round}`;
 
-export const hasUpdateToCompress = ({ context: { options, trained } }: Step): boolean =>
+export const hasUpdateToCompress = ({ context: { options, trained } }: WorkerArguments): boolean =>
   options.compression !== undefined && trained?.compressed === undefined;
 
-export const isCompression = ({ context, event }: Step): boolean =>
+export const isCompression = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === keyOf(context);
 
 export const compress = act<WorkerContext, WorkerEvent>(({ context }) => {

@@ -17,7 +17,7 @@ import { trainingOptionsOf, type TrainingOptions } from '../../../protocols/lear
 import { resumedStateOf } from '../../../protocols/learning/training/resumed.ts';
 import type { Pace, Transfer } from '../../../protocols/learning/training/transfers.ts';
 import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
-import type { RoleEvent } from '../../define.ts';
+import type { GuardArguments, RoleEvent } from '../../define.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 
 /** The first record of a worker: its share of the data, and who gave it. */
@@ -106,6 +106,8 @@ export interface WorkerContext extends WithPresence {
 }
 
 export type WorkerEvent = RoleEvent<MembershipMessage | TrainingMessage | SecureSumMessage, Leaving | ShardHeld>;
+/** What the worker's guards are called with. */
+export type WorkerArguments = GuardArguments<WorkerContext, WorkerEvent>;
 /** The shard is on disk, so the worker takes part from now on. */
 export type ShardHeld = { readonly type: 'ShardHeld' };
 

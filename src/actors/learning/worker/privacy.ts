@@ -40,17 +40,23 @@ import {
   type Effects,
   type IssuedCommand,
 } from '../../define.ts';
-import { basisOf, shardKey, type StoredShard, type WorkerContext, type WorkerEvent } from './context.ts';
+import {
+  basisOf,
+  shardKey,
+  type StoredShard,
+  type WorkerArguments,
+  type WorkerContext,
+  type WorkerEvent,
+} from './context.ts';
 import { trainingInput, trainTask } from './training.ts';
 
-type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
 type Asked = Place & { readonly from: NodeId };
 
 const ticketOf = (event: WorkerEvent): Value | undefined =>
   event.type === 'vaultDone' || event.type === 'vaultRefused' ? event.ticket : undefined;
 const hasTicket =
   (...tickets: readonly string[]) =>
-  ({ event }: Step): boolean =>
+  ({ event }: WorkerArguments): boolean =>
     tickets.includes(ticketOf(event) as string);
 const resultOf = <Result>(event: WorkerEvent): Result =>
   (event.type === 'vaultDone' ? event.results.at(-1) : null) as Result;
@@ -59,12 +65,12 @@ export const isSealing = hasTicket('seal');
 export const isWithdrawal = hasTicket('withdraw');
 export const isOpening = hasTicket('withdraw', 'open');
 export const isMasking = hasTicket('mask');
-export const isOfSum = ({ event }: Step): boolean => typeof ticketOf(event) === 'object';
-export const sumsSecurely = ({ context }: Step): boolean => context.options.secureAggregation !== undefined;
+export const isOfSum = ({ event }: WorkerArguments): boolean => typeof ticketOf(event) === 'object';
+export const sumsSecurely = ({ context }: WorkerArguments): boolean => context.options.secureAggregation !== undefined;
 
 /** A refusal that the disk caused may not recur. */
-export const diskRefused = (step: Step): boolean =>
-  step.event.type === 'vaultRefused' && step.event.call < 0 && !isOfSum(step);
+export const diskRefused = (given: WorkerArguments): boolean =>
+  given.event.type === 'vaultRefused' && given.event.call < 0 && !isOfSum(given);
 
 const termsOf = ({ options: { consent, privacy }, presence }: WorkerContext, atUs: Micros): Terms => ({
   node: presence.self,

@@ -41,7 +41,14 @@ import {
   confirmReach,
 } from './actions.ts';
 import { compress, hasUpdateToCompress, isCompression, restoreResidual, takeCompressed } from './compressing.ts';
-import { holdingOf, shardKey, storedShardOf, type WorkerContext, type WorkerEvent } from './context.ts';
+import {
+  holdingOf,
+  shardKey,
+  storedShardOf,
+  type WorkerArguments,
+  type WorkerContext,
+  type WorkerEvent,
+} from './context.ts';
 import {
   answerSum,
   askVaultForAnswer,
@@ -82,33 +89,31 @@ const isAggregator = rememberedByText(
   (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator',
 );
 
-type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
-
 /** The round that the event opens; 0 unless it is RoundOpened from an aggregator. */
-const roundOpenedBy = ({ event }: Step): number =>
+const roundOpenedBy = ({ event }: WorkerArguments): number =>
   event.type === 'RoundOpened' && isAggregator(event.from) ? event.message.round : 0;
 
-const repeatsRound = ({ context, event }: Step): boolean =>
+const repeatsRound = ({ context, event }: WorkerArguments): boolean =>
   event.type === 'RoundOpened' && isAggregator(event.from) && event.message.round === context.round;
 
 /** Whether the update is on its way to the sender of this event. */
-const isOnItsWay = ({ context: { submitted, pace }, event }: Step): boolean =>
+const isOnItsWay = ({ context: { submitted, pace }, event }: WorkerArguments): boolean =>
   'from' in event &&
   submitted !== null &&
   submitted.to === event.from &&
   submitted.bytes > 0 &&
   isUnderWay(submitted, pace, 0, event.mono);
 
-const isReceiptOfRound = ({ context, event }: Step): boolean =>
+const isReceiptOfRound = ({ context, event }: WorkerArguments): boolean =>
   event.type === 'UpdateReceived' && isAggregator(event.from) && event.message.round === context.round;
 
-const isTrainingOfRound = ({ context, event }: Step): boolean =>
+const isTrainingOfRound = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') &&
   (event.task === trainTask || event.task === trainPrivatelyTask.name) &&
   event.key === `round-${context.round}`;
 
-const reopensSavedRound = (step: Step): boolean =>
-  step.context.round === 0 && roundOpenedBy(step) === step.context.trained?.round;
+const reopensSavedRound = (given: WorkerArguments): boolean =>
+  given.context.round === 0 && roundOpenedBy(given) === given.context.trained?.round;
 
 const privacyGuards = {
   isSealing,
@@ -118,61 +123,63 @@ const privacyGuards = {
   isOfSum,
   diskRefused,
   sumsSecurely,
-  reopensSavedSum: (step: Step): boolean => sumsSecurely(step) && reopensSavedRound(step),
-  isSaveOfSum: (step: Step): boolean => sumsSecurely(step) && isSaveOfRound(step),
+  reopensSavedSum: (given: WorkerArguments): boolean => sumsSecurely(given) && reopensSavedRound(given),
+  isSaveOfSum: (given: WorkerArguments): boolean => sumsSecurely(given) && isSaveOfRound(given),
 };
 
 const compressionGuards = {
   hasUpdateToCompress,
   isCompression,
-  mayCompressAgain: (step: Step): boolean =>
-    isCompression(step) && step.event.type === 'computeFailed' && step.event.reason === deviceFailed,
+  mayCompressAgain: (given: WorkerArguments): boolean =>
+    isCompression(given) && given.event.type === 'computeFailed' && given.event.reason === deviceFailed,
 };
 
 const guards = {
   // If buggify drops the stored shard, the aggregator sends it again.
-  hasShard: ({ event }: Step) =>
+  hasShard: ({ event }: WorkerArguments) =>
     event.type === 'restored' && storedShardOf(event.records) !== undefined && !buggify(event.dice, 'share dropped'),
-  foundSomebody: ({ event }: Step) => event.type === 'PeersFound' && event.message.peers.length > 0,
-  isFromCommittee: ({ event }: Step) => 'from' in event && isAggregator(event.from),
-  leadsOn: ({ context, event }: Step) =>
+  foundSomebody: ({ event }: WorkerArguments) => event.type === 'PeersFound' && event.message.peers.length > 0,
+  isFromCommittee: ({ event }: WorkerArguments) => 'from' in event && isAggregator(event.from),
+  leadsOn: ({ context, event }: WorkerArguments) =>
     event.type === 'Redirected' && isAggregator(event.from) && context.redirects < redirectsAtOnceMax,
-  isToItsServer: ({ context, event }: Step) =>
+  isToItsServer: ({ context, event }: WorkerArguments) =>
     event.type === 'Redirected' && isAggregator(event.from) && event.message.to === context.aggregator,
-  isLinkToServer: ({ context, event }: Step) =>
+  isLinkToServer: ({ context, event }: WorkerArguments) =>
     (event.type === 'linkDown' && event.peer === context.aggregator) ||
     (event.type === 'sendRefused' && event.to === context.aggregator && event.kind === 'UpdateSubmitted'),
   // With `kept`, the message carries no shard; a worker whose disk has since lost the shard needs it sent.
-  bringsShare: ({ context, event }: Step) =>
+  bringsShare: ({ context, event }: WorkerArguments) =>
     event.type === 'JoinAccepted' &&
     isAggregator(event.from) &&
     (!event.message.kept || holdingOf(context.held) !== null),
-  isEmptyShare: ({ event }: Step) =>
+  isEmptyShare: ({ event }: WorkerArguments) =>
     event.type === 'JoinAccepted' && isAggregator(event.from) && event.message.samples === 0,
   // Every fourth try asks the bootstraps again, in case the aggregator has changed.
-  shouldLookElsewhere: ({ context }: Step) => context.attempt % 4 === 0,
-  isShard: ({ event }: Step) => (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey,
+  shouldLookElsewhere: ({ context }: WorkerArguments) => context.attempt % 4 === 0,
+  isShard: ({ event }: WorkerArguments) =>
+    (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey,
   // After a restart only its disk knows which rounds it has trained in.
-  opensNewRound: (step: Step) => roundOpenedBy(step) > Math.max(step.context.round, step.context.trained?.round ?? 0),
+  opensNewRound: (given: WorkerArguments) =>
+    roundOpenedBy(given) > Math.max(given.context.round, given.context.trained?.round ?? 0),
   reopensSavedRound,
   repeatsRound,
   ...privacyGuards,
   ...compressionGuards,
   // Do not resend while the update is in flight: the aggregator may just not have received it yet.
-  repeatsAnswered: ({ context, event }: Step) =>
+  repeatsAnswered: ({ context, event }: WorkerArguments) =>
     repeatsRound({ context, event }) && context.update !== null && !isOnItsWay({ context, event }),
-  isUnheard: ({ context }: Step) => context.unheard >= heartbeatsUnheardMax,
-  isWondering: ({ context }: Step) => context.wondering,
+  isUnheard: ({ context }: WorkerArguments) => context.unheard >= heartbeatsUnheardMax,
+  isWondering: ({ context }: WorkerArguments) => context.wondering,
   isTrainingOfRound,
-  gaveMoreThanUpdate: (step: Step) => givesMore(step) && isTrainingOfRound(step),
+  gaveMoreThanUpdate: (given: WorkerArguments) => givesMore(given) && isTrainingOfRound(given),
   hasModelToEvaluate,
   isEvaluation,
   hasStateToSave,
   isSaveOfRound,
-  mayTrainAgain: ({ context, event }: Step) =>
+  mayTrainAgain: ({ context, event }: WorkerArguments) =>
     isTrainingOfRound({ context, event }) && event.type === 'computeFailed' && event.reason === deviceFailed,
   isReceiptOfRound,
-  mayLeave: ({ context, event }: Step) =>
+  mayLeave: ({ context, event }: WorkerArguments) =>
     isReceiptOfRound({ context, event }) &&
     context.leaveAfterRound !== null &&
     context.round >= context.leaveAfterRound,

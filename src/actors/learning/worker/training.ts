@@ -12,9 +12,15 @@ import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { act, compute, record, save, type Effects, type IssuedCommand } from '../../define.ts';
-import { basisOf, isPrivate, trainedKey, type TrainedRound, type WorkerContext, type WorkerEvent } from './context.ts';
-
-type Step = { readonly context: WorkerContext; readonly event: WorkerEvent };
+import {
+  basisOf,
+  isPrivate,
+  trainedKey,
+  type TrainedRound,
+  type WorkerArguments,
+  type WorkerContext,
+  type WorkerEvent,
+} from './context.ts';
 
 export const trainTask = 'learning/train';
 const evaluateTask = 'learning/evaluate';
@@ -40,7 +46,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
 }
 
 /** Whether a training gave more than an update. */
-export function givesMore({ context, event }: Step): boolean {
+export function givesMore({ context, event }: WorkerArguments): boolean {
   if (isPrivate(context) || context.options.compression !== undefined) return true;
   const { kept, metrics, numerics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
   return kept !== undefined || metrics !== undefined || numerics !== undefined;
@@ -90,9 +96,9 @@ export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) 
 
 const evaluationKey = ({ round, toEvaluate }: TrainedRound): string => `${toEvaluate[0]?.name}-${round}`;
 
-export const hasModelToEvaluate = ({ context }: Step): boolean => trainedOf(context).toEvaluate.length > 0;
+export const hasModelToEvaluate = ({ context }: WorkerArguments): boolean => trainedOf(context).toEvaluate.length > 0;
 
-export const isEvaluation = ({ context, event }: Step): boolean =>
+export const isEvaluation = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === evaluationKey(trainedOf(context));
 
 export const evaluate = act<WorkerContext, WorkerEvent>(({ context }) => {
@@ -121,13 +127,13 @@ export const takeEvaluation = act<WorkerContext, WorkerEvent>(({ context, event 
  * Fresh noise, a revocation or the rounding of an accelerator changes an update, and sending two is equivocation. A
  * worker that masks sends none after a restart.
  */
-export function hasStateToSave({ context }: Step): boolean {
+export function hasStateToSave({ context }: WorkerArguments): boolean {
   const [{ kept, numerics }, { consent, secureAggregation }] = [trainedOf(context), context.options];
   return kept !== null || ((consent !== undefined || numerics !== undefined) && secureAggregation === undefined);
 }
 
 /** The disk may still be answering the save of an earlier round. */
-export const isSaveOfRound = ({ context, event }: Step): boolean =>
+export const isSaveOfRound = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'saved' || event.type === 'saveFailed') &&
   event.key === trainedKey &&
   event.ticket === `round-${context.round}`;
