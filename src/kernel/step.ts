@@ -16,21 +16,8 @@ import type { VaultCall } from './vault.ts';
 /** A command as a step issues it. The host adds the generation of a timer. */
 export type StepCommand = Exclude<Command, ArmCommand> | Omit<ArmCommand, 'generation'>;
 
-/**
- * One step of an actor under way. It collects the next state, and commands that the host carries out afterwards. `Sent`
- * are the messages that the step may send, and `Observed` is the data of each kind of observation.
- *
- * @example
- * ```ts
- * import { Step } from 'orrery';
- *
- * const step = new Step({ pings: 0 }, { mono: 0 });
- * step.set({ pings: step.state.pings + 1 });
- * step.send('pinger-00', { kind: 'Pong' });
- * step.commands; // => [{ type: 'send', to: 'pinger-00', message: { kind: 'Pong' } }]
- * ```
- */
-export class Step<
+/** A `Step` without `set`, for the steps of roles in which that name has a meaning of its own. */
+export abstract class BaseStep<
   State extends object,
   Sent extends Message = Message,
   Observed extends Record<keyof Observed, ValueMap> = Record<string, ValueMap>,
@@ -69,11 +56,6 @@ export class Step<
   /** The input's randomness, for kernel/draws. */
   get dice(): Dice {
     return present(this.stamp.dice, 'the randomness of this step');
-  }
-
-  /** Replaces some fields of the state. */
-  set(changes: Partial<State>): void {
-    for (const key in changes) this.state[key] = changes[key]!;
   }
 
   /** Sends a message, which may be lost. With a `session`, the host seals it. */
@@ -129,6 +111,31 @@ export class Step<
   /** Adds commands that were made elsewhere, such as those of a protocol. */
   issue(...commands: readonly StepCommand[]): void {
     for (const command of commands) this.commands.push(command);
+  }
+}
+
+/**
+ * One step of an actor under way. It collects the next state, and commands that the host carries out afterwards. `Sent`
+ * are the messages that the step may send, and `Observed` is the data of each kind of observation.
+ *
+ * @example
+ * ```ts
+ * import { Step } from 'orrery';
+ *
+ * const step = new Step({ pings: 0 }, { mono: 0 });
+ * step.set({ pings: step.state.pings + 1 });
+ * step.send('pinger-00', { kind: 'Pong' });
+ * step.commands; // => [{ type: 'send', to: 'pinger-00', message: { kind: 'Pong' } }]
+ * ```
+ */
+export class Step<
+  State extends object,
+  Sent extends Message = Message,
+  Observed extends Record<keyof Observed, ValueMap> = Record<string, ValueMap>,
+> extends BaseStep<State, Sent, Observed> {
+  /** Replaces some fields of the state. */
+  set(changes: Partial<State>): void {
+    for (const key in changes) this.state[key] = changes[key]!;
   }
 }
 

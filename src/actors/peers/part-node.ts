@@ -8,7 +8,6 @@ import type { Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
-import { compute, save } from '../define.ts';
 import type { Contact, Encryption, PartNode, PeerName, SessionName } from './part.ts';
 import { contactNamed, contactWithKey } from './session-contacts.ts';
 import { dismiss, introduce } from './session-operations.ts';
@@ -100,15 +99,15 @@ export class PartView implements PartNode<unknown> {
   }
 
   vault(ticket: Value, ...calls: VaultCall[]): void {
-    this.#step.commands.push({ type: 'vault', ticket: [this.#name, ticket], calls });
+    this.#step.vault([this.#name, ticket], ...calls);
   }
 
   compute(task: string, key: string, input: Value): void {
-    this.#step.commands.push(compute(task, `${this.#name}/${key}`, input));
+    this.#step.compute(task, `${this.#name}/${key}`, input);
   }
 
   save(key: string, value: Value, ticket?: string): void {
-    this.#step.commands.push(save(`${this.#name}/${key}`, value, ticket));
+    this.#step.save(`${this.#name}/${key}`, value, ticket);
   }
 
   wakeAt(mono: Micros): void {

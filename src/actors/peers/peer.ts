@@ -18,7 +18,8 @@ import { closeCodes, handshakeKinds } from '../../protocols/peers/sessions/messa
 import { sessionOptionsOf } from '../../protocols/peers/sessions/options.ts';
 import { sessionsProtocol } from '../../protocols/peers/sessions/protocol.ts';
 import { ownKey } from '../../protocols/security.ts';
-import { act, defineRole, roleSetup, vault, type IssuedCommand, type RoleDefinition } from '../define.ts';
+import { defineRole, roleSetup, type RoleDefinition } from '../define.ts';
+import { stepActions, type EventOf } from '../step-actions.ts';
 import { PartView } from './part-node.ts';
 import type { OperationDefinition, Part } from './part.ts';
 import { parts as builtinParts } from './parts.ts';
@@ -83,7 +84,7 @@ const insidersOf = ({ profile: { known, options } }: Step): readonly NodeId[] =>
 function askForIdentity(step: Step): void {
   const { self, known } = step.profile;
   const load = loadIdentity.call(known.length > 0 ? { scenarioNode: self } : {});
-  step.commands.push(vault(ownTicket(null), load, scenarioKeys.call({ nodes: insidersOf(step) })));
+  step.vault(ownTicket(null), load, scenarioKeys.call({ nodes: insidersOf(step) }));
 }
 
 function begin(parts: readonly Part[], step: Step, { results }: Happened<'vaultDone'>): void {
@@ -97,7 +98,7 @@ function begin(parts: readonly Part[], step: Step, { results }: Happened<'vaultD
     records,
   );
   for (const name of damaged) step.reject('damagedRecord', { key: name });
-  step.commands.push(ownKey(key));
+  step.issue(ownKey(key));
   step.observe('peer-started', { key, outsider: !insidersOf(step).includes(self) });
   for (const [index, part] of parts.entries()) {
     const prefix = `${part.name}/`;
@@ -244,16 +245,13 @@ function noticeHandler(parts: readonly Part[]): (step: Step, notice: Notice) => 
 
 function chartOf(parts: readonly Part[]): AnyStateMachine {
   const tell = noticeHandler(parts);
-  const action = (handle: Handler): ReturnType<typeof act<PeerContext, PeerEvent>> =>
-    act<PeerContext, PeerEvent>(({ context, event }) => {
-      const step = new Step(context, event);
-      handle(step, event as never);
-      for (let index = 0; index < step.notices.length; index += 1) {
-        assert(index < noticesMax, 'the parts of a peer keep one step going without end');
-        tell(step, step.notices[index]!);
-      }
-      return { wholeContext: step.context, commands: step.commands as IssuedCommand[] };
-    });
+  const tellNotices = (step: Step): void => {
+    for (let index = 0; index < step.notices.length; index += 1) {
+      assert(index < noticesMax, 'the parts of a peer keep one step going without end');
+      tell(step, step.notices[index]!);
+    }
+  };
+  const { action } = stepActions((context: PeerContext, event: PeerEvent) => new Step(context, event), tellNotices);
   const running: Handlers = Object.assign(
     { operation: tell },
     messageHandlers(parts),
@@ -263,7 +261,7 @@ function chartOf(parts: readonly Part[]): AnyStateMachine {
     timerHandler('probe', probe),
     ...parts.map((part, index) => timerHandler(part.name, (step) => part.wake?.(new PartView(step, part.name, index)))),
   );
-  const restore = action((step, { type, records, damaged }: Happened<'restored'>) => {
+  const restore = action((step, { type, records, damaged }: EventOf<'restored'>) => {
     step.set({ restored: { type, records, damaged } });
     askForIdentity(step);
   });
@@ -275,10 +273,13 @@ function chartOf(parts: readonly Part[]): AnyStateMachine {
       starting: {
         on: {
           restored: { actions: restore },
-          vaultDone: { target: 'running', actions: action((step, event) => begin(parts, step, event)) },
+          vaultDone: {
+            target: 'running',
+            actions: action((step, event: EventOf<'vaultDone'>) => begin(parts, step, event)),
+          },
           vaultRefused: {
             target: 'withoutIdentity',
-            actions: action((step, { reason }: Happened<'vaultRefused'>) => step.reject(reason)),
+            actions: action((step, { reason }: EventOf<'vaultRefused'>) => step.reject(reason)),
           },
         },
       },
@@ -286,7 +287,7 @@ function chartOf(parts: readonly Part[]): AnyStateMachine {
         after: { 1000: { target: 'starting', actions: action(askForIdentity) } },
         on: {
           operation: {
-            actions: action((step, { id }: Happened<'operation'>) => step.finish(id, { reason: 'noIdentity' })),
+            actions: action((step, { id }: EventOf<'operation'>) => step.finish(id, { reason: 'noIdentity' })),
           },
         },
       },

@@ -16,7 +16,6 @@ import {
   type Encryption,
   type PeerName,
 } from '../../protocols/peers/sessions/contacts.ts';
-import { save } from '../define.ts';
 import { ownName, type Step } from './session-state.ts';
 
 const format = 1;
@@ -60,7 +59,7 @@ export function putContact(step: Step, contact: Contact): void {
 
 /** Null removes the record. */
 export function saveRecord(step: Step, key: string, value: Value, ticket: string = ''): void {
-  step.commands.push(save(key, value === null ? null : { format, value }, ticket));
+  step.save(key, value === null ? null : { format, value }, ticket);
 }
 
 /**

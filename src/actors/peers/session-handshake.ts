@@ -25,7 +25,6 @@ import {
   type HandshakeRefused,
 } from '../../protocols/peers/sessions/messages.ts';
 import { claimAgreement, claimSecret, offerAgreement } from '../../protocols/security.ts';
-import { send, vault } from '../define.ts';
 import { contactNamed } from './session-contacts.ts';
 import { blameAddress, isListed, isTrusted, refusalOfCaller } from './session-guard.ts';
 import {
@@ -102,7 +101,7 @@ export function dial(step: Step, peer: PeerName): void {
   const pin = options.pinned || handshake !== 'XX' ? { peerKey: fromHex(key) } : {};
   const earlyData = handshake === 'IK' ? advertised(step) : {};
   const call = initiate.call({ link, session: id, handshake, prologue, ...pin, ...earlyData });
-  step.commands.push(vault(ownTicket({ link, id, read: 0 }), call));
+  step.vault(ownTicket({ link, id, read: 0 }), call);
 }
 
 /** Refuses a message that belongs to no handshake of this node. With `id` the caller is told why. */
@@ -110,7 +109,7 @@ export function turnAway(step: Step, link: string, reason: string, id?: string):
   step.reject(reason, { link });
   if (step.limits === null) return;
   blameAddress(step, link, reason);
-  if (id !== undefined) step.commands.push(send(link, { kind: 'HandshakeRefused', session: id, reason }));
+  if (id !== undefined) step.send(link, { kind: 'HandshakeRefused', session: id, reason });
   releaseLink(step, link, closeCodes.protocol, reason);
 }
 
@@ -135,7 +134,7 @@ export function takeHello(step: Step, link: string, message: HandshakeMessage): 
   const refusal = refusalOfHello(step, link, message);
   if (refusal !== undefined) return turnAway(step, link, refusal, id);
   const call = respond.call({ link, session: id, handshake: handshakeOf(step), prologue, fields: fieldsOf(message) });
-  step.commands.push(vault(ownTicket({ link, id, read: 1 }), call));
+  step.vault(ownTicket({ link, id, read: 1 }), call);
 }
 
 /** The second or third message. */
@@ -146,9 +145,7 @@ export function takeLater(step: Step, link: string, message: HandshakeMessage): 
   const isDue = session?.stage === 'handshake' && message.kind === handshakeKinds[handshakeOf(step)][read - 1];
   if (!isDue) return turnAway(step, link, 'noHandshake');
   const call = proceed.call({ link, session: id, fields: fieldsOf(message), ...(read === 2 ? advertised(step) : {}) });
-  step.commands.push(
-    vault(ownTicket({ link, id, read, ...(message.deferred === true ? { deferred: true } : {}) }), call),
-  );
+  step.vault(ownTicket({ link, id, read, ...(message.deferred === true ? { deferred: true } : {}) }), call);
 }
 
 export function takeRefusal(step: Step, link: string, message: HandshakeRefused): void {
@@ -193,11 +190,11 @@ function observeBeliefs(
 ): void {
   const peer = side === 'initiator' ? key : presented;
   if (read !== null && read.source > 0) {
-    step.commands.push(claimAgreement({ side, peer, presented, binding: toHex(read.binding), source: read.source }));
+    step.issue(claimAgreement({ side, peer, presented, binding: toHex(read.binding), source: read.source }));
   }
-  if (written !== null) step.commands.push(offerAgreement({ peer, binding: toHex(written.binding) }));
+  if (written !== null) step.issue(offerAgreement({ peer, binding: toHex(written.binding) }));
   if (finished !== null)
-    step.commands.push(claimSecret({ secret: sessionHandle(link, id), peer, destination: finished.destination }));
+    step.issue(claimSecret({ secret: sessionHandle(link, id), peer, destination: finished.destination }));
 }
 
 export function handshakeStepped(step: Step, ticket: HandshakeTicket, result: HandshakeStep): void {
@@ -216,7 +213,7 @@ export function handshakeStepped(step: Step, ticket: HandshakeTicket, result: Ha
   if (result.finished !== null && session.side === 'responder')
     return finishAnswer(step, session, presented, result, next);
   observeBeliefs(step, session, presented, result);
-  if (next !== null) step.commands.push(send(link, next));
+  if (next !== null) step.send(link, next);
   if (result.finished === null) return;
   const keyed = step.replace(session, { ...session, stage: 'confirming', key: presented });
   // The reply of `compatible` is also the responder's decision.
@@ -234,8 +231,7 @@ function finishAnswer(step: Step, before: Session, key: string, result: Handshak
   if (verdict !== 'admit' && verdict !== 'defer') return refuse(step, session, verdict);
   observeBeliefs(step, session, key, result);
   const isCompatible = handshakeOf(step) === 'compatible';
-  if (reply !== null)
-    step.commands.push(send(link, isCompatible && verdict === 'defer' ? { ...reply, deferred: true } : reply));
+  if (reply !== null) step.send(link, isCompatible && verdict === 'defer' ? { ...reply, deferred: true } : reply);
   if (!isCompatible) sendIn(step, session, { kind: verdict === 'admit' ? 'SessionAccepted' : 'SessionDeferred' });
   (verdict === 'admit' ? admit : defer)(step, session);
 }

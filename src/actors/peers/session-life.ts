@@ -7,7 +7,6 @@ import { fingerprintOf } from '../../protocols/peers/handshake/identity.ts';
 import { addressOf, callerRoute, type Contact, type PeerName } from '../../protocols/peers/sessions/contacts.ts';
 import { closeCodes } from '../../protocols/peers/sessions/messages.ts';
 import { firstOfLargestGroup, nextTokenAt } from '../../protocols/peers/sessions/rules.ts';
-import { send, vault } from '../define.ts';
 import {
   contactNamed,
   contactRecord,
@@ -47,7 +46,7 @@ const lasting: ReadonlySet<string> = new Set([
 ]);
 
 export function sendIn(step: Step, { link, id }: Session, message: Message): void {
-  step.commands.push(send(link, message, id));
+  step.send(link, message, id);
 }
 
 export const isDialling = (step: Step, peer: PeerName): boolean =>
@@ -73,7 +72,7 @@ export function observeLoad(step: Step): void {
 /** Lets the transport close a link that no session uses. */
 export function releaseLink(step: Step, link: string, code: number, reason: string): void {
   if (step.limits === null || step.context.sessions.some((one) => one.link === link)) return;
-  step.commands.push(send(link, { kind: 'LinkClosed', code, reason }));
+  step.send(link, { kind: 'LinkClosed', code, reason });
 }
 
 /** Repeats a failed dial later, or gives up what waits for it. */
@@ -111,7 +110,7 @@ export function end(step: Step, { link, id }: Session, reason: string): void {
   const { peer, side, stage } = session;
   const wasCurrent = step.current(peer) === session;
   step.context.sessions = step.context.sessions.filter((one) => one !== session);
-  step.commands.push(vault(ownTicket(null), forgetSession.call({ link, session: id })));
+  step.vault(ownTicket(null), forgetSession.call({ link, session: id }));
   step.observe('session-ended', { peer, link, session: id, stage, reason });
   if (wasCurrent) lostCurrent(step, peer, reason);
   else if (side === 'initiator' && stage !== 'open' && stage !== 'closing') dialFailed(step, peer, reason);
@@ -122,7 +121,7 @@ export function end(step: Step, { link, id }: Session, reason: string): void {
 /** Ends a session at once, and tells the other end why. */
 export function abort(step: Step, session: Session, code: number, reason: string): void {
   const { link, id, stage } = session;
-  if (stage === 'handshake') step.commands.push(send(link, { kind: 'HandshakeRefused', session: id, reason }));
+  if (stage === 'handshake') step.send(link, { kind: 'HandshakeRefused', session: id, reason });
   else if (stage !== 'closing') sendIn(step, session, { kind: 'SessionClosed', code, reason });
   end(step, session, reason);
   releaseLink(step, link, code, reason);

@@ -5,11 +5,13 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { ArmCommand, InputEvent, Message, Stamp } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { BaseStep } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Contact, Encryption, PeerName } from '../../protocols/peers/sessions/contacts.ts';
 import type { SessionOptions } from '../../protocols/peers/sessions/options.ts';
 import type { Expiring } from '../../protocols/peers/sessions/rules.ts';
-import { answer, decline, observe, reject, type IssuedCommand } from '../define.ts';
+import { isBeforeAlarm, timerId } from '../alarms.ts';
+import type { IssuedCommand } from '../define.ts';
 import type { Outcome } from './part.ts';
 
 /**
@@ -107,23 +109,25 @@ export const ownName = 'sessions';
 /** An operation that a part issues has the id `part/NAME/NUMBER/TICKET`. */
 export const partOperation = 'part/';
 
-/** The event type that xstate gives to an `after`, by which coverage and drawings know a timer. */
-export const timerEvent = (timer: string): string => `xstate.after.${timer}.peer.running`;
+export const timerEvent = (timer: string): string => timerId('peer', timer);
 
 export const ownTicket = (ticket: Value): Value => [ownName, ticket];
 
-export class Step {
-  /** A copy of the context before the step. */
-  readonly context: PeerContext;
-  readonly commands: (IssuedCommand | Omit<ArmCommand, 'generation'>)[] = [];
+export class Step extends BaseStep<PeerContext> {
+  declare readonly commands: (IssuedCommand | Omit<ArmCommand, 'generation'>)[];
+  declare readonly stamp: Stamp;
   readonly notices: Notice[] = [];
-  readonly stamp: Stamp;
+  /** `mono`, or the deadline of the timer that has fired if that is later. */
   now: Micros;
 
   constructor({ profile, sessions, outboxes, wakes, parts, operations }: PeerContext, stamp: Stamp) {
-    this.context = { profile, sessions, outboxes, wakes, parts, operations };
-    this.stamp = stamp;
+    super({ profile, sessions, outboxes, wakes, parts, operations }, stamp);
     this.now = stamp.mono;
+  }
+
+  /** The state, which began as a copy of the chart's context. */
+  get context(): PeerContext {
+    return this.state;
   }
 
   get profile(): Profile {
@@ -134,6 +138,7 @@ export class Step {
     return this.context.profile.options.limits;
   }
 
+  /** Replaces some fields of the profile. */
   set(changes: Partial<Profile>): void {
     this.context.profile = { ...this.context.profile, ...changes };
   }
@@ -172,11 +177,9 @@ export class Step {
 
   /** Arms a timer, unless it fires earlier already. */
   wakeAt(at: Micros, timer: string = ownName): void {
-    const armed = this.context.wakes[timer] ?? null;
-    if (armed !== null && armed <= at) return;
-    const id = timerEvent(timer);
+    if (!isBeforeAlarm(at, this.context.wakes[timer] ?? null)) return;
     this.context.wakes = { ...this.context.wakes, [timer]: at };
-    this.commands.push({ type: 'arm', id, delayUs: Math.max(0, Math.ceil(at - this.now)), event: id });
+    this.arm(timerEvent(timer), Math.max(0, Math.ceil(at - this.now)));
   }
 
   /** The end of a span that begins now, at which the sessions are woken; 0 without limits. */
@@ -186,12 +189,8 @@ export class Step {
     return this.now + this.limits[span];
   }
 
-  observe(kind: string, data: ValueMap): void {
-    this.commands.push(observe(kind, data));
-  }
-
-  reject(reason: string, data?: ValueMap): void {
-    this.commands.push(reject(reason, data));
+  override reject(reason: string, about?: NodeId | ValueMap): void {
+    super.reject(reason, about);
     this.count(reason);
   }
 
@@ -206,6 +205,7 @@ export class Step {
 
   finish(id: string, outcome: Outcome): void {
     if (id.startsWith(partOperation)) this.notices.push({ type: 'operated', id, outcome });
-    else this.commands.push('result' in outcome ? answer(id, outcome.result) : decline(id, outcome.reason));
+    else if ('result' in outcome) this.answer(id, outcome.result);
+    else this.decline(id, outcome.reason);
   }
 }
