@@ -2,11 +2,14 @@
 import { expect, it } from 'vitest';
 import * as asynchronous from '../../src/actors/asynchronous/former-names.ts';
 import { parameterServer } from '../../src/actors/asynchronous/server.ts';
+import type { ValidatorContext } from '../../src/actors/chain/validator/context.ts';
+import { Step as ValidatorStep } from '../../src/actors/chain/validator/step.ts';
 import { answer, observe, reject, type RoleDefinition } from '../../src/actors/define.ts';
 import * as handlers from '../../src/actors/handlers/former-names.ts';
 import * as inference from '../../src/actors/inference/former-names.ts';
 import * as mesh from '../../src/actors/mesh/former-names.ts';
 import * as mixnet from '../../src/actors/mixnet/former-names.ts';
+import { Step as PeerStep, type PeerContext } from '../../src/actors/peers/session-state.ts';
 import * as placement from '../../src/protocols/inference/placement/former-names.ts';
 import { convict } from '../../src/protocols/inference/receipts/former-names.ts';
 import { ActorHarness } from '../../src/testing/actor-harness.ts';
@@ -113,4 +116,25 @@ it('the node of a role writes into a draft', () => {
   handlers.cancelTimer(facts, draft, 'tick');
   expect(draft.context.periods).toEqual({});
   expect(draft.commands.map(({ type }) => type)).toEqual(['cancel', 'arm', 'cancel']);
+});
+
+it("a peer's step changes the profile with `set`, and arms only for an earlier time", () => {
+  const before = { profile: { probes: 0 }, wakes: {} } as PeerContext;
+  const step = new PeerStep(before, { at: 0, mono: 5, dice: 0 });
+  step.set({ probes: 1 });
+  expect([before.profile.probes, step.context.profile.probes]).toEqual([0, 1]);
+  for (const deadline of [20, 20, 30, 10]) step.wakeAt(deadline);
+  expect(step.commands).toMatchObject([{ id: 'xstate.after.sessions.peer.running', delayUs: 15 }, { delayUs: 5 }]);
+});
+
+it("a validator's step has the validators as `set`, and takes timers by their short names", () => {
+  const step = new ValidatorStep({ tip: { set: { epoch: 3 } } } as ValidatorContext, 0);
+  expect(step.set.epoch).toBe(3);
+  step.arm('view', 7);
+  step.cancel('view');
+  const id = 'xstate.after.view.validator.running';
+  expect(step.commands).toEqual([
+    { type: 'arm', id, delayUs: 7, event: id },
+    { type: 'cancel', id },
+  ]);
 });

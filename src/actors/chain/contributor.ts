@@ -13,7 +13,6 @@ import type { ActionOf } from '../../protocols/chain/ledger/transactions.ts';
 import type { ModelGiven, UpdateWanted } from '../../protocols/chain/training/messages.ts';
 import { chainTrainingOptionsOf, type ChainTrainingOptions } from '../../protocols/chain/training/options.ts';
 import { chainTrainingProtocol } from '../../protocols/chain/training/protocol.ts';
-import { compute } from '../define.ts';
 import { roleTasks } from '../learning/tasks.ts';
 import { clientRole } from './client/chart.ts';
 import { patienceTicks } from './client/follower.ts';
@@ -54,9 +53,7 @@ function work(step: Step, own: Own<State>): void {
   if (share === null) {
     if (failed === 0) return;
     own.set({ working: { round: 0, base: '' } });
-    return void step.commands.push(
-      compute(cutShardTask.name, 'shard', { model, train, seed, partition, workers, worker }),
-    );
+    return step.compute(cutShardTask.name, 'shard', { model, train, seed, partition, workers, worker });
   }
   if (job?.status !== 'open' || share.samples === 0 || Math.max(failed, trained?.round ?? 0) > job.round) return;
   if (weights?.blob !== job.model) {
@@ -67,7 +64,7 @@ function work(step: Step, own: Own<State>): void {
   const [round, { shard }] = [job.round + 1, share];
   own.set({ working: { round, base: job.model } });
   const input = { model, weights, shard, seed, worker, round, epochs, batch, rate, momentum };
-  step.commands.push(compute(trainTask.name, `round-${round}`, input));
+  step.compute(trainTask.name, `round-${round}`, input);
 }
 
 function computed(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {

@@ -33,6 +33,7 @@ import {
   type RoleAction,
   type RoleDefinition,
 } from '../define.ts';
+import { stepActions } from '../step-actions.ts';
 import { announce, archiveContinuations, beginSaves, saveEnded } from './validator/archive.ts';
 import type { ByNode, ValidatorContext } from './validator/context.ts';
 import { advanceTip, halt } from './validator/finality.ts';
@@ -163,12 +164,12 @@ function vaultAnswered(step: Step, event: Happened<'vaultDone' | 'vaultRefused'>
 
 type Transition = { readonly actions: RoleAction<Context, AnyEvent> };
 
+const { action } = stepActions((context: Context, { dice }: AnyEvent) => new Step(context as ValidatorContext, dice));
+
 function handling<Event>(handle: (step: Step, event: Event) => void, advances: boolean = true): Transition {
-  const actions = act<Context, AnyEvent>(({ context, event }) => {
-    const step = new Step(context as ValidatorContext, event.dice);
+  const actions = action((step, event) => {
     handle(step, event as Event);
     if (advances) advance(step);
-    return { wholeContext: step.context, commands: step.commands as IssuedCommand[] };
   });
   return { actions };
 }

@@ -17,6 +17,7 @@ import { chainOptionsOf } from '../../../protocols/chain/options.ts';
 import { chainProtocol } from '../../../protocols/chain/protocol.ts';
 import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
 import type { ProtocolDefinition } from '../../../protocols/define.ts';
+import { timerId } from '../../alarms.ts';
 import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../../define.ts';
 import {
   beginSurvey,
@@ -265,18 +266,17 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
       const step = stepOf(parts, context, event, handle);
       return { wholeContext: step.context as Context, commands: step.commands as IssuedCommand[] };
     });
-  const id = `xstate.after.tick.${name}.running`;
-  const arm = (step: Step, delayUs: number): void => void step.commands.push({ type: 'arm', id, delayUs, event: id });
+  const tickTimer = timerId(name, 'tick');
   const running = Object.entries<Handler>({
     ...handlersOf(parts),
-    [id](step) {
-      arm(step, step.profile.statusEvery);
+    [tickTimer](step) {
+      step.arm(tickTimer, step.profile.statusEvery);
       tick(step);
     },
   });
   const start = action((step, event: Happened<'vaultDone'>) => {
     // Clients that start together do not all renew their requests together.
-    arm(step, Math.ceil(step.profile.statusEvery * (0.5 + uniform(step.dice, 'phase'))));
+    step.arm(tickTimer, Math.ceil(step.profile.statusEvery * (0.5 + uniform(step.dice, 'phase'))));
     opened(step, parts, event);
   });
   return roleSetup<Context, ClientEvent>().createMachine({

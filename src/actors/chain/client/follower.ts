@@ -15,7 +15,6 @@ import { sharedHeaderDigest } from '../../../protocols/chain/ledger/blocks.ts';
 import { adoptSet } from '../../../protocols/chain/light-client/trust-acts.ts';
 import { followTicks, type CheckpointGiven, type HeadGiven } from '../../../protocols/chain/messages.ts';
 import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import { save } from '../../define.ts';
 import type { Claim, Step, Survey, Trusted } from './step.ts';
 
 /** Saves take turns, because a crash can tear the record that is being written. */
@@ -182,7 +181,7 @@ function saveCheckpoint(step: Step): void {
   const { trusted, stored, saving, turn } = step.follower;
   if (saving !== null) return;
   step.follow({ saving: trusted.height });
-  step.commands.push(save(checkpointRecords[turn]!, { chain: step.profile.chain, ...trusted, stored }));
+  step.save(checkpointRecords[turn]!, { chain: step.profile.chain, ...trusted, stored });
 }
 
 export function checkpointSaved(step: Step, isSaved: boolean): void {

@@ -1,18 +1,17 @@
 /** The state of a node that uses the chain without holding it, and one step of that node. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import type { ArmCommand, Message, Stamp } from '../../../kernel/contract.ts';
-import type { Dice } from '../../../kernel/draws.ts';
+import type { ArmCommand, Stamp } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
+import { Step as SharedStep } from '../../../kernel/step.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import type { VaultCall } from '../../../kernel/vault.ts';
 import type { AccountEntry } from '../../../protocols/chain/ledger/entries.ts';
 import type { GenesisPlan } from '../../../protocols/chain/ledger/genesis.ts';
 import type { Order, Purse } from '../../../protocols/chain/light-client/wallet-acts.ts';
 import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import type { Digest, ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import { observe, reject, send, vault, type IssuedCommand } from '../../define.ts';
+import type { IssuedCommand } from '../../define.ts';
 
 /** What stays the same during an incarnation, once the chain is open. */
 export type Profile = {
@@ -102,24 +101,26 @@ export type Notice =
   | { readonly type: 'proved'; readonly key: string; readonly value: Value }
   | { readonly type: 'ended'; readonly name: string; readonly order: Order; readonly reason: string | null };
 
-export class Step {
-  /** A copy of the context before the step. */
-  readonly context: { -readonly [Field in keyof ClientContext]: ClientContext[Field] };
-  readonly commands: (IssuedCommand | Omit<ArmCommand, 'generation'>)[] = [];
+type ClientState = { -readonly [Field in keyof ClientContext]: ClientContext[Field] };
+
+export class Step extends SharedStep<ClientState> {
+  declare readonly commands: (IssuedCommand | Omit<ArmCommand, 'generation'>)[];
   readonly notices: Notice[] = [];
-  readonly dice: Dice;
-  readonly now: Micros;
-  /** The wall clock, for documents that name times. */
-  readonly at: Micros;
   /** Whether a new head, a new source or a new period makes it worth asking for proofs. */
   isPollDue = false;
   #draws = 0;
 
-  constructor(context: ClientContext, { dice, mono, at }: Stamp) {
-    this.context = { ...context };
-    this.dice = dice;
-    this.now = mono;
-    this.at = at;
+  constructor(context: ClientContext, stamp: Stamp) {
+    super({ ...context }, stamp);
+  }
+
+  /** The state, which began as a copy of the chart's context. */
+  get context(): ClientState {
+    return this.state;
+  }
+
+  get now(): Micros {
+    return this.mono;
   }
 
   get profile(): Profile {
@@ -141,21 +142,5 @@ export class Step {
   /** A name for the next draw from `dice`. */
   purpose(): string {
     return `draw ${(this.#draws += 1)}`;
-  }
-
-  send(to: NodeId, message: Message): void {
-    this.commands.push(send(to, message));
-  }
-
-  vault(ticket: Value, ...calls: readonly VaultCall[]): void {
-    this.commands.push(vault(ticket, ...calls));
-  }
-
-  observe(kind: string, data: ValueMap): void {
-    this.commands.push(observe(kind, data));
-  }
-
-  reject(reason: string, data?: ValueMap): void {
-    this.commands.push(reject(reason, data));
   }
 }

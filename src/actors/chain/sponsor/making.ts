@@ -8,13 +8,11 @@ import type { TaskDefinition } from '../../../kernel/tasks.ts';
 import { inspectUpdatesTask, mergeTask } from '../../../ml/tasks/merging-tasks.ts';
 import { cutShardsTask } from '../../../ml/tasks/shard-tasks.ts';
 import { evaluateTask, firstWeightsTask } from '../../../ml/tasks/training-tasks.ts';
-import { compute, save } from '../../define.ts';
 import type { Happened, Own } from '../client/part.ts';
 import type { Step } from '../client/step.ts';
 import { currentOf, jobIdOf, modelRecords, optionsOf, type Making, type State, type Update } from './state.ts';
 
-const run = (step: Step, { name }: TaskDefinition, input: object): void =>
-  void step.commands.push(compute(name, 'making', input as Value));
+const run = (step: Step, { name }: TaskDefinition, input: object): void => step.compute(name, 'making', input as Value);
 
 function begin(own: Own<State>, round: number, updates: readonly Update[]): void {
   own.set({ making: { round, base: own.state.job?.model ?? '', updates, weights: null, isSaved: false } });
@@ -73,7 +71,7 @@ function evaluated(step: Step, own: Own<State>, { round, base, updates, weights 
   const record = modelRecords.find((free) => kept.every((one) => one.record !== free))!;
   const made = { record, round, weights: weights!, accuracy };
   own.set({ models: [...kept, made] });
-  step.commands.push(save(record, made));
+  step.save(record, made);
   if (round === 0) return;
   step.observe('model-merged', {
     job: jobIdOf(step),

@@ -11,7 +11,6 @@ import { handoversMax } from '../../../protocols/chain/heads.ts';
 import type { LedgerEvent } from '../../../protocols/chain/ledger/blocks.ts';
 import { batchBlocksMax } from '../../../protocols/chain/messages.ts';
 import { writeBlobs } from '../../../protocols/chain/validator-acts.ts';
-import { save } from '../../define.ts';
 import type { BlockRecord, Stored, Write } from './context.ts';
 import type { Continuation, Step } from './step.ts';
 
@@ -58,7 +57,7 @@ export function store(step: Step, items: readonly ToStore[]): void {
 }
 
 function beginSave(step: Step, write: Write): Write {
-  step.commands.push(save(keyOf(write), { ...write.record, ref: write.ref }, String(write.id)));
+  step.save(keyOf(write), { ...write.record, ref: write.ref }, String(write.id));
   return { ...write, stage: 'saving' };
 }
 
@@ -108,7 +107,7 @@ function file(step: Step, write: Write, ref: BlobRef): void {
       ...archive.handovers.filter(({ epoch }) => epoch < write.record.epoch),
       { ...write.record, ref },
     ];
-    for (const { epoch } of handovers.slice(0, -handoversMax)) step.commands.push(save(handoverKey(epoch), null));
+    for (const { epoch } of handovers.slice(0, -handoversMax)) step.save(handoverKey(epoch), null);
     context.archive = { ...archive, handovers: handovers.slice(-handoversMax) };
   } else if (write.what === 'block') {
     const { record } = write;
@@ -135,7 +134,7 @@ function prune(step: Step, below: number): void {
   const { archive } = step.context;
   const gone = archive.blocks.filter(({ height }) => height < below);
   if (gone.length === 0) return;
-  for (const { height } of gone) step.commands.push(save(blockKey(height), null));
+  for (const { height } of gone) step.save(blockKey(height), null);
   step.context.archive = { ...archive, blocks: archive.blocks.slice(gone.length) };
   step.observe('blocks-pruned', { below });
 }

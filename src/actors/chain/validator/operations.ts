@@ -7,7 +7,6 @@ import { sizeOf } from '../../../protocols/chain/mempool.ts';
 import { chainOperations, type OperationResults, type Standing } from '../../../protocols/chain/operations.ts';
 import { readHandover, readStored } from '../../../protocols/chain/validator-acts.ts';
 import { provePossession, slotNumber } from '../../../protocols/chain/vote-log.ts';
-import { answer, decline } from '../../define.ts';
 import { checkpointOf, proofOf, takeTransaction } from './serving.ts';
 import type { Continuation, Step } from './step.ts';
 import { nearBlocks, trust } from './syncing.ts';
@@ -46,18 +45,18 @@ function statusOf(step: Step): OperationResults['chain.status'] {
   };
 }
 
-const declining = (step: Step, id: string, reason: string): void => void step.commands.push(decline(id, reason));
+const declining = (step: Step, id: string, reason: string): void => step.decline(id, reason);
 
 const reading: Continuation<string> = {
   name: 'reading',
-  done: (step, id, [stored]) => void step.commands.push(answer(id, stored!)),
+  done: (step, id, [stored]) => step.answer(id, stored!),
   refused: declining,
 };
 
 const provingPossession: Continuation<string> = {
   name: 'provingPossession',
   done(step, id, [proof]) {
-    step.commands.push(answer(id, { node: step.context.profile.self, key: step.context.profile.key, proof: proof! }));
+    step.answer(id, { node: step.context.profile.self, key: step.context.profile.key, proof: proof! });
   },
   refused: declining,
 };
@@ -101,7 +100,7 @@ export function operate(step: Step, id: string, name: string, input: ValueMap): 
     ? operations[known](step, id, input as never)
     : 'badInput';
   if (typeof result === 'string') declining(step, id, result);
-  else if (result !== undefined) step.commands.push(answer(id, result));
+  else if (result !== undefined) step.answer(id, result);
 }
 
 export const operationContinuations: readonly Continuation[] = [reading, provingPossession];

@@ -20,7 +20,6 @@ import {
 } from '../../../protocols/chain/validator-acts.ts';
 import { slotNumber, type OpenedLog } from '../../../protocols/chain/vote-log.ts';
 import { BlobRefSchema, CountSchema } from '../../../protocols/define.ts';
-import { save } from '../../define.ts';
 import { batchAfter, blockKey } from './archive.ts';
 import type { BlockRecord, HandoverRecord, SnapshotRecord, ValidatorContext } from './context.ts';
 import { enterEpoch } from './finality.ts';
@@ -198,10 +197,9 @@ function begin(step: Step): void {
   const blocks = archive.blocks
     .filter((block) => block.height <= height)
     .filter((block, index, all) => block.height === height - (all.length - 1 - index));
-  for (const block of archive.blocks)
-    if (!blocks.includes(block)) step.commands.push(save(blockKey(block.height), null));
+  for (const block of archive.blocks) if (!blocks.includes(block)) step.save(blockKey(block.height), null);
   context.archive = { ...archive, height, blocks, finalSlot: head === null ? 0 : slotNumber(head.certificate.ballot) };
-  step.commands.push(save(chainRecord, { chain: profile.chain, version: recordsVersion }));
+  step.save(chainRecord, { chain: profile.chain, version: recordsVersion });
   step.observe('chain-restored', { height, digest });
   if (context.signer.isSuspended) step.observe('signing-suspended', {});
   enterEpoch(step);

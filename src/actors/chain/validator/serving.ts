@@ -13,7 +13,6 @@ import {
   type ProofWanted,
 } from '../../../protocols/chain/messages.ts';
 import { checkBody } from '../../../protocols/chain/validator-acts.ts';
-import { answer, decline } from '../../define.ts';
 import { batchAfter, handoversBetween } from './archive.ts';
 import type { Continuation, Step } from './step.ts';
 
@@ -25,7 +24,7 @@ export type Source =
   | { readonly by: 'owner'; readonly id: string };
 
 function refuse(step: Step, source: Source, transaction: Transaction, reason: string): void {
-  if (source.by === 'owner') return void step.commands.push(decline(source.id, reason));
+  if (source.by === 'owner') return step.decline(source.id, reason);
   if (reason === 'badSignature') step.blame(source.from, reason);
   else step.reject(reason, source.from);
   if (source.by === 'client')
@@ -54,7 +53,7 @@ export function takeTransaction(step: Step, source: Source, transaction: Transac
   const id = transactionId(transaction);
   if (!(id in context.spent)) step.broadcast({ kind: 'TransactionPassed', transaction });
   context.spent = { ...context.spent, [id]: 0 };
-  if (source.by === 'owner') step.commands.push(answer(source.id, { id }));
+  if (source.by === 'owner') step.answer(source.id, { id });
 }
 
 const poolRefusal = ({ context: { mempool, profile, tip } }: Step, transaction: Transaction): string | undefined =>
@@ -68,7 +67,7 @@ const checkingTransaction: Continuation<{ source: Source; transaction: Transacti
     const { mempool, profile, tip } = context;
     context.mempool = withTransaction(mempool, transaction, profile.options.mempool, nonceOf(tip, transaction.from));
     if (source.by !== 'validator') step.broadcast({ kind: 'TransactionPassed', transaction });
-    if (source.by === 'owner') step.commands.push(answer(source.id, { id: transactionId(transaction) }));
+    if (source.by === 'owner') step.answer(source.id, { id: transactionId(transaction) });
   },
 };
 

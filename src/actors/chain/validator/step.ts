@@ -1,17 +1,18 @@
 /** One step of a validator: a copy of its context, the commands so far, and what all its parts need. */
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import type { ArmCommand, CancelCommand, Message } from '../../../kernel/contract.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { Message } from '../../../kernel/contract.ts';
 import { choose, type Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { BaseStep } from '../../../kernel/step.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import { leaderOf, type ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
-import { observe, reject, send, vault, type IssuedCommand } from '../../define.ts';
+import { timerId } from '../../alarms.ts';
 import type { ValidatorContext } from './context.ts';
 
 export type TimerName = 'proposal' | 'view' | 'emptyBlock' | 'ask' | 'save' | 'announce' | 'tick';
 
-export const timerEvent = (timer: TimerName): string => `xstate.after.${timer}.validator.running`;
+export const timerEvent = (timer: TimerName): string => timerId('validator', timer);
 
 /** What a peer may cause in one status period, for transactions and for requests each, and what these cost. */
 const allowance = 2_048;
@@ -38,15 +39,16 @@ export interface Continuation<About extends Value = never> {
   readonly refused?: (step: Step, about: About, reason: string) => void;
 }
 
-export class Step {
-  readonly context: ValidatorContext;
-  readonly commands: (IssuedCommand | CancelCommand | Omit<ArmCommand, 'generation'>)[] = [];
-  readonly #dice: Dice;
+export class Step extends BaseStep<ValidatorContext> {
   #draws = 0;
 
   constructor(before: ValidatorContext, dice: Dice) {
-    this.context = { ...before };
-    this.#dice = dice;
+    super({ ...before }, { dice });
+  }
+
+  /** The state, which began as a copy of the chart's context. */
+  get context(): ValidatorContext {
+    return this.state;
   }
 
   get set(): ValidatorSet {
@@ -58,41 +60,28 @@ export class Step {
   }
 
   pick<Item>(items: readonly Item[]): Item | undefined {
-    return items.length === 0 ? undefined : items[choose(this.#dice, `pick ${(this.#draws += 1)}`, items.length)];
-  }
-
-  send(to: NodeId, message: Message): void {
-    this.commands.push(send(to, message));
+    return items.length === 0 ? undefined : items[choose(this.dice, `pick ${(this.#draws += 1)}`, items.length)];
   }
 
   broadcast(message: Message): void {
-    for (const peer of this.context.profile.peers) this.commands.push(send(peer, message));
-  }
-
-  observe(kind: string, data: ValueMap): void {
-    this.commands.push(observe(kind, data));
-  }
-
-  reject(reason: string, from: NodeId): void {
-    this.commands.push(reject(reason, { from }));
+    for (const peer of this.context.profile.peers) this.send(peer, message);
   }
 
   ask<About extends Value>(then: Continuation<About>, about: About, ...calls: readonly VaultCall[]): void {
-    this.commands.push(vault([then.name, about], ...calls));
+    this.vault([then.name, about], ...calls);
   }
 
   /** A command whose answer changes nothing. */
   tell(call: VaultCall): void {
-    this.commands.push(vault(null, call));
+    this.vault(null, call);
   }
 
-  arm(timer: TimerName, delayUs: Micros): void {
-    const id = timerEvent(timer);
-    this.commands.push({ type: 'arm', id, delayUs, event: id });
+  override arm(timer: TimerName, delayUs: Micros): void {
+    super.arm(timerEvent(timer), delayUs);
   }
 
-  cancel(timer: TimerName): void {
-    this.commands.push({ type: 'cancel', id: timerEvent(timer) });
+  override cancel(timer: TimerName): void {
+    super.cancel(timerEvent(timer));
   }
 
   /** Charges a peer for work that it causes. False, and counted, once its allowance is used. */
