@@ -1,6 +1,6 @@
 /** What a party decides from its folder, in cases that a run reaches only with many jobs or hostile nodes. */
 import { expect, test } from 'vitest';
-import type { Step } from '../../../src/actors/chain/client/step.ts';
+import { Step, type ClientContext } from '../../../src/actors/chain/client/step.ts';
 import { moveOf, trainedLabel } from '../../../src/actors/market/party/disputing.ts';
 import { bundleLabel, serve, takeWanted } from '../../../src/actors/market/party/exchange.ts';
 import { changeFolder, putItem, stateLabel } from '../../../src/actors/market/party/folders.ts';
@@ -15,13 +15,10 @@ const blob = (name: string, bytes = 1) => ({ blob: name, bytes }) as BlobRef;
 /** The job and the party have only the fields that these decisions read. */
 function caseOf(fields: object, height = 100) {
   const [rejected, sent] = [[] as string[], [] as string[]];
-  const step = {
-    height,
-    context: { ticks: 0, reads: [] },
-    commands: [],
-    reject: (reason: string) => rejected.push(reason),
-    send: (to: string) => sent.push(to),
-  } as unknown as Step;
+  const context = { ticks: 0, reads: [], follower: { trusted: { height } } } as unknown as ClientContext;
+  const step = new Step(context, { at: 0, mono: 0, dice: 0 });
+  step.reject = (reason) => void rejected.push(reason);
+  step.send = (to) => void sent.push(to);
   const own = {
     state: {
       parameters: { segments: 4, moveBlocks: 20 },

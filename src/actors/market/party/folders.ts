@@ -10,7 +10,6 @@ import type { Effort } from '../../../protocols/market/profits.ts';
 import { prefixing } from '../../../protocols/remembered.ts';
 import { askVault, type Happened, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { compute, save } from '../../define.ts';
 import { folderOf, spend, without, type Case, type Folder, type Item, type Making, type Party } from './state.ts';
 
 /** Tasks that a party has under way at most; the others wait. */
@@ -76,7 +75,7 @@ export function madeIn<Input extends ValueMap, Result extends Value>(
   if (item !== undefined) return (item.value ?? undefined) as Result | undefined;
   if (own.state.failedIn === step.context.ticks) return undefined;
   const key = beginMaking(own, { ...where, spends: on === undefined ? null : { on, gas: task.work(input) } });
-  if (key !== undefined) step.commands.push(compute(task.name, key, input));
+  if (key !== undefined) step.compute(task.name, key, input);
   return undefined;
 }
 
@@ -132,9 +131,7 @@ export function areKept(step: Step, own: Own<Party>, id: Digest, ...labels: read
     if (item.record !== null) continue;
     const record = freeRecord(own.state);
     setItem(own, id, label, { ...item, record });
-    step.commands.push(
-      save(`${recordPrefix}${record}`, { job: id, label, era: item.era, value: item.value }, ticketOf(id, label)),
-    );
+    step.save(`${recordPrefix}${record}`, { job: id, label, era: item.era, value: item.value }, ticketOf(id, label));
   }
   return labels.every((label) => own.state.folders[id]!.items[label]!.isSaved);
 }
@@ -172,7 +169,7 @@ export function dropItems(
     .sort();
   if (dropped.length === 0) return;
   for (const label of dropped)
-    if (items[label]!.record !== null) step.commands.push(save(`${recordPrefix}${items[label]!.record}`, null));
+    if (items[label]!.record !== null) step.save(`${recordPrefix}${items[label]!.record}`, null);
   changeFolder(own, id, { items: dropped.reduce(without, items) });
 }
 

@@ -6,7 +6,6 @@ import { slotsOf } from '../../../protocols/market/strategies.ts';
 import { meetsTarget, ticketGas, workOfTarget } from '../../../protocols/market/work-proof/difficulty.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { compute } from '../../define.ts';
 import { mayJoin, memberWish, missingStake } from '../party/membership.ts';
 import { signing, spend, type Wish } from '../party/state.ts';
 import type { State } from './state.ts';
@@ -54,7 +53,7 @@ export function joiningOf(step: Step, own: Own<State>): Wish | undefined {
   const tries = Number(wanted < triesMax ? wanted : triesMax);
   own.set({ search: { seed, next, tries, found: null } });
   const puzzle = { challenge: ticketChallenge(seed, account), target: target.toString(16), first: next, tries };
-  step.commands.push(compute(ticketTask.name, 'ticket', puzzle));
+  step.compute(ticketTask.name, 'ticket', puzzle);
   return undefined;
 }
 

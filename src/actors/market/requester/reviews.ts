@@ -8,7 +8,6 @@ import { reviewResponseOf } from '../../../protocols/market/strategies.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { save } from '../../define.ts';
 import { repeatedLease } from '../party/disputing.ts';
 import { bundleLabel, fetchedState } from '../party/exchange.ts';
 import { decided, dropFolder, itemOf, keeps, made, putState, stateLabel, stateOf } from '../party/folders.ts';
@@ -124,7 +123,7 @@ export function conclude(
 ): void {
   const number = own.state.folders[id]!.items[numberLabel]!.value as number;
   const outcome = { job: id, number, status: job?.status ?? 'unknown', done: job?.done ?? null };
-  if (state !== undefined) step.commands.push(save(`market/model/${number % modelsKept}`, { ...outcome, state }));
+  if (state !== undefined) step.save(`market/model/${number % modelsKept}`, { ...outcome, state });
   step.observe('job-concluded', { ...outcome, state: state?.blob ?? null });
   dropFolder(step, own, id);
 }
