@@ -1,5 +1,11 @@
 /**
  * The share of honest questions that a listener answers within a second, under each kind of load from a second process.
+ *
+ * `npm run bench -- --only hostile-load` starts each listener and floods it for 10 s from a second process, with up to
+ * 500 new connections a second or with four keys. Four honest clients keep their connections, and four dial for each
+ * question. All have connected once before, and share the listener's process and thread. It prints the share of
+ * questions that are answered within 1 s. The WebSocket listener has no streams or blob requests, and the tunnel's
+ * listener gets only the load of strangers. It needs Linux, for source addresses in 127.0.0.0/8.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { loadsOfListeners, openFloodedListener, type Client } from '../../test/support/flooded-listener.ts';

@@ -3,6 +3,22 @@
  *
  * The size of the bytes follows from the method and the length alone, so they have no header, and a wrong length is
  * refused before anything is read. The same vector and seed give the same bytes on every machine.
+ *
+ * Numbers are little-endian. Each quantiser cuts the vector into blocks, of which the last may be shorter. A block is a
+ * float32 scale, and then one digit for each coordinate. A byte holds several digits as one number in their base, with
+ * the first digit lowest.
+ *
+ * - `int8`: 1,024 coordinates a block. Scale: greatest magnitude / 127. Digit: a signed byte, times the scale. Digits
+ *   in a byte: 1.
+ * - `qsgd`: 512 coordinates a block. Scale: Euclidean norm. Digit: d stands for (d − `levels`) / `levels`, in base 2 ×
+ *   `levels` + 1. Digits in a byte: as many as fit: 2 for 7 levels.
+ * - `ternary`: 1,280 coordinates a block. Scale: mean magnitude. Digit: 0, 1 and 2 stand for 0, 1 and −1. Digits in a
+ *   byte: 5.
+ * - `sign`: 1,024 coordinates a block. Scale: mean magnitude. Digit: 0 and 1 stand for 1 and −1. Digits in a byte: 8.
+ *
+ * No decoded value is NaN or has a magnitude of 2^64 or more. A receiver refuses such a value, and a scale that is
+ * negative, NaN or at least 2^64 (2^57 for `int8`). It also refuses a byte that stands for no digits, and indices that
+ * are too many, too few, out of range or not ascending.
  */
 import * as Schema from 'effect/Schema';
 import { assert } from '../../kernel/assert.ts';

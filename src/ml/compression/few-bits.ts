@@ -1,6 +1,9 @@
 /**
  * Quantisers with fewer than eight bits a coordinate: sign, ternary and QSGD. Each block is a float32 scale, and then
  * its digits.
+ *
+ * The error of QSGD can exceed the vector, and a residual would then grow without bound. With `errorFeedback: true`,
+ * `qsgd` therefore sends the scale of least squared error in place of the norm.
  */
 import { CompressionRefused, refuseUnfit, roundingNoise, scaleAt, viewOf, type Codec } from './vectors.ts';
 

@@ -4,6 +4,26 @@
  * The separator, decimal mark and header are detected. Ambiguous input is refused with the file, the line, the value
  * and the option that resolves it. The file is read twice at most, in chunks. Besides the file itself, reading takes 8
  * bytes per cell, 4 more in text columns, and a few MB.
+ *
+ * What Orrery reads in a table:
+ * - fields: between commas, semicolons, tabs, "|" or spaces; in quotes (RFC 4180); a line `sep=;` is respected.
+ * - text: UTF-8, UTF-16, or else Windows-1252, with a note; any line ends; optionally gzipped.
+ * - header: the row that names the label column, at any position; titles and remarks above it, empty rows and remarks
+ *   below the table are skipped. Columns without names are called `1`, `2` ….
+ * - label: `training.label`; else the column `label`, `labels`, `class` or `target`, in any letter case; else the last
+ *   column, if it is the only one of texts.
+ * - classes: 2 to 256. Equal numbers (1, 01, 1.0) are one, and texts that look alike (Unicode NFC, spaces); nearly
+ *   equal ones (`<=50K.`) are pointed out.
+ * - numbers: `1234.5`, `1,234.5`, `1.234,5`, `1 234,5`, `1'234.5`, `$12`, `50%`, `(12)`, `1.2e3`; one decimal mark
+ *   holds for the whole file, and a column of the other one is refused.
+ * - texts: two distinct values become one binary feature; 3 to 100 are one-hot encoded, since texts have no order.
+ * - skipped and reported: dates and times; texts that are the same or different in every row, or more than 100; the
+ *   unnamed first column of pandas and R. Where it may be half of a number such as `1,5` between commas, the file is
+ *   refused.
+ * - missing values: an empty field, `?`, `NA`, `N/A`, `NaN`, `null`, `-`, `#N/A` and the like: the row is left out, and
+ *   the count is reported. It adds no category or class.
+ * - totals: a row that begins or ends with a word such as `Total` or `Subtotal`, and holds the sums of the rows above
+ *   it, is left out and reported.
  */
 import { compareText } from '../../kernel/ids.ts';
 import { classesMax, DatasetRefused, type NamedFile } from './dataset.ts';

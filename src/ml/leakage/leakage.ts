@@ -1,6 +1,17 @@
 /**
  * Runs membership inference and gradient inversion on what an aggregator saw of some workers, and scores both against
  * their true rows.
+ *
+ * The fields of `leakage-measured`:
+ * - `auc`: probability that a victim's row scores above a stranger. Without a leak: 0.5.
+ * - `tpr`: share of the victims' rows that is found while at most 1 % of the strangers are accused. Without a leak:
+ *   0.01.
+ * - `advantage`: largest difference of both shares at any threshold. Without a leak: a little above 0.
+ * - `similarity`: mean absolute correlation of a row with its best reconstruction. Without a leak: `control`.
+ * - `recovered`: share of rows with a correlation of 0.95 or more. Without a leak: 0.
+ * - `baseline`: `similarity` with public rows in place of the reconstructions, one for one while they last.
+ * - `control`: `similarity` of strangers with the same reconstructions.
+ * - `rows`: how many rows of victims were scored.
  */
 import type { Dataset } from '../data/dataset.ts';
 import type { Network } from '../models/network.ts';

@@ -4,6 +4,13 @@
  * The data section of the file is the blob itself, so its SHA-256 is the blob's name. A file that is
  * read may have its tensors in any order; names and shapes must be exactly the model's, which are those
  * of a PyTorch state dictionary (models.ts).
+ *
+ * The metadata of a trained model:
+ * - `orrery.model`, `orrery.dataset`: the kind of model, and the name of a built-in data set.
+ * - `orrery.encoding`: of your own data, as JSON: `columns` with their categories, `outputs`, and the `means` and
+ *   `deviations` of `features` and `targets`. The model sees (value − mean) / deviation, or 0 where the deviation is 0.
+ * - `orrery.privacy`: of federated rounds: `none`, or the settings on which an artifact rests.
+ * - `orrery.personal`: present if the model has learned from enrolled rows.
  */
 import { present } from '../../kernel/assert.ts';
 import { floatsOfBytes } from '../floats.ts';

@@ -3,6 +3,10 @@
  *
  * X. Cao, M. Fang, J. Liu, N. Z. Gong, "FLTrust: Byzantine-robust Federated Learning via Trust Bootstrapping", NDSS
  * 2021.
+ *
+ * FLTrust draws its root data set from the training data; those samples also stay with their workers. The committee
+ * trains on it with the workers' optimiser for about as many steps as an average worker, without a strategy's
+ * corrections. It cannot use a trainer process.
  */
 import { weightedSum } from '../vector-arithmetic.ts';
 import { dot, normOf, sumOf } from './geometry.ts';

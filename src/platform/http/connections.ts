@@ -4,6 +4,12 @@
  *
  * Node's `maxConnections` turns the new one away instead, so callers that send slowly or not at all keep all others
  * out.
+ *
+ * The least recently used connection gives way. Those of an address
+ * with more than an eighth of all connections go first, and those of the owner and those that are being served go last.
+ * The owner's requests under way are never ended. Apart from the owner's, a connection's second and later requests take
+ * turns with new connections, one in each turn of the event loop. Readers of a node that computes much should therefore
+ * send the token. More than 32 unanswered requests close a connection.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';

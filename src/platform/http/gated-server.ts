@@ -4,6 +4,13 @@
  *
  * Each kind of caller has its own budget, so an abuser cannot use up that of the token's holder or of a probe at the
  * same address.
+ *
+ * Back-pressure. The processor's share is the utilisation of the event loop. The memory's share is that of the
+ * container's limit, of what the machine has free, or of V8's heap, whichever is largest. Both are measured twice a
+ * second at most. Pressure ends ten points below where it began.
+ *
+ * Memory. The gate remembers 4,096 addresses. It forgets none that is listed, has a job, or came again within ten
+ * minutes. If it finds no place, new addresses share one budget.
  */
 import { hash, timingSafeEqual } from 'node:crypto';
 import { STATUS_CODES, createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';

@@ -1,5 +1,9 @@
 /**
  * The limits of an HTTP server, and the text in which an operator sets them: `published, perAddress=20/s, greylist=1m`.
+ *
+ * A peer's API differs from the standard: it allows the token and each address 200 requests a second with bursts of
+ * 400, has no `wait`, gives a request 30 seconds, and treats tokenless callers as guests. A tunnel's status gives a
+ * request 5 seconds.
  */
 import { publishedLimits, type GateLimits } from '../../kernel/admission.ts';
 import type { Rate } from '../../kernel/token-bucket.ts';

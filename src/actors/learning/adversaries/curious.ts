@@ -5,6 +5,9 @@
  *
  * It also keeps the shards that it dealt, which a real aggregator would not know. They give only the candidates and the
  * truth for scoring.
+ *
+ * It takes at most 16 victims, with up to 50 rows and 20 rounds each. It may use a
+ * third of the test set as *public* rows. From the rest, each row of a victim gets a *stranger* with the same label.
  */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';

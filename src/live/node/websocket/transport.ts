@@ -4,6 +4,20 @@
  * It neither authenticates nor encrypts; the role does. Its node names are links and prove nothing: a dialled link is
  * the address that the role sent to, and an accepted one is `ADDRESS#NUMBER`, which is never reused and cannot be
  * dialled.
+ *
+ * The limits, which apply before any decryption:
+ * - connections, including those in a handshake: 100. Beyond it: HTTP 503; the node can still dial.
+ * - connections of one address: 16 at once (except loopback); 5 a second, burst 200. Beyond it: closed.
+ * - `Origin`: none, `localhost`, `127.0.0.1`, `[::1]`. Beyond it: HTTP 403.
+ * - time for the HTTP request; for a first valid frame; for a write: 10 s each. Beyond it: closed.
+ * - silence, with a ping every 30 s: 40 s. Beyond it: closed.
+ * - size of a WebSocket message; of a frame; of its blobs, sent in pieces of 64 KiB: 1 MiB; 64 KiB; 4 MiB. Beyond it:
+ *   closed.
+ * - frames of a connection; messages of an address: 50 a second, burst 100; 500 a second, burst 1,000. Beyond it: read
+ *   more slowly.
+ * - waiting to be sent on a connection: 4,096 frames or 16 MiB. Beyond it: `sendRefused`.
+ * - offences of an address: malformed, oversize, late or too frequent: one in 10 s, burst 10. Beyond it: banned for
+ *   60 s.
  */
 import type { WebSocket } from 'ws';
 import type { Frame } from '../../../host/frames.ts';

@@ -4,6 +4,10 @@
  *
  * A folder holds CLASS/IMAGE, or CLIENT/CLASS/IMAGE under `partition: files`; either may be in `train`, beside `test`
  * or `val`.
+ *
+ * PNG files of 16 bits keep their depth, and take four bytes a value; if they do not fit into 256 MiB, they become 8
+ * bits, with a note. Transparent pixels are composited on white, and the orientation in EXIF or XMP data is applied.
+ * Other files are skipped and listed; hidden files are skipped silently. Links are followed.
  */
 import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';

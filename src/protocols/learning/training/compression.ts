@@ -1,4 +1,22 @@
-/** What the key `compression` means for federated rounds, and which combinations it refuses. */
+/**
+ * What the key `compression` means for federated rounds, and which combinations it refuses.
+ *
+ * Checkpoints hold the residuals, 4 bytes a coordinate for each worker, so a resumed training ends with the model of an
+ * uninterrupted one. A training without error feedback ignores them. So does one with `privacy`, because they may have
+ * no noise. The checkpoint of a live run leaves out a residual that is no longer on its worker's disk.
+ *
+ * An update *misses its round* if its receipt says that it was late, or if the next round opens without a receipt. It
+ * is then lost, as a plain update would be. The worker returns to the residual that it had before, and observes
+ * `residual-restored`. A receipt does not prove that an update was merged, so the worker can err in both ways. Each
+ * error concerns one round's residual.
+ *
+ * - The update was lost, yet the worker has a receipt: the round was already being merged, the aggregator failed, or it
+ *   then refused the values. The earlier residual is never sent.
+ * - The update was lost, yet the worker restarted after its save, and came back in a later round. The earlier residual
+ *   is never sent.
+ * - The update was merged, yet its receipt was lost, and no repetition reached the round in time. The earlier residual
+ *   is sent twice.
+ */
 import { limits } from '../../../kernel/limits.ts';
 import { compressionName, type Compression } from '../../../ml/compression/compression.ts';
 import { updateBytes, type UpdateForm } from '../../../ml/tasks/compressed-updates.ts';

@@ -6,6 +6,18 @@
  * - The responder asks for no proof.
  * - Two peers use one key in all their sessions, so there is no forward secrecy, and a message can be replayed in a
  *   later session.
+ *
+ * The message types of go-p2p:
+ * - `ping`, `pong`, `disconnect`: keep-alive and orderly close.
+ * - `get_stats`, `stats`, `get_logs`, `logs`, `error`: requests for statistics and logs, and their replies.
+ * - `start_miner`, `stop_miner`, `miner_ack`: start and stop of a peer's work: one miner with the name and type
+ *   `training`, which `stats` lists unless it is stopped. Other names fail; a configuration or profile is ignored.
+ * - `deploy`, `deploy_ack`: not supported; dropped and counted.
+ * - `orrery`: any other message of Orrery, such as chat.
+ *
+ * Payloads have a few additional fields, and all timestamps are zero. A message whose id is among the last 256 of its
+ * session is dropped. Messages with blobs, and further handshakes on an open connection, use Orrery's own packets,
+ * which go-p2p cannot read.
  */
 import { ActRefused, type ActContext, type SessionCipher } from '../../../crypto/acts.ts';
 import { noBytes } from '../../../crypto/noise-cipher.ts';
