@@ -1,4 +1,4 @@
-/** The files and commands of docs/guides/roles.md, in a folder outside of the checkout that has no node_modules. */
+/** The files and commands of the pages on roles, in a folder outside of the checkout that has no node_modules. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-const page = readFileSync('docs/guides/roles.md', 'utf8');
+const page = readFileSync('docs/start/first-role.md', 'utf8') + readFileSync('docs/guides/roles.md', 'utf8');
 const files = Array.from(
   page.matchAll(/^```(?:ts|yaml)\n(?:\/\/|#) (\S+)\n(.*?)^```/gmsu),
   ([, name, text]) => [name!, text!] as const,

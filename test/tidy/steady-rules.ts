@@ -1,4 +1,4 @@
-/** Rules against tests that fail by chance. docs/guides/roles.md explains them under "A test". */
+/** Rules against tests that fail by chance. docs/project/contributing.md explains them. */
 import type { Finding } from './finding.ts';
 import type { CallFact, ParsedSource } from './syntax.ts';
 

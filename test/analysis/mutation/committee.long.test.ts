@@ -1,7 +1,7 @@
 /**
  * Mutants of the aggregator's chart: the scenarios of this folder and the properties of the house kill most.
  *
- * The outcome is the same each time. docs/guides/coverage.md says who survives and why; whoever kills more raises the
+ * The outcome is the same each time. survivors.md beside it says who survives and why; whoever kills more raises the
  * figures here.
  */
 import { readFileSync, readdirSync } from 'node:fs';

@@ -33,6 +33,16 @@
  * States that behave alike for ever count as one, with or without --symmetry: see `plainState` and
  * `canonicalSeat` in seat.ts, frame-numbers.ts, and `withoutSpent` in parts.ts. Over datagrams there are still too many
  * to take in everything at once; echoes.ts says what stands for them.
+ *
+ * Distinct states of complete checks with other bounds, with --symmetry:
+ * - streams, prompt disks, terms up to 2, from the first moment (`begins=fresh`): 4,461,000
+ * - datagrams, terms up to 2, a crash: 1,237,006
+ * - datagrams, terms up to 3, a crash, no proposal: 2,933,644
+ * - datagrams, terms up to 3, 2 candidacies, 1 proposal, no crash: 1,142,873
+ * - streams, late disks, terms up to 2, a crash and a cut: 778,561
+ * - streams, late disks, terms up to 3, 2 candidacies, a crash and a cut, no proposal: 876,273
+ * - streams, late disks, terms up to 3, 2 candidacies, 2 proposals: 1,944,513
+ * - streams, late disks that refuse a save, terms up to 2, 1 candidacy, 1 proposal, a crash: 294,254
  */
 import { defineModel, type ParameterValues } from '../../../checker/model-file.ts';
 import type { Model, ModelProperty } from '../../../checker/model.ts';
