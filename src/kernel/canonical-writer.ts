@@ -3,7 +3,7 @@
  *
  * CBOR (RFC 8949 §3) needs a head of one to five bytes before each item, and Orrery writes only one
  * form of each value, so a library has little to add: a general one needs a sorted copy of each
- * map, and takes twice as long (docs/project/performance.md). test/kernel/canonical-writer.test.ts holds the bytes
+ * map, and takes twice as long. test/kernel/canonical-writer.test.ts holds the bytes
  * to those of cbor-x.
  *
  * Bytes are written into a chunk, one value behind the other. `take` hands them out permanently, `view` until the next

@@ -2,8 +2,8 @@
  * The reference stepper: xstate's own interpreter.
  *
  * `machine.transition(snapshot, event, scope)` is pure and public (ActorLogic); the package-level
- * `transition()` rebuilds an actor at each call, which costs some 26 µs more a step (measured, see
- * docs/project/performance.md). The scope is reused, because a fold needs no identity of its own.
+ * `transition()` rebuilds an actor at each call, which costs some 26 µs more a step.
+ * The scope is reused, because a fold needs no identity of its own.
  */
 import type { AnyStateMachine } from 'xstate';
 import { InvariantViolation } from '../../kernel/assert.ts';
