@@ -41,8 +41,10 @@ export function leftoversOf(primitives: Primitives, loot: Loot): Leftovers {
       const member = (entries[chatsPrefix + chat] as Chat | undefined)?.members.findIndex(({ key }) => key === peerKey);
       const channel = entries[`${partsPrefix}${chat}/with/${member}`] as { readonly keys?: Keys } | undefined;
       const keys = channel?.keys;
+      if (keys === undefined) return false;
+      // The schema admits a header with parts missing, and the search below needs `index` to end.
+      if (!('key' in envelope && 'index' in envelope)) return false;
       const { key: ratchetKey, index } = envelope;
-      if (keys === undefined || ratchetKey === undefined || index === undefined) return false;
       const opens = (messageKey: Uint8Array): boolean => {
         const cipher = { ...keys.cipher, skipped: [{ key: ratchetKey, index, messageKey }] };
         return openText(primitives, { ...keys, cipher }, number, envelope) !== undefined;

@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import { keyBytes, tagBytes } from '../../../crypto/primitives.ts';
 import { defineMessage, DigestSchema, PrivateRefSchema, type MessageIn } from '../../define.ts';
 import { chatModes } from '../sessions/contacts.ts';
-import { pieceBytes } from './modes.ts';
+import { pieceBytes, type Envelope } from './modes.ts';
 import { nonceBytes } from './ratchet.ts';
 
 export const membersMax = 50;
@@ -36,7 +36,7 @@ const sealed = Schema.Array(bytes(1, pieceBytes)).check(
 );
 const optional = Schema.optionalKey;
 const header = { key: optional(key), previous: optional(count), index: optional(count) };
-const envelope = Schema.Struct({ ...header, nonce, sealed, wrapped: optional(rsaBlock) });
+const envelope: Schema.Codec<Envelope> = Schema.Struct({ ...header, nonce, sealed, wrapped: optional(rsaBlock) });
 
 /** `key` is the identity key in hexadecimal. */
 export type Member = typeof MemberSchema.Type;

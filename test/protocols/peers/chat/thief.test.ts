@@ -3,6 +3,7 @@ import { array, assert, boolean, nat, property, tuple } from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Value } from '../../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
+import { leftoversOf } from '../../../../src/protocols/peers/chat/leftovers.ts';
 import type { Mode } from '../../../../src/protocols/peers/chat/modes.ts';
 import type { Ratchet } from '../../../../src/protocols/peers/chat/ratchet.ts';
 import type { OpenChannel } from '../../../../src/protocols/peers/chat/store.ts';
@@ -82,6 +83,23 @@ test('an old chain key or text is found wherever it is kept', () => {
   say(0, 0, 1, 0);
   steal({ cache: [sending!.chainKey], preview: 'text 0' });
   expect(told()).toBe('EARLIER earlier EARLIER EARLIER earlier earlier');
+});
+
+test('no key is searched for an envelope that has a ratchet key and no index', () => {
+  const { room, say } = watched('ratchet');
+  say(1, 0);
+  const entries = Object.fromEntries(room.vaults[0]!.entries().map(({ handle, value }) => [handle, value]));
+  const mac = (): never => {
+    throw new Error('the search began');
+  };
+  const leftovers = leftoversOf({ ...primitivesNode, mac }, { victim: '0', entries, values: [] });
+  const open = (header: object): boolean => {
+    const envelope = { ...header, nonce: new Uint8Array(12), sealed: [new Uint8Array(16)] };
+    return leftovers.open({ kind: 'ChatText', chat: room.chat, number: 1, acknowledged: 0, envelope }, room.keys[1]!);
+  };
+  const key = new Uint8Array(32);
+  expect(open({ key })).toBe(false);
+  expect(() => open({ key, index: 0 })).toThrow('the search began');
 });
 
 test('the ratchet keeps both promises in a group, in any order of writing and delivery', () => {
