@@ -29,8 +29,6 @@ export { selectorWordsOf } from './faults/selector-words.ts';
 
 // Roles with their own chart
 export { defineRole, roleSetup, raise, stampOf, type RoleDefinition, type RoleEvent } from './actors/define.ts';
-export { stepActions, type EventOf } from './actors/step-actions.ts';
-export { Step } from './kernel/step.ts';
 export type { Message, StartInput } from './kernel/contract.ts';
 export { choose, uniform } from './kernel/draws.ts';
 export { defineMessage, defineProtocol, type TypedMessage } from './protocols/define.ts';

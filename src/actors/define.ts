@@ -285,9 +285,9 @@ export const vault = (ticket: Value, ...calls: readonly VaultCall[]): VaultComma
  *
  * @example
  * ```ts
- * import { answer, type EventOf } from 'orrery';
+ * import { answer } from 'orrery';
  *
- * export const tellCount = ({ id }: EventOf<'operation'>, count: number) => [answer(id, { count })];
+ * export const tellCount = (operationId: string, count: number) => [answer(operationId, { count })];
  * ```
  */
 export const answer = (id: string, result: Value): AnswerCommand => ({ type: 'answer', id, result });
@@ -297,9 +297,9 @@ export const answer = (id: string, result: Value): AnswerCommand => ({ type: 'an
  *
  * @example
  * ```ts
- * import { decline, type EventOf } from 'orrery';
+ * import { decline } from 'orrery';
  *
- * export const refuse = ({ id }: EventOf<'operation'>) => [decline(id, 'notLeader')];
+ * export const refuse = (operationId: string) => [decline(operationId, 'notLeader')];
  * ```
  */
 export const decline = (id: string, reason: string): DeclineCommand => ({ type: 'decline', id, reason });

@@ -29,8 +29,6 @@ export interface StepActions<RoleStep, Context extends object, Event extends { t
  *
  * @example
  * ```ts
- * import { roleSetup, Step, stepActions, type RoleEvent } from 'orrery';
- *
  * type Counter = { starts: number };
  *
  * const { action } = stepActions((counter: Counter, event: RoleEvent) => new Step({ ...counter }, event));

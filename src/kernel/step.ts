@@ -120,8 +120,6 @@ export abstract class BaseStep<
  *
  * @example
  * ```ts
- * import { Step } from 'orrery';
- *
  * const step = new Step({ pings: 0 }, { mono: 0 });
  * step.set({ pings: step.state.pings + 1 });
  * step.send('pinger-00', { kind: 'Pong' });
