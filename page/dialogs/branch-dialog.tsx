@@ -54,23 +54,7 @@ export function BranchDialog({
       close();
     } else if (await jobs.branch(run.summary.run, request)) close();
   };
-  const choice = (kind: EditKind, words: string, more?: ComponentChildren): JSX.Element => (
-    <div class={fields.kind === kind ? 'choice chosen' : 'choice'}>
-      <label>
-        <input type="radio" name="edit" value={kind} checked={fields.kind === kind} onChange={() => change({ kind })} />
-        {words}
-      </label>
-      {fields.kind === kind && more !== undefined ? <div class="more">{more}</div> : null}
-    </div>
-  );
-  const delay = (
-    <Milliseconds
-      label="by"
-      value={fields.delayMs}
-      isRequired
-      change={(delayMs) => change({ delayMs: delayMs ?? 0 })}
-    />
-  );
+
   return (
     <Dialog title="Branch from here" close={close}>
       <form onSubmit={(submitted) => void begin(submitted)}>
@@ -78,53 +62,7 @@ export function BranchDialog({
           Everything up to <b>{detail.kind}</b> at {detail.node}, {momentWords(detail.atUs)}, stays the same, and so do
           the random draws that the change does not affect.
         </p>
-        {isMessage ? choice('drop', `This ${detail.kind} never arrives`) : null}
-        {isMessage ? choice('delay', `This ${detail.kind} arrives later`, delay) : null}
-        {choice(
-          'harm',
-          'A node fails',
-          <>
-            <Choose label="node" value={fields.node} values={nodes} change={(node) => change({ node })} />
-            <Choose
-              label=""
-              value={fields.harm}
-              values={harmNames}
-              words={harms}
-              change={(harm) => change({ harm: harm as Harm })}
-            />
-            <Milliseconds
-              label="for"
-              value={fields.forMs}
-              isRequired={fields.harm === 'pause'}
-              change={(forMs) => change({ forMs })}
-            />
-          </>,
-        )}
-        {choice(
-          'delay link',
-          'A link becomes slow',
-          <>
-            <Choose label="from" value={fields.from} values={nodes} change={(from) => change({ from })} />
-            <Choose label="to" value={fields.to} values={nodes} change={(to) => change({ to })} />
-            {delay}
-          </>,
-        )}
-        {choice(
-          'reseed',
-          'Random draws change from here on',
-          <label>
-            salt{' '}
-            <input
-              type="number"
-              min={0}
-              max={4294967295}
-              step={1}
-              required
-              value={fields.salt}
-              onInput={({ currentTarget }) => change({ salt: currentTarget.valueAsNumber })}
-            />
-          </label>,
-        )}
+        <Edits messageKind={isMessage ? detail.kind : undefined} nodes={nodes} fields={fields} change={change} />
         <footer>
           {explorer.isStored(run) ? <BranchStorage readiness={readiness} isStored={isStored} keep={keep} /> : null}
           {refusal === undefined ? null : (
@@ -218,5 +156,93 @@ function Milliseconds({ label, value, isRequired, change }: MillisecondsProps): 
       />{' '}
       ms
     </label>
+  );
+}
+
+interface EditsProps {
+  readonly messageKind: string | undefined;
+  readonly nodes: readonly string[];
+  readonly fields: EditFields;
+  readonly change: (part: Partial<EditFields>) => void;
+}
+
+/** The changes to choose from. `messageKind` is set if the event delivers a message. */
+function Edits({ messageKind, nodes, fields, change }: EditsProps): JSX.Element {
+  const choice = (kind: EditKind, words: string, more?: ComponentChildren): JSX.Element => (
+    <div class={fields.kind === kind ? 'choice chosen' : 'choice'}>
+      <label>
+        <input type="radio" name="edit" value={kind} checked={fields.kind === kind} onChange={() => change({ kind })} />
+        {words}
+      </label>
+      {fields.kind === kind && more !== undefined ? <div class="more">{more}</div> : null}
+    </div>
+  );
+  const delay = (
+    <Milliseconds
+      label="by"
+      value={fields.delayMs}
+      isRequired
+      change={(delayMs) => change({ delayMs: delayMs ?? 0 })}
+    />
+  );
+  return (
+    <>
+      {messageKind !== undefined ? choice('drop', `This ${messageKind} never arrives`) : null}
+      {messageKind !== undefined ? choice('delay', `This ${messageKind} arrives later`, delay) : null}
+      {choice('harm', 'A node fails', <NodeFailure nodes={nodes} fields={fields} change={change} />)}
+      {choice(
+        'delay link',
+        'A link becomes slow',
+        <>
+          <Choose label="from" value={fields.from} values={nodes} change={(from) => change({ from })} />
+          <Choose label="to" value={fields.to} values={nodes} change={(to) => change({ to })} />
+          {delay}
+        </>,
+      )}
+      {choice(
+        'reseed',
+        'Random draws change from here on',
+        <label>
+          salt{' '}
+          <input
+            type="number"
+            min={0}
+            max={4294967295}
+            step={1}
+            required
+            value={fields.salt}
+            onInput={({ currentTarget }) => change({ salt: currentTarget.valueAsNumber })}
+          />
+        </label>,
+      )}
+    </>
+  );
+}
+
+interface NodeFailureProps {
+  readonly nodes: readonly string[];
+  readonly fields: EditFields;
+  readonly change: (part: Partial<EditFields>) => void;
+}
+
+/** Which node fails, how, and for how long. */
+function NodeFailure({ nodes, fields, change }: NodeFailureProps): JSX.Element {
+  return (
+    <>
+      <Choose label="node" value={fields.node} values={nodes} change={(node) => change({ node })} />
+      <Choose
+        label=""
+        value={fields.harm}
+        values={harmNames}
+        words={harms}
+        change={(harm) => change({ harm: harm as Harm })}
+      />
+      <Milliseconds
+        label="for"
+        value={fields.forMs}
+        isRequired={fields.harm === 'pause'}
+        change={(forMs) => change({ forMs })}
+      />
+    </>
   );
 }

@@ -68,28 +68,7 @@ export function RunTable({ list: { runs, omitted = 0 }, open }: RunTableProps): 
           </thead>
           <tbody>
             {shown.slice(0, rows).map((entry) => (
-              <tr key={entry.run}>
-                <td>
-                  <input
-                    type="checkbox"
-                    aria-label={`Compare ${entry.run}`}
-                    checked={ticked.includes(entry.run)}
-                    disabled={entry.verdict === null}
-                    onChange={() => toggle(entry.run)}
-                  />
-                </td>
-                <td>
-                  <button type="button" class="link" onClick={() => open(entry.run)}>
-                    {entry.run}
-                  </button>
-                  {entry.branchOf === null ? null : <small> branch of {entry.branchOf}</small>}
-                </td>
-                <td>
-                  <Verdict verdict={entry.verdict} /> <small>{entry.finding}</small>
-                </td>
-                <td class="number">{entry.verdict === null ? '' : entry.events.toLocaleString('en')}</td>
-                <td class="number">{entry.verdict === null ? '' : durationWords(entry.endUs)}</td>
-              </tr>
+              <RunRow key={entry.run} entry={entry} ticked={ticked} toggle={toggle} open={open} />
             ))}
           </tbody>
         </table>
@@ -106,5 +85,40 @@ export function RunTable({ list: { runs, omitted = 0 }, open }: RunTableProps): 
         ) : null}
       </div>
     </>
+  );
+}
+
+interface RunRowProps {
+  readonly entry: RunTableProps['list']['runs'][number];
+  readonly ticked: readonly string[];
+  readonly toggle: (run: string) => void;
+  readonly open: RunTableProps['open'];
+}
+
+/** One run, with the box that ticks it for a comparison. */
+function RunRow({ entry, ticked, toggle, open }: RunRowProps): JSX.Element {
+  return (
+    <tr>
+      <td>
+        <input
+          type="checkbox"
+          aria-label={`Compare ${entry.run}`}
+          checked={ticked.includes(entry.run)}
+          disabled={entry.verdict === null}
+          onChange={() => toggle(entry.run)}
+        />
+      </td>
+      <td>
+        <button type="button" class="link" onClick={() => open(entry.run)}>
+          {entry.run}
+        </button>
+        {entry.branchOf === null ? null : <small> branch of {entry.branchOf}</small>}
+      </td>
+      <td>
+        <Verdict verdict={entry.verdict} /> <small>{entry.finding}</small>
+      </td>
+      <td class="number">{entry.verdict === null ? '' : entry.events.toLocaleString('en')}</td>
+      <td class="number">{entry.verdict === null ? '' : durationWords(entry.endUs)}</td>
+    </tr>
   );
 }

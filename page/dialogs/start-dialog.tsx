@@ -120,22 +120,7 @@ function StartForm({ scenarios, current, jobs, hunts, close }: StartFormProps): 
   };
   return (
     <>
-      <select
-        aria-label="Scenario"
-        size={9}
-        value={file}
-        onChange={({ currentTarget }) => setFile(currentTarget.value || file)}
-      >
-        {[...Map.groupBy(scenarios, groupOf)].map(([group, entries]) => (
-          <optgroup key={group} label={group}>
-            {entries.map((entry) => (
-              <option key={entry.file} value={entry.file}>
-                {labelOf(entry)}
-              </option>
-            ))}
-          </optgroup>
-        ))}
-      </select>
+      <ScenarioChoice scenarios={scenarios} file={file} setFile={setFile} />
       <p class={chosen.problem === null ? 'quiet about' : 'bad about'}>
         <code>{file}</code>
         <br />
@@ -163,16 +148,7 @@ function StartForm({ scenarios, current, jobs, hunts, close }: StartFormProps): 
             onInput={({ currentTarget }) => setSeed(currentTarget.value)}
           />
         </label>
-        <label>
-          world{' '}
-          <select value={world} onChange={({ currentTarget }) => setWorld(currentTarget.value as World)}>
-            {worlds.map(([name, words]) => (
-              <option key={name} value={name}>
-                {words}
-              </option>
-            ))}
-          </select>
-        </label>
+        <WorldChoice world={world} setWorld={setWorld} />
         <button type="submit" class="strong" disabled={chosen.problem !== null}>
           Start
         </button>
@@ -189,5 +165,54 @@ function StartForm({ scenarios, current, jobs, hunts, close }: StartFormProps): 
         </button>
       </form>
     </>
+  );
+}
+
+interface ScenarioChoiceProps {
+  readonly scenarios: readonly ScenarioEntry[];
+  readonly file: string;
+  readonly setFile: (file: string) => void;
+}
+
+/** The scenarios, in their groups. */
+function ScenarioChoice({ scenarios, file, setFile }: ScenarioChoiceProps): JSX.Element {
+  return (
+    <select
+      aria-label="Scenario"
+      size={9}
+      value={file}
+      onChange={({ currentTarget }) => setFile(currentTarget.value || file)}
+    >
+      {[...Map.groupBy(scenarios, groupOf)].map(([group, entries]) => (
+        <optgroup key={group} label={group}>
+          {entries.map((entry) => (
+            <option key={entry.file} value={entry.file}>
+              {labelOf(entry)}
+            </option>
+          ))}
+        </optgroup>
+      ))}
+    </select>
+  );
+}
+
+interface WorldChoiceProps {
+  readonly world: World;
+  readonly setWorld: (world: World) => void;
+}
+
+/** Where the nodes run. */
+function WorldChoice({ world, setWorld }: WorldChoiceProps): JSX.Element {
+  return (
+    <label>
+      world{' '}
+      <select value={world} onChange={({ currentTarget }) => setWorld(currentTarget.value as World)}>
+        {worlds.map(([name, words]) => (
+          <option key={name} value={name}>
+            {words}
+          </option>
+        ))}
+      </select>
+    </label>
   );
 }

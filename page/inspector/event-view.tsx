@@ -23,12 +23,8 @@ interface EventViewProps {
 
 const effectsMax = 500;
 
-export function EventView({
-  explorer,
-  event: { selected, detail, chart },
-  isStale,
-  branchHere,
-}: EventViewProps): JSX.Element {
+export function EventView({ explorer, event: shown, isStale, branchHere }: EventViewProps): JSX.Element {
+  const { selected, detail, chart } = shown;
   const { node, kind, atUs, from, cause, words, source, before, after } = detail;
   const goTo = (event: number): void => explorer.select(selected.run, event);
   const isLost = source === 'lost';

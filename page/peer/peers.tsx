@@ -83,9 +83,7 @@ export function Peers({ list: { peers, requests, refused }, work }: View): JSX.E
   const remove = (peer: string): void => {
     if (confirm(`Remove ${shortName(peer)} and forget their key?`)) run(() => call('peers.remove', { peer }));
   };
-  const refusals = Object.entries(refused)
-    .map(([reason, count]) => `${reason} ${count}`)
-    .join(', ');
+
   return (
     <Panel title="Peers">
       {peers.length + requests.length === 0 && (
@@ -112,15 +110,7 @@ export function Peers({ list: { peers, requests, refused }, work }: View): JSX.E
               {introduced ? (
                 <small class="grow alert">Known only from a group</small>
               ) : (
-                <label class="row grow">
-                  <input
-                    type="checkbox"
-                    role="switch"
-                    checked={work.authorized.includes(name)}
-                    onChange={() => authorize(name)}
-                  />
-                  <small>May train here</small>
-                </label>
+                <MayTrain isAllowed={work.authorized.includes(name)} toggle={() => authorize(name)} />
               )}
               {introduced ? (
                 <button onClick={() => run(() => call('keyExchange.accept', { peer: name }))}>Accept</button>
@@ -141,7 +131,34 @@ export function Peers({ list: { peers, requests, refused }, work }: View): JSX.E
         </button>
       )}
       {problem}
-      {refusals !== '' && <small>Refused: {refusals}</small>}
+      {Object.keys(refused).length > 0 && <Refusals refused={refused} />}
     </Panel>
+  );
+}
+
+interface RefusalsProps {
+  readonly refused: View['list']['refused'];
+}
+
+/** How many attempts were refused, by reason. */
+function Refusals({ refused }: RefusalsProps): JSX.Element {
+  const refusals = Object.entries(refused)
+    .map(([reason, count]) => `${reason} ${count}`)
+    .join(', ');
+  return <small>Refused: {refusals}</small>;
+}
+
+interface MayTrainProps {
+  readonly isAllowed: boolean;
+  readonly toggle: () => void;
+}
+
+/** The switch that lets a peer train on this node. */
+function MayTrain({ isAllowed, toggle }: MayTrainProps): JSX.Element {
+  return (
+    <label class="row grow">
+      <input type="checkbox" role="switch" checked={isAllowed} onChange={toggle} />
+      <small>May train here</small>
+    </label>
   );
 }

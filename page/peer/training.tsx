@@ -56,6 +56,14 @@ function Curve({
   );
 }
 
+function distributionText({ shards, notes }: Distribution): string {
+  const sentences = shards.map(
+    ({ peer, samples, delivered }) =>
+      `${shortName(peer)}: ${counted(samples, 'sample')} ${delivered ? 'delivered' : 'not delivered'}.`,
+  );
+  return [...sentences, ...notes].join(' ');
+}
+
 export function TrainingPanel({ training, work }: View): JSX.Element {
   const { isBusy, problem, run, submit } = useAction();
   const note = useSignal('');
@@ -63,14 +71,7 @@ export function TrainingPanel({ training, work }: View): JSX.Element {
   const distribute = submit(async (fields, form) => {
     const file = fileIn(form);
     const input = file === undefined ? {} : { ...fields, csv: await base64Of(file) };
-    const { shards, notes } = await call<Distribution>('dataset.distribute', input);
-    note.value = shards
-      .map(
-        ({ peer, samples, delivered }) =>
-          `${shortName(peer)}: ${counted(samples, 'sample')} ${delivered ? 'delivered' : 'not delivered'}.`,
-      )
-      .concat(notes)
-      .join(' ');
+    note.value = distributionText(await call<Distribution>('dataset.distribute', input));
   });
   const startOrStop = submit((fields) => {
     note.value = '';

@@ -46,6 +46,19 @@ function usePage(run: RunOnPage, system: string, parameters: Parameters | undefi
   return answer;
 }
 
+/** How many columns of a graph fit into an element; undefined until it has been laid out. */
+function useColumns(body: { readonly current: HTMLElement | null }): number | undefined {
+  const [columns, setColumns] = useState<number>();
+  useEffect(() => {
+    const sizes = new ResizeObserver(([size]) =>
+      setColumns(Math.min(columnsMax, Math.floor(size!.contentRect.width / columnWidth))),
+    );
+    sizes.observe(body.current!);
+    return () => sizes.disconnect();
+  }, []);
+  return columns;
+}
+
 interface SystemViewProps {
   readonly explorer: Explorer;
   readonly run: RunOnPage;
@@ -58,18 +71,12 @@ export function SystemView({ explorer, run: first, view: { system, title, menu }
   const run = showsSecond ? (second ?? first) : first;
   const page = explorer.tab.value?.page ?? menu[0]!.page;
   const body = useRef<HTMLDivElement>(null);
-  const [columns, setColumns] = useState<number>();
+  const columns = useColumns(body);
   // The filter and the positions belong to one page.
   const [chosen, choose] = useState<Parameters>({ page });
   const parameters = chosen['page'] === page ? chosen : { page };
   const shown = usePage(run, system, columns === undefined ? undefined : { ...parameters, columns });
-  useEffect(() => {
-    const sizes = new ResizeObserver(([size]) =>
-      setColumns(Math.min(columnsMax, Math.floor(size!.contentRect.width / columnWidth))),
-    );
-    sizes.observe(body.current!);
-    return () => sizes.disconnect();
-  }, []);
+
   const shownPage = typeof shown === 'object' ? shown.page : undefined;
   useLayoutEffect(() => void body.current!.scrollTo(0, 0), [shownPage]);
   const links: Links = {
