@@ -11,3 +11,5 @@ const { model, roundCommit } = await builtInModel('round-commit');
 
 export default model;
 export { roundCommit };
+export type RoundCommitValues = Parameters<typeof roundCommit>[0];
+export type Alterations = NonNullable<Parameters<typeof roundCommit>[1]>;

@@ -10,3 +10,7 @@ import { builtInModel } from 'orrery/checker';
 const { model } = await builtInModel('secure-sum');
 
 export default model;
+
+type Next = ReturnType<typeof model.build>['next'];
+export type State = Parameters<Next>[0];
+export type Action = Parameters<Next>[1];
