@@ -31,6 +31,8 @@ export default {
   excludeInternal: true,
   excludeProtected: true,
   hidePageHeader: true,
+  // TypeDoc and GitHub number headings of the same name differently.
+  useHTMLAnchors: true,
   useCodeBlocks: true,
   expandParameters: true,
   expandObjects: true,

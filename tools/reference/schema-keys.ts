@@ -86,6 +86,6 @@ export function keysOf(ast: AST.AST, parent: readonly string[] = []): SchemaKey[
   return childrenOf(ast).flatMap(([name, child]) => {
     const path = [...parent, name];
     const key = keyOf(child, path);
-    return [name === 'ROLE' ? { ...key, description: 'One entry per [role](#roles).' } : key, ...keysOf(child, path)];
+    return [name === 'ROLE' ? { ...key, description: 'One entry per [role](#systems).' } : key, ...keysOf(child, path)];
   });
 }
