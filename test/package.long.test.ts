@@ -23,6 +23,7 @@ import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { pageFiles } from '../src/explorer/page-files.ts';
 import { formerPaths } from '../src/scenario/former-paths.ts';
+import { brokenLinks, readPages } from './docs/pages.ts';
 import { readPromises } from './compatibility/promises.ts';
 import { writeLiveNetwork } from './support/live-network-folder.ts';
 import { writeExamples } from './support/public-names.ts';
@@ -92,7 +93,6 @@ console.log([run.verdict, run.observations.filter(({ kind }) => kind === 'tick')
 const liveProgram = `
 import { NodeClient } from 'orrery/client';
 import { runNode } from 'orrery/live';
-import { brokenLinks, readPages } from './docs/pages.ts';
 
 const stop = new AbortController();
 const address = Promise.withResolvers<string>();
