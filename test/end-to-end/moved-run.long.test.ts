@@ -107,8 +107,8 @@ function inOneProcess(
     }
     let detail = null;
     if (${event !== undefined}) {
-      const { Explorer } = await import('${source('server/explorer/explorer.ts')}');
-      const { Query } = await import('${source('server/explorer/query.ts')}');
+      const { Explorer } = await import('${source('explorer/explorer.ts')}');
+      const { Query } = await import('${source('explorer/query.ts')}');
       const explorer = new Explorer({ root: '.', version: '0', engine: { ...engine, dataFolder: undefined, runLine: () => '' } });
       const { run } = await explorer.open('run');
       detail = await explorer.answer('GET', ['runs', run, 'events', '${event}'], new Query(new URLSearchParams()), undefined);
