@@ -9,11 +9,10 @@ import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import { ActRefused } from '../crypto/acts.ts';
 import { signatureBytes } from '../crypto/identity.ts';
-import { tagBytes } from '../crypto/primitives.ts';
 import { usesVault } from '../crypto/vault.ts';
 import { assert, InvariantViolation, present, unreachable } from '../kernel/assert.ts';
-import { blobBytesIn, forEachBlobRef, namesBlobs } from '../kernel/blobs.ts';
-import { fromHex, toHex } from '../kernel/bytes.ts';
+import { blobBytesIn } from '../kernel/blobs.ts';
+import { toHex } from '../kernel/bytes.ts';
 import { CanonicalWriter } from '../kernel/canonical-writer.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { ComputeCommand, Input, InputEvent, Message, SendCommand, Stamp } from '../kernel/contract.ts';
@@ -29,14 +28,12 @@ import {
   type VaultCommand,
   type VaultEvent,
 } from '../kernel/vault.ts';
-import { bytesToSign, isSignatureText } from '../protocols/signed-frames.ts';
+import { bytesToSign } from '../protocols/signed-frames.ts';
 import { actorOf, chartsOf, isFinished, valuesOf, type Actor, type ActorState, type ActorStep } from './actor.ts';
 import { Destinations, type Destination } from './destinations.ts';
 import {
   assertInline,
   envelopeBytes,
-  isAsSigned,
-  openedEvent,
   signedLate,
   Vocabulary,
   type BlobBounds,
@@ -50,12 +47,15 @@ import { endOperation } from './operations.ts';
 import { mistakeInCommands, ownCommands } from './own-commands.ts';
 import type { HostPorts, SignerPort } from './ports.ts';
 import { stepTwice } from './purity.ts';
-import { forgetReceived, isSealedMessage, openMessage, sealMessage } from './sealing.ts';
+import { blobsIn, openSealed, refusalOfFrame, sealedBlobBounds } from './reception.ts';
+import { forgetReceived, sealMessage } from './sealing.ts';
 import { RoleSteps, stampedEvent, type ChartPosition } from './step.ts';
 import type { Snapshot, StampedEvent, StepCommand } from './stepper/stepper.ts';
 import { TimerTable } from './timers.ts';
 
 export type { NodeSpecification, Opened };
+
+type SavedAnswers = { answers?: VaultEvent[]; inARow?: number; early?: boolean };
 
 const noBlobs = { blobBytes: 0, areThere: true };
 const messageWriter = new CanonicalWriter();
@@ -215,11 +215,9 @@ export class HostedNode implements ChartPosition {
     const { compiled } = steps;
     if (compiled !== undefined && this.configuration === undefined) {
       const snapshot = this.#held as Snapshot;
-      [this.configuration, this.context, this.#held] = [
-        compiled.configurationOf(snapshot),
-        snapshot.context as object,
-        undefined,
-      ];
+      this.configuration = compiled.configurationOf(snapshot);
+      this.context = snapshot.context as object;
+      this.#held = undefined;
     }
     const isCompiled = compiled !== undefined && this.configuration!.isActive;
     if (isCompiled) return this.#carry(steps.advance(this.id, this, event, type), mono, sequence);
@@ -256,31 +254,7 @@ export class HostedNode implements ChartPosition {
    * session.
    */
   open(from: NodeId, sealed: SealedMessage, sent?: Frame['plain']): Opened {
-    try {
-      const plain = openMessage(
-        this.#ports.vault!,
-        from,
-        sealed,
-        (message, blobs) => {
-          const { kind } = message;
-          const refusal =
-            this.vocabulary.refusalOf(kind, message) ?? (this.vocabulary.isSigned(kind) ? 'badSignature' : undefined);
-          if (refusal !== undefined || blobs.length === 0) return refusal;
-          const { blobsMax, bytesMax } = this.blobsOf(kind);
-          if (blobs.length > blobsMax || blobs.some(({ bytes }) => bytes > bytesMax)) return 'tooLarge';
-          return this.#blobsIn(sealed).areThere ? undefined : 'missingBlob';
-        },
-        this.vocabulary,
-        sent,
-      );
-      return { event: openedEvent(from, plain), bytes: plain.bytes };
-    } catch (error) {
-      if (!(error instanceof ActRefused)) throw error;
-      return {
-        event: { type: 'openFailed', peer: from, session: sealed.session, reason: error.message },
-        refusal: error.message,
-      };
-    }
+    return openSealed(this, this.#ports, from, sealed, sent);
   }
 
   #stepTwice(before: ActorState, input: Input): ActorStep {
@@ -297,17 +271,7 @@ export class HostedNode implements ChartPosition {
 
   /** Why a frame from outside is refused; undefined when its message may be given to the actor. */
   refusalOf(frame: ReceivedFrame): string | undefined {
-    const { message } = frame;
-    const hasSignature = 'signature' in frame;
-    // Check the signature first, so that a tampered frame is always rejected for that reason.
-    if (hasSignature && !isAsSigned(frame) && !this.#isSigned(frame, frame.signature!)) return 'badSignature';
-    const isSealed: boolean = this.isSealed(message);
-    if (isSealed && !isSealedMessage(message)) return 'schema';
-    const refusal = isSealed ? undefined : this.vocabulary.refusalOf(message.kind, message);
-    if (refusal !== undefined) return refusal;
-    if (this.vocabulary.isSealed(message.kind)) return 'notSealed';
-    if (this.vocabulary.isSigned(message.kind) !== hasSignature) return 'badSignature';
-    return namesBlobs(message) && !this.#blobsIn(message).areThere ? 'missingBlob' : undefined;
+    return refusalOfFrame(this, this.#ports, frame);
   }
 
   /** Whether a message from outside passes those that wait for their blobs. */
@@ -315,34 +279,10 @@ export class HostedNode implements ChartPosition {
     return this.vocabulary.isUrgent(message);
   }
 
-  /**
-   * The blob limits for an incoming message of this kind. Simulated links carry and charge for the referenced blobs.
-   */
+  /** The blob limits for an incoming message of this kind. Simulated links carry and charge for its blobs. */
   blobsOf(kind: string): BlobBounds {
     if (kind !== sealedKind || this.role.ciphers === undefined) return this.vocabulary.blobsOf(kind, this.config);
-    // The kind inside is not known yet; `open` applies its own limits.
-    const all = this.role.protocols.flatMap(({ messages }) =>
-      messages.map((one) => this.vocabulary.blobsOf(one.kind, this.config)),
-    );
-    return {
-      blobsMax: Math.max(...all.map((one) => one.blobsMax)),
-      bytesMax: Math.max(...all.map((one) => one.bytesMax)) + tagBytes,
-    };
-  }
-
-  #blobsIn(message: Message): typeof noBlobs {
-    const found = { blobBytes: 0, areThere: true };
-    forEachBlobRef(message, (ref) => {
-      found.blobBytes += ref.bytes;
-      found.areThere &&= this.#ports.blobs.has(ref);
-    });
-    return found;
-  }
-
-  /** Whether the frame's bytes, as received, are signed by its claimed sender. */
-  #isSigned(frame: ReceivedFrame, signature: string): boolean {
-    if (!isSignatureText(signature)) return false;
-    return this.#ports.signer.verify(frame.from, bytesToSign(frame, frame.bytes), fromHex(signature));
+    return sealedBlobBounds(this.role, this.config);
   }
 
   #carry(commands: readonly StepCommand[], mono: number, sequence: number): void {
@@ -418,12 +358,9 @@ export class HostedNode implements ChartPosition {
 
   #askVault(command: VaultCommand): void {
     const { vault } = this.#ports;
+    const remedy = 'give the role `acts`, or see its `needsVault`';
     if (vault !== undefined) (this.#answers ??= []).push(vault.run(command));
-    else
-      assert(
-        usesVault(this),
-        `role ${this.role.name} issued a vault command, and has no vault: give the role \`acts\`, or see its \`needsVault\``,
-      );
+    else assert(usesVault(this), `role ${this.role.name} issued a vault command, and has no vault: ${remedy}`);
   }
 
   #contentOf(message: Message): Content {
@@ -431,17 +368,10 @@ export class HostedNode implements ChartPosition {
     const key = word.keyOf(message);
     const bytes = messageWriter.begin().value(message).take();
     if (bytes.length > limits.inlineValueBytesMax) this.#checkMessage(message);
-    const { blobBytes, areThere } = messageWriter.mayNameBlobs ? this.#blobsIn(message) : noBlobs;
+    const { blobBytes, areThere } = messageWriter.mayNameBlobs ? blobsIn(this.#ports, message) : noBlobs;
     const isSound = areThere && this.#ports.transport.peerOf !== undefined && word.definition.accepts(message);
-    return {
-      message,
-      word,
-      key,
-      bytes,
-      blobBytes,
-      urgent: blobBytes === 0 && word.definition.isUrgent(message),
-      isSound,
-    };
+    const urgent = blobBytes === 0 && word.definition.isUrgent(message);
+    return { message, word, key, bytes, blobBytes, urgent, isSound };
   }
 
   #send(command: SendCommand, content: Content, cause: number): void {
@@ -449,12 +379,8 @@ export class HostedNode implements ChartPosition {
     const { kind, signed, sealed } = content.word.definition;
     if (sealed === true && this.honest)
       throw new InvariantViolation(`${this.id} sent a ${kind} in the clear: name a session in \`send\``);
-    const frame = this.#frameOf(
-      command.to,
-      sealed === true ? { ...content, isSound: false } : content,
-      content.word.protocol,
-      cause,
-    );
+    const sent = sealed === true ? { ...content, isSound: false } : content;
+    const frame = this.#frameOf(command.to, sent, content.word.protocol, cause);
     if (signed) signedLate(frame, (this.#sign ??= signingAs(this.id, this.#ports.signer)));
     observer.command(this.id, command, 0, frame);
     if (frame.bytes.length > limits.frameBytesMax) transport.refuse(frame, 'tooLarge');
@@ -474,7 +400,7 @@ export class HostedNode implements ChartPosition {
     );
     const plain = { session, message: content.message, bytes: content.bytes };
     let message: Message = { kind: sealedKind };
-    let refusal = content.blobBytes > 0 && !this.#blobsIn(plain.message).areThere ? 'missingBlob' : undefined;
+    let refusal = content.blobBytes > 0 && !blobsIn(this.#ports, plain.message).areThere ? 'missingBlob' : undefined;
     try {
       if (vault !== undefined && refusal === undefined)
         message = sealMessage(vault, command.to, plain, word.definition.private);
@@ -483,15 +409,8 @@ export class HostedNode implements ChartPosition {
       refusal = error.message;
     }
     const bytes = messageWriter.begin().value(message).take();
-    const sealed = {
-      message,
-      word,
-      key,
-      bytes,
-      blobBytes: blobBytesIn(message['blobs'] ?? null),
-      urgent: false,
-      isSound: false,
-    };
+    const blobBytes = blobBytesIn(message['blobs'] ?? null);
+    const sealed = { message, word, key, bytes, blobBytes, urgent: false, isSound: false };
     const frame = this.#frameOf(command.to, sealed, this.role.protocols[0]!, cause);
     frame.plain = plain;
     observer.command(this.id, command, 0, frame);
@@ -564,11 +483,7 @@ export class HostedNode implements ChartPosition {
 
   load(saved: Value): void {
     const state = saved as unknown as { incarnation: number; actor: Value; timers: Value; occurrences: Value };
-    const {
-      answers,
-      inARow = 0,
-      early = false,
-    } = saved as { answers?: VaultEvent[]; inARow?: number; early?: boolean };
+    const { answers, inARow = 0, early = false } = saved as SavedAnswers;
     this.#answers = answers?.slice();
     this.#answersInARow = inARow;
     this.#awaitsRestored = early;

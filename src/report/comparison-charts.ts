@@ -8,13 +8,27 @@ import type { RunMaterial } from './run-report.ts';
 import { seconds } from './run-tables/reading.ts';
 import { recordsOf } from './table.ts';
 
+type Plan = Omit<PageChart, 'specification' | 'tables'>;
 type Rows = Readonly<Record<string, Cell>>[];
+
+const trafficPlan: Plan = {
+  name: 'compared-traffic',
+  title: 'Traffic by kind',
+  caption: 'Bytes in the whole run.',
+  span: 'half',
+};
+
+const delayPlan: Plan = {
+  name: 'compared-delay',
+  title: 'Delay from sending to handling',
+  span: 'half',
+  caption: 'The dot is the median, the bar covers 80 % of the frames.',
+};
 
 /** Sections with charts; a section without data in both runs is omitted. Throws `ChartRefused`. */
 export async function comparisonCharts(a: RunMaterial, b: RunMaterial): Promise<PageSection[]> {
   const endSeconds = seconds(Math.max(a.tables.endUs, b.tables.endUs));
   const clock = [a, b].every(({ verdict }) => verdict.world === 'sim') ? 'virtual time' : 'time';
-  type Plan = Omit<PageChart, 'specification' | 'tables'>;
   const chart = async (file: string, tables: ChartTables, plan: Plan): Promise<PageChart[]> => {
     const specification = withClock(withTimeAxis(await readChart(file), endSeconds), clock);
     return hasData(specification, tables) ? [{ ...plan, tables, specification }] : [];
@@ -66,22 +80,12 @@ export async function comparisonCharts(a: RunMaterial, b: RunMaterial): Promise<
   const traffic = await chart(
     'compared-traffic',
     { kinds: overlaid(a.tables.trafficByKind, b.tables.trafficByKind) },
-    {
-      name: 'compared-traffic',
-      title: 'Traffic by kind',
-      caption: 'Bytes in the whole run.',
-      span: 'half',
-    },
+    trafficPlan,
   );
   const delivery = await chart(
     'compared-delay',
     { delays: overlaid(a.tables.deliveryDelays, b.tables.deliveryDelays) },
-    {
-      name: 'compared-delay',
-      title: 'Delay from sending to handling',
-      span: 'half',
-      caption: 'The dot is the median, the bar covers 80 % of the frames.',
-    },
+    delayPlan,
   );
   return [
     { title: 'Timelines', charts: strips.flat() },

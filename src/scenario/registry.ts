@@ -164,6 +164,14 @@ function partsOf(role: RoleDefinition): object[] {
   return [...role.tasks, ...(role.adversaries ?? []), ...contributed];
 }
 
+/** The parts of users' roles that no built-in role has too. */
+function partsOfUsers(systems: readonly SystemDefinition[], own: readonly RoleDefinition[]): ReadonlySet<object> {
+  const ownParts = new Set(own.flatMap(partsOf));
+  if (ownParts.size > 0)
+    for (const part of systems.flatMap((system) => system.roles).flatMap(partsOf)) ownParts.delete(part);
+  return ownParts;
+}
+
 function registryOf(
   systems: readonly SystemDefinition[],
   definitions: readonly RoleDefinition[],
@@ -177,9 +185,7 @@ function registryOf(
   const records = new Shelf<string>('observation kind');
   const tasks = new Shelf<TaskDefinition>('task');
   const adversaries = new Shelf<AdversaryDefinition>('adversary');
-  const ownParts = new Set(own.flatMap(partsOf));
-  if (ownParts.size > 0)
-    for (const part of systems.flatMap((system) => system.roles).flatMap(partsOf)) ownParts.delete(part);
+  const ownParts = partsOfUsers(systems, own);
   const guarded = <Part extends object>(part: Part, guard: (part: Part) => Part): Part =>
     ownParts.has(part) ? guard(part) : part;
   const contribute = (from: Contribution, owner: string): void => {

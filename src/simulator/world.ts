@@ -90,16 +90,9 @@ export class SimWorld {
     const [timeline, nodes, byIndex, recorder] = [this.#timeline, this.#nodes, this.#byIndex, this.#recorder];
     const [playback, chance, compute] = [this.#playback, this.#chance, this.#compute];
     const { serviceUs } = options.environment.device;
+    const { wire } = options;
     const onFinished = (node: SimNode): void => this.#lifecycle.leave(node);
-    const intake = (this.#intake = new Intake({
-      timeline,
-      byIndex,
-      recorder,
-      serviceUs,
-      wire: options.wire,
-      onFinished,
-      playback,
-    }));
+    const intake = (this.#intake = new Intake({ timeline, byIndex, recorder, serviceUs, wire, onFinished, playback }));
     const timers = (this.#timers = new SimTimers({ timeline, chance, byIndex, recorder, intake, playback }));
     const powerOff = (node: NodeId): void => void this.#lifecycle.faultPorts().killNode(node, 'powerOff', undefined);
     // The devices of a re-created run were real, and its recording has their readings.
@@ -128,38 +121,15 @@ export class SimWorld {
       seedKey((options.branch ?? options).seed, options.salt),
     );
     this.#proxying = Proxying.of(specifications, { nodes, recorder, faults: this.#faults });
-    const radio = (this.#radio =
-      options.environment.radio &&
-      new Radio(options.environment.radio, {
-        timeline,
-        chance,
-        byIndex,
-        recorder,
-        intake,
-        devices,
-        powerOff,
-        cutBy: (a, b) => this.#faults.cutBy(a, b),
-      }));
-    const floods = (this.#floods = this.#makeFloods());
-    const around = new NetworkWorld({
-      timeline,
-      nodes,
-      recorder,
-      intake,
-      faults: this.#faults,
-      playback,
-      proxying: this.#proxying,
-      radio,
-      devices,
-      floods,
-    });
-    this.#network = new Network(
-      around,
-      options.environment.network,
-      chance,
-      specifications.length,
-      new Taps(specifications, timeline),
-    );
+    const faults = this.#faults;
+    const cutBy: FaultEngine['cutBy'] = (a, b) => faults.cutBy(a, b);
+    const aroundRadio = { timeline, chance, byIndex, recorder, intake, devices, powerOff, cutBy };
+    this.#radio = options.environment.radio && new Radio(options.environment.radio, aroundRadio);
+    this.#floods = this.#makeFloods();
+    const optional = { playback, proxying: this.#proxying, radio: this.#radio, devices, floods: this.#floods };
+    const around = new NetworkWorld({ timeline, nodes, recorder, intake, faults, ...optional });
+    const taps = new Taps(specifications, timeline);
+    this.#network = new Network(around, options.environment.network, chance, specifications.length, taps);
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
     this.#standstill = this.#makeStandstill(specifications);
     const forActs = { primitives: options.primitives ?? standInPrimitives, blobs: blobsForActs(options.blobs) };

@@ -83,23 +83,7 @@ test('budgets grow only while a consent stands, also in a second training, and a
   expect(ada!.spent).toBeGreaterThan(spent!);
   expect(bo).toMatchObject({ spent, charges, consent: 'revoked' });
 
-  const [round] = /\d+/u.exec(await project.output('privacy model clinic.yaml nodes/aggregator-00'))!;
-  const entries = running[nodes.indexOf('aggregator-00')]!.lines.filter(({ message }) => message === 'round-closed');
-  const file = readFileSync(project.path('model.safetensors'));
-  // The node may have stopped between saving a round and reporting it.
-  const closed = entries.map(({ data }) => data!['weights']);
-  expect(closed.lastIndexOf(hash('sha256', file.subarray(8 + file.readUInt32LE(0))))).toBe(
-    Number(round) > closed.length ? -1 : Number(round) - 1,
-  );
-  expect(Number(round) - closed.length).toBeOneOf([0, 1]);
-  await project.output('privacy artifact clinic.yaml --model model.safetensors --out artifact.json');
-  expect(JSON.parse(project.read('artifact.json'))).toMatchObject({ rounds: Number(round), private: true });
-  expect(await project.output('privacy verify artifact.json --model model.safetensors')).toContain(
-    'the model is its own',
-  );
-  expect(await project.refusal(`privacy model clinic.yaml ${worker} --out other.safetensors`)).toContain(
-    'holds no closed round',
-  );
+  await expectModelAndArtifact(project, running[nodes.indexOf('aggregator-00')]!);
 
   const { key, sealed } = secrets[0]!;
   expect(filesWith(project.folder, key)).toEqual(['backups/monday/vault', `${worker}/vault`]);
@@ -130,3 +114,23 @@ test('budgets grow only while a consent stands, also in a second training, and a
   expect(charge.data!['round']).toBe(1);
   expect(charge.data!['epsilon']).toBeGreaterThan(before);
 });
+
+async function expectModelAndArtifact(project: PrivateProject, aggregator: NodeProcess): Promise<void> {
+  const [round] = /\d+/u.exec(await project.output('privacy model clinic.yaml nodes/aggregator-00'))!;
+  const entries = aggregator.lines.filter(({ message }) => message === 'round-closed');
+  const file = readFileSync(project.path('model.safetensors'));
+  // The node may have stopped between saving a round and reporting it.
+  const closed = entries.map(({ data }) => data!['weights']);
+  expect(closed.lastIndexOf(hash('sha256', file.subarray(8 + file.readUInt32LE(0))))).toBe(
+    Number(round) > closed.length ? -1 : Number(round) - 1,
+  );
+  expect(Number(round) - closed.length).toBeOneOf([0, 1]);
+  await project.output('privacy artifact clinic.yaml --model model.safetensors --out artifact.json');
+  expect(JSON.parse(project.read('artifact.json'))).toMatchObject({ rounds: Number(round), private: true });
+  expect(await project.output('privacy verify artifact.json --model model.safetensors')).toContain(
+    'the model is its own',
+  );
+  expect(await project.refusal(`privacy model clinic.yaml ${worker} --out other.safetensors`)).toContain(
+    'holds no closed round',
+  );
+}

@@ -143,6 +143,7 @@ const innocent: readonly (readonly [path: string, text: string])[] = [
     "// Other words, such as whateverness, pass.\nexport const nobody = 'somebody listens there already';",
   ],
   ['test/a.test.ts', `describe('x', () => {${'\n'.repeat(linesPerFunctionMax)}});`],
+  ['test/a.test.ts', `describe.each([1])('x', () => {${'\n'.repeat(linesPerFunctionMax)}});`],
   ['docs/a.md', 'See https://example.org/home/me and src/work/x, or ./tmp/x.'],
   ['src/protocols/a.ts', '// All data as one file.\nconst x = metadata as Tags;'],
   ['src/run/commonality.ts', ''],

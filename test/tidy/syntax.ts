@@ -235,7 +235,7 @@ const functionTypes = new Set(['FunctionDeclaration', 'FunctionExpression', 'Arr
 function collectFunction(node: SyntaxNode, parent: SyntaxNode | undefined, facts: Facts, lineOf: LineOf): void {
   if (!functionTypes.has(node.type) || parent === undefined) return;
   // The body of a `describe` is a list of tests, not one function to be read at once.
-  if (parent.type === 'CallExpression' && calleeName(parent).startsWith('describe')) return;
+  if (parent.type === 'CallExpression' && isDescribe(parent)) return;
   const name = nameOf(node['id'] ?? parent['id'] ?? parent['key']) ?? 'a function without a name';
   const line = lineOf(node.start);
   facts.functions.push({ name, line, lineCount: lineOf(node.end) - line + 1 });
@@ -245,4 +245,10 @@ function calleeName(call: SyntaxNode): string {
   const callee = call['callee'];
   if (!isNode(callee)) return '';
   return nameOf(callee) ?? nameOf(callee['object']) ?? '';
+}
+
+/** Whether an expression begins with `describe`, as `describe.each(rows)(…)` does. */
+function isDescribe(node: SyntaxNode): boolean {
+  const inner = (node['callee'] ?? node['object']) as SyntaxNode | undefined;
+  return inner === undefined ? nameOf(node)?.startsWith('describe') === true : isDescribe(inner);
 }

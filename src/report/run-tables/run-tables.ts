@@ -82,28 +82,16 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const traffic = new Traffic(endUs);
   const faultTimes = new FaultTimes(scenario, endUs, byzantine);
   const { systems } = registry;
-  const lives = new NodeLives({
-    nodes,
-    byzantine,
-    endUs,
-    leaderships: systems.flatMap(({ leadership }) => leadership ?? []),
-  });
+  const leaderships = systems.flatMap(({ leadership }) => leadership ?? []);
+  const lives = new NodeLives({ nodes, byzantine, endUs, leaderships });
   const reports = systems.flatMap(({ report }) => (report === undefined ? [] : [{ ...report, reader: report.read() }]));
   const measures = new Measures(vocabulary.measures.values(), byzantine);
   const counts = new ObservationCounts(vocabulary.records, endUs);
   const ledger = new FrameLedger(messagesByKind(vocabulary), traffic);
   const nodeMetrics = nodeMetricsReaders(systems, byzantine);
   const devices = new DeviceReadings();
-  const readers = [
-    ledger,
-    faultTimes,
-    lives,
-    devices,
-    ...reports.map(({ reader }) => reader),
-    measures,
-    counts,
-    ...nodeMetrics,
-  ];
+  const systemReaders = reports.map(({ reader }) => reader);
+  const readers = [ledger, faultTimes, lives, devices, ...systemReaders, measures, counts, ...nodeMetrics];
   const { traceReadUntilUs } = readRun({ trace, observations }, readers);
   const faults = faultTimes.inOrder((adversary) => registry.adversaries.get(adversary)?.isCurious === true);
   const spans = lives.spans(faults, faultTimes.lastingHits);

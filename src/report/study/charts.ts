@@ -26,11 +26,7 @@ export async function studyCharts(summary: StudySummary): Promise<PageChart[]> {
 async function studyChart(summary: StudySummary, words: ChartWords, index: number): Promise<PageChart> {
   const specification = await readChart(words.chart);
   const { plan } = summary;
-  const axis = (name: string): Axis =>
-    present(
-      plan.axes.find((one) => one.name === name),
-      `the axis "${name}"`,
-    );
+  const axis = (name: string): Axis => axisNamed(summary, name);
   const seeds = plan.seeds.length === 1 ? 'one seed' : `${plan.seeds.length} seeds`;
   const colour = words.colour === undefined || words.chart === 'study-heat' ? undefined : axis(words.colour);
   if (words.chart === 'study-trade-off') {
@@ -130,4 +126,9 @@ function withWords(specification: ChartSpecification, words: Words): ChartSpecif
     return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, replaced(part)]));
   };
   return replaced(specification) as ChartSpecification;
+}
+
+function axisNamed({ plan }: StudySummary, name: string): Axis {
+  const found = plan.axes.find((axis) => axis.name === name);
+  return present(found, `the axis "${name}"`);
 }

@@ -163,6 +163,8 @@ export class InferenceHistory {
     const { at, sequence, kind, data } = seen;
     const [server, span, reason] = [textIn(data, 'server'), spanIn(data), textIn(data, 'reason')];
     const overlaps = ({ from, to }: Span): boolean => from < span.to && span.from < to;
+    const alert = (what: string, words: string): void =>
+      this.#note(seen, what, 'alert', '', `${request.name}: ${words}`);
     const interrupt = (what: string, tone: ViewTone, who: string, words: string): void => {
       this.#note(seen, what, tone, who, `${request.name}: ${words}`);
       if (request.notes.length < notesMax) request.notes.push(`${who} ${what}`.trim());
@@ -204,35 +206,17 @@ export class InferenceHistory {
       this.#relieve(request, at, ({ stint }) => overlaps(stint));
     } else if (kind === 'inference-deferred') {
       this.#relieve(request, at, () => true);
-      this.#note(
-        seen,
-        'deferred',
-        'alert',
-        '',
-        `${request.name}: it went back into the queue, because the servers lack room`,
-      );
+      alert('deferred', `it went back into the queue, because the servers lack room`);
       setState(request.states, { at, text: 'waiting', tone: 'quiet' });
     } else if (kind === 'inference-disputed') {
       const position = numberIn(data, 'position');
-      this.#note(
-        seen,
-        'disputed',
-        'alert',
-        '',
-        `${request.name}: results of ${spanWords(span)} differ at position ${position}`,
-      );
+      alert('disputed', `results of ${spanWords(span)} differ at position ${position}`);
     } else if (kind === 'inference-convicted') {
       this.#server(server).isConvicted = true;
       setState(this.#server(server).states, { at, text: 'convicted', tone: 'bad' });
       interrupt('convicted', 'bad', server, `its result for ${spanWords(span)} was ${reason}`);
     } else if (kind === 'inference-rolled-back') {
-      this.#note(
-        seen,
-        'rolled back',
-        'alert',
-        '',
-        `${request.name}: tokens dropped before their release: ${numberIn(data, 'tokens')}`,
-      );
+      alert('rolled back', `tokens dropped before their release: ${numberIn(data, 'tokens')}`);
     } else if (kind === 'inference-ended') {
       const end = endings.get(textIn(data, 'end')) ?? 'failed';
       if (end === 'failed') {

@@ -108,20 +108,7 @@ function testFailures(carrier: CarrierName, start: Serve, { looksLike }: Partial
     const served = await start();
     const honest = await served.pair();
     if (carrier === 'dns' || carrier === 'h3') {
-      const socket = createSocket('udp4');
-      for (let bytes = 1; bytes < 1_400; bytes += 37) {
-        await new Promise((sent) => {
-          socket.send(randomBytes(bytes), served.port, '127.0.0.1', sent);
-        });
-      }
-      // The long header of each type of QUIC packet, with two empty connection ids.
-      for (const first of [0xc0, 0xd0, 0xe0, 0xf0]) {
-        const packet = Buffer.concat([Buffer.of(first, 0, 0, 0, 1, 0, 0), Buffer.alloc(1_200)]);
-        await new Promise((sent) => {
-          socket.send(packet, served.port, '127.0.0.1', sent);
-        });
-      }
-      socket.close();
+      await sendJunkDatagrams(served.port);
     } else {
       connect(served.port, '127.0.0.1')
         .on('error', () => undefined)
@@ -186,4 +173,21 @@ export function testSlowContract(carrier: CarrierName, dialing: Partial<DialOpti
     await served.close();
     expect(await closed(client)).toMatchObject({ reason: 'lost' });
   });
+}
+
+async function sendJunkDatagrams(port: number): Promise<void> {
+  const socket = createSocket('udp4');
+  for (let bytes = 1; bytes < 1_400; bytes += 37) {
+    await new Promise((sent) => {
+      socket.send(randomBytes(bytes), port, '127.0.0.1', sent);
+    });
+  }
+  // The long header of each type of QUIC packet, with two empty connection ids.
+  for (const first of [0xc0, 0xd0, 0xe0, 0xf0]) {
+    const packet = Buffer.concat([Buffer.of(first, 0, 0, 0, 1, 0, 0), Buffer.alloc(1_200)]);
+    await new Promise((sent) => {
+      socket.send(packet, port, '127.0.0.1', sent);
+    });
+  }
+  socket.close();
 }
