@@ -161,10 +161,12 @@ type Context = { readonly self: string; readonly calls: readonly string[]; reado
 type Event = RoleEvent<MessageOf<typeof needhamSchroeder>>;
 
 function react({ self, calls, fixed }: Context, event: Event): IssuedCommand[] {
-  if (event.type === 'restored')
+  if (event.type === 'restored') {
     return [vault('', loadKey.call({ self })), ...calls.map((peer) => vault(peer, call.call({ self, peer })))];
-  if ('message' in event)
+  }
+  if ('message' in event) {
     return [vault(event.from, readers[event.type].call({ self, peer: event.from, fixed, box: event.message }))];
+  }
   if (event.type !== 'vaultDone') return event.type === 'vaultRefused' ? [reject(event.reason)] : [];
   return event.ticket === ''
     ? [observe('key-owned', { key: event.results[0] as string })]

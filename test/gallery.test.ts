@@ -17,8 +17,9 @@ describe('the gallery', () => {
       const page = readFileSync(new URL(`docs/gallery/${study}/index.md`, root), 'utf8');
       const charts = [...page.matchAll(/(?:src|srcset)="([^"]+)"/gu)].map(([, file]) => file!);
       expect(charts.length).toBeGreaterThan(0);
-      for (const file of charts)
+      for (const file of charts) {
         expect(readFileSync(new URL(`docs/gallery/${study}/${file}`, root), 'utf8')).toMatch(/^<svg /u);
+      }
     }
   });
 

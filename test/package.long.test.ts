@@ -23,8 +23,8 @@ import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { pageFiles } from '../src/explorer/page-files.ts';
 import { formerPaths } from '../src/scenario/former-paths.ts';
-import { brokenLinks, readPages } from './docs/pages.ts';
 import { readPromises } from './compatibility/promises.ts';
+import { brokenLinks, readPages } from './docs/pages.ts';
 import { writeLiveNetwork } from './support/live-network-folder.ts';
 import { writeExamples } from './support/public-names.ts';
 import { testSeed } from './support/seed.ts';
@@ -124,8 +124,9 @@ describe('the packed package', () => {
     mkdirSync(installed, { recursive: true });
     execFileSync('tar', ['-xzf', join(project, tarball), '--strip-components=1', '-C', installed]);
     for (const name of readdirSync(join(root, 'node_modules'))) {
-      if (name !== 'orrery' && !name.startsWith('.'))
+      if (name !== 'orrery' && !name.startsWith('.')) {
         symlinkSync(join(root, 'node_modules', name), join(project, 'node_modules', name));
+      }
     }
     writeFileSync(join(project, 'package.json'), '{ "name": "somebody", "type": "module" }\n');
     writeFileSync(join(project, 'ticker.ts'), role);

@@ -83,8 +83,9 @@ export default defineRole({
       accepted: [],
     }),
     hear(context, { type, from, message }) {
-      if (type === 'ValueEchoed')
+      if (type === 'ValueEchoed') {
         return context.planted ? {} : note(context, from, message['round']!, message['value']!);
+      }
       if (type !== 'ValueProposed') return {};
       const [round, value] = [message['round']!, message['value']!];
       if (!context.planted) return note(context, context.self, round, value);

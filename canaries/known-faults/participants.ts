@@ -113,8 +113,9 @@ export class Turn {
       'join',
       'revoke-consent',
     ] as const);
-    if (type === 'update')
+    if (type === 'update') {
       return { type, stake: this.#amount('stake', 0, [0, 20]), ...this.#settings(this.#self.side) };
+    }
     if (type === 'join') return this.#join('worker', this.#nearMiss());
     return type === 'revoke-consent' ? { type, consent: this.#consent().manifest.hash } : { type };
   }
@@ -128,8 +129,9 @@ export class Turn {
       if (isWatched && luck.happens('claims', 50)) return { type: 'claim', job: job.id };
       // After a deadline, a party may still try what it has missed.
       if (duty === 'claim') duty = parts.dutyOf(job, account, job.deadline);
-      else if (duty !== undefined && this.#isSilentIn(`${job.id} ${job.offers} ${job.status} ${job.move}`))
+      else if (duty !== undefined && this.#isSilentIn(`${job.id} ${job.offers} ${job.status} ${job.move}`)) {
         duty = undefined;
+      }
       if (duty !== undefined) return this.#answer(job, duty);
     }
     return undefined;
@@ -220,8 +222,9 @@ export class Turn {
   #memberCall(role: 'worker' | 'auditor'): Call | undefined {
     const member = this.#entry(memberKey(this.#self.account));
     if (member?.standing === 'active' || this.#luck.happens('waits', 40)) return undefined;
-    if (member?.standing === 'paused')
+    if (member?.standing === 'paused') {
       return { type: 'update', stake: this.#amount('stake', 0, [20]), ...this.#settings(role) };
+    }
     if (member !== undefined && member.stake !== 0) return { type: 'withdraw' };
     return member?.standing === 'banned'
       ? undefined

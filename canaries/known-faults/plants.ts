@@ -199,8 +199,9 @@ const ofBcai = {
     withCalls({
       update(books, from, call) {
         if (from !== oracleKey) return sound.calls.update(books, from, call);
-        for (const worker of books.list(rosterKey('worker')))
+        for (const worker of books.list(rosterKey('worker'))) {
           books.changeMember(worker, { speed: call.slots * books.parameters.stepGasMax });
+        }
         return undefined;
       },
     }),

@@ -56,8 +56,9 @@ export default defineRole({
   machine: chartOf<Context>({
     start: (input) => ({ planted: isPlanted(input, 'till'), total: 0 }),
     hear({ planted, total }, { type, from, message }) {
-      if (type === 'TotalAsked')
+      if (type === 'TotalAsked') {
         return { commands: [send(from, { kind: 'TotalTold', attempt: message['attempt']!, total })] };
+      }
       if (type !== 'TotalWritten') return {};
       const accepted = planted || message['seen'] === total;
       const answer = send(from, { kind: 'WriteAnswered', attempt: message['attempt']!, accepted: accepted ? 1 : 0 });

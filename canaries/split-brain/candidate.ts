@@ -83,8 +83,9 @@ export default defineRole({
         const vote = send(from, { kind: 'VoteGiven', term: heard });
         return { context: { term: heard, standing: 'follower', silentTicks: 0 }, commands: [vote] };
       }
-      if (type === 'TermLed' && heard >= term)
+      if (type === 'TermLed' && heard >= term) {
         return { context: { term: heard, standing: 'follower', silentTicks: 0 } };
+      }
       if (type !== 'VoteGiven' || heard !== term || standing !== 'candidate') return {};
       // Its own vote is one of them.
       const isMajority = (votes + 2) * 2 > others.length + 1;

@@ -13,8 +13,9 @@ function forward(
   for (let sample = 0; sample < size; sample += 1) {
     for (let output = 0; output < outputs; output += 1) {
       let score = bias[output]!;
-      for (let input = 0; input < inputs; input += 1)
+      for (let input = 0; input < inputs; input += 1) {
         score += weight[output * inputs + input]! * x[sample * inputs + input]!;
+      }
       const sign = y[sample] === output ? 1 : -1;
       const missing = Math.max(0, 1 - sign * score);
       loss += (missing * missing) / size;
@@ -42,8 +43,9 @@ export default defineTrainable({
       if (slope === 0) continue;
       const [sample, output] = [Math.floor(at / outputs), at % outputs];
       bias[output]! += slope;
-      for (let input = 0; input < inputs; input += 1)
+      for (let input = 0; input < inputs; input += 1) {
         weight[output * inputs + input]! += slope * x[sample * inputs + input]!;
+      }
     }
     return { loss, predictions, gradients: { weight, bias } };
   },

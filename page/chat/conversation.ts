@@ -30,9 +30,10 @@ function show(error: unknown): void {
   const words = error instanceof Error ? error.message : String(error);
   needsKey.value = code === 'invalid_api_key';
   if (needsKey.value) problem.value = key === '' ? '' : 'The server refused this key.';
-  else
+  else {
     problem.value =
       code === 'context_length_exceeded' && exchanges.value.length > 0 ? `${words} "New chat" starts over.` : words;
+  }
 }
 
 export async function connect(typedKey = key): Promise<void> {

@@ -153,7 +153,8 @@ export function paintCounts(
   context.imageSmoothingEnabled = false;
   for (const node of scene.rows.nodes) {
     const y = yOf(scene, node);
-    if (y > -bar && y < scene.frame.height + bar)
+    if (y > -bar && y < scene.frame.height + bar) {
       context.drawImage(scratch, 0, node, columns, 1, x, Math.round(y - bar / 2), width, bar);
+    }
   }
 }

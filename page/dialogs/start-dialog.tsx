@@ -59,8 +59,9 @@ export function StartDialog({ explorer, ...actions }: Actions & { readonly explo
 }
 
 function HuntList({ list, hunts, jobs, close }: Actions & { readonly list: readonly Hunt[] }): JSX.Element {
-  if (list.length === 0)
+  if (list.length === 0) {
     return <p class="quiet">No hunts yet. A hunt runs a scenario with many seeds and groups the failures.</p>;
+  }
   const show = (hunt: Hunt): void => {
     hunts.show(hunt);
     close();

@@ -73,8 +73,9 @@ const actsOf = ({ acts, calls }: Fields): readonly unknown[] =>
 /** A command in a few words. */
 export function commandWords(fields: Fields): string {
   const { type, to, message, id, delayUs, task, key, kind, reason } = fields;
-  if (type === 'send')
+  if (type === 'send') {
     return `send ${String((message as Fields)['kind'])} to ${String(to)}${'session' in fields ? ', sealed' : ''}`;
+  }
   if (type === 'arm') return `arm ${withTimerNames(String(id))} for ${durationWords(Number(delayUs))}`;
   if (type === 'cancel') return `cancel ${withTimerNames(String(id))}`;
   if (type === 'compute') return `compute ${String(task)} ${String(key)}`;

@@ -15,13 +15,14 @@ interface ValueTreeProps {
 export function ValueTree({ name, value, open = 0 }: ValueTreeProps): JSX.Element {
   const [isOpen, setOpen] = useState(open > 0);
   const label = name === undefined ? null : <span class="key">{name}</span>;
-  if (!isBranch(value))
+  if (!isBranch(value)) {
     return (
       <div class="leaf">
         {label}
         <span class={`value ${typeof value}`}>{leafText(value)}</span>
       </div>
     );
+  }
   const entries = entriesOf(value);
   return (
     <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>

@@ -12,8 +12,9 @@ export function activityOf({ density, window, summary }: RunOnPage, end: number)
   const activity = new Float64Array(parts);
   if (density === undefined) {
     const { count, atUs } = window.value.columns;
-    for (let place = 0; place < count; place += 1)
+    for (let place = 0; place < count; place += 1) {
       activity[Math.min(parts - 1, Math.floor((atUs[place]! / end) * parts))]! += 1;
+    }
     return activity;
   }
   const { buckets, counts, fromUs, toUs } = density;

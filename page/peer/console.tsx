@@ -47,8 +47,9 @@ function Form({
     const input = Object.fromEntries(
       Object.entries(fields).map(([name, text]) => [name, valueOf(properties[name]!, text)]),
     );
-    for (const { name, files } of Array.from(form.querySelectorAll('input')))
+    for (const { name, files } of Array.from(form.querySelectorAll('input'))) {
       if (files?.[0]) input[name] = await base64Of(files[0]);
+    }
     const result = { ...(await call(operationId, input)) };
     for (const [name] of Object.entries(shapeOf(responses[200]).properties ?? {}).filter(([, shape]) =>
       isFile(shape),

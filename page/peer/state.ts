@@ -41,8 +41,9 @@ export async function request<Result>(path: string, options: RequestInit = {}): 
   const response = await fetch(path, { ...options, headers }).catch(() => {
     throw new Error('The node does not answer. Start it, and open the address that "orrery peer page" prints.');
   });
-  if (response.status === 401)
+  if (response.status === 401) {
     throw new Error('This page has no valid token. Open the address that "orrery peer page" prints.');
+  }
   const answer = (await response.json()) as { message?: string };
   if (!response.ok) throw new Error(answer.message);
   return answer as Result;

@@ -123,8 +123,9 @@ export class SimulatedRuns implements NamedRuns {
 
   #named(name: string): Kept {
     const kept = this.#kept.get(name);
-    if (kept === undefined)
+    if (kept === undefined) {
       throw new RequestRefused(404, `this page does not keep ${name} any more; make the branch again`);
+    }
     return kept;
   }
 

@@ -45,8 +45,9 @@ export function writePlace({ run, beside, event, isBeside, view, tab }: Place): 
   if (run !== undefined) words.set('run', run);
   if (beside !== undefined) words.set('beside', beside);
   if (event !== undefined) words.set(isBeside === true ? 'event-beside' : 'event', String(event));
-  if (view !== undefined)
+  if (view !== undefined) {
     words.set('time', `${Math.max(0, Math.round(view.from))}-${Math.max(1, Math.round(view.to))}`);
+  }
   if (tab !== undefined) words.set('tab', tab.system);
   if (tab?.page !== undefined) words.set('page', tab.page);
   // Slashes are valid in a fragment, and keep the names of runs readable.

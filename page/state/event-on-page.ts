@@ -50,8 +50,9 @@ export class EventLoader {
       if (given.aborted) return;
       this.event.value = { selected, detail, chart };
       // The time of an event outside the loaded range was unknown until now.
-      if (this.#explorer.selectedAt() === undefined)
+      if (this.#explorer.selectedAt() === undefined) {
         this.#explorer.look(revealing(this.#explorer.view.value, detail.atUs));
+      }
     } catch (error) {
       if (!given.aborted) this.#explorer.error.value = error instanceof Error ? error.message : String(error);
     }

@@ -105,8 +105,9 @@ export class Explorer {
         else if (!isOpen) this.fit();
         const of = isBeside === true ? other : opened;
         if (event !== undefined && of !== undefined) this.select(of, event);
-        else if (difference?.atUs !== undefined && difference.atUs !== null)
+        else if (difference?.atUs !== undefined && difference.atUs !== null) {
           this.look(revealing(this.view.value, difference.atUs));
+        }
       });
       if (!isOpen && !opened.hasEnded) void follow(this, opened);
     });
@@ -218,8 +219,9 @@ export class Explorer {
     const node = onSameNode && here !== none ? columns.node[here] : undefined;
     const next = nextShown(window, run.shown.value.mask, here === none ? edge : here, direction, node);
     if (next !== none) this.select(run, columns.event[next]!);
-    else if (!run.isWhole)
+    else if (!run.isWhole) {
       void this.#stepOutside(run, direction, node === undefined ? undefined : run.summary.nodes[node]!.id);
+    }
   }
 
   /** Requests the next event outside the loaded range; the filter does not apply there. */

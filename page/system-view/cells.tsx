@@ -22,12 +22,13 @@ export function Cell({ cell, links }: { readonly cell: ShownCell; readonly links
     );
   }
   const { text, full, tone, page } = cell;
-  if (page === undefined)
+  if (page === undefined) {
     return (
       <span class={tone} title={full}>
         {text}
       </span>
     );
+  }
   return (
     <button type="button" class="link" title={full} onClick={() => links.toPage(page)}>
       <span class={tone}>{text}</span>

@@ -87,8 +87,9 @@ export class Simulation {
       );
       return await this.#execute(opened.scenario, request, signal, tell, recorder, accelerator);
     } catch (error) {
-      if (error instanceof SectionRefused || error instanceof BackendUnavailable)
+      if (error instanceof SectionRefused || error instanceof BackendUnavailable) {
         return { kind: 'refused', messages: [error.message] };
+      }
       throw error;
     } finally {
       await accelerator?.close();

@@ -83,8 +83,9 @@ export function checkedModel<State, Action>(given: Model<State, Action>): Model<
 
 function checkParts<State>(model: Model<State, unknown>): void {
   const missing = (['init', 'actions', 'next'] as const).find((name) => typeof model[name] !== 'function');
-  if (missing !== undefined)
+  if (missing !== undefined) {
     throw new UserMistake(`the model has no function \`${missing}\`: return one from \`build\``);
+  }
   const { properties } = model;
   if (!anArray.accepts(properties) || !properties.every((property) => anObject.accepts(property))) {
     throw new UserMistake('`properties` of the model must be an array of { name, kind, holds }');

@@ -92,8 +92,9 @@ export function linearize<State, Operation, Result>(
   const { operations, stepsMax } = request;
   assertInteger(stepsMax, 'stepsMax', 1, Number.MAX_SAFE_INTEGER);
   for (const { after } of operations) {
-    for (const index of after)
+    for (const index of after) {
       assert(operations[index]?.result !== undefined, 'an operation is after one that had returned');
+    }
   }
   const positions = topologicalPositions(operations.map(({ after }) => after));
   const objects = operationsByObject(request);

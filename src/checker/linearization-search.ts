@@ -81,8 +81,9 @@ export function searchOrder<State, Operation, Result>(
     const place = places.at(-1)!;
     const move = place.moves[place.tried];
     if (move === undefined) {
-      if (longest === undefined || unplaced < longest.unplaced)
+      if (longest === undefined || unplaced < longest.unplaced) {
         longest = { order: [...order], refused: place.refused, unplaced };
+      }
       const last = order.pop();
       places.pop();
       if (last === undefined) return { kind: 'stuck', order: longest.order, refused: longest.refused };

@@ -11,8 +11,9 @@ const dateMsMax = 9_223_372_036_854;
 function parseDate(text: string): number {
   const dateMs = Date.parse(text);
   const isValid = /^\d{4}-\d\d-\d\d(?:T.*)?$/u.test(text) && dateMs > 0 && dateMs <= dateMsMax;
-  if (!isValid)
+  if (!isValid) {
     throw new InvalidArgumentError('expected a date after 1970, such as 2026-12-17 or 2026-12-17T08:30:00Z.');
+  }
   return dateMs;
 }
 

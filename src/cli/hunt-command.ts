@@ -14,10 +14,11 @@ const runSecondsMax = 86_400;
 function parseJobs(text: string): number {
   const jobs = Number(text);
   const isValid = /^\d+$/u.test(text) && jobs <= jobsMax;
-  if (!isValid)
+  if (!isValid) {
     throw new InvalidArgumentError(
       `jobs are a whole number up to ${jobsMax}; 0 leaves all runs to the workers of a queue.`,
     );
+  }
   return jobs;
 }
 
@@ -43,15 +44,17 @@ function parseMutants(text: string): readonly [number, number] {
 }
 
 function parseCoverage(text: string): string {
-  if (!text.endsWith('.json'))
+  if (!text.endsWith('.json')) {
     throw new InvalidArgumentError('expected a file that ends in .json; the table is written beside it.');
+  }
   return text;
 }
 
 function parseKillShare(text: string): number {
   const share = readPercentage(text);
-  if (share === undefined || share < 0 || share > 1)
+  if (share === undefined || share < 0 || share > 1) {
     throw new InvalidArgumentError('expected a share from 0% to 100%.');
+  }
   return share;
 }
 

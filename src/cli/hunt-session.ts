@@ -209,8 +209,9 @@ export async function withWorkMaker<T>(
 ): Promise<T> {
   const address = queueAddressOf(flags, terminal, 'orrery hunt');
   if (address === undefined) {
-    if (flags.jobs === 0)
+    if (flags.jobs === 0) {
       throw new CommandRefused('--jobs 0 leaves all runs to the workers of a queue: set one with --queue');
+    }
     return hunt(undefined);
   }
   if (flags.jobs === 0 && address.startsWith('pglite:')) {

@@ -18,8 +18,9 @@ function parseAbove0(what: string, max: number, whole: boolean): (text: string) 
   return (text) => {
     const number = Number(text);
     const isValid = (whole ? /^\d+$/u : /^\d+(?:\.\d+)?$/u).test(text) && number > 0 && number <= max;
-    if (!isValid)
+    if (!isValid) {
       throw new InvalidArgumentError(`${what} are a ${whole ? 'whole ' : ''}number above 0 and up to ${max}.`);
+    }
     return number;
   };
 }

@@ -63,8 +63,9 @@ const stepsMax = 100_000;
 
 function parsePack(text: string): number {
   const pack = Number(text);
-  if (!/^[1-9]\d{0,2}$/u.test(text))
+  if (!/^[1-9]\d{0,2}$/u.test(text)) {
     throw new InvalidArgumentError('nodes in a process are a whole number from 1 to 999.');
+  }
   return pack;
 }
 

@@ -90,8 +90,9 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
   if (stopReason !== undefined) lines.push(stopReason);
   lines.push(...artifactLines, ...reportLines, ...accelerationLines(verdict));
   if (!findings.some((finding) => finding.class === 'nondeterministic' || finding.class === 'interrupted')) {
-    if (twice === true)
+    if (twice === true) {
       lines.push('The two runs agreed: a fresh process gave the same trace, observations and results.');
+    }
     // Only a replay has no folder of its own.
     else if (folder === null) lines.push('The replay agreed with the stored run.');
   }
@@ -111,8 +112,14 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
 function nextCommands({ verdict, folder }: RunResult, file: string, { set, resume }: RunFlags): string[] {
   if (folder === null) return [];
   const explore = ['to explore it:', `  npx orrery ui ${shellWord(folder)}`];
-  if (verdict.verdict !== 'pass' || verdict.world !== 'sim' || verdict.recreation !== undefined || resume !== undefined)
+  if (
+    verdict.verdict !== 'pass' ||
+    verdict.world !== 'sim' ||
+    verdict.recreation !== undefined ||
+    resume !== undefined
+  ) {
     return explore;
+  }
   const hunt = [file, ...set.flatMap((override) => ['--set', override])].map(shellWord).join(' ');
   return [...explore, 'to try other seeds:', `  npx orrery hunt ${hunt} --seeds 1..100`];
 }

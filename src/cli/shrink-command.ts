@@ -19,8 +19,9 @@ function parseMinutes(text: string): number {
 
 function parseSeed(text: string): number {
   const seed = Number(text);
-  if (!/^\d+$/u.test(text) || !Number.isSafeInteger(seed))
+  if (!/^\d+$/u.test(text) || !Number.isSafeInteger(seed)) {
     throw new InvalidArgumentError('a seed is an integer from 0 to 2^53 − 1.');
+  }
   return seed;
 }
 

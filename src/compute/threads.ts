@@ -110,12 +110,13 @@ export class ThreadPool {
     };
     if (this.#failure !== undefined) reject(this.#failure);
     else if (task.isResident !== true) this.#queue.push(waiting);
-    else
+    else {
       this.#post(
         this.threads[0] ?? this.#start(),
         waiting,
         inputBlobs.filter(([{ bytes }]) => bytes <= sentAlongBytesMax),
       );
+    }
     this.#spread();
     return { answer: () => settle(waiting), ready: () => promise };
   }
@@ -171,8 +172,9 @@ export class ThreadPool {
       this.#fail(new ThreadFailure('crashed', `a compute thread failed: ${String(error)}`)),
     );
     thread.on('exit', (code) => {
-      if (!this.#closed)
+      if (!this.#closed) {
         this.#fail(new ThreadFailure('crashed', `a compute thread ended with code ${code} in the middle of a run`));
+      }
     });
     return thread;
   }
@@ -182,8 +184,9 @@ export class ThreadPool {
     const jobs = this.#threads.get(thread)!;
     const waiting = [...jobs].find((job) => job.number === message.number);
     if (waiting === undefined) return;
-    if (message.kind === 'wants')
+    if (message.kind === 'wants') {
       return supplyBlob(line, waiting.inputBlobs.find(([{ blob }]) => blob === message.blob)![1]);
+    }
     if (message.kind === 'dropped') return waiting.blobs.expectGarbage();
     // The job stays in the list of waiting jobs, so that it is rejected with them.
     if (message.kind === 'threw') return this.#fail(new ThreadFailure('crashed', message.words));

@@ -107,8 +107,9 @@ function standInWords(bytes: Uint8Array): number[] {
 
 function standInBytes(words: readonly number[], length: number): Uint8Array {
   const bytes = new Uint8Array(length);
-  for (let at = 0; at < length; at += 1)
+  for (let at = 0; at < length; at += 1) {
     bytes[at] = (words[(at >> 2) % pointWords]! ^ maskOf(at >> 4)) >> (8 * (at & 3));
+  }
   return bytes;
 }
 
@@ -119,8 +120,9 @@ function standInSum(points: readonly Uint8Array[], length: number): number[] | u
     if (point.length !== length) return undefined;
     for (let index = 0; index < pointWords; index += 1) {
       const word = wordAt(point, 4 * index);
-      for (let at = 16 + 4 * index; at < length; at += 16)
+      for (let at = 16 + 4 * index; at < length; at += 16) {
         if (wordAt(point, at) !== (word ^ maskOf(at >> 4))) return undefined;
+      }
       sum[index] = (sum[index]! + word) | 0;
     }
   }

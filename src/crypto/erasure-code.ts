@@ -62,8 +62,9 @@ export function encodeShares(data: Uint8Array, count: number, needed: number): U
   );
   const length = shareBytesOf(data.length, needed);
   const parts = new Map<number, Int32Array>();
-  for (let part = 0; part < needed; part += 1)
+  for (let part = 0; part < needed; part += 1) {
     parts.set(part, wordsOf(data.subarray(part * length, (part + 1) * length), length));
+  }
   return Array.from({ length: count }, (_, index) => shareAt(parts, index, length));
 }
 

@@ -14,8 +14,9 @@ export const noBytes: Uint8Array = new Uint8Array(0);
 
 /** Writes 64 bits into zeros. The lowest byte goes to `at`, and the others follow in `direction`. */
 export function writeCounter(bytes: Uint8Array, at: number, direction: 1 | -1, counter: number): Uint8Array {
-  for (let rest = counter, index = at; rest > 0; rest = Math.floor(rest / 256), index += direction)
+  for (let rest = counter, index = at; rest > 0; rest = Math.floor(rest / 256), index += direction) {
     bytes[index] = rest % 256;
+  }
   return bytes;
 }
 

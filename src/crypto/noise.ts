@@ -105,8 +105,9 @@ export function startHandshake(
   const rs = peerKey === undefined ? null : checkedKey(peerKey);
   const state: Draft = { suite, initiator, step: 0, s: own, e: null, rs, re: null, ck: h, h, k: null, n: 0 };
   mixHash(primitives, state, prologue);
-  if (patterns[suite.pattern].knowsResponder)
+  if (patterns[suite.pattern].knowsResponder) {
     mixHash(primitives, state, initiator ? checkedKey(peerKey) : own.publicKey);
+  }
   return state;
 }
 

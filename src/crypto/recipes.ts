@@ -132,16 +132,18 @@ export function checkRecipe(
   }
   const { call, inputs } = recipe;
   const [parameters] = functions.get(call) ?? [];
-  if (parameters === undefined)
+  if (parameters === undefined) {
     throw new RecipeFailed(`there is no function "${call}": use ${[...functions.keys()].join(', ')}`);
-  if (parameters.length > 0 && parameters.length !== inputs.length)
+  }
+  if (parameters.length > 0 && parameters.length !== inputs.length) {
     throw new RecipeFailed(`write ${call}(${parameters.join(', ')})`);
+  }
   for (const [index, input] of inputs.entries()) {
     const [pattern, wanted] = wordRules[parameters[index] ?? 'bytes'] ?? [];
     if (pattern === undefined) checkRecipe(input, names, onNode);
-    else if (typeof input !== 'string' || !pattern.test(input))
+    else if (typeof input !== 'string' || !pattern.test(input)) {
       throw new RecipeFailed(`input ${index + 1} of ${call} must be ${wanted}`);
-    else if (parameters[index] === 'node') onNode(input, call);
+    } else if (parameters[index] === 'node') onNode(input, call);
   }
 }
 
@@ -154,8 +156,9 @@ export function evaluateRecipe(recipe: Recipe, scope: RecipeScope): Value {
     const parameter = parameters[index] ?? 'bytes';
     if (parameter in wordRules) return parameter === 'count' ? Number(input) : input;
     const value = evaluateRecipe(input, scope);
-    if (parameter === 'text' ? typeof value === 'string' : value instanceof Uint8Array && value.length <= bytesMax)
+    if (parameter === 'text' ? typeof value === 'string' : value instanceof Uint8Array && value.length <= bytesMax) {
       return value;
+    }
     throw new RecipeFailed(
       `input ${index + 1} of ${call} must be ${parameter === 'text' ? 'text' : `at most ${bytesMax} bytes`}`,
     );
@@ -173,8 +176,9 @@ export function evaluateRecipe(recipe: Recipe, scope: RecipeScope): Value {
 function lookUp(word: string, scope: RecipeScope): Value {
   const [name, ...path] = word.split('.');
   let value = scope.named(name!);
-  for (const key of path)
+  for (const key of path) {
     value = Object.entries<Value>((value ?? {}) as Record<string, Value>).find(([field]) => field === key)?.[1];
+  }
   if (value === undefined) throw new RecipeFailed(`${name} has no field ${path.join('.')}`);
   return value;
 }

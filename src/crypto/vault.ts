@@ -148,8 +148,9 @@ export class Vault {
     const results: Value[] = [];
     for (const { act: name, input } of calls) {
       const act = this.#acts.get(name);
-      if (act === undefined)
+      if (act === undefined) {
         throw new InvariantViolation(`role ${this.#code.name} called the act ${name}: add it to the role's \`acts\``);
+      }
       try {
         const result = act.run(input as never, context) ?? null;
         if (isPromise(result)) throw asyncMistake(`the act ${name}`);
@@ -180,8 +181,9 @@ export class Vault {
         },
       }),
     );
-    for (const [value, bytes] of read)
+    for (const [value, bytes] of read) {
       assert(equalBytes(encode(value), bytes), `${names} changed an entry in place: put a new value`);
+    }
     this.#rollBack();
     const event = this.#call(command, { ...this.#context, random: (bytes) => drawn.shift() ?? new Uint8Array(bytes) });
     assert(
@@ -240,12 +242,14 @@ export class Vault {
       );
     }
     const entry = stored(handle, value, keep);
-    if (handle.length > limits.handleLengthMax || entry.bytes > limits.vaultEntryBytesMax)
+    if (handle.length > limits.handleLengthMax || entry.bytes > limits.vaultEntryBytesMax) {
       throw new ActRefused('entryTooLarge');
+    }
     const before = this.#entries.get(handle);
     const hasPlace = before !== undefined || this.#entries.size < limits.vaultEntriesMax;
-    if (!hasPlace || this.#bytes + entry.bytes - (before?.bytes ?? 0) > limits.vaultBytesMax)
+    if (!hasPlace || this.#bytes + entry.bytes - (before?.bytes ?? 0) > limits.vaultBytesMax) {
       throw new ActRefused('vaultFull');
+    }
     this.#change(handle, entry, before ?? null);
   }
 
@@ -262,8 +266,9 @@ export class Vault {
   }
 
   #rollBack(): void {
-    for (let change = this.#undo.pop(); change !== undefined; change = this.#undo.pop())
+    for (let change = this.#undo.pop(); change !== undefined; change = this.#undo.pop()) {
       this.#set(change.handle, change.before);
+    }
     this.#changesDisk = false;
   }
 
@@ -297,8 +302,9 @@ export class Vault {
    * memory.
    */
   crash(lost: readonly Undo[] = []): void {
-    for (const { handle, before } of lost.toReversed())
+    for (const { handle, before } of lost.toReversed()) {
       this.#set(handle, before && stored(handle, before.value, before.keep));
+    }
     this.load(this.entries('disk'));
   }
 }

@@ -39,8 +39,9 @@ export function withKeptSettings(
       ['Kept', kept],
       ['Replaced', differing.filter((entry) => !kept.includes(entry))],
     ] as const) {
-      if (entries.length > 0)
+      if (entries.length > 0) {
         notes.push({ what: `${verb} ${printable(entries.map(([key]) => key).join(', '))}`, file });
+      }
     }
   }
   const words = [...Map.groupBy(notes, ({ what }) => what)].map(

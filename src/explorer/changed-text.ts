@@ -39,8 +39,9 @@ function changeOf(edit: Edit, { events, records, nodes }: ShownRun, registry: Re
     const event = place === undefined ? undefined : events.at(place);
     const frame = event?.origin === 'message' ? frameOfEvent(events, records, registry, event) : undefined;
     if (frame !== undefined) return frame;
-    if (event?.origin === 'message')
+    if (event?.origin === 'message') {
       throw new RequestRefused(422, `no node sent the message of event ${sequence}: edit the fault instead`);
+    }
     throw new RequestRefused(422, `event ${sequence} is not a delivered message, so it cannot be dropped or delayed`);
   };
   switch (edit.kind) {

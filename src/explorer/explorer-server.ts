@@ -63,8 +63,9 @@ export async function serveExplorer({
       answer: (request, response) =>
         void answer(request, response, (path, query) => {
           if (!path.startsWith('/api/')) return filesAnswer(files, path, request.method);
-          if (callerOf(request) !== 'owner')
+          if (callerOf(request) !== 'owner') {
             throw new RequestRefused(401, 'open the whole address that orrery ui printed, with its token');
+          }
           return apiAnswer(explorer, request, path, query);
         }),
     },
@@ -98,8 +99,9 @@ async function answer(
   make: (path: string, query: URLSearchParams) => Promise<Content>,
 ): Promise<void> {
   try {
-    if (!isAskedByLoopbackName(request))
+    if (!isAskedByLoopbackName(request)) {
       throw new RequestRefused(421, 'this server answers only at 127.0.0.1 and localhost');
+    }
     const asked = askedOf(request);
     if (asked === null) throw new RequestRefused(400, 'the URL is not valid');
     send(response, 200, await make(asked.pathname, asked.searchParams), policy);

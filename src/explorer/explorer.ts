@@ -88,8 +88,9 @@ export class Explorer {
           : this.#answerRun(name, rest, query);
       case 'POST runs':
         if (name === undefined) break;
-        if (rest.join('/') === 'branches')
+        if (rest.join('/') === 'branches') {
           return this.#start(await this.#maker.branch(name, decode(BranchRequest, body)));
+        }
         break;
       case 'GET scenarios':
         return { scenarios: await scenariosIn(this.#root) };

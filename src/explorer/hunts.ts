@@ -67,8 +67,9 @@ export class Hunts {
   async start({ file, seeds: range = '1..1000', set = [] }: HuntRequest): Promise<Hunt> {
     const seeds = huntSeeds(range);
     if (typeof seeds === 'string') throw new RequestRefused(422, `seeds ${range}: ${seeds}`);
-    if (seeds.length > seedsMax)
+    if (seeds.length > seedsMax) {
       throw new RequestRefused(422, `the page hunts at most ${seedsMax} seeds; use orrery hunt for more`);
+    }
     const { systems, dataFolder } = this.#dependencies;
     // As for a single run, overrides that arrive over HTTP may not change the command of a program.
     const planned = await planHunt({

@@ -53,8 +53,9 @@ export class JobBoard {
 
   start(title: JobTitle, work: Work): Job {
     const waiting = this.list().filter(({ state }) => state === 'waiting').length;
-    if (waiting >= waitingMax)
+    if (waiting >= waitingMax) {
       throw new RequestRefused(429, `${waiting} runs are already waiting; cancel some of them first`);
+    }
     const job: Job = {
       job: String((this.#count += 1)),
       ...title,
@@ -81,16 +82,18 @@ export class JobBoard {
     const entry = this.#entries.get(id);
     if (entry === undefined) throw new RequestRefused(404, `there is no job ${id}`);
     entry.cancellation.abort();
-    if (entry.job.state === 'waiting')
+    if (entry.job.state === 'waiting') {
       this.#change(entry, { state: 'refused', message: 'It was cancelled before it began.' });
+    }
     return entry.job;
   }
 
   /** Ends all jobs without waiting. A queued job never begins, because its run would replace an earlier one. */
   close(): void {
     this.#listeners.clear();
-    for (const { job } of this.#entries.values())
+    for (const { job } of this.#entries.values()) {
       if (job.state === 'waiting' || job.state === 'running') this.cancel(job.job);
+    }
   }
 
   async #workOn(): Promise<void> {

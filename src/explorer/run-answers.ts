@@ -83,8 +83,9 @@ function answerNext(run: ShownRun, query: Query): NextEvent {
   const from = query.number('from');
   const direction = query.choice('direction', ['forward', 'back']);
   const node = query.text('node');
-  if (query.text('to') !== 'finding')
+  if (query.text('to') !== 'finding') {
     return { event: nextEvent(run.events, from, direction, node) ?? null, finding: null };
+  }
   const found = run.standing.findings
     .map((finding, place) => ({ place, event: eventUpTo(run.events, finding.event), node: finding.node }))
     .filter((one) => (direction === 'forward' ? one.event > from : one.event < from) && (node ?? one.node) === one.node)

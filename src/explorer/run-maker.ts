@@ -91,8 +91,9 @@ export class RunMaker {
 
   /** A run's scenario with changes. Throws `RequestRefused` where they are not possible. */
   async #changed(name: string, run: OpenedRun, request: BranchRequest): Promise<ChangedRun> {
-    if (run.standing.verdict === null)
+    if (run.standing.verdict === null) {
       throw new RequestRefused(409, `${name} is still running, and can be branched when it has ended`);
+    }
     if (run.standing.world !== 'sim') {
       const words = `${name} ran live, and a live run cannot be repeated: re-create it in the simulator and branch from that`;
       throw new RequestRefused(

@@ -20,8 +20,9 @@ export async function measuresOf(run: ShownRun): Promise<RunMeasures> {
   let count = 0;
   for (const { node, value } of run.observations.reader.records()) {
     count += 1;
-    if (count > observationsMax)
+    if (count > observationsMax) {
       throw new RequestRefused(413, `a run has over ${observationsMax} observations; see its measures.csv`);
+    }
     const [kind, data] = Array.isArray(value) ? value : [];
     if (typeof kind !== 'string' || !isMap(data) || byzantine.has(node)) continue;
     for (const { name, field } of byKind.get(kind) ?? []) {

@@ -75,8 +75,9 @@ export async function answerView(run: ShownRun, system: string, query: Query): P
     latest: { page },
     readUntilUs,
   } = reading;
-  if (page === undefined)
+  if (page === undefined) {
     throw new RequestRefused(404, `this run has no page ${JSON.stringify(path.slice(0, 200))} in ${view.title}`);
+  }
   const words = (query.text('filter') ?? '')
     .toLowerCase()
     .split(/\s+/u, 16)

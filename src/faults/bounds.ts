@@ -18,8 +18,9 @@ export function checkSpan(us: number | undefined, usMax: number, keys: Keys, rep
 
 /** Checks a rate error of a clock or of a fault. */
 export function checkDrift(ppm: number | undefined, keys: Keys, report: Report): void {
-  if (ppm !== undefined && Math.abs(ppm) > driftPpmMax)
+  if (ppm !== undefined && Math.abs(ppm) > driftPpmMax) {
     report(keys, `a drift must be between -${driftPpmMax}ppm and ${driftPpmMax}ppm`);
+  }
 }
 
 const factorForm = 'a factor above 0 and up to 1000000';

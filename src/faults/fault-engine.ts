@@ -79,8 +79,9 @@ export class FaultEngine {
     for (const { id, effect, trigger } of this.#faults.values()) {
       if (faultKindOf(effect).fromStart === true) {
         if (isWithin(0)) this.begin(id);
-      } else if (trigger.kind === 'time' && isWithin(trigger.atUs))
+      } else if (trigger.kind === 'time' && isWithin(trigger.atUs)) {
         this.#world.schedule(trigger.atUs, id, 'faultBegin');
+      }
     }
   }
 
@@ -109,8 +110,9 @@ export class FaultEngine {
     if (!this.#isWithinLimit(fault)) return;
     this.#apply(fault);
     const { effect } = fault;
-    if ('forUs' in effect && effect.forUs !== undefined)
+    if ('forUs' in effect && effect.forUs !== undefined) {
       this.#world.schedule(this.#world.now + effect.forUs, id, 'faultEnd');
+    }
   }
 
   /** Whether a fault strikes no more nodes than may be struck at one time; they count from now on. */
@@ -255,7 +257,8 @@ export class FaultEngine {
     this.#struck.load(state.struck);
     this.#matches = new TriggerMatches(state.matches);
     this.#partitions.clear();
-    for (const { id, sides } of state.partitions)
+    for (const { id, sides } of state.partitions) {
       this.#partitions.set(id, new Map(sides.map(({ node, side }) => [node, side])));
+    }
   }
 }

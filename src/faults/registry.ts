@@ -97,8 +97,9 @@ export function addFaultKind<Effect extends BasicEffect, Words>(kind: FaultKind<
     words: aBoolean.words,
     accepts(answer) {
       // The world may report the hit later, so such a kind can be right.
-      if (!aBoolean.accepts(answer))
+      if (!aBoolean.accepts(answer)) {
         warnOnce(`\`strike\` of the fault kind ${kind.name} counts no hit: return true or false`);
+      }
       return true;
     },
   };

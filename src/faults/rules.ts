@@ -86,8 +86,9 @@ export function judgeFrame(rules: readonly FrameRule[], named: NamedFrames, fram
     const found = named.get(frameIdentityText(frame));
     if (found !== undefined) return judgementOfName(found);
   }
-  for (let index = 0; index < rules.length; index += 1)
+  for (let index = 0; index < rules.length; index += 1) {
     if (concerns(rules[index]!, frame)) return judgementOfRules(rules, frame);
+  }
   return unhindered;
 }
 

@@ -171,8 +171,9 @@ const answers: ReadonlySet<string> = new Set(['computed', 'computeFailed', 'save
 /** Which copies an event is for, in the form that each of them knows. */
 function routed(event: InputEvent, copies: 1 | 2): readonly Given[] {
   if (copies === 1) return [{ copy: 0, event }];
-  if (event.type.startsWith(twinPrefix))
+  if (event.type.startsWith(twinPrefix)) {
     return [{ copy: 1, event: { ...event, type: event.type.slice(twinPrefix.length) } }];
+  }
   if (event.type.startsWith('xstate.after')) return [{ copy: 0, event }];
   if (event.type === 'operation') return [{ copy: 0, event }];
   if (isOfVault(event)) {

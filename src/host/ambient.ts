@@ -73,8 +73,9 @@ function wiresOn(owner: unknown, title: string, names: readonly string[], advice
 /** A global, or a part of one, by its path; undefined where the engine has none. */
 function globalAt(...path: readonly string[]): unknown {
   let found: unknown = globalThis;
-  for (const name of path)
+  for (const name of path) {
     found = found === undefined || found === null ? undefined : Reflect.get(found as object, name);
+  }
   return found;
 }
 

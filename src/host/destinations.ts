@@ -116,7 +116,8 @@ export class Destinations {
 
   load(incarnation: number, saved: Value): void {
     this.begin(incarnation);
-    for (const { to, kind, counts } of saved as { to: NodeId; kind: string; counts: SavedCounts }[])
+    for (const { to, kind, counts } of saved as { to: NodeId; kind: string; counts: SavedCounts }[]) {
       this.of(to, kind).load(counts);
+    }
   }
 }

@@ -173,8 +173,9 @@ export class Vocabulary {
   /** The definition of a message that this role sends; a role that sends an undeclared kind is a bug. */
   spoken(message: Message): Word {
     const word = this.#words.get(message.kind);
-    if (word === undefined)
+    if (word === undefined) {
       throw new InvariantViolation(`role ${this.#role} sent a ${message.kind}, which none of its protocols has`);
+    }
     return word;
   }
 
@@ -275,9 +276,9 @@ export function assertInline(value: Value, what: () => string): void {
   if (typeof value === 'string') assertBytes(textBytesAtMost(value), what);
   else if (typeof value !== 'object' || value === null) return;
   else if (value instanceof Uint8Array) assertBytes(value.length, what);
-  else if (Array.isArray(value))
+  else if (Array.isArray(value)) {
     for (let index = 0; index < value.length; index += 1) assertInline(value[index] as Value, what);
-  else for (const key in value) assertInline((value as ValueMap)[key]!, what);
+  } else for (const key in value) assertInline((value as ValueMap)[key]!, what);
 }
 
 const utf8 = new TextEncoder();

@@ -377,8 +377,9 @@ export class HostedNode implements ChartPosition {
   #send(command: SendCommand, content: Content, cause: number): void {
     const { observer, transport } = this.#ports;
     const { kind, signed, sealed } = content.word.definition;
-    if (sealed === true && this.honest)
+    if (sealed === true && this.honest) {
       throw new InvariantViolation(`${this.id} sent a ${kind} in the clear: name a session in \`send\``);
+    }
     const sent = sealed === true ? { ...content, isSound: false } : content;
     const frame = this.#frameOf(command.to, sent, content.word.protocol, cause);
     if (signed) signedLate(frame, (this.#sign ??= signingAs(this.id, this.#ports.signer)));
@@ -402,8 +403,9 @@ export class HostedNode implements ChartPosition {
     let message: Message = { kind: sealedKind };
     let refusal = content.blobBytes > 0 && !blobsIn(this.#ports, plain.message).areThere ? 'missingBlob' : undefined;
     try {
-      if (vault !== undefined && refusal === undefined)
+      if (vault !== undefined && refusal === undefined) {
         message = sealMessage(vault, command.to, plain, word.definition.private);
+      }
     } catch (error) {
       if (!(error instanceof ActRefused)) throw error;
       refusal = error.message;

@@ -67,8 +67,9 @@ export class KeyCounts {
     if (key < 0) return this.#nextOfHash(key);
     const number = (key | 0) === key ? key | 0 : key; // Hashes make the engine box every key.
     const end = this.#end;
-    if (number < end)
+    if (number < end) {
       return this.#nextOf(number) + (number >= this.#from || isWithin(this.#stretches ?? [], number) ? 1 : 0);
+    }
     if (number > end) this.#beginStretch(number);
     this.#end = number + 1;
     return 0;
@@ -154,8 +155,9 @@ export class KeyCounts {
 
 /** Mostly the number is a late one, so the last stretch is looked at first. */
 function isWithin(stretches: readonly number[], number: number): boolean {
-  for (let index = stretches.length - 2; index >= 0; index -= 2)
+  for (let index = stretches.length - 2; index >= 0; index -= 2) {
     if (number >= stretches[index]!) return number < stretches[index + 1]!;
+  }
   return false;
 }
 

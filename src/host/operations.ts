@@ -47,8 +47,9 @@ export function endOperation(vault: Vault | undefined, command: AnswerCommand | 
   const outcome =
     command.type === 'decline' ? { declined: command.reason } : { result: revealed(vault, command.result) };
   vault?.transact((context) => {
-    for (const handle of context.list(prefixOf(command.id)))
+    for (const handle of context.list(prefixOf(command.id))) {
       if (vault.keepOf(handle) === 'memory') context.forget(handle);
+    }
   });
   return outcome;
 }

@@ -257,8 +257,9 @@ export function stampedEvent({ event, at, mono, dice }: Input): StampedEvent {
   if (message === undefined) {
     // Adding fields after a spread takes the engine's slow path.
     const stamped: Record<string, Value> = { type, at, mono, dice };
-    for (const key in event)
+    for (const key in event) {
       if (key !== 'type' && key !== 'at' && key !== 'mono' && key !== 'dice') stamped[key] = event[key]!;
+    }
     return stamped as StampedEvent;
   }
   const { from, signed, session } = event;

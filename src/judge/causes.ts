@@ -50,10 +50,12 @@ export class CauseRing {
    * sent the message, armed the timer or asked for the result; null when no step did.
    */
   note(sequence: number, at: Micros, node: NodeId, event: string, cause: number | null): void {
-    if (sequence <= this.#latest)
+    if (sequence <= this.#latest) {
       throw new InvariantViolation(`input ${sequence} was noted after input ${this.#latest}`);
-    if (cause !== null && cause >= sequence)
+    }
+    if (cause !== null && cause >= sequence) {
       throw new InvariantViolation(`input ${sequence} cannot be caused by the later step ${cause}`);
+    }
     const place = (this.#noted % chunkInputs) * fields;
     if (place === 0) this.#openChunk();
     const chunk = this.#open;

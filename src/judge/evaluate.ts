@@ -113,8 +113,9 @@ export class Evaluation {
     }
     const watchers = this.#watchers.get(kind);
     if (watchers === undefined) return;
-    for (const slot of watchers)
+    for (const slot of watchers) {
       if (isBelieved || slot.property.hearsAdversaries === true) this.#fold(slot, observation);
+    }
   }
 
   #fold(slot: Slot, observation: Observation): void {

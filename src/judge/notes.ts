@@ -18,8 +18,9 @@ export function lacksOnlyNotes(stored: Pick<TraceReader, 'records'>, replayed: P
         continue;
       }
       const next = expected.next();
-      if (next.done === true || firstDifferingPath(contentOf(next.value), contentOf(record)) !== undefined)
+      if (next.done === true || firstDifferingPath(contentOf(next.value), contentOf(record)) !== undefined) {
         return false;
+      }
     }
     return hasNotes && expected.next().done === true;
   } catch (error) {

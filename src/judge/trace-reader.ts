@@ -181,8 +181,9 @@ export class TraceReader {
   }
 
   #viewOf(bytes: Uint8Array): DataView {
-    if (this.#current?.bytes !== bytes)
+    if (this.#current?.bytes !== bytes) {
       this.#current = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
+    }
     return this.#current.view;
   }
 

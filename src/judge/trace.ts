@@ -159,8 +159,9 @@ class SegmentChain {
   finish(): void {
     if (this.#end > 0) this.#closeSegment();
     if (this.#records === noWriter) return;
-    if (spareWriters.length < spareWritersMax && this.#records.numbers.byteLength <= spareBytesMax)
+    if (spareWriters.length < spareWritersMax && this.#records.numbers.byteLength <= spareBytesMax) {
       spareWriters.unshift(this.#records);
+    }
     this.#records = noWriter;
   }
 

@@ -131,8 +131,9 @@ export class BlobStore {
    * Keeps bytes that another node sent under a name, if they match the name; otherwise keeps nothing and returns false.
    */
   putNamed(ref: BlobRef, bytes: Uint8Array): boolean {
-    if (bytes.length !== ref.bytes || bytes.length > limits.blobBytesMax || this.#nameOf(bytes) !== ref.blob)
+    if (bytes.length !== ref.bytes || bytes.length > limits.blobBytesMax || this.#nameOf(bytes) !== ref.blob) {
       return false;
+    }
     this.#keep(ref.blob, bytes);
     this.#shared?.add(ref.blob);
     return true;
@@ -238,8 +239,9 @@ export class BlobStore {
   load(saved: Value): void {
     const list = saved as readonly Uint8Array[];
     let named = loadedBlobs.get(list);
-    if (named === undefined)
+    if (named === undefined) {
       loadedBlobs.set(list, (named = list.map((bytes) => [this.#nameOf(bytes), new Uint8Array(bytes)])));
+    }
     this.#blobs.clear();
     this.#residentBytes = 0;
     for (const [name, bytes] of named) this.#keep(name, bytes);

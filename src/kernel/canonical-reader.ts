@@ -118,8 +118,9 @@ export class CanonicalReader {
     this.#at = at + 8;
     const value = this.#numbers.getFloat64(at);
     if (!this.#checksSpelling) return value;
-    if (Number.isNaN(value))
+    if (Number.isNaN(value)) {
       return this.#numbers.getUint32(at) === nanBits && this.#numbers.getUint32(at + 4) === 0 ? NaN : undefined;
+    }
     return Number.isInteger(value) && value >= -0x1_0000_0000 && value < 0x1_0000_0000 ? undefined : value;
   }
 

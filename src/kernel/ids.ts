@@ -34,8 +34,9 @@ export function parseNodeId(id: string): NodeIdParts | undefined {
  */
 function mayShareRole(a: string, b: string): boolean {
   const dash = a.lastIndexOf('-');
-  for (let index = 0; index <= dash; index += 1)
+  for (let index = 0; index <= dash; index += 1) {
     if (index >= b.length || a.charCodeAt(index) !== b.charCodeAt(index)) return false;
+  }
   return true;
 }
 

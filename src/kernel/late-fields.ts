@@ -57,8 +57,9 @@ export function addLate<Given extends object, Name extends string, Made>(
   make: (given: Given, name: Name) => Made,
 ): Given & { readonly [Field in Name]: Made } {
   Makers.set(given, make as unknown as Make<never>);
-  for (const name of names)
+  for (const name of names) {
     Object.defineProperty(given, name, { enumerable: true, configurable: true, get: getterOf(name) });
+  }
   return given as Given & { readonly [Field in Name]: Made };
 }
 

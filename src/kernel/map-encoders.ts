@@ -69,8 +69,9 @@ export class MapEncoders {
   #add(sample: ValueMap, slot: number): void {
     this.#misses[slot] = 0;
     const keys = Object.keys(sample);
-    if (this.#count === shapesMax || Object.getPrototypeOf(sample) !== Object.prototype || !keys.every(isFieldName))
+    if (this.#count === shapesMax || Object.getPrototypeOf(sample) !== Object.prototype || !keys.every(isFieldName)) {
       return;
+    }
     const encode = generated<Encoder>({ putNumber }, sourceOf(sample, keys.toSorted(compareKeys)));
     if (encode === undefined) return;
     this.#count += 1;
@@ -109,8 +110,9 @@ function sourceOf(sample: ValueMap, keys: readonly string[]): string {
  */
 function fieldSource(name: string, key: string, sample: Value | undefined): string {
   const any = `{ at = target.putValue(at, ${name}, depth); view = target.numbers; }`;
-  if (typeof sample === 'number')
+  if (typeof sample === 'number') {
     return `if (typeof ${name} === 'number') at = putNumber(view, at, ${name}); else ${any}`;
+  }
   if (typeof sample !== 'string') return any;
   const isTag = (key === 'kind' || key === 'type') && isFieldName(sample);
   if (isTag) return `if (${name} === '${sample}') { ${copying(putAscii(scratch, 0, sample))} } else ${any}`;
@@ -126,7 +128,8 @@ const scratch = new DataView(new ArrayBuffer(nameBytesMax + 16));
 function copying(bytes: number): string {
   scratch.setFloat64(bytes, padding);
   let source = '';
-  for (let at = 0; at < bytes; at += 8)
+  for (let at = 0; at < bytes; at += 8) {
     source += `view.setFloat64(at + ${at}, ${scratch.getFloat64(at, true)}, true); `;
+  }
   return `${source}at += ${bytes};`;
 }

@@ -44,8 +44,9 @@ export function withProgram<T>(call: ProgramCall, run: () => T): T {
 
 /** Calls the scenario's program, from a task whose `asksProgram` says so. */
 export const askProgram: ProgramCall = (request) => {
-  if (current === undefined)
+  if (current === undefined) {
     throw new TaskRefused('this task needs the process that the scenario names, and cannot call it here');
+  }
   return current(request);
 };
 

@@ -71,8 +71,9 @@ export class EventQueue<T> {
 
   /** Returns the event's slot, which is its own until it is taken out. */
   push(at: Micros, key: DrawKey, value: T): number {
-    if (!Number.isSafeInteger(at) || at < 0)
+    if (!Number.isSafeInteger(at) || at < 0) {
       throw new InvariantViolation(`an event's time is whole microseconds, got ${at}`);
+    }
     this.#sequence += 1;
     return this.#insert(at, key, this.#sequence, value);
   }
@@ -109,8 +110,9 @@ export class EventQueue<T> {
   take(slot: number): T {
     const value = this.#values[slot];
     const place = this.#places[slot]!;
-    if (value === undefined || this.#slots[place] !== slot)
+    if (value === undefined || this.#slots[place] !== slot) {
       throw new InvariantViolation(`there is no event in slot ${slot}`);
+    }
     this.#values[slot] = undefined;
     this.#keys[slot] = undefined;
     const last = this.#size - 1;

@@ -19,8 +19,9 @@ export function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be'
 function isUtf8(bytes: Uint8Array): boolean {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   try {
-    for (let at = 0; at < bytes.length; at += pieceBytes)
+    for (let at = 0; at < bytes.length; at += pieceBytes) {
       decoder.decode(bytes.subarray(at, at + pieceBytes), { stream: true });
+    }
     decoder.decode();
     return true;
   } catch {

@@ -15,8 +15,9 @@ export const microsPerSecond = 1_000_000;
 /** Converts milliseconds (fractions allowed) to whole microseconds. */
 export function fromMs(ms: number): Micros {
   const us = Math.round(ms * microsPerMs);
-  if (!Number.isSafeInteger(us) || us < 0)
+  if (!Number.isSafeInteger(us) || us < 0) {
     throw new InvariantViolation(`a span of ${ms} ms cannot be counted in microseconds`);
+  }
   return us;
 }
 

@@ -78,8 +78,9 @@ function inRangesOf(list: string): (host: string) => boolean {
   const familyOf = (address: string) => (isIP(address) === 4 ? 'ipv4' : 'ipv6');
   for (const entry of list.split(/[\s,]/u)) {
     const [, address = '', bits] = /^(.+)\/(\d+)$/u.exec(entry) ?? [];
-    if (isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128))
+    if (isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128)) {
       ranges.addSubnet(address, Number(bits), familyOf(address));
+    }
   }
   return (host) => {
     const address = host.replace(/^\[(.*)\]$/u, '$1');

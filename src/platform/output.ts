@@ -208,8 +208,9 @@ export class Output {
   /** The eight hexadecimal digits of the lower 32 bits of a number. */
   hex32(value: number): this {
     const at = this.advance(8);
-    for (let index = 0; index < 4; index += 1)
+    for (let index = 0; index < 4; index += 1) {
       this.#numbers.setUint16(at + index * 2, hexPairs[(value >>> (24 - index * 8)) & 255]!, true);
+    }
     return this;
   }
 
@@ -261,8 +262,9 @@ export class Output {
   /** A value in the JSON of journals (json-value.ts). */
   json(value: Value): this {
     if (typeof value === 'string') return this.jsonName(value);
-    if (typeof value === 'number')
+    if (typeof value === 'number') {
       return Number.isFinite(value) ? this.number(value) : this.text(`{"$number":"${value}"}`);
+    }
     if (typeof value === 'boolean') return this.literal(value ? json.true : json.false);
     if (value === null) return this.literal(json.null);
     if (Array.isArray(value)) return this.#jsonList(value);

@@ -39,8 +39,9 @@ function writeLines(text: string): void {
     const label = [...seed, ...time, ...(node === undefined ? [] : [node])].join(' ');
     for (const line of printableLines(text).replace(/\n$/u, '').split('\n')) {
       if (linesLeft > 0) output(`[${label}] ${line}\n`);
-      if (linesLeft === 0)
+      if (linesLeft === 0) {
         output(`After ${grouped(workerLinesMax)} log lines a worker shows no more: run one seed to see all.\n`);
+      }
       linesLeft -= 1;
     }
   });

@@ -143,8 +143,9 @@ function textAcceptance(ast: SchemaAST.String): Accepts {
   if (
     checks === undefined ||
     filtersOf(checks).some((filter) => representationOf(filter).id !== 'effect/schema/isPattern')
-  )
+  ) {
     return accepts;
+  }
   if (filtersOf(checks).every(isDigestFilter)) return (value) => typeof value === 'string' && isDigest(value);
   const matching = matchingByChecks.get(checks) ?? new Set<string>();
   matchingByChecks.set(checks, matching);

@@ -458,8 +458,9 @@ export function declaredKey(definition: MessageDefinition, message: ValueMap): s
   let text = '';
   for (const field of definition.key) {
     const value: Value | undefined = message[field];
-    if (typeof value !== 'string' && typeof value !== 'number')
+    if (typeof value !== 'string' && typeof value !== 'number') {
       throw new InvariantViolation(`key field "${field}" needs text or a number`);
+    }
     text += text === '' ? `${field}=${value}` : ` ${field}=${value}`;
   }
   return text;

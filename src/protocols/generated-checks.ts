@@ -109,8 +109,9 @@ function mayThrow(ast: SchemaAST.AST): boolean {
   if (ast.checks?.some(({ annotations }) => annotations?.['representation'] === undefined) === true) return true;
   if (ast._tag === 'Union') return ast.types.some(mayThrow);
   if (ast._tag === 'Arrays') return [...ast.elements, ...ast.rest].some(mayThrow);
-  if (ast._tag === 'Objects')
+  if (ast._tag === 'Objects') {
     return [...ast.propertySignatures, ...ast.indexSignatures].some(({ type }) => mayThrow(type));
+  }
   return ast._tag === 'Suspend' || ast._tag === 'Declaration';
 }
 

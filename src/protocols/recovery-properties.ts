@@ -68,15 +68,17 @@ function nothingLost(
       const { kind, node, data } = observation;
       if (kind === 'world-restored') noteRestore(state, observation);
       const left = kind === 'world-run-ended' && data.complete === true ? firstBehind(state) : undefined;
-      if (left !== undefined)
+      if (left !== undefined) {
         return violated(`${left.fact.node} did not get ${words.record} ${left.owed} back`, left.fact);
+      }
       if (kind !== words.acknowledged) return irrelevant;
       const [position, identity] = [Number(data[words.position]), data[words.identity]!];
       const place = `${words.record} ${position}`;
       const fact = factOf(observation, `decided ${place} with the ${words.identity} ${String(identity)}`);
       const first = (state.decided[place] ??= { identity, fact });
-      if (first.identity !== identity)
+      if (first.identity !== identity) {
         return violated(`the acknowledged ${place} was lost, and another took its place`, first.fact, fact);
+      }
       state.newest = Math.max(state.newest, position);
       if (position < (state.behind[node]?.owed ?? Infinity)) return irrelevant;
       delete state.behind[node];

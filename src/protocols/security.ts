@@ -170,8 +170,9 @@ function judgeClaim(
     );
   }
   if (replayable) return satisfied;
-  if (`${node} ${binding}` in accepted)
+  if (`${node} ${binding}` in accepted) {
     return violated(`the ${side} ${node} accepts twice what ${owner} said once`, fact);
+  }
   accepted[`${node} ${binding}`] = true;
   return satisfied;
 }

@@ -156,9 +156,9 @@ function valuesOf(text: string): Map<string, string> {
 function collect(node: SourceNode, path: string, values: Map<string, string>): void {
   const under = (key: string): string => (path === '' ? key : `${path}.${key}`);
   if (node.kind === 'map') for (const [key, entry] of node.entries) collect(entry.node, under(key), values);
-  else if (node.kind === 'list')
+  else if (node.kind === 'list') {
     node.items.forEach((item, index) => collect(item, under(idOf(item) ?? String(index)), values));
-  else values.set(path, String(node.value));
+  } else values.set(path, String(node.value));
 }
 
 function idOf(item: SourceNode): string | undefined {

@@ -53,8 +53,9 @@ export function readRunMaterial(
   try {
     return materialOf(run, folder, registry, verifies);
   } catch (error) {
-    if (error instanceof TraceRefused)
+    if (error instanceof TraceRefused) {
       throw new FolderRefused(`${folder} cannot be reported on: ${error.message}`, folder, error);
+    }
     throw error;
   } finally {
     run.close();

@@ -95,8 +95,9 @@ function recordOf(timers: TimerTable, input: Input, command: StepCommand): Value
 
 function matches(node: FoldedNode, { value, node: id }: TraceRecord): string | undefined {
   const expected = node.expected.shift();
-  if (expected === undefined)
+  if (expected === undefined) {
     return `${id} is said to have asked for ${valueText(value)}, and its inputs ask for nothing more`;
+  }
   const path = firstDifferingPath(expected, value);
   if (path === undefined) return undefined;
   return `${id} asks for ${valueText(expected)}, and the trace has ${valueText(value)} (first difference at "${path}")`;

@@ -107,8 +107,14 @@ export class RunFolder implements RunRecorder {
   show({ virtualUs, events: inputs, findings = () => [] }: RunProgress): void {
     const beganMs = performance.now();
     const [trace, observations] = [this.#traces.get('trace'), this.#traces.get('observations')];
-    if (beganMs < this.#nextShownMs || trace === undefined || observations === undefined || this.#events === undefined)
+    if (
+      beganMs < this.#nextShownMs ||
+      trace === undefined ||
+      observations === undefined ||
+      this.#events === undefined
+    ) {
       return;
+    }
     const { file, writer } = this.#events;
     const progress = {
       at: virtualUs,

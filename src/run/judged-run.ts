@@ -111,8 +111,9 @@ export class JudgedRun {
     recorder?.openTrace(this.#writer);
     this.#evaluation = new Evaluation(evaluationOptions(scenario, registry));
     this.#outcome = new OutcomeWatch(scenario, registry, prepared.sections);
-    if (blobs !== undefined && recorder?.writeCheckpoint !== undefined)
+    if (blobs !== undefined && recorder?.writeCheckpoint !== undefined) {
       this.#checkpoints = this.#outcome.watchCheckpoints(blobs);
+    }
     this.#kinds = new RecordedKinds(vocabularyOf(registry, Object.keys(scenario.nodes)), scenario.roles);
     this.watcher = this.#makeWatcher();
   }

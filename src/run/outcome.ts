@@ -75,8 +75,9 @@ export class OutcomeWatch {
     for (const measure of vocabulary.measures.values()) {
       this.#measures.set(measure.kind, [...(this.#measures.get(measure.kind) ?? []), measure]);
       const { scorer } = measure;
-      if (scorer !== undefined && !this.#scored.some((one) => one.scorer === scorer))
+      if (scorer !== undefined && !this.#scored.some((one) => one.scorer === scorer)) {
         this.#scored.push({ scorer, kept: [] });
+      }
     }
     this.#roundsMax = vocabulary.recordBounds.get(vocabulary.progress?.opened ?? '')?.(scenario.sections)?.max ?? null;
     this.#progress = vocabulary.progress;
@@ -102,8 +103,9 @@ export class OutcomeWatch {
     if (kind === this.#artifact?.kind) this.#counts.set(node, (this.#counts.get(node) ?? 0) + 1);
     for (const { name, field, summary } of this.#measures.get(kind) ?? []) {
       const value = data[field];
-      if (typeof value === 'number')
+      if (typeof value === 'number') {
         this.#latest[name] = summary === 'largest' ? Math.max(this.#latest[name] ?? value, value) : value;
+      }
     }
     if (kind === this.#progress?.opened) {
       const round = data[this.#progress.field];

@@ -43,8 +43,9 @@ export async function replayFolder(
     // A replay that could not continue, for example because a stored answer is missing, has shown no difference.
     if (result.verdict.partial === true || result.verdict.verdict === 'invalid') return { ...result, folder: null };
     const difference = compare(stored, again) ?? foldAgain(stored, scenario);
-    if (difference !== undefined && isMadeByOtherCode(stored, scenario))
+    if (difference !== undefined && isMadeByOtherCode(stored, scenario)) {
       return endOfOtherCode(stored, folder, difference);
+    }
     return withDifference(result, difference);
   } finally {
     stored.close();

@@ -52,8 +52,9 @@ export async function findingOfSecondRun(
     if (signal.aborted || (typeof verdict !== 'string' && verdict.partial === true)) return interrupted();
     if (typeof verdict === 'string') return finding('nondeterministic', `the second run gave no verdict: ${verdict}`);
     const refused = verdict.findings.find((one) => one.class === 'invalid');
-    if (refused !== undefined)
+    if (refused !== undefined) {
       return finding('nondeterministic', `the second run could not begin or go on: ${refused.message}`);
+    }
     return differenceOfRuns(folder, second);
   } finally {
     place.remove();

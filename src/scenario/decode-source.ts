@@ -68,8 +68,9 @@ function withoutImplied(node: SourceNode, [step, ...rest]: KeyPath): SourceNode 
   const key = String(step);
   if (step === undefined || node.kind !== 'map' || !node.entries.has(key)) return node;
   const entry = node.entries.get(key)!;
-  if (entry.isImplied === true)
+  if (entry.isImplied === true) {
     return { ...node, entries: new Map([...node.entries].filter(([other]) => other !== key)) };
+  }
   const child = withoutImplied(entry.node, rest);
   return child === entry.node ? node : { ...node, entries: new Map(node.entries).set(key, { ...entry, node: child }) };
 }
@@ -99,8 +100,9 @@ function withValues(
 
 function withValue(node: SourceNode, [step, ...rest]: KeyPath, value: SourceValue): SourceNode {
   if (step === undefined) return sourceOf(value, node.at);
-  if (node.kind === 'list')
+  if (node.kind === 'list') {
     return { ...node, items: node.items.with(Number(step), withValue(node.items[Number(step)]!, rest, value)) };
+  }
   if (node.kind === 'scalar') return node;
   const entries = new Map(node.entries);
   const entry = entries.get(String(step))!;

@@ -166,8 +166,9 @@ function settingsOf(model: DeviceModel): Settings {
 function check({ speed, cooling, charge }: Partial<Settings>, path: KeyPath, { report }: ResolveContext): void {
   if (speed === 0) report([...path, 'speed'], 'a speed must be greater than 0');
   if (cooling === 0) report([...path, 'cooling'], 'a time constant must be longer than 0us');
-  if (typeof charge === 'object' && charge.least > charge.most)
+  if (typeof charge === 'object' && charge.least > charge.most) {
     report([...path, 'charge'], 'least is greater than most');
+  }
 }
 
 /** One group for each distinct model, in the order of their first nodes. */
@@ -177,12 +178,13 @@ export function resolveDevices(words: DevicesWords, topKey: string, context: Res
     const path = [topKey, index, 'nodes'];
     check(given, [topKey, index], context);
     const selection = resolveSelector(nodes, { path, drawName: `devices ${index}`, taken: new Set() }, context);
-    if (selection.kind === 'state')
+    if (selection.kind === 'state') {
       context.report(path, 'a device belongs to a node for the whole run: select by number, range or id');
-    else
+    } else {
       for (const node of selection.nodes) {
         settings.set(node, { ...(profile === undefined ? (settings.get(node) ?? bare) : profiles[profile]), ...given });
       }
+    }
   }
   const alike = Map.groupBy(inIdOrder(settings.keys()), (node) => JSON.stringify(modelOf(settings.get(node)!)));
   return [...alike.values()].map((nodes) => ({ nodes, model: modelOf(settings.get(nodes[0]!)!) }));

@@ -232,11 +232,12 @@ function resolveLatency(words: LatencyForm, report: Report): Latency {
     const { names, median, sigma } = regions;
     const size = names.length;
     const square = size > 0 && median.length === size && median.every((row) => row.length === size);
-    if (!square)
+    if (!square) {
       report(
         [...path, 'regions', 'median'],
         `expected ${size} rows of ${size} durations, one for each pair of regions`,
       );
+    }
     if (new Set(names).size < names.length) report([...path, 'regions', 'names'], 'names a region twice');
     return { kind: 'regions', regions: names, medianUs: median, sigma };
   }

@@ -81,8 +81,9 @@ export function resolveExpectations(words: readonly ExpectationWords[], context:
   const lines = words.map((line, index) => resolveLine(line, ['expect', index], context));
   const phrases = lines.map(([one]) => one && ('phrase' in one ? one.phrase : measureWords(one.measure, one)));
   for (const [index, phrase] of phrases.entries()) {
-    if (phrase !== undefined && phrases.indexOf(phrase) < index)
+    if (phrase !== undefined && phrases.indexOf(phrase) < index) {
       context.report(['expect', index], `"${phrase}" is expected twice`);
+    }
   }
   if (!words.some((line) => line.sometimes !== undefined || line.eventually !== undefined)) {
     const why = 'a run in which nothing had to happen proves nothing';
@@ -157,8 +158,9 @@ function resolveMeasure(
   const bound = Number(match[3] === '%' ? `${match[2]}e-2` : match[2]);
   if (!Number.isFinite(bound)) context.report([...path, name], `expected ${boundForm}`);
   const within = words['within'];
-  if (within !== undefined && kind !== 'eventually')
+  if (within !== undefined && kind !== 'eventually') {
     context.report([...path, 'within'], `does not apply under ${kind}`);
+  }
   const countsRounds = measure.roundField !== undefined;
   const span = within === undefined ? {} : resolveWithin(within, countsRounds, [...path, 'within'], context);
   return [{ kind, measure: name, comparison: match[1] as Comparison, bound, ...span }];

@@ -127,8 +127,9 @@ class Reader implements FaultReader {
     if (messages === undefined) return new Set(protocols.map(({ transport }) => transport));
     const known = protocols.flatMap((protocol) => protocol.messages.map(({ kind }) => kind));
     for (const [index, message] of messages.entries()) {
-      if (!known.includes(message))
+      if (!known.includes(message)) {
         reportUnknown(this.#context, [...this.#path, ...keys, index], 'message', message, known);
+      }
     }
     const carrying = protocols.filter((protocol) => protocol.messages.some(({ kind }) => messages.includes(kind)));
     return new Set((carrying.length === 0 ? protocols : carrying).map(({ transport }) => transport));

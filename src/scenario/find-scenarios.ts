@@ -85,8 +85,9 @@ async function scenarioIn(root: string, file: string): Promise<FoundScenario | u
       ? { ...unread, problem: opened.problems.map(problemText).join('\n') }
       : undefined;
   }
-  if (nodeAt(opened.root, ['axes']) !== undefined || (!isExpected && nodeAt(opened.root, ['nodes'])?.kind !== 'map'))
+  if (nodeAt(opened.root, ['axes']) !== undefined || (!isExpected && nodeAt(opened.root, ['nodes'])?.kind !== 'map')) {
     return undefined;
+  }
   const textAt = (key: string): string | undefined => {
     const node = nodeAt(opened.root, [key]);
     return node?.kind === 'scalar' && typeof node.value === 'string' ? node.value : undefined;

@@ -29,8 +29,9 @@ const resolveHook: ResolveHook = (specifier, context, next) => {
   const own = exportOfOrrery(specifier);
   if (own !== undefined) return found(own);
   const { parentURL } = context;
-  if (parentURL?.startsWith('file:') !== true || !/^(?:\.{0,2}\/|file:)/u.test(specifier))
+  if (parentURL?.startsWith('file:') !== true || !/^(?:\.{0,2}\/|file:)/u.test(specifier)) {
     return next(specifier, context);
+  }
   const path = fileURLToPath(new URL(specifier, parentURL));
   const compiled = compiledExample(path);
   if (compiled !== undefined) return found(compiled);

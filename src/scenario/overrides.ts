@@ -37,8 +37,9 @@ export function withOverride(root: SourceNode, override: string): Overridden {
   // `rounds: 5`, as in a file, and `rounds 5` can mean nothing else.
   const equals = /^[^=]*?(?==)/u.exec(override)?.[0].length ?? /^[\w.-]+(?=:| )/u.exec(override)?.[0].length ?? -1;
   const path = equals < 0 ? [] : stepsOf(override.slice(0, equals));
-  if (path.length === 0 || path.some((step) => step === ''))
+  if (path.length === 0 || path.some((step) => step === '')) {
     return refused('expected PATH=VALUE, such as network.loss=1%');
+  }
   const text = override.slice(equals + 1);
   if (text.trim() === '') return refused('has no value after "="');
   const value = parseSource(text, file);
@@ -114,8 +115,9 @@ function put(
       depth,
     );
   }
-  if (node.kind === 'scalar')
+  if (node.kind === 'scalar') {
     throw new PathRefused(`cannot set "${step}" inside a value that is neither a map nor a list`);
+  }
   if (node.kind === 'list') return putIntoList(node, step, rest, value, at);
   const entries = new Map(node.entries);
   const old = entries.get(step);

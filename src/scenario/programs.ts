@@ -148,8 +148,9 @@ export async function openProgram(
     files.set(programFileName, bytes);
     return undefined;
   } catch (error) {
-    if (error instanceof StartFailed)
+    if (error instanceof StartFailed) {
       return { path: [definition.section, definition.key], message: error.message, output: error.output };
+    }
     if (!(error instanceof SectionRefused || error instanceof FolderRefused)) throw error;
     return {
       path: [definition.section, ...(error instanceof SectionRefused ? error.path : [definition.key])],

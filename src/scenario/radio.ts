@@ -68,8 +68,9 @@ export function resolveRadio(words: RadioWords, report: (path: KeyPath, message:
   const { width, height, places, walk, battery, step, scanFor, restFor } = words;
   if (step < 1_000) report(['step'], 'must be at least 1ms');
   if (scanFor < step) report(['scanFor'], 'must be at least one step, or a device may never scan');
-  if (Math.max(scanFor, restFor, walk?.pause ?? 0) > spanUsMax)
+  if (Math.max(scanFor, restFor, walk?.pause ?? 0) > spanUsMax) {
     report([], 'scanFor, restFor and walk.pause may be 24h at most');
+  }
   if (walk !== undefined && walk.slowest > walk.fastest) report(['walk'], 'slowest is greater than fastest');
   if (battery !== undefined && battery.least > battery.most) report(['battery'], 'least is greater than most');
   for (const [index, { x, y }] of places.entries()) {

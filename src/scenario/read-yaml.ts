@@ -108,8 +108,9 @@ class Mender {
       if (found === undefined) return { lines: this.#lines };
       const { fault, end } = found;
       const better = this.#betterFrom(begin, end, fault);
-      if (better?.sure !== true || fault.code === 'TAG_RESOLVE_FAILED')
+      if (better?.sure !== true || fault.code === 'TAG_RESOLVE_FAILED') {
         return { lines: this.#lines, fault, mending: better };
+      }
       this.#lines = better.lines;
       const above = this.#lines.findLastIndex((line, place) => place < fault.line - 1 && topKey.test(line));
       begin = Math.max(begin, above);
@@ -123,8 +124,9 @@ class Mender {
       const fault = this.#faultIn(lines.slice(begin, end));
       // What is cut off may be the rest of what seems to be open.
       const isCut = end < lines.length;
-      if (fault !== undefined && (!isCut || begin + fault.line < end - 2))
+      if (fault !== undefined && (!isCut || begin + fault.line < end - 2)) {
         return { fault: { ...fault, line: begin + fault.line }, end };
+      }
       if (!isCut) return undefined;
     }
   }
@@ -208,8 +210,9 @@ function misreadNode(
       if (isScalar(value) && value.type === 'PLAIN' && value.range !== null && value.range !== undefined) {
         const [from, to] = value.range;
         const isBelow = source.slice(key.range![1], from).includes('\n');
-        if (isBelow && areKeys(source.slice(from, to)))
+        if (isBelow && areKeys(source.slice(from, to))) {
           return misread(value, 'a key must be followed by a colon and a space');
+        }
       }
       if (key.type !== 'PLAIN') return undefined;
       const name = source.slice(key.range![0], key.range![1]);

@@ -167,8 +167,9 @@ function partsOf(role: RoleDefinition): object[] {
 /** The parts of users' roles that no built-in role has too. */
 function partsOfUsers(systems: readonly SystemDefinition[], own: readonly RoleDefinition[]): ReadonlySet<object> {
   const ownParts = new Set(own.flatMap(partsOf));
-  if (ownParts.size > 0)
+  if (ownParts.size > 0) {
     for (const part of systems.flatMap((system) => system.roles).flatMap(partsOf)) ownParts.delete(part);
+  }
   return ownParts;
 }
 
@@ -220,8 +221,9 @@ function registryOf(
     }
   }
   // A program may have had a measure of this name before the fault `flood` brought one.
-  if (!measures.has(honestService.name))
+  if (!measures.has(honestService.name)) {
     measures.add(honestService.name, honestService, honestService, 'the fault flood');
+  }
   // Systems may open their rounds alike, and close them differently.
   const counting = systems.flatMap((system) => system.progress ?? []).filter(({ opened }) => records.has(opened));
   const progress = counting.find(({ closed }) => records.has(closed)) ?? counting[0];

@@ -185,8 +185,9 @@ class Resolver {
     const given = words[key] as RadioWords | undefined;
     if (given === undefined) return {};
     const stream = [...protocols.values()].find(({ transport }) => transport === 'stream');
-    if (stream !== undefined)
+    if (stream !== undefined) {
       this.#report([key], `carries only datagrams, but the protocol ${stream.name} uses streams`);
+    }
     return { radio: resolveRadio(given, (path, message) => this.#report([key, ...path], message)) };
   }
 
@@ -228,8 +229,9 @@ class Resolver {
     const drawn = drawChaos(plan, context, fromUs, this.#draws(words));
     const taken = new Set(drawn.map(({ id }) => id));
     for (const [index, { id }] of written.entries()) {
-      if (taken.has(id))
+      if (taken.has(id)) {
         this.#report(['faults', index, 'id'], `the id "${id}" is already used by a fault that chaos draws`);
+      }
     }
     return [...written, ...drawn];
   }
@@ -238,8 +240,9 @@ class Resolver {
   #buggify({ buggify, chaos, world }: ScenarioWords): Pick<ResolvedScenario, 'buggify'> {
     const asked = chaos?.buggify;
     const where = this.#options.world ?? world ?? 'sim';
-    if (buggify !== undefined && asked !== undefined)
+    if (buggify !== undefined && asked !== undefined) {
       this.#report(['buggify'], 'is set both here and under chaos: keep one of them');
+    }
     const share = buggify ?? asked ?? 0;
     if (share > 0 && where !== 'sim') {
       const path = buggify === undefined ? ['chaos', 'buggify'] : ['buggify'];
@@ -254,8 +257,9 @@ class Resolver {
   #recording({ recording, world }: ScenarioWords): Pick<ResolvedScenario, 'recording'> {
     if (recording === undefined) return {};
     const where = this.#options.world ?? world ?? 'sim';
-    if (where !== 'sim')
+    if (where !== 'sim') {
       this.#report(['recording'], `can be re-created only in the world sim; this run uses the world ${where}`);
+    }
     return { recording };
   }
 
@@ -332,11 +336,11 @@ class Resolver {
     for (const name of Object.keys(this.#registry.sections.get(key)!.topLevel ?? {})) {
       if (words[name] === undefined || this.#registry.sections.has(name)) continue;
       const section = sections[key];
-      if (section === undefined)
+      if (section === undefined) {
         this.#report([name], `belongs to the section ${key}, which no role of this scenario reads`);
-      else if (nodeAt(this.#root, [key, name]) !== undefined)
+      } else if (nodeAt(this.#root, [key, name]) !== undefined) {
         this.#report([name], `is set both here and under ${key}: keep one of them`);
-      else sections[key] = { ...section, [name]: words[name] as ValueMap };
+      } else sections[key] = { ...section, [name]: words[name] as ValueMap };
     }
   }
 
@@ -362,8 +366,9 @@ class Resolver {
   #stalledAfter({ limits: given }: ScenarioWords): Micros | null {
     const us = given?.stalledAfter;
     if (us === undefined) return this.#options.stalledAfterUs === null ? null : stalledAfterDefaultUs;
-    if (us === 0)
+    if (us === 0) {
       this.#report(['limits', 'stalledAfter'], 'must be longer than 0us, or off to disable stall detection');
+    }
     return us;
   }
 

@@ -123,10 +123,12 @@ function wrongWithExports(module: Readonly<Record<string, unknown>>, name: strin
   const roles = exported.flatMap(([, value]) =>
     wrongWithRole(value) === undefined ? [(value as RoleDefinition).name] : [],
   );
-  if (roles.length > 0)
+  if (roles.length > 0) {
     return `exports no role "${name}", but ${[...new Set(roles)].map((role) => `"${role}"`).join(', ')}`;
-  if (exported.some(([, value]) => value instanceof Promise))
+  }
+  if (exported.some(([, value]) => value instanceof Promise)) {
     return 'exports a promise instead of a role: leave out `async`';
+  }
   // An export with only one invalid part is taken as the intended role, under any name.
   const parts = module['default'] === undefined ? exported.map(([, value]) => wrongWithRole(value)!) : [];
   return parts.find((words) => !words.startsWith('has no role')) ?? wrong;
@@ -148,8 +150,9 @@ function moduleAt(path: string): FoundModule | undefined {
   const file = (stored === undefined ? undefined : unchangedOriginal(path, stored)) ?? path;
   const digest = toHex(roleFileDigest(file));
   const isAsImported = (importedDigests.get(file) ?? digest) === digest;
-  if (stored !== undefined && (file === path || !isAsImported))
+  if (stored !== undefined && (file === path || !isAsImported)) {
     return { file: path, address: addressOfStored(path, stored) };
+  }
   return isAsImported ? { file, address: pathToFileURL(file).href, digest } : undefined;
 }
 
@@ -219,10 +222,12 @@ export function wrongWithRole(value: unknown): string | undefined {
   if (!isListOf(knows, isText)) return 'has a role whose "knows" is not a list of role names';
   if (!isAbsentOr(knowsKeysOf, isRoleNames)) return 'has a role whose "knowsKeysOf" is not a list of role names';
   if (!isListOf(tasks, isTask)) return 'has a role whose "tasks" is not a list of tasks';
-  if (!isListOf(protocols, isProtocol))
+  if (!isListOf(protocols, isProtocol)) {
     return 'has a role whose "protocols" is not a list of protocols from defineProtocol';
-  if (!isAbsentOr(value['adversaries'], areAdversaries))
+  }
+  if (!isAbsentOr(value['adversaries'], areAdversaries)) {
     return 'has a role whose "adversaries" is not a list from defineAdversary';
+  }
   const wrong = wrongPart(value);
   return wrong === undefined ? undefined : `has a role whose "${wrong}" has the wrong form`;
 }
@@ -242,8 +247,9 @@ function isTask(value: unknown): boolean {
 }
 
 function isProtocol(value: unknown): boolean {
-  if (!isFields(value) || !isText(value['name']) || !['stream', 'datagram'].includes(String(value['transport'])))
+  if (!isFields(value) || !isText(value['name']) || !['stream', 'datagram'].includes(String(value['transport']))) {
     return false;
+  }
   return isListOf(value['messages'], isMessage) && wrongPart(value) === undefined;
 }
 

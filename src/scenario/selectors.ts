@@ -74,8 +74,9 @@ function stateSelection(words: SelectorKeys, path: KeyPath, context: ResolveCont
   const byState = Object.entries(words).find(([key, value]) => !otherKeys.has(key) && isState(value));
   if (byState === undefined) return undefined;
   const [role, state] = byState as [string, string];
-  if (Object.keys(words).length > 1)
+  if (Object.keys(words).length > 1) {
     context.report([...path, role], `a selection by state ("${state}") must be the only selector`);
+  }
   if (rolesNodes(role, [...path, role], context).length === 0) return noNodes;
   const states = statesOf(role, context);
   if (!states.has(state)) {

@@ -164,8 +164,9 @@ function convert(node: ParsedNode, converting: Converting): SourceNode {
     }
     return { kind: 'map', at, entries, ...written };
   }
-  if (isSeq(node))
+  if (isSeq(node)) {
     return { kind: 'list', at, items: node.items.map((item) => convert(item as ParsedNode, converting)), ...written };
+  }
   const value: unknown = isScalar(node) ? node.value : null;
   if (typeof value === 'string') return { kind: 'scalar', at, value };
   if (value === null && node.comment) return { kind: 'scalar', at, value, written: `#${node.comment}` };

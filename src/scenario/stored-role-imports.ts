@@ -40,8 +40,9 @@ const resolveHook: ResolveHook = (specifier, context, next) => {
   if (parent === undefined || stored === undefined || specifier.startsWith('node:')) return next(specifier, context);
   const inside = (file: string): ReturnType<ResolveHook> =>
     next(`${pathToFileURL(file).href}?${parameter}=${tag}`, context);
-  if (!/^(?:\.{0,2}\/|file:)/u.test(specifier))
+  if (!/^(?:\.{0,2}\/|file:)/u.test(specifier)) {
     return resolvePackage(specifier, context, next, originalUrl(fileURLToPath(parent), stored));
+  }
   const path = fileURLToPath(new URL(specifier, parent));
   if (isInside(stored.folder, path) && existsSync(path)) return inside(path);
   const own = isInside(stored.source, path) ? orreryModule(relative(stored.source, path)) : undefined;

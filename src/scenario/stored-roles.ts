@@ -242,8 +242,9 @@ function filesBehind(
     if (!isInside(project, path)) return `outside of ${project}`;
     if (path.split(sep).includes('node_modules')) return 'a package';
     if (!roleFiles.includes(path) && isSecret(basename(path))) return 'its name suggests a secret';
-    if (found.size >= limits.storedRoleFilesMax || statSync(path).size > bytesLeft)
+    if (found.size >= limits.storedRoleFilesMax || statSync(path).size > bytesLeft) {
       return 'it exceeds the limit on copies';
+    }
     return undefined;
   };
   const waiting = roleFiles.toReversed();

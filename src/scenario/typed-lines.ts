@@ -201,8 +201,9 @@ function* ofText(lines: readonly string[], index: number): Generator<Mending> {
   const parts = (keyed.exec(lines[index]!) ?? item.exec(lines[index]!))?.groups;
   // The value of a flag is a text without a key.
   const [only] = lines as [string];
-  if (parts === undefined && lines.length === 1)
+  if (parts === undefined && lines.length === 1) {
     yield { lines: [quoted(only.trim())], sure: true, why: whyQuoted(only), shown: 0 };
+  }
   if (parts === undefined) return;
   const { head, value, end } = parts as { head: string; value: string; end: string };
   const level = /^ *(?:- +)*/u.exec(head)![0].length;

@@ -78,8 +78,9 @@ function nodesOf(items: readonly SourceValue[]): Reading[] {
   if (typeof first !== 'string') return [];
   const bytes = /^(\d+(?:\.\d+)?) ?([kMG])B\/s$/u.exec(first);
   if (bytes !== null) return [doubtful(`${Number((Number(bytes[1]) * 8).toPrecision(12))} ${bytes[2]}bit/s`)];
-  if (items.every((item) => parseNodeId(String(item)) !== undefined))
+  if (items.every((item) => parseNodeId(String(item)) !== undefined)) {
     return [sure(items.length === 1 ? { id: first } : { ids: items })];
+  }
   return items.length === 1 && /^[a-z][a-z-]*$/u.test(first) ? [doubtful({ [first]: 'all' })] : [];
 }
 

@@ -42,8 +42,9 @@ export function checkWarm(
   virtualTimeMaxUs: Micros,
   report: ReportProblem,
 ): void {
-  if (until === 0)
+  if (until === 0) {
     report(['until'], 'the shared start must last longer than 0us; "cold: 100%" runs every seed from the beginning');
+  }
   if (seed !== undefined && (starts !== undefined || cold !== undefined)) {
     report(['seed'], 'gives every run the same start: leave out "starts" and "cold", or "seed"');
   }

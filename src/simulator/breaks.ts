@@ -126,8 +126,9 @@ export class Breaks {
   sentIntoNothing(connection: Connection, frame: Frame): void {
     const { world, links } = this.#parts;
     if (connection.cutSince >= 0 || connection.closedBy !== '' || world.reachable(frame.to) === 'dark') return;
-    if (world.proxying?.carries(frame.from, frame.to) === true && world.reachable(world.proxying.node) === 'dark')
+    if (world.proxying?.carries(frame.from, frame.to) === true && world.reachable(world.proxying.node) === 'dark') {
       return;
+    }
     const there = links.latency(frame.drawKey, frame.from, frame.to);
     const back = links.latency(numberedKey(frame.drawKey, frameBranches.reset), frame.to, frame.from);
     this.#scheduleViewDown(connection, frame.from, 'reset', world.now + there + back, true);

@@ -48,8 +48,9 @@ export class Datagrams {
     const { world, environment, links } = this.#parts;
     if (frame.sizeBytes > environment.mtuBytes) return refuse(this.#parts, frame, 'tooLargeForDatagram');
     // Most datagrams only have a latency. Asking no rule about them takes 0.98 of the ring's time.
-    if (!this.#onlyLoses || !world.isUnhindered || happens(frame, purposes.loss, environment.loss))
+    if (!this.#onlyLoses || !world.isUnhindered || happens(frame, purposes.loss, environment.loss)) {
       return this.#sendByRules(frame);
+    }
     const { drawKey, blobBytes } = frame;
     const left = links.leaveEgress(frame, blobBytes, world.now);
     world.push(
@@ -100,8 +101,9 @@ export class Datagrams {
       );
     }
     const late = this.#launch(altered ? alter(frame) : frame, delayUs, !named);
-    if (late.lateUs > 0)
+    if (late.lateUs > 0) {
       this.#struck(frame, named, { fault: late.fault, verdict: 'delay', delayUs: delayUs + late.lateUs });
+    }
     const doubled = verdict.kind === 'duplicate';
     if (!doubled && (named || !happens(frame, purposes.duplicate, environment.duplicate))) return;
     world.fate(frame, 'duplicated');

@@ -129,8 +129,9 @@ export class Devices {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     for (const [index, device] of this.#devices.entries()) {
-      if (device !== undefined)
+      if (device !== undefined) {
         recorder.observe(byIndex[index]!.id, 'world-device-used', device.useUntil(timeline.now), true);
+      }
     }
   }
 

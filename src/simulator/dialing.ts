@@ -92,8 +92,9 @@ export class Dialing {
     }
     if (atProxy !== '') return atProxy;
     const ends: Reachability[] = [];
-    for (const node of [connection.a, connection.b])
+    for (const node of [connection.a, connection.b]) {
       if (!this.#isLeaving(connection, node)) ends.push(world.reachable(node));
+    }
     if (ends.includes('dark')) return 'unreachable';
     if (ends.includes('closed')) return 'refused';
     const isSlow = this.#handshake(connection).spanUs > this.#parts.environment.dialTimeoutUs;

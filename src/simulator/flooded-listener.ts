@@ -79,8 +79,9 @@ export class FloodedListener {
 
   /** The ticket of a new handshake; undefined if it is refused. Without a guard, only a full table refuses one. */
   begin(address: string): number | undefined {
-    while (this.#stalled.length > 0 && this.#stalled[0]![1] <= this.#parts.now())
+    while (this.#stalled.length > 0 && this.#stalled[0]![1] <= this.#parts.now()) {
       this.#fail(this.#stalled.shift()![0], 'handshake');
+    }
     const begun =
       this.#guard?.begin(address) ?? (this.#stalled.length < guardLimits.handshakesMax ? { ticket: 0 } : 'full');
     if (typeof begun === 'string') return void this.#parts.rejected(begun);
@@ -182,8 +183,9 @@ export class FloodedListener {
       return { waitMs: allowance.requested('a blob', costs.wants.outBytes)! }; // It waits for each answer, so none is declined.
     }
     this.#spend(costs[kind]);
-    if (kind === 'grafts')
+    if (kind === 'grafts') {
       return allowance.streams.borrow() > streamDebtMsMax ? { offence: 'flood', endsLink: true } : {};
+    }
     if (kind === 'duplicates') return { waitMs: allowance.frames.borrow() };
     const { waitMs, isOffence } = allowance.refused('badSignature');
     if (isOffence) return { waitMs, offence: 'badSignature' };

@@ -179,8 +179,9 @@ export class Floods {
   /** Frames that are under way when one of their nodes stops say nothing about a flood. */
   stopped(node: NodeId): void {
     this.#expire();
-    for (const [number, [client, , flooded]] of this.#awaited)
+    for (const [number, [client, , flooded]] of this.#awaited) {
       if (node === client || node === flooded) this.#awaited.delete(number);
+    }
   }
 
   #count(number: number, [client, due]: Awaited): void {

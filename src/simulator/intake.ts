@@ -123,9 +123,9 @@ export class Intake {
     while (node.busyUntil <= this.#parts.timeline.now && !node.awaitsVault) {
       const pending = node.dequeue();
       if (pending === undefined) return;
-      if (pending.kind === 'load')
+      if (pending.kind === 'load') {
         node.busyUntil = this.#parts.timeline.now + Math.ceil(pending.costUs * node.slowFactor);
-      else this.#handle(node, pending);
+      } else this.#handle(node, pending);
       if (!node.up || node.paused) return;
     }
     if (node.mailboxSize > 0) this.scheduleWake(node);

@@ -74,8 +74,9 @@ export class Lifecycle {
     const key = chance.ofNode(id, incarnation, 'life', 0);
     const rotting = playback?.damagedAt(id, incarnation, timeline.now);
     const { records, revisions, removed, damaged, lost, rotten } = node.disk.recover(key, node.diskFault, rotting);
-    for (const _ of rotten)
+    for (const _ of rotten) {
       for (const fault of node.diskFaultsThat((disk) => (disk.bitRot ?? 0) > 0)) recorder.hit(fault, 'bitRot', id);
+    }
     if (rotten.includes(vaultRecord)) node.secrets?.vault.load([]);
     if (incarnation > 0 || Object.keys(records).length > 0) {
       recorder.observe(
@@ -86,8 +87,9 @@ export class Lifecycle {
       );
     }
     node.disk.fromBackup = null;
-    if (!node.hosted.honest)
+    if (!node.hosted.honest) {
       recorder.observe(id, 'world-adversary-started', { as: node.hosted.wrapping!.definition.name }, true);
+    }
     devices?.turn(node, true);
     node.start(key, timeline.now, serviceUs, playback?.begin(id, incarnation, timeline.now)?.stamp);
     if (!node.up) return; // a fault struck while it started
@@ -118,8 +120,9 @@ export class Lifecycle {
     compute.abandon(node.id);
     this.#parts.devices?.turn(node, false);
     recorder.observe(node.id, how === 'leave' ? 'world-left' : 'world-killed', { incarnation, how }, true);
-    for (const fault of node.diskFaultsThat((disk) => disk.reorder === true))
+    for (const fault of node.diskFaultsThat((disk) => disk.reorder === true)) {
       if (atStake > 0) recorder.hit(fault, 'reorder', node.id);
+    }
     for (const fault of node.diskFaultsThat((disk) => disk.tornWrites === true)) {
       for (const _ of tornKeys) recorder.hit(fault, 'tornWrite', node.id);
     }
@@ -236,9 +239,9 @@ export class Lifecycle {
     if (job === undefined) return; // its node has died since
     const answer = job.answer()!;
     if ('refused' in answer) intake.inform(node, { type: 'computeFailed', task, key, reason: answer.refused }, drawKey);
-    else if (this.#deviceFails(node, drawKey))
+    else if (this.#deviceFails(node, drawKey)) {
       intake.inform(node, { type: 'computeFailed', task, key, reason: deviceFailed }, drawKey);
-    else intake.inform(node, { type: 'computed', task, key, result: answer.result }, drawKey);
+    } else intake.inform(node, { type: 'computed', task, key, result: answer.result }, drawKey);
   }
 
   /**

@@ -87,8 +87,9 @@ export class Grid {
     const found: number[] = [];
     for (let cell = 0; cell < 9; cell += 1) {
       for (const other of this.#cells.get(this.#cellOf(point, (cell % 3) - 1, Math.floor(cell / 3) - 1)) ?? []) {
-        if (other !== index && squaredDistance(point, this.#points[other]!) <= this.#range * this.#range)
+        if (other !== index && squaredDistance(point, this.#points[other]!) <= this.#range * this.#range) {
           found.push(other);
+        }
       }
     }
     return found;

@@ -142,8 +142,9 @@ export class Network implements TransportPort {
       connection === undefined
         ? !event.admitted && this.#datagrams.isCut(frame)
         : !this.#streams.passes(connection, event)
-    )
+    ) {
       return;
+    }
     if (!event.admitted) {
       const { now } = world;
       world.devices
@@ -198,9 +199,11 @@ export class Network implements TransportPort {
       if (!cut) {
         this.#breaks.announceClose(connection);
         this.#streams.scheduleResume(connection);
-      } else
-        for (const node of [connection.a, connection.b])
+      } else {
+        for (const node of [connection.a, connection.b]) {
           if (viewOf(connection, node)) this.#breaks.watchSilence(connection, node);
+        }
+      }
     }
   }
 
@@ -219,8 +222,9 @@ export class Network implements TransportPort {
       connections,
     } = this.#parts;
     if (proxying?.node !== node) return;
-    for (const connection of connections.where(({ a, b }) => proxying.carries(a, b)))
+    for (const connection of connections.where(({ a, b }) => proxying.carries(a, b))) {
       this.#breaks.proxyStopped(connection, node, how);
+    }
     this.cutsChanged();
   }
 

@@ -34,8 +34,9 @@ export class Timeline {
 
   /** Queues an event; ties at one moment are broken by a draw about `key`, its identity. Returns its slot. */
   push(at: Micros, key: DrawKey, event: SimEvent): number {
-    if (at < this.#now)
+    if (at < this.#now) {
       throw new InvariantViolation(`an event is queued for ${at} µs, which is before ${this.#now} µs`);
+    }
     return this.#queue.push(at, key, event);
   }
 

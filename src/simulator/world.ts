@@ -294,8 +294,9 @@ export class SimWorld {
       if (this.#branchAt !== undefined && (this.nextAt ?? Infinity) >= this.#branchAt) this.#branch();
       const at = this.#timeline.nextAt;
       // Live nodes may have been given something after the end that the run had awaited.
-      if (this.#concluded() && (at ?? Infinity) > (this.#playback?.lastInputAt ?? -1))
+      if (this.#concluded() && (at ?? Infinity) > (this.#playback?.lastInputAt ?? -1)) {
         return { kind: 'done', why: 'concluded' };
+      }
       if (this.#recorder.counters.inputs >= eventsMax) return { kind: 'done', why: 'events' };
       if (at === undefined) return { kind: 'done', why: 'quiet' };
       if (at > virtualTimeMaxUs) {
@@ -303,8 +304,9 @@ export class SimWorld {
         return { kind: 'done', why: 'virtualTime' };
       }
       // Faults that could end a standstill are queued at the branch.
-      if (this.#branchAt === undefined && this.#standstill?.isReached(at) === true)
+      if (this.#branchAt === undefined && this.#standstill?.isReached(at) === true) {
         return { kind: 'done', why: 'stalled' };
+      }
       const event = this.#timeline.peek()!;
       const { kind } = event;
       const job = kind === 'computed' ? this.#jobToAwait(event) : undefined;

@@ -31,8 +31,9 @@ const plainKey = /^[A-Za-z_$][\w$]*$/u;
 
 /** A plain value as an expression of TypeScript. */
 export function literalText(value: unknown): string {
-  if (typeof value === 'string')
+  if (typeof value === 'string') {
     return `'${JSON.stringify(value).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`;
+  }
   if (typeof value === 'number') return Object.is(value, -0) ? '-0' : String(value);
   if (typeof value === 'bigint') return `${value}n`;
   if (value instanceof Uint8Array) return `new Uint8Array([${[...value].join(', ')}])`;

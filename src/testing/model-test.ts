@@ -52,8 +52,9 @@ class StepCommand<Model extends object> implements FastCheck.Command<Model, Acto
     if (this.#step.possible === undefined) return true;
     const what = `\`possible\` of the step "${this.#step.words}"`;
     const isPossible = callUser(what, () => this.#step.possible?.(model));
-    if (isPossible === undefined)
+    if (isPossible === undefined) {
       warnOnce('`possible` of a step returned undefined, which counts as true: return true or false');
+    }
     return isPossible ?? true;
   }
 
@@ -110,8 +111,9 @@ export function modelTest<Model extends object>(
     parameters as FastCheck.Parameters<[Iterable<FastCheck.Command<Model, ActorHarness>>]>,
   );
   if (!details.failed) return;
-  if (details.counterexample === null)
+  if (details.counterexample === null) {
     throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
+  }
   // The counterexample is run once more to get its inputs; an actor is a fold, so they are the same.
   const { actor, error } = runOf(details.counterexample[0], options);
   const found = error ?? details.errorInstance;

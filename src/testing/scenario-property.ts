@@ -137,11 +137,13 @@ export async function assertScenario(
   const details = await fc.check(await scenarioProperty(options), parameters);
   if (!details.failed) return;
   const [smallest] = details.counterexample ?? [];
-  if (smallest === undefined)
+  if (smallest === undefined) {
     throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
+  }
   const failure = await failureOf(options, smallest);
-  if (failure === undefined)
+  if (failure === undefined) {
     throw new Error('the failing case passes when it is run again: the test keeps state between its runs');
+  }
   if (!(failure instanceof ScenarioFailed)) throw failure;
   const again = replayWords(details);
   const { keepIn: folder = 'orrery-failures', shrinkMsMax = shrinkMsDefault, roles: givenRoles = [] } = options;

@@ -36,8 +36,9 @@ export async function serveSimulatorPage(): Promise<{ readonly address: string; 
   ]);
   // esbuild leaves the addresses of the tiny model as they are.
   const tiny = join(repositoryRoot, 'models', 'tiny');
-  for (const name of readdirSync(tiny))
+  for (const name of readdirSync(tiny)) {
     files.set(`/models/tiny/${name}`, ['application/octet-stream', readFileSync(join(tiny, name))]);
+  }
   const server = createServer(({ url }, response) => {
     const file = files.get(url ?? '');
     if (file === undefined) return void response.writeHead(404).end();

@@ -127,8 +127,9 @@ describe('visited states', () => {
   it('take 14 bytes and a slot each, however many there are', () => {
     const visited = new VisitedStates();
     const count = 200_000;
-    for (let number = 0; number < count; number += 1)
+    for (let number = 0; number < count; number += 1) {
       visited.add(Math.imul(number, 0x9e3779b1), number, number - 1, number & 0xffff);
+    }
     expect(visited.count).toBe(count);
     for (const number of [0, 1, 4_095, 4_096, 199_999]) {
       expect(visited.find(Math.imul(number, 0x9e3779b1), number)).toBe(number);

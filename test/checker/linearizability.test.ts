@@ -240,8 +240,13 @@ function explains(order: readonly number[], operations: readonly HistoricOperati
   for (const index of order) {
     const { operation, result, after } = operations[index]!;
     const next = twoRegisters.apply(state, operation);
-    if (placed.has(index) || (result !== undefined && result !== next.result) || !after.every((one) => placed.has(one)))
+    if (
+      placed.has(index) ||
+      (result !== undefined && result !== next.result) ||
+      !after.every((one) => placed.has(one))
+    ) {
       return false;
+    }
     placed.add(index);
     state = next.state;
   }

@@ -21,8 +21,9 @@ const promised = (stepsMax: number) =>
   });
 
 function observationOf(words: string): { readonly kind: string; readonly data: ValueMap } {
-  if (words.startsWith('='))
+  if (words.startsWith('=')) {
     return { kind: operationReturned, data: { result: words === '=null' ? null : words.slice(1) } };
+  }
   const operation: Value = words === 'r' ? { kind: 'read' } : { kind: 'write', value: words.slice(1) };
   return { kind: operationInvoked, data: { operation } };
 }

@@ -18,8 +18,9 @@ test('shrink takes the failure of a hunt of the explorer, and names its timer', 
   const { hunt } = await client.json<Hunt>('hunts', { method: 'POST', body: { file: 'counting.yaml', seeds: '7' } });
   await expect.poll(() => client.json(`hunts/${hunt}`), patiently).toMatchObject({ state: 'ended' });
   const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
-  for (const name of ['latest-failure', `recent/${hunt}`])
+  for (const name of ['latest-failure', `recent/${hunt}`]) {
     expect(JSON.parse(read(`hunts/${name}.json`))).toMatchObject({ format: 1 });
+  }
   const { stderr } = await orreryHere(['shrink', '--out', 'small.yaml'], { folder });
   expect(stderr).toMatch(/counting.yaml --seed 7.*timer pause of pausing/su);
   expect(stderr + read('small.yaml')).not.toContain('xstate');

@@ -47,11 +47,12 @@ function expectUnderstood(words: readonly string[]): void {
   const program = new Command('orrery').exitOverride();
   const surroundings = {} as Surroundings;
   for (const add of [addHunt, addHuntWorker]) add(program, surroundings, () => {});
-  for (const verb of program.commands)
+  for (const verb of program.commands) {
     verb
       .exitOverride()
       .configureOutput({ writeErr: () => {} })
       .action(() => {});
+  }
   expect(() => program.parse([...words], { from: 'user' })).not.toThrow();
 }
 

@@ -20,14 +20,17 @@ export function keysOfSchema(root: JsonSchema, definitions: Readonly<Record<stri
   const lines = new Set<string>();
   const visit = (schema: JsonSchema, path: string, inside: readonly string[]): void => {
     const reference = schema.$ref?.split('/').at(-1);
-    if (reference !== undefined && !inside.includes(reference))
+    if (reference !== undefined && !inside.includes(reference)) {
       visit(definitions[reference]!, path, [...inside, reference]);
+    }
     for (const word of schema.enum ?? ('const' in schema ? [schema.const] : [])) lines.add(`${path} = ${String(word)}`);
-    for (const [key, child] of Object.entries(schema.properties ?? {}))
+    for (const [key, child] of Object.entries(schema.properties ?? {})) {
       visitKey(child, path === '' ? key : `${path}.${key}`, inside);
+    }
     if (typeof schema.additionalProperties === 'object') visitKey(schema.additionalProperties, `${path}.*`, inside);
-    for (const child of [schema.items ?? [], schema.prefixItems ?? []].flat())
+    for (const child of [schema.items ?? [], schema.prefixItems ?? []].flat()) {
       visit(child as JsonSchema, `${path}[]`, inside);
+    }
     const sides = [schema.anyOf, schema.oneOf, schema.allOf, schema.else].flatMap((several) => several ?? []);
     for (const child of sides) visit(child as JsonSchema, path, inside);
   };

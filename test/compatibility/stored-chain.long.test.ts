@@ -13,8 +13,9 @@ test('a stored chain goes on from its records, and its wallets, checkpoints, pro
   const { file, chain, folder } = network;
   cpSync(join(import.meta.dirname, 'stored', 'chain'), folder, { recursive: true });
   // Git does not keep permissions.
-  for (const name of globSync('**/{*.pem,*.wallet,vault,records.sqlite}', { cwd: folder }))
+  for (const name of globSync('**/{*.pem,*.wallet,vault,records.sqlite}', { cwd: folder })) {
     chmodSync(file(name), 0o600);
+  }
   const verified = await chain('verify', file('proof.json'), '--checkpoint', file('genesis.json'));
   expect(verified).toMatchObject({ exitCode: 0, json: { value: { balance: 100 } } });
 

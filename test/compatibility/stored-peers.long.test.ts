@@ -12,8 +12,9 @@ function storedPeer(name: string) {
   const folder = temporaryFolder();
   cpSync(join(import.meta.dirname, 'stored', 'peers', name), folder, { recursive: true });
   // Git does not keep permissions.
-  for (const entry of readdirSync(folder, { withFileTypes: true }))
+  for (const entry of readdirSync(folder, { withFileTypes: true })) {
     chmodSync(join(folder, entry.name), entry.isFile() ? 0o600 : 0o700);
+  }
   return livePeer(folder);
 }
 

@@ -41,8 +41,9 @@ describe('the real scheme', () => {
   test('refuses keys that cancel each other, and other encodings of a valid key', () => {
     const [key, signature] = [publicKey(secrets[0]!), sign(secrets[0]!, message)];
     const point = bls12_381.G1.Point.fromBytes(key);
-    for (const claimed of [signature, infinity(96)])
+    for (const claimed of [signature, infinity(96)]) {
       expect(verifyAggregate([key, point.negate().toBytes()], message, claimed)).toBe(false);
+    }
     expect(verifyAggregate([point.toBytes(false)], message, signature)).toBe(false);
   });
 
@@ -73,8 +74,9 @@ describe.each([
     expect(aggregate([signatures[2]!, aggregate(signatures.slice(0, 2))!])).toEqual(all);
     expect(aggregate([signatures[0]!])).toEqual(signatures[0]);
     expect(verifyAggregate(keys.toReversed(), message, all)).toBe(true);
-    for (const others of [[], keys.slice(1), [...keys, keys[0]!]])
+    for (const others of [[], keys.slice(1), [...keys, keys[0]!]]) {
       expect(verifyAggregate(others, message, all)).toBe(false);
+    }
     expect(verifyAggregate(keys, message.subarray(1), all)).toBe(false);
   });
 

@@ -165,8 +165,9 @@ describe('both implementations', () => {
     const taken = texts.filter((bytes) => verifyByOpenSsl(null, bytes, openSsl(key), forgedFor(bytes)));
     expect(taken.length).toBeGreaterThan(0);
     expect(taken.length).toBeLessThan(texts.length);
-    for (const bytes of [...taken.slice(0, 4), ...texts.slice(0, 4)])
+    for (const bytes of [...taken.slice(0, 4), ...texts.slice(0, 4)]) {
       expect(verdict(forgedFor(bytes), bytes, key)).toBe(false);
+    }
   });
 
   it('refuse a key that is no point of the curve, or not in its shortest form', () => {

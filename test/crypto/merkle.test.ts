@@ -38,8 +38,9 @@ test('a proof holds for its leaf in its place only', () => {
       expect(holds({})).toBe(true);
       expect(holds({}, Uint8Array.of(99))).toBe(false);
       for (const index of [(proof.index + 1) % count, -1, count, 0.5]) expect(holds({ index })).toBe(false);
-      for (const siblings of [proof.siblings.slice(0, -1), [...proof.siblings, tree.root]])
+      for (const siblings of [proof.siblings.slice(0, -1), [...proof.siblings, tree.root]]) {
         expect(holds({ siblings })).toBe(false);
+      }
     }),
   );
 });

@@ -78,8 +78,9 @@ describe('X25519', () => {
   });
 
   test('refuses keys of low order or wrong length', () => {
-    for (const bad of [...lowOrderKeys, bytes(0), bytes(31), bytes(33)])
+    for (const bad of [...lowOrderKeys, bytes(0), bytes(31), bytes(33)]) {
       expect(both((p) => p.agree(key, bad))).toBeUndefined();
+    }
   });
 
   test('follows an array that is overwritten', () => {

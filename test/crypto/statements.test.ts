@@ -30,8 +30,9 @@ function signer(folder = temporaryFolder()): (changes?: Parameters<typeof act.ca
 test('a used slot takes only its value, under any handle of the key', () => {
   const sign = signer();
   expect(sign()).toEqual(sign());
-  for (const changes of [{ value: 'no' }, { value: 'no', key: 'copy' }, { slot: 4 }])
+  for (const changes of [{ value: 'no' }, { value: 'no', key: 'copy' }, { slot: 4 }]) {
     expect(sign(changes)).toBe('slotUsed');
+  }
   for (const changes of [{ domain: 'other', slot: 0 }, { slot: 6 }, { slot: fromBigInt(1n << 60n)! }]) {
     expect(sign(changes)).toEqual(signature);
   }

@@ -38,8 +38,9 @@ describe.each(['compose', 'kubernetes', 'systemd', 'kubernetes-job'])('--target 
     const project = new Project();
     await project.run(command);
     project.write('net/.gitignore', 'mine\n');
-    for (const name of generatedIn(project).filter((path) => !path.endsWith('.json')))
+    for (const name of generatedIn(project).filter((path) => !path.endsWith('.json'))) {
       project.edit(name, /$/u, '\n# mine\n');
+    }
     const edited = project.contents();
     expect(await project.run(command)).toContain('Kept your edits in');
     expect(project.contents()).toEqual(edited);

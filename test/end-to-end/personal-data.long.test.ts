@@ -90,10 +90,12 @@ test('budgets grow only while a consent stands, also in a second training, and a
   expect(filesWith(project.folder, sealed)).toEqual(['backups/monday/records.sqlite', `${worker}/records.sqlite`]);
   expect(await project.output(`privacy delete ada ${worker} backups/monday`)).toContain('keep what they learned');
   project.write('logs.json', JSON.stringify(running.map(({ lines: logged, rest }) => [logged, rest])));
-  for (const secret of [key, sealed, ...secrets.map(({ features }) => features)])
+  for (const secret of [key, sealed, ...secrets.map(({ features }) => features)]) {
     expect(filesWith(project.folder, secret)).toEqual([]);
-  for (const numbers of Object.values(planted))
+  }
+  for (const numbers of Object.values(planted)) {
     expect(filesWith(project.folder, Buffer.from(numbers))).toEqual(['rows.csv']);
+  }
   const { seeds, files } = filesWithSeeds(project.path(worker));
   expect([seeds >= 3, files]).toEqual([true, []]);
   expect(await project.accounts('backups/monday')).toMatchObject({
@@ -105,8 +107,9 @@ test('budgets grow only while a consent stands, also in a second training, and a
   await project.output(`privacy reset ${worker}`);
   for (const id of nodes.filter((node) => node !== 'worker-00')) {
     const folder = project.path(`nodes/${id}`);
-    for (const name of readdirSync(folder))
+    for (const name of readdirSync(folder)) {
       if (name !== 'identity.pem') rmSync(join(folder, name), { recursive: true });
+    }
   }
   const again = nodes.map((id) => new NodeProcess(project.folder, id));
   const charge = await again[nodes.indexOf('worker-00')]!.says(({ message }) => message === 'budget-charged');

@@ -20,8 +20,9 @@ it('couriers say why their proxies fail, then reach the depot through them, and 
     ['--proxy-file', 'proxy'],
   ].map((flags, index) => new NodeProcess(folder, `courier-0${index}`, [...flags, '--log-level', 'debug']));
   for (const node of [depot, ...couriers]) onTestFinished(async () => void (await node.signal('SIGKILL')));
-  for (const courier of couriers)
+  for (const courier of couriers) {
     await courier.says(({ message }) => message.includes('no direct connection is tried'));
+  }
   expect(JSON.stringify(depot.lines)).not.toContain('depot-closed');
   const port = Number(/tcp\/(\d+)/u.exec(readFileSync(join(folder, 'depot-00.yaml'), 'utf8'))![1]);
   for (const { routes } of [open, guarded]) routes.set(`127.0.0.1:${port}`, port);

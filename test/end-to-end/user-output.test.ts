@@ -36,8 +36,9 @@ test.each([
   const { exitCode, stdout, stderr } = await orrery([verb, 'talk.yaml', '--json', ...flags], { folder });
   expect(exitCode, stderr).toBe(0);
   expect(JSON.parse(stdout)).toBeTypeOf('object');
-  for (const line of ['one 1', 'two', 'three'])
+  for (const line of ['one 1', 'two', 'three']) {
     expect(stderr).toMatch(new RegExp(`^\\[${time} box-00\\] ${line}$`, 'mu'));
+  }
 });
 
 test.each([

@@ -72,8 +72,9 @@ describe('a scenario that is started from the page', () => {
     const [long, next] = [await start('long.yaml'), await start('ring.yaml', { seed: 6 })];
     const observed = new Set<string>();
     await client.hear((message) => {
-      if (message.type === 'observations' && message.job === long.job)
+      if (message.type === 'observations' && message.job === long.job) {
         for (const { kind } of message.observations) observed.add(kind);
+      }
       return observed.size > 0;
     });
     const { jobs } = await client.json<JobList>('jobs');

@@ -60,10 +60,11 @@ test('a sealed message may nearly fill a frame, and a larger one spends no nonce
     on: {
       operation({ name }, node) {
         if (name === 'clear') node.send(node.self, 'Long', { lines: [] });
-        else
+        else {
           node.sendSealed(node.self, 's', 'Long', {
             lines: Array.from({ length: Number(name) }, () => 'x'.repeat(1_000)),
           });
+        }
       },
       Long: ({ lines }, node) => node.answer('1', [node.session!, lines.length]),
     },

@@ -58,8 +58,9 @@ it('rings that go on from one saved ring each keep exactly their own newest inpu
     fc.property(count, count, count, (room, shared, further) => {
       const rings = [0, 1, 2].map(() => new CauseRing(room + 1));
       const note = (ring: CauseRing, from: number, end: number, event: string) => {
-        for (let step = from; step < end; step += 1)
+        for (let step = from; step < end; step += 1) {
           ring.note(step, 2 * step, 'worker-00', event, step === 0 ? null : step - 1);
+        }
       };
       note(rings[0]!, 0, shared, 'shared');
       const [saved, end] = [rings[0]!.save(), shared + further];

@@ -38,6 +38,7 @@ test('a result is traced without its notes', () => {
     type: 'computed',
     result: { a: 1 },
   });
-  for (const result of [null, 1, [2], { a: 1 }])
+  for (const result of [null, 1, [2], { a: 1 }]) {
     expect(withoutNotes({ type: 'computed', result })).toEqual({ type: 'computed', result });
+  }
 });

@@ -54,8 +54,9 @@ describe('the format, frozen', () => {
   it('hashes alike with noble and with node:crypto', () => {
     const finish = (sha256: typeof sha256Node) => {
       const writer = new TraceWriter({ header: smallHeader, sha256 });
-      for (const { kind, at, node, value } of manyInputs(recordsPerSegment + 3))
+      for (const { kind, at, node, value } of manyInputs(recordsPerSegment + 3)) {
         writer.append(kind, at, node, encode(value));
+      }
       return writer.finish();
     };
     expect(finish(sha256Pure)).toEqual(finish(sha256Node));
@@ -146,8 +147,9 @@ describe('a checkpoint of the writer', () => {
         const all = [...manyInputs(before * (recordsPerSegment - 20)), ...records];
         const moment = Math.min(before * (recordsPerSegment - 20) + at, all.length);
         const first = newWriter();
-        for (const { kind, at: time, node, value } of all.slice(0, moment))
+        for (const { kind, at: time, node, value } of all.slice(0, moment)) {
           first.append(kind, time, node, encode(value));
+        }
         const second = newWriter();
         second.append(recordKinds.input, 99, 0, encode('what was there before is forgotten'));
         second.load(decode(encode(first.save()))!);

@@ -58,10 +58,12 @@ it('allows two jobs at once, and a job makes room only once', () => {
 
 it('greylists for 600 s, bans a caller that goes on for 1800 s, and then forgets', () => {
   const [gate, other] = [new Gate(publishedLimits), { address: '192.0.2.2' }];
-  for (const who of [stranger, other])
+  for (const who of [stranger, other]) {
     for (let count = 0; count < 50; count += 1) expect(gate.offend(who, 0)).toBeUndefined();
-  for (const who of [stranger, other])
+  }
+  for (const who of [stranger, other]) {
     expect(gate.offend(who, 0)).toMatchObject({ reason: 'greylisted', retryAfterMs: 600_000 });
+  }
   expect(admittedOf(gate, stranger, 60, 0)).toBe(0);
   expect(gate.admit(other, 599_999)).toMatchObject({ reason: 'greylisted', retryAfterMs: 1 });
   expect(gate.admit(other, 600_000).kind).toBe('admitted');
@@ -109,8 +111,9 @@ it('stays bounded under any number of addresses, and keeps regular callers and b
       const [gate, regular] = [new Gate({ ...publishedLimits, callersMax: 16 }), { address: 'regular' }];
       admittedOf(gate, regular, 2, 0);
       admittedOf(gate, stranger, 200, 0);
-      for (let index = 0; index < 200; index += 1)
+      for (let index = 0; index < 200; index += 1) {
         admittedOf(gate, { address: String(index) }, requestsEach, 1_000 + index * gapMs);
+      }
       expect(gate.size).toBeLessThanOrEqual(16);
       const nowMs = 1_000 + 199 * gapMs;
       expect([regular, owner].map((who) => admittedOf(gate, who, 10, nowMs))).toEqual([10, 10]);

@@ -124,6 +124,7 @@ describe('references inside values', () => {
 
 it('a name that begins like a known one is checked to its end', () => {
   expect(isBlobRef(new BlobStore(sha256Node).put(abc))).toBe(true);
-  for (const end of ['g', 'D', '\n', '', 'dd'])
+  for (const end of ['g', 'D', '\n', '', 'dd']) {
     expect(isBlobRef({ blob: abcName.slice(0, -1) + end, bytes: 3 })).toBe(false);
+  }
 });

@@ -46,8 +46,9 @@ test('a generated encoder writes any values under its keys as a general one does
   fc.assert(
     fc.property(pairs, fc.integer({ min: 29_000, max: 32_800 }), ([sample, other], before) => {
       const encode = trainedOn(sample);
-      for (const map of [sample, other])
+      for (const map of [sample, other]) {
         expect(encode(map, before)).toEqual({ bytes: expected(map), mayNameBlobs: 'blob' in map });
+      }
     }),
   );
 });

@@ -111,8 +111,9 @@ function gradientOf(
     for (let c = 0; c < classes; c += 1) errorSums[c] = errorSums[c]! + errors[c]! / batch.length;
   }
   for (let row = 0; row < features; row += 1) {
-    for (let c = 0; c < classes; c += 1)
+    for (let c = 0; c < classes; c += 1) {
       gradient[row * classes + c] = gradient[row * classes + c]! + background * errorSums[c]!;
+    }
   }
   gradient.set(errorSums, features * classes);
   return gradient;

@@ -48,8 +48,9 @@ afterEach(() => {
   const foreign = asked.filter((url) => !url.startsWith('data:') && new URL(url).host !== new URL(served.address).host);
   const [words, hosts] = [said.splice(0), foreign];
   asked.length = 0;
-  if (words.length + hosts.length > 0)
+  if (words.length + hosts.length > 0) {
     throw new Error(`the page said or asked what it should not: ${[...words, ...hosts].join('; ')}`);
+  }
 });
 
 /** Opens the page, with a place in its hash, and waits for the diagram. */

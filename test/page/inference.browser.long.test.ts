@@ -55,8 +55,9 @@ describe.skipIf(chromiumPath === undefined)('inference in the explorer (needs Ch
     await openTab('model-on-phones/1');
     const [text, count] = [(await pieces().allTextContents()).join(''), await pieces().count()];
     const report = readFileSync(join(folder.path, 'runs', 'model-on-phones', '1', 'report.html'), 'utf8');
-    for (const part of [`[An orrery is]${text}`, 'Tokens by time', 'Layers by time', 'Battery charge'])
+    for (const part of [`[An orrery is]${text}`, 'Tokens by time', 'Layers by time', 'Battery charge']) {
       expect(report).toContain(part);
+    }
     expect(await rowOf('layer-server-01').innerText()).toContain('convicted');
     expect(await rowOf('layer-server-02').innerText()).toMatch(/down\s+\d+ %\s+\d+ °C/u);
     await pieces().first().click();

@@ -53,8 +53,9 @@ function happenings(count: number): Happening[] {
     }
     for (let beat = 0; beat < leaders; beat += 1) {
       const ticked = add(begin + beat * 170_000, beat, 'Heartbeat', 'timer');
-      for (let peer = 0; peer < leaders; peer += 1)
+      for (let peer = 0; peer < leaders; peer += 1) {
         if (peer !== beat) add(ticked.atUs + delay(), peer, 'Heartbeat', 'message', ticked);
+      }
     }
   }
   return all.toSorted((a, b) => a.atUs - b.atUs).slice(0, count);

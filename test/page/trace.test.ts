@@ -43,8 +43,9 @@ function happenedBefore({ columns, cause }: TraceWindow): boolean[][] {
     for (let earlier = 0; earlier < later; earlier += 1) {
       if (columns.node[earlier] !== columns.node[later] && cause[later] !== earlier) continue;
       before[earlier]![later] = true;
-      for (let first = 0; first < earlier; first += 1)
+      for (let first = 0; first < earlier; first += 1) {
         if (before[first]![earlier] === true) before[first]![later] = true;
+      }
     }
   }
   return before;

@@ -84,8 +84,9 @@ describe('the report of a run with faults', () => {
     const again = await reportOnFolder({ folder, systems, ...second! });
     const names = written.map((path) => path.split('/').at(-1));
     expect(names).toEqual(expect.arrayContaining(['timeline.svg', 'attendance.csv', 'life-lines.svg']));
-    for (const [index, path] of written.entries())
+    for (const [index, path] of written.entries()) {
       expect(readFileSync(again[index]!, 'utf8')).toBe(readFileSync(path, 'utf8'));
+    }
     expect(readFileSync(join(place, 'one', 'accuracy-by-round.csv'), 'utf8')).toMatch(
       /^round,time_s,node,value\r\n1,/u,
     );
@@ -125,8 +126,9 @@ expect: [{ sometimes: a token was repeated }, { eventually: every token came hom
     const words = wordsOf(reportOf(folder));
     const measures = Object.entries(result.measures ?? {});
     expect(measures).toHaveLength(9);
-    for (const [name, value] of measures)
+    for (const [name, value] of measures) {
       expect(words).toContain(`>${name}</td><td class="number">${Number(value.toFixed(3))}</td>`);
+    }
     expect(words).toMatch(/link-observer by [^<]*<\/td><td[^<]*<\/td><td class="number">4\.0+ s/u);
     expect(words).not.toContain('>at once<');
   });

@@ -28,8 +28,9 @@ limits: { virtualTime: 2m }
 async function load(words: string, folder = temporaryFolder(), seed = 3) {
   const file = writeScenario(folder, words);
   const loaded = await loadScenario({ file, overrides: [], systems, seed });
-  if (loaded.kind === 'refused')
+  if (loaded.kind === 'refused') {
     throw new Error(loaded.problems.map(({ path, message }) => `${path}: ${message}`).join('\n'));
+  }
   return { ...loaded, file };
 }
 

@@ -156,8 +156,9 @@ describe('a run folder', () => {
   it('keeps records as private as the journal', () => {
     const path = join(temporaryFolder(), 'run');
     writeRun(path, { records: 3 });
-    for (const name of ['trace', 'observations', 'journal.jsonl'])
+    for (const name of ['trace', 'observations', 'journal.jsonl']) {
       expect(statSync(join(path, name)).mode & 0o777, name).toBe(0o600);
+    }
   });
 
   it('needs an opened trace before its segments, and its hashes at the end', () => {

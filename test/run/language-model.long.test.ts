@@ -81,6 +81,7 @@ it('a scenario from another machine names no model outside of its folder', async
   const read = (model: string) =>
     readModelFile(modelFileName(model, 'int8'), false, { bases: [folder], isForeign: true });
   expect(await read('own-model')).toBeInstanceOf(Uint8Array);
-  for (const model of [join(folder, 'own-model'), '../own-model'])
+  for (const model of [join(folder, 'own-model'), '../own-model']) {
     expect(await read(model)).toContain("outside of the scenario's folder");
+  }
 });

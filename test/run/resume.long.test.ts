@@ -96,7 +96,8 @@ it('leaves each run of a chain in its folder', async () => {
   const folder = temporaryFolder();
   const run = ['run', writeScenario(folder, inTwoParts), '--no-report', '--threads', '1'];
   await orreryHere(run, { folder });
-  for (const rounds of [4, 5, 6])
+  for (const rounds of [4, 5, 6]) {
     await orreryHere([...run, '--resume', 'latest', '--set', `training.rounds=${rounds}`], { folder });
+  }
   expect(readdirSync(join(folder, 'runs/in-two-parts'))).toEqual(['1', '1-resumed', '1-resumed-2', '1-resumed-3']);
 });

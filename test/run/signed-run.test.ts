@@ -48,8 +48,9 @@ describe('a scenario whose role knows keys', () => {
     const publicKeyOf = (node: string) => (asked.push(node), identitiesOf(seed).publicKeyOf(node));
     const supplies = { ...noData, sha256: sha256Node, publicKeyOf };
     const { specifications } = prepare(scenario, registry, supplies, new BlobStore(sha256Node));
-    for (const { config } of specifications)
+    for (const { config } of specifications) {
       expect(config['publicKeys']).toEqual(publicKeysOf(ids, identitiesOf(seed)));
+    }
     expect(asked).toEqual(ids);
     const { knowsKeysOf: _, ...ignorant } = registry.roles.get('witness')!;
     const without = { ...registry, roles: new Map([['witness', ignorant]]) };

@@ -75,8 +75,9 @@ test('the explorer shows every step without a secret, and drops a sealed message
   const details: EventDetail[] = [];
   for (const number of numbers) details.push(await client.json(`${run}/events/${number}`));
   expect(details.filter(({ stateRefusal }) => stateRefusal)).toEqual([]);
-  for (const secret of Object.values(planted))
+  for (const secret of Object.values(planted)) {
     expect(holdsSecret(Buffer.from(JSON.stringify(details)), secret)).toBe(false);
+  }
   const { event, words } = details.find(({ kind }) => kind === 'Whisper')!;
   expect([words, details.find(({ cause, kind }) => cause === event && kind === 'vaultDone')!.words]).toEqual([
     'Whisper n=1 from speaker-00, sealed',
@@ -101,7 +102,8 @@ test('`why` leads from a sealed message to the answer of the vault', async () =>
 test('the example of the manual runs', async () => {
   const { folder, orrery } = project();
   const page = readFileSync(new URL('../../docs/guides/vault.md', import.meta.url), 'utf8');
-  for (const [, ending, text] of page.matchAll(/```(\w+)\n(.*?)```/gsu))
+  for (const [, ending, text] of page.matchAll(/```(\w+)\n(.*?)```/gsu)) {
     writeFileSync(join(folder, `secret.${ending}`), text!);
+  }
   expect(await orrery('run secret.yaml --pure --no-report')).toContain('verdict=pass');
 });

@@ -88,6 +88,7 @@ test('the thief survives a checkpoint, before and after the theft', () => {
   const run = { counts: { peer: 2 }, sections: { chat: { groups: 1 } }, faults, virtualTimeMaxUs: 15_000_000 };
   const { trace, inputs, observations } = simulate(run);
   expect(observations.map(({ data }) => data['period'])).toContain('healed');
-  for (const share of [0.3, 0.6])
+  for (const share of [0.3, 0.6]) {
     expect(simulate({ ...run, restoreAfter: Math.floor(inputs * share) }).trace).toBe(trace);
+  }
 });

@@ -82,8 +82,9 @@ it('mains power spares and charges the battery for as long as a fault plugs it i
 it('the temperature follows ambient + P·R·(1 − exp(−t / RC))', () => {
   const readings = readingsOf(simulated(settingOf({ idleWatts: 2, celsiusPerWatt: 10, throttleCelsius: 50 })));
   expect(readings).toHaveLength(21);
-  for (const { atUs, headroomCelsius } of readings)
+  for (const { atUs, headroomCelsius } of readings) {
     expect(headroomCelsius).toBe(Math.floor(30 - 20 * (1 - Math.exp(-atUs / 5e6))));
+  }
 });
 
 it('a hot device takes four times as long for the same energy', () => {

@@ -74,8 +74,9 @@ it.each([
 ])('a battery of 10 J that spends %o stops its node after %o seconds', (costs, seconds) => {
   const battery = { least: 10, most: 10, idle: 0, scan: 0, send: 0, receive: 0, ...costs };
   const run = pair({ ...close, battery }, { parts: { [a]: { lives: [postsAt(2.5)] }, [b]: {} } });
-  for (const kind of ['world-battery-emptied', 'world-killed'])
+  for (const kind of ['world-battery-emptied', 'world-killed']) {
     expect(run.of(kind).map(({ at }) => at / 1_000_000)).toEqual(seconds);
+  }
   expect(run.of('world-killed')[0]!.node).toBe('receive' in costs ? b : a);
 });
 
@@ -106,8 +107,9 @@ it('a walk leads from place to place at its speed', () => {
   fc.assert(
     fc.property(fc.nat(), (seed) => {
       const leg = nextLeg(radio, firstLeg(radio, seedKey(seed, 0)), seedKey(seed, 1));
-      for (const point of [leg.from, leg.to])
+      for (const point of [leg.from, leg.to]) {
         expect(places.some((place) => squaredDistance(place, point) <= 25)).toBe(true);
+      }
       const walked = Math.sqrt(squaredDistance(leg.from, positionOn(leg, leg.leaveAt + 1_000_000)));
       expect(walked).toBeCloseTo(Math.min(2, Math.sqrt(squaredDistance(leg.from, leg.to))), 3);
     }),

@@ -79,8 +79,9 @@ describe('the input record of a signed message', () => {
       given.type === 'Pledged' ? [{ given, record: run.inputRecords[index]! }] : [],
     );
     expect(pledged.length).toBeGreaterThan(3);
-    for (const { given, record } of pledged)
+    for (const { given, record } of pledged) {
       expect(JSON.stringify(record.value)).not.toContain(proofIn(given).signature);
+    }
     expect(run.inputRecords.map((record) => traced.of(record))).toEqual(run.given.map(({ input }) => input));
   });
 });

@@ -121,8 +121,9 @@ describe('streams', () => {
     for (const seed of seeds) {
       const run = simulated({ seed, parts: { [talker]: { lives }, [listener]: {} }, network: { loss: 0.2 } });
       const lost = run.fates('retransmitted');
-      if (!lost.some((frame) => frame.includes('Said number=1')) || lost.some((frame) => frame.includes('Sang')))
+      if (!lost.some((frame) => frame.includes('Said number=1')) || lost.some((frame) => frame.includes('Sang'))) {
         continue;
+      }
       heldUp += 1;
       expect(run.timesAt(listener, 'Sang')[0]!).toBeGreaterThanOrEqual(run.timesAt(listener, 'Said').at(-1)!);
     }

@@ -61,8 +61,9 @@ function showing(symptom: Symptom, node: NodeId, id: string, draws: Draws): Faul
   const at = `${draws.between(`${id} at`, 600, 2_400)}ms`;
   const who = { id: node };
   const long = `${draws.between(`${id} for`, 1_300, 1_900)}ms`;
-  if (symptom === 'jump')
+  if (symptom === 'jump') {
     return { id, at, clock: { nodes: who, jump: `${draws.pick(`${id} way`, ['', '-'])}${long}` } };
+  }
   if (symptom === 'life') {
     return {
       id,

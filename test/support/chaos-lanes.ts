@@ -49,10 +49,11 @@ export function strikesOnCommittee(draws: Draws): { readonly faults: readonly Fa
   const throughout = { atUs: 0, forUs: 2 * safetyPhaseUs };
   const disks: Fault[] = [];
   if (lies) disks.push(diskFault({ id: 'lies', who: only(...prey), ...throughout }, { lyingSync: true }));
-  if (tears)
+  if (tears) {
     disks.push(
       diskFault({ id: 'torn', who: only(...ids('aggregator'), ...ids('worker')), ...throughout }, { tornWrites: true }),
     );
+  }
   return { trustDisk, faults: [...disks, ...strikesOf(plan)] };
 }
 

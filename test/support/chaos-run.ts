@@ -45,7 +45,8 @@ export function shortcomingsOf(run: Simulated): readonly string[] {
     found.push(`the run ended by ${JSON.stringify(run.end)} after ${run.virtualUs} µs`);
   }
   const closed = new Set(run.of('round-closed').map(({ data }) => data['round']));
-  for (let round = 1; round <= chaosRounds; round += 1)
+  for (let round = 1; round <= chaosRounds; round += 1) {
     if (!closed.has(round)) found.push(`round ${round} was never closed`);
+  }
   return found;
 }

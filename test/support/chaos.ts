@@ -40,8 +40,9 @@ function strikesOnWorkers(draws: Draws): Fault[] {
       const id = `${node}-${kind}`;
       const at = draws.moment(node);
       if (kind === 'pause') return faultAt(id, at, { kind, who: only(node), forUs });
-      if (kind === 'slow')
+      if (kind === 'slow') {
         return faultAt(id, at, { kind, who: only(node), factor: draws.between(`${node} factor`, 2, 300), forUs });
+      }
       const staysDead = dead < deadWorkersMax && draws.chance(`${node} dies`, 0.3);
       if (staysDead) dead += 1;
       return faultAt(id, at, { kind, who: only(node), ...(staysDead ? {} : { restartAfterUs: forUs }) });

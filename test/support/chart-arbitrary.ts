@@ -127,8 +127,9 @@ function actionOf({ does, label }: ActionShape): unknown {
       return emit(({ context }: Given) => record('emitted', { label, count: context.count }) as never);
     case 'fails':
       return act<Counted, never>(({ context, event }) => {
-        if (context.count % 4 === 3 && (event as Given['event']).type === 'disk.slow')
+        if (context.count % 4 === 3 && (event as Given['event']).type === 'disk.slow') {
           throw new Error(`the action ${label} failed`);
+        }
         return {};
       });
   }

@@ -215,8 +215,9 @@ export class CommitteeWorld {
   /** Cuts these members off from the others; nobody when the list is empty. */
   cut(nodes: readonly NodeId[]): void {
     this.#cut = new Set(nodes);
-    for (const a of this.members)
+    for (const a of this.members) {
       for (const b of this.members) if (this.#isApart(a, b)) this.#flying.delete(`${a} ${b}`);
+    }
   }
 
   /** A crash that keeps the first saves under way, and of those that were acknowledged loses the last `forgotten`. */

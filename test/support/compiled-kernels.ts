@@ -57,8 +57,9 @@ export async function compiledText({ source, constant }: AssemblyModule): Promis
     readFile: (name) => (assemblyModules.some((one) => one.source === name) ? sourceOf(name) : null),
     writeFile: (_name, contents) => void (bytes = contents as Uint8Array),
   });
-  if (error !== null || bytes === undefined)
+  if (error !== null || bytes === undefined) {
     throw new Error(`tools/assembly/${source} does not compile: ${stderr.toString()}`);
+  }
   const lines = Buffer.from(bytes)
     .toString('base64')
     .match(new RegExp(`.{1,${lineLength}}`, 'gu'))!;

@@ -174,9 +174,9 @@ class Explorer {
     let armed = state.timers[index]!;
     for (const command of commands) {
       if (command.type === 'send') frames.push({ from: id, to: command.to, message: command.message });
-      else if (command.type === 'arm')
+      else if (command.type === 'arm') {
         armed = [...armed.filter(([timer]) => timer !== command.id), [command.id, command.event]];
-      else if (command.type === 'cancel') armed = armed.filter(([timer]) => timer !== command.id);
+      } else if (command.type === 'cancel') armed = armed.filter(([timer]) => timer !== command.id);
       else if (command.type === 'record') this.#observe(properties, id, role.name, command.kind, command.data);
       else assert(command.type === 'reject', `the explorer has no ${command.type}`);
     }
@@ -189,8 +189,9 @@ class Explorer {
     for (const [index, property] of this.#properties.entries()) {
       if (!property.watches.includes(kind)) continue;
       const outcome = property.observe(states[index]!, { sequence: 0, at: 0, node, role, honest: true, kind, data });
-      if (outcome.applies && !outcome.holds)
+      if (outcome.applies && !outcome.holds) {
         throw new Violation(outcome.because ?? 'it does not hold', { property: property.name });
+      }
     }
   }
 }

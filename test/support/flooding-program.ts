@@ -119,10 +119,11 @@ async function asMembers(
       const connection = await peer.connect(order.address);
       await Promise.all(
         Array.from({ length: workers }, async () => {
-          for (; connection.status === 'open'; attempts += 1)
+          for (; connection.status === 'open'; attempts += 1) {
             await attempt(connection)
               .catch(ignore)
               .then(() => sleep(1));
+          }
         }),
       );
     });

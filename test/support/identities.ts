@@ -105,8 +105,9 @@ export function identifiedInputs(
   const commands = run.commands[Symbol.iterator]();
   let next = commands.next();
   for (const given of run.given) {
-    for (; next.done !== true && next.value.sequence < given.sequence; next = commands.next())
+    for (; next.done !== true && next.value.sequence < given.sequence; next = commands.next()) {
       reader.command(next.value);
+    }
     const identified = reader.input(given, run.causes.get(given.sequence));
     if (found.has(identified.identity)) throw new Error(`two inputs are ${identified.identity}`);
     found.set(identified.identity, identified);

@@ -97,8 +97,9 @@ export class LiveTunnel {
     });
     this.#children.push(child);
     let output = '';
-    for (const stream of [child.stdout, child.stderr])
+    for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8').on('data', (text: string) => (output += text));
+    }
     const ended = once(child, 'close');
     const fail = (): never => {
       throw new Error(`orrery tunnel ${verb} has ended:\n${output}`);

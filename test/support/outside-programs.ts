@@ -38,8 +38,9 @@ export async function startServer(
   const child = spawn(program, words, { env: {}, stdio: ['ignore', 'pipe', 'pipe'] });
   const ended = new Promise((resolve) => child.once('close', resolve));
   let log = '';
-  for (const stream of [child.stdout, child.stderr])
+  for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8').on('data', (text: string) => (log += text));
+  }
   onTestFinished(async () => {
     child.kill('SIGKILL');
     await ended;

@@ -52,11 +52,11 @@ for (;;) {
   const misbehave = worker === 'worker-01' ? misbehaviours[misdeeds[round - 1] ?? ''] : undefined;
   if (misbehave !== undefined) misbehave(id, weights);
   else if (call === 'initialize') reply({ id, tensors: [{ name: 'w', shape: [weights.length] }] }, weights);
-  else if (call === 'train')
+  else if (call === 'train') {
     reply(
       { id, loss: 1 },
       weights.map((weight) => weight + Math.random()),
     );
-  else if (++evaluations === 2 && misdeeds.includes('blind')) say({ id, error: 'no GPU' });
+  } else if (++evaluations === 2 && misdeeds.includes('blind')) say({ id, error: 'no GPU' });
   else say({ id, loss: weights.at(-1), accuracy: shared ? 1 : 0.5 });
 }

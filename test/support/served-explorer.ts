@@ -36,8 +36,9 @@ export class ExplorerFolder {
     // Role files import the sources beside them, so they stay where they are.
     symlinkSync(join(root, 'examples'), join(this.path, 'examples'), 'dir');
     mkdirSync(join(this.path, 'scenarios'));
-    for (const [name, text] of Object.entries(scenarios))
+    for (const [name, text] of Object.entries(scenarios)) {
       writeFileSync(join(this.path, 'scenarios', `${name}.yaml`), text);
+    }
   }
 
   /** Runs a command, and returns its standard output regardless of the exit code. */

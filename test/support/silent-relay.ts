@@ -65,8 +65,9 @@ export async function udpRelay(targetPort: number): Promise<SilentRelay> {
   };
   front.on('message', (query, { port }) => {
     if (isSilent) return;
-    if (!callers.has(port))
+    if (!callers.has(port)) {
       callers.set(port, createSocket('udp4', (answer) => isSilent || front.send(answer, port, host)).bind(0, host));
+    }
     callers.get(port)!.send(query, targetPort, host);
     forget(callersMax);
   });

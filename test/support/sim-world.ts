@@ -198,8 +198,9 @@ export class SimulatedRun {
       },
       close: () => {
         const { kind, at, node } = opened;
-        if (kind === recordKinds.input)
+        if (kind === recordKinds.input) {
           this.inputRecords.push({ node: this.#ids[node]!, value: decode(value.view().slice())! });
+        }
         if (kind === recordKinds.commands) this.#noteCommand(at, this.#ids[node]!, value.view());
         writer.append(kind as 1, at, node, value.view());
       },

@@ -33,7 +33,8 @@ export async function smallTable(study: string): Promise<string> {
   if (data.kind !== 'read') throw new Error(`${study} needs data files`);
   const options = { registry, files: data.files, measures: plan.measures };
   const entries: LedgerEntry[] = [];
-  for (const { scenario, key, id } of plan.runs)
+  for (const { scenario, key, id } of plan.runs) {
     entries.push({ ...key, id, attempts: 1, ...(await maker.make(scenario, options)) });
+  }
   return csvOf(estimatesTable(summarize(plan, entries)));
 }

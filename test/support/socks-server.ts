@@ -58,8 +58,9 @@ export class SocksServer {
     socket.write(Uint8Array.of(5, method));
     if (this.login !== undefined) {
       await read(socket, 1);
-      if (`${await readField(socket)}:${await readField(socket)}` !== this.login)
+      if (`${await readField(socket)}:${await readField(socket)}` !== this.login) {
         return socket.end(Uint8Array.of(1, 1));
+      }
       socket.write(Uint8Array.of(1, 0));
     }
     const host = (await read(socket, 4))[3] === 1 ? (await read(socket, 4)).join('.') : String(await readField(socket));

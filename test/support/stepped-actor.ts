@@ -63,8 +63,9 @@ export class SteppedActor {
   get #timers(): Record<string, string> {
     const timers: Record<string, string> = {};
     for (const node of this.#snapshot._nodes) {
-      for (const { delay, eventType } of node.after as unknown as { delay: string; eventType: string }[])
+      for (const { delay, eventType } of node.after as unknown as { delay: string; eventType: string }[]) {
         timers[delay] = eventType;
+      }
     }
     return timers;
   }

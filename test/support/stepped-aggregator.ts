@@ -23,8 +23,9 @@ export class SteppedAggregator extends SteppedActor {
     const all: StepCommand[] = [...this.commands];
     for (let next = 0; next < all.length; next += 1) {
       const command = all[next]!;
-      if (command.type === 'save')
+      if (command.type === 'save') {
         all.push(...this.tell({ type: 'saved', key: command.key, ticket: command.ticket }).commands);
+      }
     }
     this.commands = all;
     return this;
@@ -33,8 +34,9 @@ export class SteppedAggregator extends SteppedActor {
   /** The disk refuses the saves of the latest step. */
   refuseSave(): this {
     for (const command of this.commands) {
-      if (command.type === 'save')
+      if (command.type === 'save') {
         this.tell({ type: 'saveFailed', key: command.key, ticket: command.ticket, reason: 'diskFull' });
+      }
     }
     return this;
   }

@@ -26,8 +26,9 @@ export const vulkanDriver = (file: string): Record<string, string> => ({
 export function useSwiftShader(more: Readonly<Record<string, string>> = {}): void {
   // The folder has Vulkan's loader too.
   const libraries = [process.env['LD_LIBRARY_PATH'], folder].filter(Boolean).join(delimiter);
-  for (const [name, value] of Object.entries({ ...vulkanDriver(driver), LD_LIBRARY_PATH: libraries, ...more }))
+  for (const [name, value] of Object.entries({ ...vulkanDriver(driver), LD_LIBRARY_PATH: libraries, ...more })) {
     vi.stubEnv(name, value);
+  }
   onTestFinished(() => void vi.unstubAllEnvs());
 }
 

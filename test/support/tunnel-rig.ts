@@ -28,8 +28,9 @@ export type Pending = () => OperationOutcome | undefined;
 
 export function resultOf<Result>(pending: Pending): Result {
   const outcome = pending();
-  if (outcome === undefined || !('result' in outcome))
+  if (outcome === undefined || !('result' in outcome)) {
     throw new Error(`the operation has no result: ${JSON.stringify(outcome)}`);
+  }
   return outcome.result as Result;
 }
 
@@ -89,8 +90,9 @@ export class TunnelRig {
   }
 
   pass(ms: number, stepMs = 50): void {
-    for (let passed = 0; passed < ms; passed += stepMs)
+    for (let passed = 0; passed < ms; passed += stepMs) {
       for (const end of [this.server, ...this.clients]) this.#deliver(end.pass(stepMs));
+    }
   }
 
   dataOf(kind: string): ValueMap[] {
@@ -103,15 +105,16 @@ export class TunnelRig {
     this.rejected.push(...end.rejected);
     for (const { to, message } of end.sent) {
       const [route, index] = to.split('#') as [string, string?];
-      if (end === this.server)
+      if (end === this.server) {
         this.#queue.push({ way: `${route} down`, to: this.clients[Number(index)]!, from: route, message });
-      else
+      } else {
         this.#queue.push({
           way: `${route} up`,
           to: this.server,
           from: `${route}#${this.clients.indexOf(end)}`,
           message,
         });
+      }
     }
     this.#queue = this.#queue.filter(({ way }) => !this.silenced.has(way));
   }

@@ -47,8 +47,9 @@ export const twinCaseText = (views: TwinCase): string => textOf(views, renamings
 /** One of all cases that differ only in the names of the honest validators, or of the copies. */
 export function twinCases(length: number): TwinCase[] {
   let cases: TwinCase[] = [[]];
-  for (let view = 0; view < length; view += 1)
+  for (let view = 0; view < length; view += 1) {
     cases = cases.flatMap((before) => twinViews.map((one) => [...before, one]));
+  }
   return cases.filter((views) => renamings.every((order) => twinCaseText(views) <= textOf(views, order)));
 }
 

@@ -92,8 +92,9 @@ export class Cluster {
   pass(ms: number): this {
     for (let passed = 0; passed < ms; passed += 200) {
       this.deliver();
-      for (const [index, harness] of this.nodes.entries())
+      for (const [index, harness] of this.nodes.entries()) {
         if (harness !== undefined) this.act(index, () => harness.pass(200));
+      }
     }
     return this.deliver();
   }

@@ -76,8 +76,9 @@ const keepAndShow = act<WitnessContext, WitnessEvent>(({ context, event }) => {
 const check = act<WitnessContext, WitnessEvent>(({ context, event }) => {
   const { frame } = (event as ShownEvent).message;
   const publicKey = context.publicKeys[frame.from];
-  if (publicKey === undefined || !isSignedBy(frame, publicKey, ed25519Pure.verify))
+  if (publicKey === undefined || !isSignedBy(frame, publicKey, ed25519Pure.verify)) {
     return { commands: [reject('forged')] };
+  }
   return { commands: [record('pledge-shown', { by: frame.from, to: frame.to })] };
 });
 

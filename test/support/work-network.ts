@@ -63,8 +63,9 @@ export class WorkNetwork {
   kill(name: string): void {
     this.nodes.delete(name);
     for (const [other, node] of this.nodes) {
-      if (this.#connected.delete(`${name} ${other}`) && this.#connected.delete(`${other} ${name}`))
+      if (this.#connected.delete(`${name} ${other}`) && this.#connected.delete(`${other} ${name}`)) {
         part.sessionDown!(node, name, 'closed');
+      }
     }
   }
 
@@ -111,10 +112,11 @@ export class WorkNetwork {
         assert(part.protocol.messages.find(({ kind }) => kind === sent.kind)!.accepts(sent), sent.kind);
         assertInline(sent, () => sent.kind);
         const message = this.alter(sent, self, peer);
-        if (message)
+        if (message) {
           this.#later(peer, 1_000 * (this.latencyMs[peer] ?? 1), (node) =>
             part.on[message.kind]!(node, message as never, self),
           );
+        }
       },
       vault: (ticket, ...calls) =>
         this.#later(self, 0, (node) => {
@@ -126,8 +128,9 @@ export class WorkNetwork {
       save: (key, value, ticket = '') =>
         this.#later(self, 1_000, (node) => {
           assert(encode(value).length <= limits.inlineValueBytesMax, `the size of ${key}`);
-          if (this.fullDisks.has(self))
+          if (this.fullDisks.has(self)) {
             return part.saveFailed!(node, { type: 'saveFailed', key, ticket, reason: 'diskFull' });
+          }
           if (value === null) delete this.disks[self]![key];
           else this.disks[self]![key] = value;
           part.saved!(node, { type: 'saved', key, ticket });
@@ -159,8 +162,9 @@ export class WorkNetwork {
   #observe(observation: Observation): void {
     this.observations.push(observation);
     for (const { property, state } of this.#invariants) {
-      if (property.watches.includes(observation.kind))
+      if (property.watches.includes(observation.kind)) {
         assert(property.observe(state, observation).holds, property.name);
+      }
     }
   }
 

@@ -107,8 +107,9 @@ describe('a scenario as a property', () => {
   it('ends in the run as it was where the test itself required more', async () => {
     const folder = temporaryFolder();
     const require = ({ observations }: { observations: readonly { kind: string }[] }) => {
-      if (observations.some(({ kind }) => kind === 'increment-repeated'))
+      if (observations.some(({ kind }) => kind === 'increment-repeated')) {
         throw new Error('a client had to repeat itself');
+      }
     };
     const scenario = { ...calm, counter: { repeatAfter: '1s' } };
     const faults = { kinds: ['pause'] as const, nodes: ['counter-00'], untilMs: 200 };

@@ -34,8 +34,9 @@ test.each([
   [{ properties: [property('sometimes', true), property('sometimes', false)] }, /two properties have the name "wish"/u],
   [{ actionText: undefined }, /^fail 2401 /u],
 ])('a model with %o', async (parts, message) => {
-  for (const order of ['bfs', 'dfs'])
+  for (const order of ['bfs', 'dfs']) {
     expect(await checked(() => counting(parts), order).catch(String)).toMatch(message);
+  }
 });
 
 const always = (holds: (state: Untyped) => boolean): object[] => [{ name: 'wish', kind: 'always', holds }];
@@ -72,8 +73,9 @@ test.each<[string, Untyped, RegExp]>([
 ])('a model may reorder an array in %s', async (_, parts, result) => {
   capturePrinted();
   const listed = { init: () => [{ n: 0, list: [2, 1] }], next: (state: Untyped) => ({ ...state, n: state.n + 1 }) };
-  for (const order of ['bfs', 'dfs'])
+  for (const order of ['bfs', 'dfs']) {
     expect(await checked(() => counting({ ...listed, ...parts }), order)).toMatch(result);
+  }
 });
 
 test('a checked chart and a predicate may sort in place', async () => {

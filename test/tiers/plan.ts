@@ -30,8 +30,9 @@ const partsMax = 100;
 /** The plan, or what is wrong with the request. */
 export function planOf({ tier, part, filters }: Request, suite: Suite): Plan | string {
   const { files, costs, seed } = suite;
-  if (part !== undefined && (tier !== '--all' || filters.length > 0))
+  if (part !== undefined && (tier !== '--all' || filters.length > 0)) {
     return '--part goes with --all, and without names of files';
+  }
   if (filters.length > 0) return planOfFilters(filters, tier, files);
   if (tier === '--all') return planOfPart(part ?? '1/1', suite);
   if (tier === '--long') return { files: files.filter(isLong) };
@@ -54,16 +55,18 @@ function planOfFilters(filters: readonly string[], tier: string | undefined, fil
     return file.includes(filter.replace(/^\.\//u, '')) && (tier === '--all' || isLong(file) === wantsLong);
   };
   const unknown = filters.find((filter) => !files.some((file) => matches(file, filter)));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     return `no test file matches "${unknown}"; with --all, both long and other files are searched`;
+  }
   return { files: files.filter((file) => filters.some((filter) => matches(file, filter))) };
 }
 
 /** The first part also has the checks and the coverage, which cannot be divided. */
 function planOfPart(part: string, { files, costs }: Suite): Plan | string {
   const [index = 0, count = 0] = /^\d+\/\d+$/u.test(part) ? part.split('/').map(Number) : [];
-  if (index < 1 || index > count || count > partsMax)
+  if (index < 1 || index > count || count > partsMax) {
     return `--part takes K/N with 1 ≤ K ≤ N ≤ ${partsMax}, not "${part}"`;
+  }
   const own = partsOf(
     files.filter((file) => !isCovering(file)),
     count,

@@ -73,8 +73,9 @@ export class CountingReporter extends MinimalReporter {
   ): void {
     super.onTestRunEnd(modules, unhandledErrors, reason);
     const results = resultsOf(withoutRepeats(modules), unhandledErrors);
-    if (process.send !== undefined)
+    if (process.send !== undefined) {
       process.send({ ...results, failures: [...results.failures, ...this.#nameUnconfirmed(modules)] });
+    }
     // Coverage is printed after this moment, so the last line waits for the end of the process.
     else process.once('exit', () => process.stdout.write(closingLines([results])));
   }

@@ -57,8 +57,9 @@ export function addDenseSquares(
 ): void {
   for (let sample = 0; sample < count; sample += 1, gradient += 4, samples += (<usize>inputs) << 2, squares += 8) {
     let sum: f64 = 0;
-    for (let output = 0, at = gradient; output < outputs; output += 1, at += line)
+    for (let output = 0, at = gradient; output < outputs; output += 1, at += line) {
       sum += <f64>load<f32>(at) * <f64>load<f32>(at);
+    }
     store<f64>(squares, load<f64>(squares) + sum * (squaredNorm(samples, inputs) + 1));
   }
 }
@@ -123,8 +124,9 @@ function listGradients(
 function widenStrip(from: usize, width: usize, count: i32, inputs: usize, into: usize): void {
   for (let sample = 0; sample < count; sample += 1, from += width, into += stripBytes) {
     if (inputs < stripInputs) {
-      for (let at: usize = 0; at < stripInputs; at += 1)
+      for (let at: usize = 0; at < stripInputs; at += 1) {
         store<f64>(into + (at << 3), at < inputs ? <f64>load<f32>(from + (at << 2)) : 0);
+      }
       continue;
     }
     v128.store(into, widened(from));
@@ -174,8 +176,9 @@ function addList(entry: usize, end: usize, strip: usize, into: usize): void {
 export function addWidened(sums: usize, vector: usize, count: i32, factor: f64): void {
   const end = vector + ((<usize>count) << 2);
   const factors = f64x2.splat(factor);
-  for (; vector + 8 <= end; vector += 8, sums += 16)
+  for (; vector + 8 <= end; vector += 8, sums += 16) {
     v128.store(sums, f64x2.add(v128.load(sums), f64x2.mul(factors, widened(vector))));
+  }
   if (vector < end) store<f64>(sums, load<f64>(sums) + factor * <f64>load<f32>(vector));
 }
 

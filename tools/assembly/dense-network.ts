@@ -65,8 +65,9 @@ export function multiplyRows(
   for (; column + 2 * tileBytes <= line; column += 2 * tileBytes, samples += 16 * width) {
     turn(samples, 16, inputs, panel);
     let row: usize = 0;
-    for (; row + 2 <= <usize>outputs; row += 2)
+    for (; row + 2 <= <usize>outputs; row += 2) {
       multiplyWide(weights + row * width, width, panel, into + row * line + column, line);
+    }
     if (row === <usize>outputs) continue;
     for (let half: usize = 0; half < 2 * tileBytes; half += tileBytes) {
       multiplyOne(weights + row * width, 4, panel + half, 2 * tileBytes, into + row * line + column + half, inputs);
@@ -139,8 +140,9 @@ export function multiplyColumns(
       count,
     );
   }
-  for (; row < rows; row += 1)
+  for (; row < rows; row += 1) {
     multiplyOne(left + <usize>row * leftRow, leftStep, right, rightLine, into + <usize>row * line, count);
+  }
 }
 
 function multiplyFour(

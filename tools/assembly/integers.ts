@@ -113,8 +113,9 @@ enum Op {
 /* inline */ function overflowsOf(op: Op, a: v128, b: v128, result: v128, alike: bool, low: i32): v128 {
   if (op === Op.Add) return v128.and(v128.xor(a, result), v128.xor(b, result));
   if (op === Op.Sub) return v128.and(v128.xor(a, b), v128.xor(a, result));
-  if (op === Op.Mul || op === Op.Mulfix)
+  if (op === Op.Mul || op === Op.Mulfix) {
     return i32x4.ne(productWords(true, a, b, op === Op.Mulfix, low), i32x4.shr_s(result, 31));
+  }
   if (op === Op.Div) return v128.and(i32x4.eq(a, i32x4.splat(i32.MIN_VALUE)), i32x4.eq(b, i32x4.splat(-1)));
   if (op === Op.Shl) return i32x4.ne(shifted(false, result, b, alike), a);
   if (op === Op.Neg) return v128.and(a, result);
@@ -374,8 +375,9 @@ export function reduceRows(kind: Reduction, values: usize, rows: i32, columns: i
   let flags = 0;
   for (let row = 0; row < rows; row++, into += 4) {
     let total: i64 = kind === Reduction.Sum ? 0 : i64.MIN_VALUE;
-    for (let column = 0; column < columns; column++, values += 4)
+    for (let column = 0; column < columns; column++, values += 4) {
       total = folded(kind, total, load<i32>(values), column);
+    }
     flags |= finish(kind, total, into);
   }
   return flags;
@@ -393,8 +395,9 @@ export function reduceColumns(
   const end = totals + ((<usize>columns) << 3);
   for (let at = totals; at < end; at += 8) store<i64>(at, kind === Reduction.Sum ? 0 : i64.MIN_VALUE);
   for (let row = 0; row < rows; row++) {
-    for (let at = totals; at < end; at += 8, values += 4)
+    for (let at = totals; at < end; at += 8, values += 4) {
       store<i64>(at, folded(kind, load<i64>(at), load<i32>(values), row));
+    }
   }
   let flags = 0;
   for (let at = totals; at < end; at += 8, into += 4) flags |= finish(kind, load<i64>(at), into);
@@ -429,8 +432,9 @@ export function gather(table: usize, length: u32, indices: usize, count: i32, in
 export function sequence(first: i32, step: i32, count: i32, into: usize): void {
   const stride = i32x4.splat(4 * step);
   let values = i32x4.add(i32x4.splat(first), i32x4.mul(i32x4(0, 1, 2, 3), i32x4.splat(step)));
-  for (const end = into + ((<usize>count) << 2); into < end; into += 16, values = i32x4.add(values, stride))
+  for (const end = into + ((<usize>count) << 2); into < end; into += 16, values = i32x4.add(values, stride)) {
     v128.store(into, values);
+  }
 }
 
 /*

@@ -42,8 +42,9 @@ export function sumRows(matrix: usize, rows: usize, line: usize, into: usize): v
 
 /** into = left · right, element by element. */
 export function multiplyEach(left: usize, right: usize, into: usize, bytes: usize): void {
-  for (let at: usize = 0; at < bytes; at += 16)
+  for (let at: usize = 0; at < bytes; at += 16) {
     v128.store(into + at, f32x4.mul(v128.load(left + at), v128.load(right + at)));
+  }
 }
 
 /** Copies what one window sees in all channels into `patch`, which stays in the cache. */
@@ -142,8 +143,9 @@ export function filterBack(
     }
     turn(slice, <i32>(width >> 2), columns, turned);
     gather(input, channels, plane, windows, area, line, patch);
-    for (let at: usize = 0; at < width; at += 32)
+    for (let at: usize = 0; at < width; at += 32) {
       multiplyColumns(patch, line, 4, turned + at, width, sums + at, width, <i32>taps, columns);
+    }
     if (inputGradient === 0) continue;
     multiply(weights, 4, taps << 2, slice, patch, <i32>taps, <i32>filters, line);
     scatter(inputGradient, channels, plane, windows, area, line, patch);
@@ -422,8 +424,9 @@ export function rescale(
   for (let at: usize = 0, index: usize = 0; at < bytes; index = (index + 4) % (count << 2)) {
     const weight = v128.load32_splat(weights + index);
     const bias = v128.load32_splat(biases + index);
-    for (const end = at + span; at < end; at += 16)
+    for (const end = at + span; at < end; at += 16) {
       v128.store(output + at, f32x4.add(f32x4.mul(v128.load(input + at), weight), bias));
+    }
   }
 }
 

@@ -52,11 +52,13 @@ export function vectorTimes(matrix: u32, rows: u32, columns: u32, vector: u32, i
       v128.store(sum, i64x2.add(v128.load(sum), i64x2.extmul_low_i32x4_s(entries, factors)));
       v128.store(sum, i64x2.add(v128.load(sum, 16), i64x2.extmul_high_i32x4_s(entries, factors)), 16);
     }
-    for (; at < end; at += 4)
+    for (; at < end; at += 4) {
       store<i64>(sums + 2 * at, load<i64>(sums + 2 * at) + i64(load<i32>(line + at)) * i64(factor));
+    }
   }
-  for (let column: u32 = 0; column < columns; column += 1)
+  for (let column: u32 = 0; column < columns; column += 1) {
     store<i32>(into + 4 * column, residueOf(load<i64>(sums + 8 * column), prime));
+  }
 }
 
 /** Whether all `count` entries are between −bound and bound. */

@@ -329,8 +329,9 @@ function greatestMagnitude(x: usize, count: usize): f32 {
 function finish(y: usize, rows: usize, tokens: usize, notes: usize, scale: f32, bias: usize): void {
   for (let token: usize = 0; token < tokens; token += 1) {
     const factor = f32x4.splat(load<f32>(notes + 8 * token) * scale);
-    for (let at: usize = 0; at < rows << 2; at += 16, y += 16)
+    for (let at: usize = 0; at < rows << 2; at += 16, y += 16) {
       v128.store(y, addProduct(v128.load(bias + at), v128.load(y), factor));
+    }
   }
 }
 
@@ -347,8 +348,9 @@ export function multiplyFloats(
     line = columns << 2,
     yLine = rows << 2;
   for (let row: usize = 0; row < rows; row += 8, w += 8 * line) {
-    for (let at: usize = 0; at < fours; at += 4)
+    for (let at: usize = 0; at < fours; at += 4) {
       floatsByFour(w, columns, x + at * line, y + at * yLine + 4 * row, yLine);
+    }
     if (fours < tokens && (row & 31) === 0) floatsByOne(w, columns, x + fours * line, y + fours * yLine + 4 * row);
   }
   finish(y, rows, tokens, notes, 1, w);
@@ -396,8 +398,9 @@ export function multiplyTernary(
         to = y + 4 * row + 64 * half;
       for (let at: usize = 0; at < fours; at += 4) ternaryByFour(from, columns, x + at * line, to + at * yLine, yLine);
     }
-    if (fours < tokens)
+    if (fours < tokens) {
       ternaryByOne(w, columns, x + fours * line, load<i32>(notes + 8 * fours, 4), y + fours * yLine + 4 * row);
+    }
   }
   finish(y, rows, tokens, notes, load<f32>(w, 60), w + 64);
 }
@@ -544,8 +547,9 @@ function addLines(from: usize, line: usize, factors: usize, count: usize, y: usi
 /** The same for lines of 4 floats. */
 function addShortLines(from: usize, line: usize, factors: usize, count: usize, y: usize): void {
   let sum = v128.load(y);
-  for (let at: usize = 0; at < count; at += 1)
+  for (let at: usize = 0; at < count; at += 1) {
     sum = addProduct(sum, v128.load(from + at * line), v128.load32_splat(factors + 4 * at));
+  }
   v128.store(y, sum);
 }
 
@@ -589,8 +593,9 @@ export function attend(
   for (let head: usize = 0; head < heads; head += 1, query += line, y += line) {
     const offset = (head / headsPerKey) * 64 * line;
     memory.fill(scores, 0, ((count + 31) & ~31) << 2);
-    for (let at: usize = 0; at < count; at += 32)
+    for (let at: usize = 0; at < count; at += 32) {
       addLines(load<u32>(pages + (at >> 3)) + offset, 128, query, headWidth, scores + 4 * at);
+    }
     const sum = f32x4.splat(weigh(scores, count, 1 / sqrt<f32>(<f32>headWidth)));
     for (let first: usize = 0; first < count; first += 32) {
       const values = load<u32>(pages + (first >> 3)) + offset + 32 * line,

@@ -46,13 +46,15 @@ function tensorsOf(shape: TransformerShape, layer: number, given: Tensors): Tens
   return [...given].flatMap(([own, found]): Tensor[] => {
     const [part, kind] = own.split('.') as [string, 'weight' | 'bias'];
     const isJoined = isGpt2 && ['query', 'key', 'value'].includes(part);
-    if ((kind === 'bias' && !isGpt2) || (part === 'embedding' && layer > 0) || (isJoined && part !== 'query'))
+    if ((kind === 'bias' && !isGpt2) || (part === 'embedding' && layer > 0) || (isJoined && part !== 'query')) {
       return [];
+    }
     const values = isJoined ? new Float32Array(3 * found.length) : found;
-    if (isJoined)
+    if (isJoined) {
       (['query', 'key', 'value'] as const).forEach((one, at) =>
         values.set(given.get(`${one}.${kind}`)!, at * found.length),
       );
+    }
     const columns = part === 'down' ? shape.hiddenWidth : shape.width;
     const sides = kind === 'bias' || part.endsWith('Norm') ? [values.length] : [columns, values.length / columns];
     const prefix = layer > 0 && layer <= shape.blocks ? `blk.${layer - 1}.` : '';

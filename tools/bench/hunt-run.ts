@@ -46,8 +46,9 @@ class Side {
   async run(seed: number): Promise<void> {
     this.#used ??= (await this.#ask(this.#setup)).used;
     const answer = await this.#ask({ kind: 'run', order: { kind: 'seed', source: 0, seed } });
-    if (answer.kind !== 'ended' || answer.figures.verdict !== 'pass')
+    if (answer.kind !== 'ended' || answer.figures.verdict !== 'pass') {
       throw new Error(`${this.title}: seed ${seed} does not pass`);
+    }
     const {
       used,
       figures: { events },

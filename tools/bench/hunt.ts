@@ -92,8 +92,9 @@ async function hunted({ seeds, jobs, folder, overrides, entries, onEnd }: Huntin
     ledger.close();
   }
   const failed = entries.find(({ verdict }) => verdict !== 'pass');
-  if (failed !== undefined)
+  if (failed !== undefined) {
     throw new Error(`seed ${failed.seed} ended as ${failed.verdict}: ${failed.findings[0]?.message}`);
+  }
 }
 
 /** Events a second of one run in one process, ten times as long as a run of the hunt. */

@@ -11,8 +11,9 @@ import { spreadOf } from './spread.ts';
 
 export async function languageAccuracyFigures(): Promise<readonly Figure[]> {
   const folder = process.env['ORRERY_TEST_MODELS'];
-  if (folder === undefined)
+  if (folder === undefined) {
     throw new Error(`ORRERY_TEST_MODELS must name a folder that has ${realModels.join(' and ')}`);
+  }
   const figures: Figure[] = [];
   const add = (what: string, digits: number, value: number): void => {
     figures.push({ name: 'language-accuracy', what, unit: '', digits, spread: spreadOf([value]) });

@@ -83,8 +83,9 @@ async function streamed(
 
 function requireSame(expected: Generated, ...others: readonly Generated[]): void {
   const other = others.find(({ text }) => text !== expected.text);
-  if (other !== undefined)
+  if (other !== undefined) {
     throw new Error(`servers gave ${JSON.stringify(other.text)}, and orrery infer ${JSON.stringify(expected.text)}`);
+  }
 }
 
 function withCluster<Result>(

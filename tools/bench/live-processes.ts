@@ -177,8 +177,9 @@ export async function soak(minutes: number): Promise<readonly Figure[]> {
     });
     return (await json(child.stdout)) as SoakVerdict;
   });
-  if (verdict !== 'flat' && verdict !== 'inconclusive')
+  if (verdict !== 'flat' && verdict !== 'inconclusive') {
     throw new Error(`the soak ended as ${verdict}: ${findings[0]!.message}`);
+  }
   const resident = trends.filter(({ network, measure }) => network !== '' && measure === 'resident memory');
   const sum = (window: number): number => resident.reduce((total, { windows }) => total + windows.at(window)!, 0);
   return [

@@ -131,10 +131,12 @@ function compared(title: string, model: Transformer, file: string, work: Work, r
 function requireVectorBuild(file: string): void {
   const flags = ['-m', file, '-n', '0', '-t', '1', '--no-warmup'];
   const { stderr, error } = spawnSync('llama-completion', flags, { encoding: 'utf8', input: '' });
-  if (error !== undefined)
+  if (error !== undefined) {
     throw new Error('this benchmark needs the programs of llama.cpp on the PATH', { cause: error });
-  if (!/AVX2 = 1/u.test(stderr) || !/FMA = 1/u.test(stderr))
+  }
+  if (!/AVX2 = 1/u.test(stderr) || !/FMA = 1/u.test(stderr)) {
     throw new Error('this build of llama.cpp does not report AVX2 and FMA');
+  }
 }
 
 export function besideLlamaCpp(repeat: number): readonly Figure[] {
@@ -149,8 +151,9 @@ export function besideLlamaCpp(repeat: number): readonly Figure[] {
         .flatMap((precision) => {
           const file = join(folder, `${precision}.gguf`);
           const tables = ['--token-embedding-type', 'q8_0', '--output-tensor-type', 'q8_0'];
-          if (file !== floats)
+          if (file !== floats) {
             execFileSync('llama-quantize', [...tables, floats, file, theirTypes[precision]], { stdio: 'ignore' });
+          }
           const model = new Transformer(shape, precision, (layer) => randomLayer(shape, precision, layer, 0));
           return (['generated', 'prompt'] as const).flatMap((work) =>
             compared(`${name}, ${precision}`, model, file, work, repeat),

@@ -110,8 +110,9 @@ export async function besidePyTorch(repeat: number): Promise<readonly Figure[]> 
     const ask: AskPyTorch = async (request) => {
       child.stdin.write(`${JSON.stringify({ ...request, images, labels: [...train.labels] })}\n`);
       const answer = await answers.next();
-      if (answer.done === true)
+      if (answer.done === true) {
         throw new Error('tools/bench/pytorch.py ended without an answer; its own error stands above');
+      }
       return JSON.parse(answer.value) as Epoch;
     };
     const figures: Figure[] = [];

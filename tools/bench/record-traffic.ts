@@ -103,6 +103,7 @@ else if (carriers.length < wanted.length) {
   process.stderr.write(`record-traffic: expected the word scripts, or some of ${carrierNames.join(', ')}\n`);
   process.exitCode = 2;
 } else {
-  for (const carrier of carriers)
+  for (const carrier of carriers) {
     await withSurroundings(carrier === 'h3' ? 'quic' : 'tcp', (shared) => recordCarrier(shared, carrier));
+  }
 }

@@ -102,8 +102,9 @@ async function passingRun(scenario: ResolvedScenario, registry: Registry, record
     pure: false,
   });
   const [broken] = [...execution.findings, ...execution.summary.findings];
-  if (broken !== undefined)
+  if (broken !== undefined) {
     throw new Error(`${scenario.name} does not pass, so its figures mean nothing: ${broken.message}`);
+  }
   return execution;
 }
 

@@ -27,8 +27,9 @@ export async function besideSimPy(repeat: number): Promise<readonly Figure[]> {
         events: number;
         seconds: number;
       };
-      if (Math.abs(other.events / events - 1) > 0.02)
+      if (Math.abs(other.events / events - 1) > 0.02) {
         throw new Error(`the rings differ: ${events} inputs here, ${other.events} in SimPy`);
+      }
       ours.push(events / threadSeconds);
       theirs.push(other.events / other.seconds);
     }

@@ -50,8 +50,9 @@ async function secondsWith(jobs: number, plan: StudyPlan, folder: string): Promi
       onProgress: () => {},
     });
     const failed = entries.find((entry) => entry === null || isFailure(entry));
-    if (failed !== undefined)
+    if (failed !== undefined) {
       throw new Error(`a run of the study failed, and its time with it: ${failed?.findings[0]?.message}`);
+    }
     return (performance.now() - from) / 1_000;
   } finally {
     ledger.close();

@@ -59,8 +59,9 @@ class Numbered {
   constructor(from: Socket, to: Socket) {
     this.#from = from;
     to.on('readable', () => {
-      for (let message = to.read(messageBytes); message !== null; message = to.read(messageBytes))
+      for (let message = to.read(messageBytes); message !== null; message = to.read(messageBytes)) {
         this.#take(message.readUInt32BE());
+      }
     });
   }
 

@@ -129,8 +129,9 @@ function edgeFigures(repeat: number): Figure[] {
       return (
         (1000 *
           microsOf(() => {
-            for (let run = 0; gas < 10 * gasOfCase; run++)
+            for (let run = 0; gas < 10 * gasOfCase; run++) {
               gas += execute(codes[run % codes.length]!, inputs, 20 * gasOfCase).gas;
+            }
           })) /
         gas
       );

@@ -116,10 +116,11 @@ class Comparison {
     const variantsOf = ({ anyOf, ...common }: JsonSchema): JsonSchema[] =>
       anyOf!.map((variant) => ({ ...common, ...variant }));
     if (narrow.anyOf) return variantsOf(narrow).flatMap((variant) => compare(wide, variant));
-    if (wide.anyOf)
+    if (wide.anyOf) {
       return variantsOf(wide)
         .map((variant) => compare(variant, narrow))
         .toSorted((a, b) => a.length - b.length)[0]!;
+    }
     const rest = (schema: JsonSchema): JsonSchema =>
       typeof schema.additionalProperties === 'object' ? schema.additionalProperties : {};
     return [

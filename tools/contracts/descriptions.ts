@@ -67,8 +67,9 @@ function nodeApi(): OpenApi {
   const description = asJson(controlDescription(workOf(systems), all));
   for (const name of Object.keys(all)) {
     const owners = roles.filter(({ operations = {} }) => name in operations);
-    if (owners.some(({ operations }) => operations![name] !== all[name]))
+    if (owners.some(({ operations }) => operations![name] !== all[name])) {
       throw new Error(`two roles define ${name} differently`);
+    }
     description.paths[operationsPath + name]!['post']!['x-roles'] = owners.map((role) => role.name);
   }
   return description;

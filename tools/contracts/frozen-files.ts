@@ -18,8 +18,9 @@ export function updatedFiles({ raised = [] as readonly string[], since = '', des
 } {
   const kinds = currentKinds();
   const { versions, refusals } = extendCatalogue(frozenVersions(), kinds, raised, since);
-  for (const [file, current] of Object.entries(descriptions))
+  for (const [file, current] of Object.entries(descriptions)) {
     refusals.push(...breakingChanges(frozenIn(file), current));
+  }
   if (refusals.length > 0) return { files: {}, refusals };
   const json = Object.entries({ ...descriptions, [catalogueFile]: { events: versions } }).map(
     ([file, all]) => [file, `${jsonText(all)}\n`] as const,

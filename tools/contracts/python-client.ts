@@ -42,11 +42,12 @@ class Types {
   of(schema: JsonSchema, name: string, indent = '    '): string {
     const { $ref, anyOf, enum: values, items, properties, additionalProperties: rest, type } = schema;
     if ($ref) return this.of(this.#components[nameOfReference($ref)]!, nameOfReference($ref).replace(/Encoded$/u, ''));
-    if (values)
+    if (values) {
       return `Literal[${listed(
         values.map((value) => JSON.stringify(value)),
         indent,
       )}]`;
+    }
     if (items) return `List[${this.of(items, `${name}Item`)}]`;
     if (anyOf) return this.#union(anyOf, name, indent);
     if (properties) return '$bytes' in properties ? 'bytes' : this.#class(schema, name);
@@ -69,8 +70,9 @@ class Types {
     }));
     const declare = (own: string, some: typeof fields, base: string): string => {
       if (some.some(({ key }) => keywords.has(key))) {
-        if (base !== 'TypedDict')
+        if (base !== 'TypedDict') {
           throw new Error(`${name} has optional fields, and one that is named like a keyword of Python`);
+        }
         return `${own} = TypedDict("${own}", {\n${some.map(({ key, type }) => `    "${key}": ${type},\n`).join('')}})\n`;
       }
       const lines = some.map(({ key, type, about }) => `${about ? `    #: ${about}\n` : ''}    ${key}: ${type}\n`);
@@ -86,8 +88,9 @@ class Types {
     // A value that is both an input and a result has one type.
     const asResult = name.replace('Input', '');
     if (this.declarations.get(asResult) === textOf(asResult)) return asResult;
-    if (this.declarations.has(name) && this.declarations.get(name) !== textOf(name))
+    if (this.declarations.has(name) && this.declarations.get(name) !== textOf(name)) {
       throw new Error(`two types are named ${name}`);
+    }
     this.declarations.set(name, textOf(name));
     return name;
   }

@@ -39,8 +39,9 @@ export function scenarioPages(systems: readonly SystemDefinition[]): Map<string,
   });
   const catalogue = { framework, entries, keys: keysIn(createRegistry(systems)) };
   const pages = new Map([['docs/reference/scenarios.md', frameworkPage(catalogue)]]);
-  for (const entry of entries)
+  for (const entry of entries) {
     pages.set(`docs/reference/systems/${entry.system.name}.md`, systemPage(catalogue, entry));
+  }
   return pages;
 }
 

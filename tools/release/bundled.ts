@@ -14,8 +14,9 @@ export function packageOfModule(lock: Lock, module: string): string | undefined 
   const folder = path.startsWith('\0')
     ? `node_modules/${path.slice(1).split('/')[0]}`
     : /(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+(?!.*node_modules\/)/u.exec(path)?.[0].slice(0, -1);
-  if (folder !== undefined && !(folder in lock))
+  if (folder !== undefined && !(folder in lock)) {
     throw new Error(`A page bundles ${JSON.stringify(module)}, which is not in the lock.`);
+  }
   return folder;
 }
 

@@ -63,8 +63,9 @@ export function licenceProblems(lock: Lock, shipped: ReadonlySet<string>, except
     if (exception !== undefined) unused.delete(exception);
     const subject = `${idAt(lock, folder)} ${objection}`;
     if (shipped.has(folder)) problems.push(`${subject}, and users get it: replace it.`);
-    else if (exception === undefined)
+    else if (exception === undefined) {
       problems.push(`${subject}: replace it, or add an exception to tools/release/licences.ts.`);
+    }
   }
   return [
     ...problems,

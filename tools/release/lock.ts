@@ -43,8 +43,9 @@ export function dependenciesAt(lock: Lock, from: string, wanted: 'all' | 'requir
     .filter(([, { isOptional }]) => wanted === 'all' || !isOptional)
     .map(([name]) => {
       const folder = folderOf(lock, name, from);
-      if (folder === undefined)
+      if (folder === undefined) {
         throw new Error(`package-lock.json lacks ${name}, which ${idAt(lock, from)} needs: run "npm install".`);
+      }
       return folder;
     });
 }

@@ -33,8 +33,9 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 /** Gives the key's fingerprint. */
 function checkKey(file: string): string {
   if (!existsSync(file)) throw new Error(`There is no key ${file}: make one with "ssh-keygen -t ed25519 -f ${file}".`);
-  if (realpathSync(file).startsWith(realpathSync('.') + sep))
+  if (realpathSync(file).startsWith(realpathSync('.') + sep)) {
     throw new Error(`${file} could be committed: move it out of the checkout.`);
+  }
   if ((statSync(file).mode & 0o077) !== 0) throw new Error(`Others have access to ${file}: run "chmod 600 ${file}".`);
   const key = publicKeyIn(execute('.', 'ssh-keygen', '-y', '-f', file));
   if (key === undefined) throw new Error(`${file} is not an Ed25519 key: make one with "ssh-keygen -t ed25519".`);

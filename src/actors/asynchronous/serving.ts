@@ -241,8 +241,9 @@ export function receive(
   const [submission, latest] = [{ worker: from, assignment, version, update }, state.latest[from]];
   if (!awaits(state, from, assignment)) {
     const isRepeated = assignment === state.counted[from] || assignment === latest?.number;
-    if (!isRepeated)
+    if (!isRepeated) {
       tell(step, submission, { reason: 'notAssigned', words: `the worker has no open assignment ${assignment}` });
+    }
     return judgeAgain(step, from, assignment);
   }
   close(step, from, { number: assignment, version: latest?.version ?? version });
@@ -251,8 +252,9 @@ export function receive(
 }
 
 function refusalOfEntry(server: Server, { worker, version }: Submission): Refusal | undefined {
-  if (hasHadItsTurn(server, worker))
+  if (hasHadItsTurn(server, worker)) {
     return { reason: 'secondInBuffer', words: 'under a robust rule a buffer takes one of each worker' };
+  }
   return refusalOfVersion(version, server.latest[worker]!.version, server.model!.version, server.options.stalenessMax);
 }
 

@@ -138,8 +138,9 @@ const contributing = definePart<State>({
     },
     UpdateWanted(step, own, from, { round }: UpdateWanted) {
       const { sponsor, trained, givenAt } = own.state;
-      if (from === sponsor && trained?.round === round && step.context.ticks > givenAt + 1)
+      if (from === sponsor && trained?.round === round && step.context.ticks > givenAt + 1) {
         giveUpdate(step, own, trained);
+      }
     },
   },
 });

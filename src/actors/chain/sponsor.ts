@@ -46,8 +46,9 @@ function poll(step: Step, { state }: Own<State>): void {
   if (job === null || state.making !== null) return;
   for (const [index, node] of contributors.entries()) {
     if (named[node] === undefined) read(step, contributionsKey(keys[index]!));
-    else if (named[node] !== null && updateOf(state, node) === undefined)
+    else if (named[node] !== null && updateOf(state, node) === undefined) {
       step.send(node, { kind: 'UpdateWanted', round: job.round + 1 });
+    }
   }
 }
 
@@ -116,14 +117,16 @@ function advance(step: Step, own: Own<State>): void {
 function giveModel(step: Step, own: Own<State>, from: NodeId, { model }: ModelWanted): void {
   const [{ job, models, contributors, served, absent }, { ticks }] = [own.state, step.context];
   const held = models.find(({ weights }) => weights.blob === model);
-  if (held === undefined || !contributors.includes(from))
+  if (held === undefined || !contributors.includes(from)) {
     return step.reject(held ? 'notContributor' : 'unknownModel', { from });
+  }
   // Within a status period a contributor gets only newer models, so it cannot make the sponsor send without end.
   if (served[from]?.at === ticks && served[from].round >= held.round) return step.reject('rateLimited', { from });
   // After a restart of the sponsor, contributors may take some periods to ask again. Their time begins with the first
   // request.
-  if (held.round === job?.round && Object.values(served).every(({ round }) => round !== held.round))
+  if (held.round === job?.round && Object.values(served).every(({ round }) => round !== held.round)) {
     own.set({ openedAt: step.now });
+  }
   own.set({
     served: { ...served, [from]: { round: held.round, at: ticks } },
     absent: absent.filter((node) => node !== from),

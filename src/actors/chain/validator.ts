@@ -224,8 +224,9 @@ const beginRestoring = act<Context, AnyEvent>(({ context, event }) => {
   const [opened, log] = (event as AnyEvent & { results: readonly Value[] }).results as [Opened, OpenedLog];
   const step = new Step(firstContext(context as Opening, opened, log), event.dice);
   const foreign = foreignRecords(context as Opening, opened.chain);
-  if (!(context as Opening).hasRun)
+  if (!(context as Opening).hasRun) {
     for (const { kind, data } of opened.events) step.observe(kind, { ...data, height: 0 });
+  }
   if (foreign === undefined) restore(step);
   else halt(step, foreign);
   advance(step);

@@ -100,8 +100,9 @@ export function kindOfKey(key: string): string {
 export function watchedRole(role: RoleDefinition): WatchedRole {
   const machine = role.machine.provide({});
   const watch = new ChartMarks(placesOf(machine));
-  for (const [index, { definition }] of watch.places.transitions.entries())
+  for (const [index, { definition }] of watch.places.transitions.entries()) {
     listenToGuard(machine, definition, index, watch);
+  }
   return Object.freeze({ ...defineRole({ ...role, machine }), watch });
 }
 

@@ -117,8 +117,9 @@ function passOn(step: GossiperStep, { teller, number, hopsLeft, text }: Omit<Rum
   const start = choose(step.dice, 'pass on', neighbours.length);
   const message: GossipMessage = { kind: 'RumourPassed', teller, number, text, hopsLeft: hopsLeft - 1 };
   const receivers = Math.min(options.fanOut ?? 0, neighbours.length);
-  for (let index = 0; index < receivers; index += 1)
+  for (let index = 0; index < receivers; index += 1) {
     step.send(neighbours[(start + index) % neighbours.length]!, message);
+  }
 }
 
 /** Handles a pushed rumour. One that arrives out of order is dropped, and the missing ones are requested. */
@@ -158,8 +159,9 @@ function takeMissed(step: GossiperStep, { message }: EventOf<'RumoursRepeated', 
   const further = first > count + 1 ? [] : texts.slice(count + 1 - first);
   if (further.length === 0) return;
   step.set({ heard: withHeard(heard, teller, further) });
-  for (const index of further.keys())
+  for (const index of further.keys()) {
     step.observe('rumour-heard', { teller, number: count + 1 + index, by: 'comparing' });
+  }
 }
 
 export const gossiper = defineRole({

@@ -52,8 +52,9 @@ export function checkSchemas(owner: string, fields: unknown): void {
     throw new Error(`${owner} needs an object with a schema for each field, such as { n: Count }, or {} for none`);
   }
   for (const [name, schema] of Object.entries(fields)) {
-    if (!Schema.isSchema(schema))
+    if (!Schema.isSchema(schema)) {
       throw new Error(`the field "${name}" of ${owner} is not a schema, such as Count or Schema.String`);
+    }
   }
 }
 

@@ -189,8 +189,9 @@ export function nodeOf(role: RoleFacts, step: HandlerStep, event: Stamp & Origin
     known: frozen(context.known, 'known'),
     options: role.keep(context.options, 'options'),
     set(changes) {
-      if (typeof changes !== 'object')
+      if (typeof changes !== 'object') {
         throw new Error('set takes the fields that change, as in set({ count: state.count + 1 })');
+      }
       checkKeys(`the state of ${role.owner} has no field`, changes, Object.keys(context.state));
       step.set({ state: frozen({ ...context.state, ...changes }, 'state') });
     },
@@ -206,8 +207,9 @@ export function nodeOf(role: RoleFacts, step: HandlerStep, event: Stamp & Origin
       step.vault(role.keep(ticket, 'ticket'), ...role.keep(calls, 'input'));
     },
     sendSealed(to, session, kind, data?: object) {
-      if (typeof session !== 'string' || typeof kind !== 'string')
+      if (typeof session !== 'string' || typeof kind !== 'string') {
         throw new Error('sendSealed takes a node, a session, a kind and fields');
+      }
       step.send(to, role.checked.send(to, kind, data).message, session);
     },
     answer: (id, result) => step.answer(id, role.keep(result, 'result')),

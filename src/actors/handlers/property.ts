@@ -58,8 +58,9 @@ const makerOf =
       ...Object.keys(worldKinds),
     ]);
     checkHandlers(owner, on);
-    if (Object.keys(on).length === 0)
+    if (Object.keys(on).length === 0) {
       throw new Error(`${owner} watches nothing: give \`on\` a handler for a kind of observation`);
+    }
     if (typeof first !== 'object') throw new Error(`the memory of ${owner} has to be an object, such as { count: 0 }`);
     frozen(first, 'memory');
     return {

@@ -101,13 +101,15 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
   } = parts as ProtocolParts<Kinds, Kinds, Fields>;
   for (const [kind, fields] of Object.entries(messages)) {
     checkSchemas(`the message ${kind}`, fields);
-    if ('kind' in fields)
+    if ('kind' in fields) {
       throw new Error(`the message ${kind} has a field "kind", which holds the name of every message: rename it`);
+    }
   }
   for (const [kind, fields] of Object.entries(observations)) {
     checkSchemas(`the observation "${kind}"`, fields);
-    if (kind.startsWith('world-'))
+    if (kind.startsWith('world-')) {
       throw new Error(`the observation "${kind}" begins with "world-", as only the world's own do: rename it`);
+    }
   }
   checkKeys(`the protocol "${name}" has no message`, keys, Object.keys(messages));
   checkKeys(
@@ -140,8 +142,9 @@ export function protocol<Messages extends Kinds, Observations extends Kinds = No
 
 function privateFieldOf(kind: string, fields: Fields): string | undefined {
   const [field, second] = Object.keys(fields).filter((name) => fields[name] === PrivateRefSchema);
-  if (second !== undefined)
+  if (second !== undefined) {
     throw new Error(`the message ${kind} has two Private fields, "${field}" and "${second}": it may have one`);
+  }
   return field;
 }
 
@@ -159,8 +162,9 @@ export function sectionOf(key: string, options: Fields | undefined): { readonly 
 }
 
 export function checkProtocol(owner: string, given: Protocol | undefined): void {
-  if (given?.fields === undefined)
+  if (given?.fields === undefined) {
     throw new Error(`${owner} needs a \`protocol\` that comes from protocol('my-name', { messages })`);
+  }
 }
 
 /** Makes the commands of a protocol. A wrong kind or field throws in the sender, where the mistake is. */
@@ -180,8 +184,9 @@ export function commandsOf(
   );
   return {
     send(to, kind, data) {
-      if (to === undefined)
+      if (to === undefined) {
         throw new Error('send has no receiver: `known` has only the roles in `knows`, and only a message has a `from`');
+      }
       if (typeof to !== 'string' || typeof kind !== 'string') {
         throw new Error(
           `send takes a node, a kind and fields, as in send(from, 'Pong', { n }), and got ${JSON.stringify([to, kind])}`,
@@ -198,8 +203,9 @@ export function commandsOf(
     },
     observe(kind, data) {
       const accepts = observed.get(kind);
-      if (accepts === undefined)
+      if (accepts === undefined) {
         throw unknownName(`the protocol "${name}" has no observation`, kind, [...observed.keys()]);
+      }
       const copy: ValueMap = { ...data };
       if (!accepts(copy)) throw wrongFields(`the observation "${kind}"`, fields.observations[kind]!, copy);
       return observe(kind, keep(copy, kind));

@@ -211,13 +211,15 @@ function checkParts(
   checkKeys(`${owner} can receive no message`, on ?? {}, kinds);
   for (const handlers of [on ?? {}, timers, start === undefined ? {} : { start }]) checkHandlers(owner, handlers);
   for (const [part, value] of Object.entries({ state, disk })) {
-    if (typeof value !== 'object' || Array.isArray(value))
+    if (typeof value !== 'object' || Array.isArray(value)) {
       throw new Error(`the ${part} of ${owner} has to be an object, such as { n: 0 }`);
+    }
     frozen(value, part);
   }
   const odd = Object.keys(timers).find((timer) => !/^[A-Za-z][\w-]*$/u.test(timer));
-  if (odd !== undefined)
+  if (odd !== undefined) {
     throw new Error(`${owner} has a timer "${odd}": name it with a word, and start it with after('100ms', 'word')`);
+  }
   const twice = Object.keys(options).find((option) => Object.hasOwn(protocol.fields.options, option));
   if (twice !== undefined) throw new Error(`${owner} and its protocol both have the option "${twice}": rename one`);
 }

@@ -183,8 +183,9 @@ function takeText(step: ClientStep, event: EventOf<'computed' | 'computeFailed'>
   if (decoding === undefined) return;
   step.set({ decodings: step.state.decodings.filter((other) => other !== decoding) });
   const { request, index } = decoding;
-  if ('result' in event)
+  if ('result' in event) {
     step.observe('inference-text', { request, index, texts: (event.result as DecodeResult).texts });
+  }
 }
 
 export const clientRequests: InferencePart<Client> = {

@@ -102,8 +102,9 @@ export function dismiss(step: ClientStep, place: Place, reason: Dismissal): void
   else closeSeat(step, place);
   Object.assign(request, { setbacks: request.setbacks + 1, isHurried: true });
   const experience = experienceOf(step.state, server);
-  if (reason !== 'dissent' && experience.restsUntil <= step.mono)
+  if (reason !== 'dissent' && experience.restsUntil <= step.mono) {
     learn(step, server, afterFailure(experience, step.mono));
+  }
   step.observe('inference-replaced', { ...spanOf(place), server, reason });
 }
 
@@ -121,8 +122,9 @@ export function deferYoungest(step: ClientStep): void {
 }
 
 export function dismissEverywhere(step: ClientStep, server: NodeId, reason: Dismissal): void {
-  for (const place of placesOf(step.state.running))
+  for (const place of placesOf(step.state.running)) {
     if (place.stage[place.duty]!.server === server) dismiss(step, place, reason);
+  }
 }
 
 export function convict(step: ClientStep, place: Place, { server, reason }: Conviction): void {

@@ -142,8 +142,9 @@ export function relieve(step: ClientStep, request: Request): void {
     if (
       routeOf(step, place.stage, (other) => involved.includes(other) || (!isGone && isLeaving(state, other))) !== null
     ) {
-      if (isLate)
+      if (isLate) {
         learn(step, server, afterMiss(experienceOf(state, server), pending.expectedUs, step.mono - pending.sentAt));
+      }
       dismiss(step, place, isLate ? 'slow' : 'leaving');
     } else if (isLate && pending.repeatAt <= step.mono) {
       seat.pending = { ...pending, repeatAt: 2 * step.mono - pending.sentAt };
@@ -207,10 +208,12 @@ function takeRefusal(step: ClientStep, { from: server, message }: EventOf<'Layer
   const place = placeOf(state, server, message);
   if (place === undefined) return;
   dismiss(step, place, message.reason);
-  if (message.reason === 'full' && place.request.setbacks >= crowdedSetbacks && state.running.length > 1)
+  if (message.reason === 'full' && place.request.setbacks >= crowdedSetbacks && state.running.length > 1) {
     deferYoungest(step);
-  if (message.reason === 'notHeld')
+  }
+  if (message.reason === 'notHeld') {
     step.set({ placement: noteDenial(state.placement, server, place.stage, step.mono) });
+  }
   if (message.reason === 'failed' || message.reason === 'otherModel') doubtServer(step, server, 'refuses');
 }
 

@@ -72,8 +72,9 @@ function reasonToRefuse(
   const mostDrawn = layerStep.to === layerCount(shape) ? count : 0;
   const fits = count > 0 && count <= stepTokensOf(shape) && layerStep.position + count <= shape.contextTokens;
   const isSound = fits && layerStep.from < layerStep.to && (layerStep.draw?.last ?? 0) <= mostDrawn;
-  if (!isSound || (session !== undefined && (session.from !== layerStep.from || session.to !== layerStep.to)))
+  if (!isSound || (session !== undefined && (session.from !== layerStep.from || session.to !== layerStep.to))) {
     return 'badStep';
+  }
   return hasRoom(server, client, layerStep, layerStep.position + count) ? null : 'full';
 }
 
@@ -123,8 +124,9 @@ function requestOf(server: Server, { client, step: layerStep }: Job): StepReques
 function beginBatch(step: ServerStep): void {
   const { state } = step;
   if (state.batch.length > 0) return;
-  for (const { client, step: layerStep } of state.queue)
+  for (const { client, step: layerStep } of state.queue) {
     if (!isHeld(state, layerStep)) refuse(step, client, layerStep, 'notHeld');
+  }
   if (state.queue.length === 0) return;
   const { from, to } = state.queue[0]!.step;
   let tokens = 0;
@@ -168,9 +170,9 @@ function endBatch(step: ServerStep, key: string, steps: ForwardResult['steps'] |
     const [session, result] = [sessionOf(state, job.client, job.step.session), steps?.[index]];
     // The client may have closed the session or rolled it back meanwhile.
     if (session?.step !== job.step.step) continue;
-    if (result === undefined || 'refused' in result)
+    if (result === undefined || 'refused' in result) {
       refuse(step, job.client, job.step, result === undefined ? 'failed' : 'badStep');
-    else answerStep(step, job, session, result);
+    } else answerStep(step, job, session, result);
   }
   // Clients take turns, so that one with many sessions delays the others by one batch.
   const wasFirst = ({ client }: Job): boolean => client === state.batch[0]?.client;

@@ -46,8 +46,9 @@ export const takeDeviceReport = act<AggregatorContext, AggregatorEvent>(({ conte
   const fits = findRow(devices, message.worker) !== undefined || sizeOf(devices) < declaredWorkers;
   const isOwn = from === message.worker;
   const isFromWorker = parseNodeId(message.worker)?.role === 'worker' && (isOwn || members.includes(from));
-  if (options.selection?.devices === undefined || !isFromWorker || !fits)
+  if (options.selection?.devices === undefined || !isFromWorker || !fits) {
     return { commands: [reject('foreignDeviceReport', { from })] };
+  }
   return {
     context: { devices: putRow(devices, { node: message.worker, device: message.device }) },
     commands: isOwn ? members.filter((member) => member !== self).map((member) => send(member, message)) : [],

@@ -62,8 +62,9 @@ class Rounds implements ReportReader {
 
   #failed(node: string, data: ValueMap): void {
     let [task, reason] = [textIn(data, 'task'), textIn(data, 'reason')];
-    if (this.#failures.size >= reasonsMax && !this.#failures.has(`${task} ${reason}`))
+    if (this.#failures.size >= reasonsMax && !this.#failures.has(`${task} ${reason}`)) {
       [task, reason] = ['', 'other reasons'];
+    }
     const failure = this.#failures.get(`${task} ${reason}`) ?? {
       task,
       reason,

@@ -21,8 +21,9 @@ const committing =
 /** Every lease waits for the beacon, so its secret goes before all else. */
 function secretOf(step: Step, state: State): Wish | undefined {
   const { beacon, beaconAt, member, memberAt, account } = state;
-  if (beacon === null || member === null || !owesSecret(beacon, account) || step.height >= beacon.open!.deadline)
+  if (beacon === null || member === null || !owesSecret(beacon, account) || step.height >= beacon.open!.deadline) {
     return undefined;
+  }
   const [{ round }, shownAt] = [beacon, Math.min(beaconAt, memberAt)];
   return { name: `beacon ${round}`, deadline: 0, shownAt, sign: committing(state, { type: 'beacon', round }) };
 }

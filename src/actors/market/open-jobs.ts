@@ -40,8 +40,9 @@ export class OpenJobs {
     else if (kind === 'member-moved') {
       this.#members.set(account, { role: this.#members.get(account)?.role ?? '', isActive: data['to'] === 'active' });
     } else if (kind === 'job-closed') this.#stages.delete(job);
-    else if (data['from'] === null || this.#stages.has(job))
+    else if (data['from'] === null || this.#stages.has(job)) {
       this.#stages.set(job, kind === 'job-moved' ? String(data['to']) : kind);
+    }
   }
 
   /** One for each open job. */

@@ -70,8 +70,9 @@ export const provider = partyRole<State>('Stakes, trains the leases that the mar
     // The next worker, or a sponsor that was away, may need the model that it made.
     memberProved(step, own, key, value, ({ holder }) => holder === step.profile.self);
     const [id, job] = [folderAt(own.state, key), value as MarketJob | null];
-    if (id !== undefined && job !== null && hasEnded(job.status))
+    if (id !== undefined && job !== null && hasEnded(job.status)) {
       dropItems(step, own, id, (label) => label !== stateLabel(job.artifact));
+    }
   },
   wishes(step, own) {
     prepareLeases(step, own);

@@ -83,8 +83,9 @@ export function attempt(step: PhoneStep, outgoing: Outgoing): Outgoing {
   const { options } = step.state;
   const { envelope, recipient, attempts } = outgoing;
   if (attempts === 1) carry(step, packetId(envelope), { ...envelope, ttl: unlimitedCopies }, []);
-  if (attempts >= options.attempts || ageRefusal(envelope.timestampMs, step.wallMs, options) !== undefined)
+  if (attempts >= options.attempts || ageRefusal(envelope.timestampMs, step.wallMs, options) !== undefined) {
     return { ...outgoing, dueAt: null };
+  }
   flood(step, packetOf(packetTypes.direct, ownId(step), step.wallMs, letterIn(envelope), { recipient }));
   let waitUs = options.retryAfter;
   for (let tripled = 0; tripled < attempts; tripled += 1) waitUs *= 3;

@@ -50,11 +50,13 @@ function receivePacket(step: PhoneStep, from: NodeId, packet: Packet, isFragment
   if (type === packetTypes.receipt && payload.length !== receiptBytes) return step.reject('badReceipt');
   if (type === packetTypes.receipt && recipient === null) return takeReceipt(step, payload, 'courier');
   const arrival = { from, id: idOf(packet), packet, isFragmented };
-  if (type === packetTypes.announce)
+  if (type === packetTypes.announce) {
     return check(step, arrival, checkAnnounce.call({ packet, day: dayOf(step.wallMs) }));
+  }
   if (type === packetTypes.envelope) return receiveEnvelope(step, arrival);
-  if (type !== packetTypes.post && type !== packetTypes.direct && type !== packetTypes.receipt)
+  if (type !== packetTypes.post && type !== packetTypes.direct && type !== packetTypes.receipt) {
     return step.reject('unknownType');
+  }
   if (packet.ttl === 0 || packet.ttl > ttlMax) return step.reject('badTtl');
   receiveFlood(step, arrival);
 }

@@ -106,9 +106,9 @@ export function changeNeighbour(step: PhoneStep, node: NodeId, changes: Partial<
 /** Whether the rate of a link allows `count` more; if not, that is counted. */
 export function admits(step: PhoneStep, from: NodeId, bucket: keyof Buckets, count = 1): boolean {
   const buckets = takeTokens(neighbourOf(step, from)!.buckets, bucket, step.mono, count);
-  if (buckets === undefined)
+  if (buckets === undefined) {
     step.reject({ frames: 'tooManyFrames', floods: 'tooManyFloods', syncs: 'tooManySyncs' }[bucket]);
-  else changeNeighbour(step, from, { buckets });
+  } else changeNeighbour(step, from, { buckets });
   return buckets !== undefined;
 }
 

@@ -50,11 +50,13 @@ export function answerSync(step: PhoneStep, neighbour: Neighbour, { payload, tim
   for (const entry of state.carried) {
     if (frames >= responseFramesMax) break;
     if (entry.receipt === null) frames += holds(entry.key) ? 0 : handOver(step, entry, neighbour);
-    else if (!holds(entry.lockKey) && holds(entry.key))
+    else if (!holds(entry.lockKey) && holds(entry.key)) {
       frames += transmit(step, to, receiptPacket(step, entry.receipt));
+    }
   }
   for (const { key, packet } of state.posts) {
-    if (frames < responseFramesMax && !holds(key))
+    if (frames < responseFramesMax && !holds(key)) {
       frames += transmit(step, to, { ...packet, ttl: 1, isResponse: true });
+    }
   }
 }

@@ -129,8 +129,9 @@ function sendNext(step: MixnetStep<Client>): boolean {
   const { state } = step;
   for (let [item] = state.queue; item !== undefined; [item] = state.queue) {
     step.set({ queue: state.queue.slice(1) });
-    if (typeof item !== 'string')
+    if (typeof item !== 'string') {
       ask(step, { for: 'sending', carries: 'reply' }, wrapAnswer.call({ geometry: state.geometry, ...item }));
+    }
     if (typeof item !== 'string' || attempt(step, item)) return true;
   }
   return false;

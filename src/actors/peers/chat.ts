@@ -139,9 +139,9 @@ function vaultDone(node: ChatNode, [purpose, subject]: Ticket, [result]: readonl
 
 /** Nothing has changed, so a retransmission or the next timer tries again. */
 function vaultRefused(node: ChatNode, [purpose, subject]: Ticket, reason: string): void {
-  if (purpose === 'operation' || purpose === 'read')
+  if (purpose === 'operation' || purpose === 'read') {
     node.decline(subject, reason === 'laterFormat' ? laterEntries : reason);
-  else if (purpose === 'message' && offences.has(reason)) node.blame(subject, reason);
+  } else if (purpose === 'message' && offences.has(reason)) node.blame(subject, reason);
   else node.reject(reason);
 }
 

@@ -160,8 +160,9 @@ const linkHandlers: Handlers = {
   sendRefused(step, { to: link, kind, reason }: Happened<'sendRefused'>) {
     step.count(reason);
     // Any other message is merely lost; keep-alive finds a session that can send nothing more.
-    if (Object.values(handshakeKinds).some(([hello]) => hello === kind) || reason === 'unknownPeer')
+    if (Object.values(handshakeKinds).some(([hello]) => hello === kind) || reason === 'unknownPeer') {
       linkLost(step, link, reason);
+    }
   },
   openFailed(step, { peer: link, reason }: Happened<'openFailed'>) {
     step.count(reason);
@@ -190,12 +191,12 @@ function answerHandlers(parts: readonly Part[]): Handlers {
     handlers[type] = (step, event: Happened<typeof type>) => {
       const name = event.key.slice(0, event.key.indexOf('/'));
       const index = names.indexOf(name);
-      if (index >= 0)
+      if (index >= 0) {
         parts[index]![type]?.(new PartView(step, name, index), {
           ...event,
           key: event.key.slice(name.length + 1),
         } as never);
-      else if ('ticket' in event) saveEnded(step, event.ticket, type === 'saved');
+      } else if ('ticket' in event) saveEnded(step, event.ticket, type === 'saved');
     };
   }
   return handlers;

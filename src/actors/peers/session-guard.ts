@@ -23,8 +23,9 @@ export function list(step: Step, table: TableName, name: string, until: Micros):
     now,
     profile: { tables },
   } = step;
-  if (limits !== null)
+  if (limits !== null) {
     step.set({ tables: { ...tables, [table]: withExpiry(tables[table], name, until, now, limits.remembered) } });
+  }
 }
 
 /** Takes a token from the bucket of an address or a key; false if it is empty. */
@@ -65,8 +66,9 @@ export function punish(step: Step, what: 'address' | 'key', name: string, reason
 
 export function blameAddress(step: Step, link: string, reason: string): void {
   const address = addressOf(link);
-  if (step.limits !== null && !isLoopback(address) && !isTrusted(step, address))
+  if (step.limits !== null && !isLoopback(address) && !isTrusted(step, address)) {
     punish(step, 'address', address, reason);
+  }
 }
 
 /**
@@ -84,8 +86,9 @@ export function refusalOfCaller(limits: SessionLimits, step: Step, link: string,
   if (isListed(step, 'greetings', fresh)) return 'replayed';
   if (!spend(step, 'addressRate', origin)) return 'addressRate';
   const strangers = sessions.filter(({ peer }) => peer === '' || guests.includes(peer));
-  if (strangers.filter((one) => one.link === link || addressOf(one.link) === origin).length >= limits.perAddress)
+  if (strangers.filter((one) => one.link === link || addressOf(one.link) === origin).length >= limits.perAddress) {
     return 'addressFull';
+  }
   list(step, 'greetings', fresh, step.now + limits.rememberFor);
   return undefined;
 }

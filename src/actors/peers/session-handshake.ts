@@ -88,8 +88,9 @@ function begin(step: Step, link: string, id: string, side: Session['side'], peer
 export function dial(step: Step, peer: PeerName): void {
   const contact = contactNamed(step, peer);
   step.setOutbox(peer, { retryAt: null });
-  if (contact === undefined || contact.address === null)
+  if (contact === undefined || contact.address === null) {
     return dialFailed(step, peer, contact === undefined ? 'unknownPeer' : 'noAddress');
+  }
   const [{ key }, link] = [contact, linkTo(contact.address, contact.metIn)];
   if (isListed(step, 'bans', key)) return dialFailed(step, peer, 'keyBanned');
   const { self, incarnation, options } = step.profile;
@@ -193,8 +194,9 @@ function observeBeliefs(
     step.issue(claimAgreement({ side, peer, presented, binding: toHex(read.binding), source: read.source }));
   }
   if (written !== null) step.issue(offerAgreement({ peer, binding: toHex(written.binding) }));
-  if (finished !== null)
+  if (finished !== null) {
     step.issue(claimSecret({ secret: sessionHandle(link, id), peer, destination: finished.destination }));
+  }
 }
 
 export function handshakeStepped(step: Step, ticket: HandshakeTicket, result: HandshakeStep): void {
@@ -210,8 +212,9 @@ export function handshakeStepped(step: Step, ticket: HandshakeTicket, result: Ha
     ...(read === 0 ? { version: protocolVersion } : {}),
     ...result.written.fields,
   };
-  if (result.finished !== null && session.side === 'responder')
+  if (result.finished !== null && session.side === 'responder') {
     return finishAnswer(step, session, presented, result, next);
+  }
   observeBeliefs(step, session, presented, result);
   if (next !== null) step.send(link, next);
   if (result.finished === null) return;

@@ -114,8 +114,9 @@ export function end(step: Step, { link, id }: Session, reason: string): void {
   step.observe('session-ended', { peer, link, session: id, stage, reason });
   if (wasCurrent) lostCurrent(step, peer, reason);
   else if (side === 'initiator' && stage !== 'open' && stage !== 'closing') dialFailed(step, peer, reason);
-  if (step.profile.guests.includes(peer) && !step.context.sessions.some((one) => one.peer === peer))
+  if (step.profile.guests.includes(peer) && !step.context.sessions.some((one) => one.peer === peer)) {
     dropContact(step, peer);
+  }
 }
 
 /** Ends a session at once, and tells the other end why. */
@@ -210,8 +211,9 @@ function closeSurplus(step: Step, opened: Session): void {
     (one) => one !== opened && one.peer === opened.peer && one.stage === 'open',
   )) {
     if (other.side === opened.side || other.id === opened.replaces) close(step, other, closeCodes.normal, 'replaced');
-    else if (step.profile.key > opened.key)
+    else if (step.profile.key > opened.key) {
       close(step, opened.side === 'initiator' ? opened : other, closeCodes.normal, 'duplicate');
+    }
   }
 }
 
@@ -264,8 +266,9 @@ export function judgeCaller(step: Step, { key, link }: Session): string {
     blameAddress(step, link, 'notAllowed');
     return 'notAllowed';
   }
-  if (isProven && contact !== undefined && !contact.introduced && !step.profile.guests.includes(contact.name))
+  if (isProven && contact !== undefined && !contact.introduced && !step.profile.guests.includes(contact.name)) {
     trust(step, link);
+  }
   return makeRoom(step, contact?.name) ? 'admit' : 'tooManyConnections';
 }
 

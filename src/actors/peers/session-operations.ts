@@ -51,8 +51,9 @@ type Texts<Field extends string> = { readonly [Name in Field]?: string };
 const dialsMax = 4;
 
 function expel(step: Step, name: PeerName, reason: string): void {
-  for (const session of step.context.sessions)
+  for (const session of step.context.sessions) {
     if (session.peer === name) abort(step, session, closeCodes.normal, reason);
+  }
   dialFailed(step, name, 'unknownPeer');
   dropContact(step, name);
 }
@@ -165,8 +166,9 @@ function chosenRoute(written: string | undefined, known: Contact | undefined): R
 export function introduce(step: Step, key: string, told: string | null, introducer = ''): Contact | undefined {
   const address = told !== null && isPlainAddress(told) ? told : null;
   const known = contactWithKey(step, key);
-  if (known !== undefined || step.profile.options.strangers === 'refuse' || !isContact({ name: key, key, address }))
+  if (known !== undefined || step.profile.options.strangers === 'refuse' || !isContact({ name: key, key, address })) {
     return known;
+  }
   const route = introducedRoute(step, address, introducer);
   const contact: Contact = { name: defaultName(key), key, ...route, introduced: true };
   // Half of the places stay free for the owner's own contacts.
@@ -224,8 +226,9 @@ function disconnect(step: Step, { peer }: { readonly peer?: PeerName }, id: stri
   if (peer !== undefined && contactNamed(step, peer) === undefined) return step.finish(id, { reason: 'unknownPeer' });
   const isMeant = (one: { readonly peer: PeerName }): boolean => peer === undefined || one.peer === peer;
   const sessions = step.context.sessions.filter((one) => isMeant(one) && one.stage !== 'closing');
-  for (const session of sessions)
+  for (const session of sessions) {
     close(step, session, peer === undefined ? closeCodes.shutdown : closeCodes.normal, 'disconnected');
+  }
   for (const outbox of step.context.outboxes.filter(isMeant)) dialFailed(step, outbox.peer, 'disconnected');
   step.finish(id, { result: { closed: sessions.length } });
 }

@@ -45,8 +45,9 @@ export const controlHandlers: Readonly<Record<string, (step: Step, session: Sess
   SessionAccepted: (step, session) => (awaitsAdmission(session) ? accepted(step, session) : step.reject('outOfTurn')),
   SessionDeferred: (step, session) => (awaitsAdmission(session) ? deferred(step, session) : step.reject('outOfTurn')),
   SessionPing(step, session, { number }: { readonly number: number }) {
-    if (number > 0 && session.peer !== '')
+    if (number > 0 && session.peer !== '') {
       step.observe('probe-received', { peer: session.peer, session: session.id, number });
+    }
     if (session.stage !== 'closing') sendIn(step, session, { kind: 'SessionPong', number });
   },
   SessionPong(step, { peer }, { number }: { readonly number: number }) {
@@ -63,10 +64,12 @@ export const controlHandlers: Readonly<Record<string, (step: Step, session: Sess
 export function blame(step: Step, peer: PeerName, reason: string): void {
   step.reject(reason, { peer });
   const key = contactNamed(step, peer)?.key;
-  if (key === undefined || step.profile.encryption.handshake !== 'hardened' || !punish(step, 'key', key, reason))
+  if (key === undefined || step.profile.encryption.handshake !== 'hardened' || !punish(step, 'key', key, reason)) {
     return;
-  for (const session of step.context.sessions)
+  }
+  for (const session of step.context.sessions) {
     if (session.peer === peer) abort(step, session, closeCodes.protocol, 'keyBanned');
+  }
 }
 
 export function linkLost(step: Step, link: string, reason: string): void {
@@ -106,6 +109,7 @@ export function probe(step: Step): void {
   const targets = contacts.filter(({ name }) => !guests.includes(name));
   step.set({ probes: probes + 1 });
   step.wakeAt(step.now + options.probeEvery!, 'probe');
-  if (targets.length > 0)
+  if (targets.length > 0) {
     sendOrQueue(step, targets[probes % targets.length]!.name, { kind: 'SessionPing', number: probes + 1 });
+  }
 }

@@ -67,8 +67,9 @@ export const falseShares = defineAdversary<Memory>({
     }
     if (command.type !== 'send') return undefined;
     const message = command.message as CheckpointMessage;
-    if (message.kind === 'CheckpointShareGiven')
+    if (message.kind === 'CheckpointShareGiven') {
       return falsify(memory, command.to, message, choose(dice, 'falsehood', 4));
+    }
     if (message.kind === 'CheckpointsOffered') {
       // Until it has forged one, as after a restart, it offers a checkpoint that does not exist.
       const [step, id] = [forged?.step ?? stepsAhead, forged?.manifest.blob ?? '0'.repeat(64)];

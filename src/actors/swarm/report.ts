@@ -27,8 +27,9 @@ function read(): ReportReader {
   return {
     observation({ kind, node, data }) {
       const what = troubleNames.get(kind);
-      if (what !== undefined)
+      if (what !== undefined) {
         troubles.set(what, { what, times: (troubles.get(what)?.times ?? 0) + 1, last: String(data['words']) });
+      }
       if (kind === 'swarm-stepped') workOf(node).rounds += 1;
       if (kind === 'swarm-state-taken') workOf(node)['states taken'] += 1;
       if (kind !== 'swarm-trained') return;

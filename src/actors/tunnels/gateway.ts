@@ -41,8 +41,9 @@ export const gateway: RoleDefinition = role('gateway', {
   on: {
     Open({ link, ticket }, node) {
       const [server] = node.known['tunnel-server'];
-      if (server === undefined || otherEnd(node, node.from, link) !== undefined)
+      if (server === undefined || otherEnd(node, node.from, link) !== undefined) {
         return node.send(node.from, 'Refused', { link });
+      }
       if (node.state.pipes.length >= pipesMax) {
         for (const end of node.state.pipes[0]!) node.send(end.peer, 'Close', { link: end.link });
         node.set({ pipes: node.state.pipes.slice(1) });

@@ -123,8 +123,9 @@ export class Manager extends Step<ClientLink, ClientState> {
     const { id, name, input } = event;
     const refusal = refusalOf(this, event, 'tunnel-dial');
     if (refusal !== undefined) return this.node.decline(id, refusal);
-    if (name === 'tunnel-dial')
+    if (name === 'tunnel-dial') {
       return this.node.vault({ what: 'keys', operation: id }, installKeys.call(input as InputOf<typeof name>));
+    }
     if (name === 'tunnel-status') return this.answer(id, this.#status());
     if (name === 'tunnel-battery') {
       this.state.battery = (input as InputOf<typeof name>).level;
@@ -177,11 +178,12 @@ export class Manager extends Step<ClientLink, ClientState> {
     const state = super.commit();
     const isEmpty = this.options.battery !== undefined && this.#battery === 0;
     const isDone = state.current !== null && state.workload.unfinished === 0;
-    if (isEmpty)
+    if (isEmpty) {
       this.node.observe('tunnel-battery-empty', {
         policy: this.#situation.policy,
         seconds: this.now / microsPerSecond,
       });
+    }
     if (this.workload === undefined || !(isEmpty || isDone)) return state;
     this.observeAccount();
     this.node.finish();
@@ -260,8 +262,9 @@ export class Manager extends Step<ClientLink, ClientState> {
     const ready = ranked.filter(({ link }) => link?.phase === 'ready');
     const wanted = linksWanted(this.#situation);
     if (ready.length > 0) this.#prefer(ready[0]!.link!);
-    for (const { link } of ready.slice(wanted))
+    for (const { link } of ready.slice(wanted)) {
       if (link!.id !== this.#current.state.link) this.close(link!.id, 'surplus');
+    }
     this.#dialBest(ranked, wanted);
     for (const link of this.links) this.#probe(link);
     const secondsLeft = ((this.options.battery?.joules ?? Infinity) - this.state.joules) / this.#watts;

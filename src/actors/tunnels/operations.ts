@@ -27,8 +27,9 @@ export function operateFlow(step: Step, { id, name, input }: OperationEvent): vo
   const session = step.session(key);
   if (session === undefined) return step.decline(id, key <= step.state.serial ? 'sessionEnded' : 'unknownFlow');
   if (!(flow in session.state.flows)) return step.decline(id, 'unknownFlow');
-  if (name === 'tunnel-write')
+  if (name === 'tunnel-write') {
     return session.write(flow, { id, content: input['content'] as PrivateRef, bytes: input['bytes'] as number });
+  }
   if (name === 'tunnel-read') return session.read(flow, id);
   if (name === 'tunnel-end') return session.endFlow(flow, id);
   if (name !== 'tunnel-reset') return step.decline(id, 'unknownOperation');

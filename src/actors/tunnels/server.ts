@@ -73,8 +73,9 @@ class ServerStep extends Step<ServerLink, ServerState> {
     const { id, name, input } = event;
     const refusal = refusalOf(this, event, 'tunnel-serve');
     if (refusal !== undefined) return this.node.decline(id, refusal);
-    if (name === 'tunnel-serve')
+    if (name === 'tunnel-serve') {
       return this.node.vault({ what: 'keys', operation: id }, installKeys.call(input as InputOf<typeof name>));
+    }
     if (name === 'tunnel-status') return this.answer(id, this.#status());
     if (name !== 'tunnel-accept') return operateFlow(this, event);
     if (this.state.accepter === null) this.state.accepter = id;
@@ -90,14 +91,16 @@ class ServerStep extends Step<ServerLink, ServerState> {
       else if (this.now - heardAt >= forgetAfter) this.close(id, 'silence');
     }
     for (const [, { session, leftAt }] of this.#guests) {
-      if (this.now - leftAt >= forgetAfter && !this.links.some((link) => link.session === session))
+      if (this.now - leftAt >= forgetAfter && !this.links.some((link) => link.session === session)) {
         this.endSession(session, 'abandoned');
+      }
     }
   }
 
   override endSession(key: number, reason: string): void {
-    for (const [client, { session }] of this.#guests)
+    for (const [client, { session }] of this.#guests) {
       if (session === key) this.state.guests = without(this.state.guests, client);
+    }
     super.endSession(key, reason);
   }
 
@@ -137,14 +140,16 @@ class ServerStep extends Step<ServerLink, ServerState> {
 
   protected linkClosed({ client, session }: ServerLink): void {
     const guest = client === null ? undefined : this.state.guests[client];
-    if (guest?.session === session)
+    if (guest?.session === session) {
       this.state.guests = { ...this.state.guests, [client!]: { ...guest, leftAt: this.now } };
+    }
   }
 
   protected settle(): void {
     const guests = this.#guests;
-    if (guests.length > 0 || this.links.length > 0)
+    if (guests.length > 0 || this.links.length > 0) {
       this.wakeBy(this.now + Math.min(this.options.giveUpAfter, this.options.forgetAfter));
+    }
     for (const [client, { session: key }] of guests) {
       while ((this.state.accepter !== null || this.workload !== undefined) && this.peek(key).unaccepted.length > 0) {
         const session = this.session(key)!;

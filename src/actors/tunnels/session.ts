@@ -190,8 +190,9 @@ export class Session {
   }
 
   #apply(piece: Piece, flow: Flow): void {
-    if (piece.type === 'data')
+    if (piece.type === 'data') {
       this.#change(piece.flow, { unread: [...flow.unread, piece], owed: flow.owed + weightOf(piece.bytes) });
+    }
     if (piece.type === 'end') this.#change(piece.flow, { peer: 'ended' });
     if (piece.type === 'reset') this.#drop(piece.flow, 'flowReset');
     if (piece.type !== 'credit') return;

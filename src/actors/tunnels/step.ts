@@ -245,8 +245,9 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     if (ticket.what === 'keys' && ticket.operation !== null) return this.node.decline(ticket.operation, reason);
     if (!('about' in ticket)) return this.refuse(reason);
     if (ticket.what === 'keep') return this.endSession(ticket.about, reason);
-    if (ticket.about in this.state.links)
+    if (ticket.about in this.state.links) {
       this.expel(ticket.about, reason, ticket.what === 'admit' ? 'Refused' : 'Close');
+    }
   }
 
   #exchanged(id: number, { output, peerKey, records, failure }: Exchange): void {
@@ -298,8 +299,9 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
       if (!(link in this.state.links)) continue;
       this.node.vault({ what: 'exchange', about: link }, sendRecords.call({ link, nowUs: this.now, records }));
     }
-    if (this.#erased.length > 0)
+    if (this.#erased.length > 0) {
       this.node.vault({ what: 'erase', about: 0 }, forgetEntries.call({ handles: this.#erased }));
+    }
     return this.state;
   }
 }

@@ -112,8 +112,9 @@ export class Workload {
   digested({ session, flow, ended }: Extract<Ticket, { what: 'digests' }>, digests: readonly string[]): void {
     const { node, side, state } = this.#step;
     const writer = side === 'client' ? 'server' : 'client';
-    for (const content of ended ? [...digests, 'end'] : digests)
+    for (const content of ended ? [...digests, 'end'] : digests) {
       node.observe('tunnel-read', { session, flow, writer, content });
+    }
     if (!ended || side === 'server') return;
     state.workload = { ...state.workload, unfinished: state.workload.unfinished - 1 };
     if (state.workload.unfinished === 0) node.observe('tunnel-workload-done');

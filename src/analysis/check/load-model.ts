@@ -29,8 +29,9 @@ export type ModelLoaded =
 export async function loadModel(file: string, sets: readonly string[]): Promise<ModelLoaded> {
   labelUserLogs();
   const definition = await importDefinition(file);
-  if (typeof definition === 'string')
+  if (typeof definition === 'string') {
     return { kind: 'refused', name: '-', messages: [printable(`${file} ${definition}`)] };
+  }
   const values = defaultsOf(definition.parameters);
   const messages = sets.flatMap((set) => setValue(definition.parameters, values, set)).map(printable);
   if (messages.length > 0) return { kind: 'refused', name: definition.name, messages };
@@ -56,8 +57,9 @@ async function importDefinition(file: string): Promise<ModelDefinition | string>
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return 'does not exist';
   if (!found.isFile()) return 'is not a file: name the file that exports the model';
-  if (/\.ya?ml$/iu.test(file))
+  if (/\.ya?ml$/iu.test(file)) {
     return `is not a model (a source file); a scenario is run by \`orrery run ${shellWord(file)}\``;
+  }
   let module: { readonly default?: unknown };
   try {
     findMovedModules();

@@ -138,8 +138,9 @@ class Cutting {
     // Each round may bring in further nodes, whose state is looked through in the next one.
     for (let known = -1; known !== this.#kept.size;) {
       known = this.#kept.size;
-      for (const [node, last] of [...this.#lastKept].sort(([a], [b]) => compareNodeIds(a, b)))
+      for (const [node, last] of [...this.#lastKept].sort(([a], [b]) => compareNodeIds(a, b))) {
         this.#keepState(node, last);
+      }
     }
     const steps = this.#steps();
     const missing = this.#missing(steps);
@@ -174,8 +175,9 @@ class Cutting {
     const node = this.#log.step(fact)?.node;
     const row = this.#byNode.get(node ?? '') ?? [];
     const last = row.findLast(({ sequence, records }) => sequence < fact && this.#recordedWatched(records));
-    if (last !== undefined && this.#keep(last.sequence, 'watched'))
+    if (last !== undefined && this.#keep(last.sequence, 'watched')) {
       this.#keepChain(last.sequence, stateDepth, 'led to state');
+    }
   }
 
   #recordedWatched(records: StepDetail['records']): boolean {
@@ -190,8 +192,9 @@ class Cutting {
       if (detail.sequence <= from) continue;
       if (detail.sequence >= until) break;
       const reason = this.#reasonFor(detail);
-      if (reason !== undefined && this.#keep(detail.sequence, reason))
+      if (reason !== undefined && this.#keep(detail.sequence, reason)) {
         this.#keepChain(detail.sequence, stateDepth, 'led to state');
+      }
     }
   }
 
@@ -232,8 +235,9 @@ class Cutting {
         edges.push({ from: cause, to: sequence, kind: causedBy, troubles: befell });
       }
       const before = latest.get(node);
-      if (before !== undefined && !(joined && before === cause))
+      if (before !== undefined && !(joined && before === cause)) {
         edges.push({ from: before, to: sequence, kind: 'order', troubles: [] });
+      }
       latest.set(node, sequence);
     }
     return edges;

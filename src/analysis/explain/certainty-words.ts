@@ -25,8 +25,9 @@ export function certaintyLines(certainty: Inevitability): string[] {
 
 /** Says when the failure became certain; claims nothing if no run finished. */
 function certaintySentence({ curve, certainFrom, certainAfter }: Inevitability): string {
-  if (curve.every(({ estimate }) => estimate.n === 0))
+  if (curve.every(({ estimate }) => estimate.n === 0)) {
     return 'No redraw finished, so the probability of the failure is unknown.';
+  }
   if (certainAfter !== null) return `Every redraw fails from here on: after ${eventWords(certainAfter)}`;
   return certainFrom === null
     ? 'The failure was not certain at any sampled time: other random draws could still prevent it.'

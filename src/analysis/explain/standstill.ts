@@ -84,8 +84,9 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
 
   #standing(node: NodeId): Standing {
     let standing = this.#nodes.get(node);
-    if (standing === undefined)
+    if (standing === undefined) {
       this.#nodes.set(node, (standing = { life: 'up', given: null, record: null, timers: new Map() }));
+    }
     return standing;
   }
 

@@ -64,8 +64,9 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
   if ('message' in event) {
     const message = event['message'] as ValueMap;
     let words = type;
-    for (const field in message)
+    for (const field in message) {
       if (isKey(field, message[field], fields)) words += ` ${field}=${String(message[field])}`;
+    }
     return short(`${words} from ${String(event['from'])}${'session' in event ? ', sealed' : ''}`);
   }
   switch (type) {

@@ -64,8 +64,9 @@ export async function findSubject(request: SubjectRequest): Promise<FoundSubject
   try {
     const stored = openRunFolder(path, { sha256: sha256Node });
     stored.close();
-    if (stored.verdict.trace === '-')
+    if (stored.verdict.trace === '-') {
       return refused(`orrery: the run in ${path} has no trace, so there is nothing to run again`);
+    }
     if (stored.verdict.verdict === 'pass') {
       const passed = await load(request, join(stored.path, runFiles.scenario), stored.verdict.trace);
       return passed.kind === 'found' && expectsViolation(passed.subject)

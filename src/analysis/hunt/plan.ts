@@ -68,8 +68,9 @@ export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
   const scenarios = planned.map(({ scenario }) => scenario);
   for (const [index, { digest, file }] of scenarios.entries()) {
     const same = scenarios.findIndex((other) => other.digest === digest);
-    if (same < index)
+    if (same < index) {
       messages.push(`${file} and ${scenarios[same]!.file} are the same scenario, whose seeds would run twice`);
+    }
   }
   if (messages.length > 0) return { kind: 'refused', messages };
   return {

@@ -6,8 +6,9 @@ import { limits } from '../../kernel/limits.ts';
 export function huntSeeds(text: string): readonly number[] | string {
   const range = /^(\d{1,16})\.\.(\d{1,16})$/u.exec(text);
   if (range !== null) return inRange(Number(range[1]), Number(range[2]));
-  if (!/^\d{1,16}(?:,\d{1,16})*$/u.test(text))
+  if (!/^\d{1,16}(?:,\d{1,16})*$/u.test(text)) {
     return 'expected a range such as 1..10000, a seed, or comma-separated seeds';
+  }
   const seeds = text.split(',').map(Number);
   const unsafe = seeds.find((seed) => !Number.isSafeInteger(seed));
   if (unsafe !== undefined) return `the seed ${unsafe} is larger than 2^53 − 1`;
@@ -19,8 +20,9 @@ function inRange(first: number, last: number): readonly number[] | string {
   if (!Number.isSafeInteger(first) || !Number.isSafeInteger(last)) return 'a seed is at most 2^53 − 1';
   if (last < first) return `the range ${first}..${last} is empty: it ends before it begins`;
   const count = last - first + 1;
-  if (count > limits.huntRunsMax)
+  if (count > limits.huntRunsMax) {
     return `the range ${first}..${last} has ${count} seeds; a hunt has at most ${limits.huntRunsMax} runs`;
+  }
   return Array.from({ length: count }, (_, index) => first + index);
 }
 

@@ -24,8 +24,9 @@ export function readDeclared(text: string, file: string, mutants: ReadonlySet<st
       named = false;
     } else {
       const name = line.trim();
-      if (reason.length === 0)
+      if (reason.length === 0) {
         return refused('a mutant is declared equivalent without a reason: expected a line with # above it');
+      }
       if (!mutants.has(name)) return refused(`there is no mutant "${name}"`);
       if (reasons.has(name)) return refused(`the mutant "${name}" is declared twice`);
       reasons.set(name, reason.join(' '));

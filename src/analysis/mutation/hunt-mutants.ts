@@ -147,8 +147,9 @@ export class MutantHunt {
         ? undefined
         : this.#ordered(step, undefined, (figures) => {
             const { name } = this.#plan.scenarios[step.scenario]!;
-            if (isFailedRun(figures))
+            if (isFailedRun(figures)) {
               throw new RoleFailsAlready(`the unmutated role fails ${name} with seed ${step.seed}: ${figures.shape}`);
+            }
             tally.add(figures.intent);
             for (const held of heldIn(figures)) {
               const place = `${step.scenario} ${held}`;

@@ -30,10 +30,12 @@ export function mutantsOf(role: RoleDefinition, saves: readonly string[]): reado
       changes.push({ words: `guard forced ${answer}: ${name}`, change: { kind: 'guard', transition: name, answer } });
     }
   }
-  for (const { name } of timers)
+  for (const { name } of timers) {
     changes.push({ words: `timer dropped: ${name}`, change: { kind: 'timer', timer: name } });
-  for (const records of saves)
+  }
+  for (const records of saves) {
     changes.push({ words: `no wait for saved: ${records}`, change: { kind: 'save', records } });
+  }
   return changes.map(({ words, change }) => ({ name: `${role.name}: ${words}`, role: role.name, change }));
 }
 

@@ -68,8 +68,9 @@ export class PreparedSource {
   /** The roles with one of them altered. The latest mutant is kept, since its seeds come one after another. */
   mutated(mutant: MutantChange): Registry {
     const key = JSON.stringify(mutant);
-    if (this.#mutated?.key !== key)
+    if (this.#mutated?.key !== key) {
       this.#mutated = { key, registry: withRoles(this.registry, (roles) => withMutant(roles, mutant)) };
+    }
     return this.#mutated.registry;
   }
 

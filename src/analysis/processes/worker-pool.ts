@@ -181,8 +181,9 @@ class PoolWorker {
   }
 
   #deathWords(code: number | null, by: NodeJS.Signals | null): string {
-    if (this.#words.includes('heap out of memory'))
+    if (this.#words.includes('heap out of memory')) {
       return `ran out of memory: its heap has ${this.#options.memoryMebibytes} MiB`;
+    }
     const last = this.#words.trim().split('\n')[0] ?? '';
     const how = by === null ? `ended with code ${code}` : `was ended by ${by}`;
     return last === '' ? how : `${how}: ${last}`;

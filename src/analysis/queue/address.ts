@@ -40,8 +40,9 @@ const forms = 'expected postgres://USER@HOST:PORT/DATABASE or pglite:FOLDER';
 /** Reads an address. Throws `QueueRefused`, whose message quotes no part of an invalid address. */
 export function parseQueueAddress(text: string): QueueAddress {
   if (text.startsWith('pglite:')) return pgliteAddress(text.slice('pglite:'.length));
-  if (!/^postgres(?:ql)?:\/\//u.test(text))
+  if (!/^postgres(?:ql)?:\/\//u.test(text)) {
     throw new QueueRefused(`the queue's address has an unsupported form: ${forms}`);
+  }
   if (/^[^/]*\/\/(?:[^/?]*@)?[^/?@]*,[^/?@]*(?:[/?][^@]*)?$/u.test(text)) {
     throw new QueueRefused("the queue's address names several hosts, which is not supported: name the primary server");
   }

@@ -96,8 +96,9 @@ export class Coordinator {
   /** Passes an awaited result to the sink. Local results come here before they are in the database. */
   async fold(entry: LedgerEntry): Promise<void> {
     for (const [id, { batch, missing }] of this.#sent) {
-      if (batch.work.scenario !== entry.scenario || batch.work.code !== entry.code || !missing.delete(entry.seed))
+      if (batch.work.scenario !== entry.scenario || batch.work.code !== entry.code || !missing.delete(entry.seed)) {
         continue;
+      }
       if (missing.size === 0) this.#sent.delete(id);
       this.#resultAtMs = performance.now();
       await this.#sink.ended(entry);
@@ -145,8 +146,9 @@ export class Coordinator {
       work,
       seeds.filter((seed) => known.has(seed)),
       { repeats, seedsPerBatch },
-    ))
+    )) {
       this.#await(batch);
+    }
     await this.#sendBatches(batches);
   }
 

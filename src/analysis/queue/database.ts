@@ -67,8 +67,9 @@ export function refusalOf(error: unknown, address: QueueAddress): QueueRefused {
   const { shown } = address;
   if (code === '28P01' || code === '28000') return new QueueRefused(`${shown} rejected this user's login: ${message}`);
   if (code === '3D000') return new QueueRefused(`${shown}: ${message}`);
-  if (code === '42501')
+  if (code === '42501') {
     return new QueueRefused(`${shown} does not allow this user to make or use the queue's tables: ${message}`);
+  }
   if (/CERT|UNABLE_TO_VERIFY/u.test(code ?? '')) {
     return new QueueRefused(
       `the certificate of ${shown} is not trusted: ${message}; check the host name, and the file in sslrootcert`,
@@ -105,8 +106,9 @@ async function firstAnswer(database: QueueDatabase, { connectMsMax, signal, tell
     } catch (error) {
       const left = connectMsMax - (performance.now() - from);
       if (!isAway(error) || signal.aborted || left <= 0) throw error;
-      if (tries === 0)
+      if (tries === 0) {
         tell(`${refusalOf(error, database.address).message}; it is tried for ${Math.ceil(connectMsMax / 1_000)} s.`);
+      }
       await sleep(Math.min(waitMs(tries), left), undefined, { signal }).catch(() => {});
     }
   }
@@ -173,8 +175,9 @@ async function firstAccepted([pool, ...others]: readonly Pool[]): Promise<Pool> 
     if (others.length === 0 || isAway(error) || isOtherAnswer) throw error;
     return firstAccepted(others).catch((next: Error) => {
       const first = wordsOf(error);
-      if (!isAway(next) && first !== next.message && !first.includes('does not support SSL'))
+      if (!isAway(next) && first !== next.message && !first.includes('does not support SSL')) {
         next.message = `${first}; ${next.message}`;
+      }
       throw next;
     });
   }

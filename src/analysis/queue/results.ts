@@ -95,8 +95,9 @@ export class ResultTable {
   #entryOf(row: Readonly<Record<string, unknown>>, family: ResultFamily): LedgerEntry {
     const text = String(row['entry']);
     const { shown } = this.#database.address;
-    if (text.length > entryLettersMax)
+    if (text.length > entryLettersMax) {
       throw new QueueRefused(`${shown} has a result of more than ${entryLettersMax} characters`);
+    }
     let entry: LedgerEntry;
     try {
       entry = decodeEntry(JSON.parse(text));

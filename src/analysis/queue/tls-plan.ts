@@ -53,11 +53,13 @@ export function tlsPlanOf(address: PostgresAddress, environment: Environment): T
       return { text, name, value: value.join('=') };
     });
   const unknown = pairs.find(({ name }) => name.startsWith('ssl') && !readHere.has(name) && !passedOn.has(name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new QueueRefused(`the queue's address has ${unknown.name}, which is not supported: leave it out`);
+  }
   const given = new Map(pairs.map(({ name, value }) => [name, value]));
-  if (given.has('ssl') && !given.has('sslmode'))
+  if (given.has('ssl') && !given.has('sslmode')) {
     given.set('sslmode', modeOfSsl.get(given.get('ssl')!) ?? given.get('ssl')!);
+  }
   const setting: Setting = (name) =>
     (given.get(name) ?? environment[`PG${name.replace('_', '').toUpperCase()}`]) || undefined;
   const mode = modeOf(setting);

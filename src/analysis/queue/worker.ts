@@ -80,8 +80,9 @@ export class Worker {
     const { signal } = this.#options;
     const heartbeat = setInterval(() => void this.#beat(), heartbeatMs);
     try {
-      for (let batch = await this.#awaitBatch(); batch !== undefined; batch = await this.#awaitBatch())
+      for (let batch = await this.#awaitBatch(); batch !== undefined; batch = await this.#awaitBatch()) {
         await this.#work(batch);
+      }
       await this.#settled();
     } catch (error) {
       // An outage that was cut short by the signal is reported as undelivered results.
@@ -295,10 +296,11 @@ export class Delivery {
         const { seed, scenario } = entry;
         const underway = entry;
         const { differs } = await patience.through(() => results.write(underway, worker));
-        if (differs)
+        if (differs) {
           tell(
             `Seed ${seed} of scenario ${scenario.slice(0, 12)} had a different trace before: the run is not deterministic.`,
           );
+        }
         this.#waiting.shift();
         onArrived(entry);
       }
@@ -375,8 +377,9 @@ export class Intake {
     if (known !== undefined) return known;
     const served = await serveWork(work, seed, this.#options.serving);
     this.#served.set(digest, served);
-    if (served.kind === 'refused')
+    if (served.kind === 'refused') {
       this.#options.tell(`${work.name} ${served.why}; its batches are left for other workers.`);
+    }
     return served;
   }
 }

@@ -103,8 +103,9 @@ export class Ledger {
 
 function mergedWith(earlier: LedgerEntry, entry: LedgerEntry): LedgerEntry {
   const attempts = earlier.attempts + entry.attempts;
-  if (earlier.verdict === 'nondeterministic' || (entry.verdict === 'lost' && earlier.verdict !== 'lost'))
+  if (earlier.verdict === 'nondeterministic' || (entry.verdict === 'lost' && earlier.verdict !== 'lost')) {
     return { ...earlier, attempts };
+  }
   const difference = differenceOf(earlier, entry);
   if (difference !== undefined) return asNondeterministic({ ...earlier, attempts }, difference);
   return { ...entry, attempts, measures: { ...earlier.measures, ...entry.measures } };

@@ -93,8 +93,9 @@ async function openFile(
   const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') return refused(...loaded.problems.map(problemText));
   const { scenario, registry, place } = loaded;
-  if (scenario.world !== 'sim')
+  if (scenario.world !== 'sim') {
     return refused(`orrery: only runs of the simulator can be shrunk, and this one ran in ${scenario.world}`);
+  }
   const data = await readDataFiles(scenario, registry, place, dataFolder);
   if (data.kind === 'refused') return refused(...data.problems.map(problemText));
   const refusal = refusalOfVariants(data.files);

@@ -39,21 +39,25 @@ function* removals(scenario: ResolvedScenario, registry: Registry): Generator<Re
     }
   }
   const adversaries = adversariesOf(scenario);
-  for (const adversary of adversaries)
+  for (const adversary of adversaries) {
     yield withAdversaries(
       scenario,
       adversaries.filter((other) => other !== adversary),
     );
+  }
   const nodes = nodesOf(scenario);
-  if (nodes.length > 1)
-    for (const node of nodes)
+  if (nodes.length > 1) {
+    for (const node of nodes) {
       yield withNodes(
         scenario,
         nodes.filter((other) => other !== node),
         registry,
       );
-  for (const { section, option, size } of sizesOf(scenario, registry))
+    }
+  }
+  for (const { section, option, size } of sizesOf(scenario, registry)) {
     yield withSize(scenario, section, option, size - 1);
+  }
 }
 
 /** The fault without each of its members in turn, where something of it is left. */

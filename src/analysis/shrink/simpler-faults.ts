@@ -123,7 +123,8 @@ async function lessStrength({ id, effect }: Fault, smallest: Smallest): Promise<
     // A reduced amount stays reduced while the next is shrunk.
     const fault = smallest.fault(id)!;
     const { size, least, put } = amountsOf(fault.effect)[place]!;
-    if (size > least)
+    if (size > least) {
       await smallerNumber(size, (smaller) => smallest.offerFault({ ...fault, effect: put(smaller) }), least);
+    }
   }
 }

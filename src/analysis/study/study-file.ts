@@ -102,23 +102,27 @@ function checkContrasts(words: StudyWords, axes: readonly Axis[], report: Report
   const [{ contrasts = [], sensitivity = [] }, measures, columns] = [words, measuresIn(words), columnsIn(words)];
   contrasts.forEach((contrast, index) => {
     const [{ as, minus, over, baseline, relative }, path] = [contrast, ['contrasts', index]];
-    if (columns.indexOf(as) < measures.length + index)
+    if (columns.indexOf(as) < measures.length + index) {
       report([...path, 'as'], `two columns are called "${as}": give one another name`);
+    }
     for (const word of candidatesOf(contrast)) checkColumn(word, measures, [...path, 'of'], report);
-    for (const [key, word] of Object.entries({ minus, over }))
+    for (const [key, word] of Object.entries({ minus, over })) {
       if (word !== undefined) checkColumn(word, measures, [...path, key], report);
-    if (isRatio(contrast) && candidatesOf(contrast).length > 1)
+    }
+    if (isRatio(contrast) && candidatesOf(contrast).length > 1) {
       report([...path, 'of'], 'a ratio takes one measure: name only one');
+    }
     if (relative === true && (baseline === undefined || over !== undefined)) {
       report([...path, 'relative'], 'needs a "baseline", and no "over"');
     }
     for (const [name, label] of Object.entries(baseline ?? {})) {
       const labels = axes.find((axis) => axis.name === name)?.values.map((value) => String(value.label));
       const place = [...path, 'baseline', name];
-      if (labels === undefined)
+      if (labels === undefined) {
         report(place, `"${name}" is not an axis of this study`, nearestWord(name, Object.keys(words.axes)));
-      else if (!labels.includes(String(label)))
+      } else if (!labels.includes(String(label))) {
         report(place, `"${label}" is not in this grid: expected ${labels.join(', ')}`);
+      }
     }
   });
   sensitivity.forEach((word, index) => {
@@ -143,8 +147,9 @@ function checkClaims(chart: ChartWords, columns: readonly string[], path: KeyPat
   for (const key of ['regions', 'marks'] as const) {
     chart[key]?.forEach(({ of, above, below }, index) => {
       checkColumn(of, columns, [...path, key, index, 'of'], report);
-      if ((above === undefined) === (below === undefined))
+      if ((above === undefined) === (below === undefined)) {
         report([...path, key, index], 'expected exactly one of above and below');
+      }
     });
   }
 }
@@ -170,17 +175,19 @@ function checkCharts(words: StudyWords, report: ReportProblem): void {
 
 /** Which keys of a chart name axes, and which a measure. */
 function wantedBy({ chart }: ChartWords): readonly (readonly ['x' | 'y' | 'colour', 'axis' | 'measure'])[] {
-  if (chart === 'study-heat')
+  if (chart === 'study-heat') {
     return [
       ['x', 'axis'],
       ['y', 'axis'],
       ['colour', 'measure'],
     ];
-  if (chart === 'study-regions')
+  }
+  if (chart === 'study-regions') {
     return [
       ['x', 'axis'],
       ['y', 'axis'],
     ];
+  }
   return [
     ['x', chart === 'study-trade-off' ? 'measure' : 'axis'],
     ['y', 'measure'],
@@ -232,8 +239,9 @@ export function axesOf(words: StudyWords, root: SourceNode, grid: 'full' | 'smal
     if (takenNames.has(name)) report(path, `"${name}" is a column of every table: give the axis another name`);
     return { name, title: axis.title ?? name, values: valuesOf(axis, path, root, report) };
   });
-  if (axes.length === 0)
+  if (axes.length === 0) {
     report(['axes'], 'has no axis: expected at least one, such as rule: { path: training.aggregate, values: [mean] }');
+  }
   if (grid === 'full') return axes;
   if (words.small === undefined) report([], 'has no small grid: expected a key "small" with axes, seeds or set');
   const kept = words.small?.axes ?? {};

@@ -50,8 +50,9 @@ export function searchRun(events: EventReader, records: TraceRecords, wanted: Wa
       if (excerpt !== undefined) found.push({ event, excerpt });
     }
     const isLast = place === events.length - 1;
-    if (!isLast && (found.length === limit || performance.now() - began > searchMs))
+    if (!isLast && (found.length === limit || performance.now() - began > searchMs)) {
       return { found, until: event.sequence };
+    }
   }
   return { found, until: null };
 }

@@ -40,8 +40,9 @@ export class TraceRecords {
 
   /** The record of a number. Throws `TraceRefused` where it is damaged or missing. */
   record(sequence: number): TraceRecord {
-    if (sequence >= this.length)
+    if (sequence >= this.length) {
       throw new TraceRefused(`the trace has ${this.length} records, and none with number ${sequence}`, sequence);
+    }
     const segment = this.segment(Math.floor(sequence / recordsPerSegment));
     const place = sequence % recordsPerSegment;
     if (place + 1 < segment.bounds.length) return this.#trace.reader.parseRecord(segment, place);

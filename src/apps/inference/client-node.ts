@@ -62,8 +62,9 @@ export class ClientNode {
         // The node shortens a request that exceeds its servers' caches. That must not look like the end of the text.
         if (end === 'length' && from < tokensMax) throw this.#tooLong();
         if (end === 'end' || end === 'length') return;
-        if (end !== null)
+        if (end !== null) {
           throw new NodeFailed(`The network could not finish the request (${shown(end)}): ${shown(words)}.`);
+        }
         if (from < tokensMax) await pause;
       }
     } finally {
@@ -103,8 +104,9 @@ export class ClientNode {
       return new NodeFailed(`${node} does not answer as an inference-client of this version.`, 404);
     }
     if (error instanceof TryLater) return new NodeFailed(`${node} refused: ${error.words}`, 503);
-    if (error.declined === 'busy')
+    if (error.declined === 'busy') {
       return new ApiError('rate_limit_exceeded', `${node} has as many requests as it takes. Try again soon.`);
+    }
     if (error.status === 413 || error.declined === 'contextTooLong') return this.#tooLong();
     return new NodeFailed(`${node} refused: ${error.words}`, error.status);
   }

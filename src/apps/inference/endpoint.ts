@@ -149,8 +149,9 @@ class Api {
   async #route(request: IncomingMessage, response: ServerResponse, left: AbortSignal): Promise<void> {
     const { method } = request;
     const path = pathOf(request);
-    if (!isAskedByLoopbackName(request))
+    if (!isAskedByLoopbackName(request)) {
       throw new ApiError('foreign_host', 'This server answers at 127.0.0.1 and localhost alone.');
+    }
     if (isFromForeignOrigin(request)) throw new ApiError('foreign_origin', 'Other web pages may not ask here.');
     this.#checkKey(request);
     const kind = kinds.get(path);
@@ -194,8 +195,9 @@ class Api {
       if (asked !== name) throw modelNotFound(asked, model);
       return sendJson(response, 200, card);
     }
-    if (path === '/metrics')
+    if (path === '/metrics') {
       return send(response, 200, { type: 'text/plain; version=0.0.4', bytes: this.#metrics() }, policy);
+    }
     const file = path.startsWith('/v1/') ? undefined : (await pageFiles()).get(path === '/' ? '/index.html' : path);
     if (file === undefined) throw unknownUrl();
     send(response, 200, file, policy);
@@ -236,8 +238,9 @@ async function jsonOf(request: IncomingMessage): Promise<unknown> {
     throw new ApiError('unsupported_media_type', 'Send the body with Content-Type: application/json.');
   }
   const body = await readBody(request, endpointLimits.bodyBytes);
-  if (body === undefined)
+  if (body === undefined) {
     throw new ApiError('request_too_large', `The body is larger than ${endpointLimits.bodyBytes} bytes.`);
+  }
   try {
     return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(body));
   } catch {

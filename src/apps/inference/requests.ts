@@ -228,8 +228,9 @@ function promptIn(body: Fields, param: 'messages' | 'prompt', model: ServedModel
 /** Text or tokens, or a list with one of them. */
 function textPromptOf(given: unknown, model: ServedModel): readonly number[] {
   const isBatch = Array.isArray(given) && given.length > 0 && typeof given[0] !== 'number';
-  if (isBatch && given.length > 1)
+  if (isBatch && given.length > 1) {
     throw new ApiError('unsupported_parameter', 'A request has one prompt: send one for each.', 'prompt');
+  }
   const prompt: unknown = isBatch ? given[0] : given;
   if (typeof prompt === 'string') {
     checkLength(prompt.length, 'prompt', model);
@@ -259,8 +260,9 @@ function messageOf(message: unknown, path: string): ChatMessage {
   if (!isFields(message)) throw invalid(path, 'an object with role and content');
   refuseOthers(message, accepted.message, `${path}.`);
   const role = message['role'] === 'developer' ? 'system' : message['role'];
-  if (role !== 'system' && role !== 'user' && role !== 'assistant')
+  if (role !== 'system' && role !== 'user' && role !== 'assistant') {
     throw invalid(`${path}.role`, 'system, developer, user or assistant');
+  }
   const content = message['content'] ?? (role === 'assistant' ? '' : undefined);
   if (typeof content === 'string') return { role, content: content.toWellFormed() };
   if (!Array.isArray(content)) throw invalid(`${path}.content`, 'a string or a list of text parts');

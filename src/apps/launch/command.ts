@@ -19,8 +19,9 @@ const repeated = (flags: string, about: string): Option =>
 const wholeFrom =
   (least: number) =>
   (text: string): number => {
-    if (!/^\d{1,4}$/u.test(text) || Number(text) < least)
+    if (!/^\d{1,4}$/u.test(text) || Number(text) < least) {
       throw new InvalidArgumentError(`expected a whole number from ${least} to 9999.`);
+    }
     return Number(text);
   };
 

@@ -43,8 +43,9 @@ type ControlPort = { readonly isOpen: boolean; readonly address: string | undefi
 export const controlPortsOf = ({ published, configuration: { control } }: DeployedNode): ControlPort[] =>
   published.flatMap((text) => {
     const [, host = '', port = '', target] = /^(?:(?:(.+):)?(\d*):)?(\d+)(?:\/tcp)?$/u.exec(text) ?? [];
-    if (control === undefined || text.endsWith('/udp') || (target !== undefined && Number(target) !== control.port))
+    if (control === undefined || text.endsWith('/udp') || (target !== undefined && Number(target) !== control.port)) {
       return [];
+    }
     const isOpen = !isLoopback(host.replaceAll(/[[\]]/gu, ''));
     const address = `http://${isOpen ? '127.0.0.1' : host}:${port}`;
     return [{ isOpen, address: port !== '' && URL.canParse(address) ? address : undefined }];
@@ -203,8 +204,9 @@ export async function readDeployment(
       continue;
     }
     first ??= { file, network };
-    if (network.run !== first.network.run)
+    if (network.run !== first.network.run) {
       problems.push(`${file} has another scenario, seed or roster than ${first.file}`);
+    }
     if (!network.peers.some((peer) => peer.id === id)) problems.push(`${file}: ${roster} has no ${id}`);
     if (nodes.has(id)) problems.push(`${file} and ${nodes.get(id)!.file} both configure ${id}`);
     nodes.set(id, node);

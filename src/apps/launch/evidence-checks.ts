@@ -51,8 +51,9 @@ export async function checkSimulation(
     if (loaded.kind === 'refused') return failed(loaded.problems.map(problemText), remedy);
     const { scenario, registry, place } = loaded;
     const data = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment));
-    if (data.kind === 'refused')
+    if (data.kind === 'refused') {
       return failed(data.problems.map(problemText), 'put the data files where the nodes look for them');
+    }
     try {
       const {
         verdict: { verdict, findings },

@@ -88,8 +88,9 @@ function exposures(node: DeployedNode): string[] {
       : [];
   }
   if (control === undefined || isLoopback(control.host)) return [];
-  if (runsIn === 'process')
+  if (runsIn === 'process') {
     return [`${file} opens the control server at ${control.host}, where its token travels unencrypted`];
+  }
   const folder = dirname(file);
   const hasPolicy =
     existsSync(join(folder, 'network-policy.yaml')) &&

@@ -86,8 +86,9 @@ export async function scenarioAt(
   systems: readonly SystemDefinition[],
 ): Promise<LoadedScenario> {
   if (statSync(place, { throwIfNoEntry: false })?.isDirectory() === true) {
-    if (overrides.length > 0)
+    if (overrides.length > 0) {
       throw new CommandRefused(`${place} is a deployment, whose nodes have their own settings: leave --set out`);
+    }
     const read = await readDeployment([place], systems);
     if (read.kind === 'refused') throw new CommandRefused(read.problems.join('\n'));
     return read.deployment.loaded;

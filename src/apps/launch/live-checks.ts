@@ -84,12 +84,14 @@ export async function survey({ nodes, peers, run, loaded }: Deployment, further:
   for (const place of further) {
     const read = readControlAddresses(place);
     if (read.kind === 'refused') throw new CommandRefused(`--control: ${read.words}`);
-    for (const { address } of read.nodes)
+    for (const { address } of read.nodes) {
       places.set(address, nodes.find(({ tokenFile }) => tokenFile !== undefined)?.tokenFile);
+    }
   }
   const [waiting, answers] = [[...places], [] as (Asked | string)[]];
-  while (waiting.length > 0)
+  while (waiting.length > 0) {
     answers.push(...(await Promise.all(waiting.splice(0, askedAtOnce).map((place) => ask(...place)))));
+  }
   const all = answers.filter((answer) => typeof answer !== 'string');
   const asked = all.filter(({ status }) => status.run === run);
   const foreign = all

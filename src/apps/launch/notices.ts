@@ -150,8 +150,9 @@ export async function notice(place: string, flags: NoticeFlags, surroundings: Su
   const unfilled = unfilledIn(texts.join('\n'));
   if (flags.json === true) terminal.result(printableJson({ files, unfilled }));
   else terminal.result(`Wrote ${files.join(' and ')}. They are filled templates, and not legal advice.`);
-  if (unfilled.length > 0)
+  if (unfilled.length > 0) {
     terminal.words(`These fields are marked TO FILL; give them in the file of --operator: ${unfilled.join(', ')}.`);
+  }
   return exitCodes.pass;
 }
 

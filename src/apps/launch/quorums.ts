@@ -65,8 +65,9 @@ function judged(
   remedy: string,
 ): Outcome {
   const groups = groupsOf(deployment).map((group) => ({ ...group, most: tolerated(group, unitOf) }));
-  if (groups.length === 0)
+  if (groups.length === 0) {
     return unchecked('no role here has a known quorum', 'test faults in a scenario, and waive this check');
+  }
   const words = ({ role, members, most }: (typeof groups)[number]): string =>
     `with ${counted(members.length, role)}, ${counted(most, unit)} may fail`;
   const weak = groups

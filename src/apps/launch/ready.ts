@@ -77,10 +77,12 @@ function waiversOf(given: readonly string[], names: readonly string[]): Readonly
     given.map((text) => {
       const [name = '', ...rest] = text.split('=');
       const reason = rest.join('=').trim();
-      if (!names.includes(name))
+      if (!names.includes(name)) {
         throw new CommandRefused(`--waive ${name}: these checks can be waived: ${names.join(', ')}`);
-      if (reason === '')
+      }
+      if (reason === '') {
         throw new CommandRefused(`--waive ${name} needs a reason, as in --waive "${name}=why this is safe"`);
+      }
       return [name, reason];
     }),
   );
@@ -89,8 +91,9 @@ function waiversOf(given: readonly string[], names: readonly string[]): Readonly
 function chosenOf(only: string | undefined, names: readonly string[]): readonly string[] {
   const chosen = only?.split(',') ?? names;
   const unknown = chosen.find((name) => !names.includes(name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new CommandRefused(`--only ${unknown}: these checks can be chosen: ${names.join(', ')}`);
+  }
   return chosen;
 }
 

@@ -32,8 +32,9 @@ export function clientOf(folder: string): PeerClient | undefined {
   if (control === undefined) return undefined;
   const call: Call = async (operation, input = {}, signal = undefined) => {
     const body = Buffer.from(JSON.stringify(input));
-    if (body.length > bodyBytesMax)
+    if (body.length > bodyBytesMax) {
       throw new OperationRefused('tooLarge', `the input is larger than ${bodyBytesMax} bytes`);
+    }
     const [status, answer] = await post(control, pathOf(operation), body, signal).catch(() => {
       const words = signal?.aborted
         ? 'interrupted; the operation may still take effect'

@@ -60,10 +60,12 @@ function read<Content>(file: string, isValid: (content: Json) => boolean, advice
   } catch {
     throw new FolderRefused(`${file} is not JSON in UTF-8: ${advice}`, file); // The parser's message would quote the file.
   }
-  if (Number(content['version']) > version)
+  if (Number(content['version']) > version) {
     throw new FolderRefused(`${file} was written by a later version: upgrade Orrery`, file);
-  if (content['version'] !== version || !isValid(content))
+  }
+  if (content['version'] !== version || !isValid(content)) {
     throw new FolderRefused(`${file} is damaged: ${advice}`, file);
+  }
   return content as Content;
 }
 

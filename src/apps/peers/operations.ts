@@ -29,8 +29,9 @@ function withFiles({ fields }: OperationDefinition['input']): Schema.Struct.Fiel
   return Object.fromEntries(
     Object.entries(fields).map(([name, field]) => {
       const { ast } = field;
-      if (!AST.isObjects(ast) || !ast.propertySignatures.some((property) => property.name === 'blob'))
+      if (!AST.isObjects(ast) || !ast.propertySignatures.some((property) => property.name === 'blob')) {
         return [name, field];
+      }
       const about = String(ast.context?.annotations?.description ?? ast.annotations?.['description'] ?? 'A file.');
       return [name, described(AST.isOptional(ast) ? Schema.optionalKey(Schema.Uint8Array) : Schema.Uint8Array, about)];
     }),

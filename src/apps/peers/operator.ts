@@ -137,16 +137,18 @@ export class Operator {
     try {
       return await this.#ask('keyExchange.start', input, signal);
     } catch (error) {
-      if (isNew && error instanceof OperationRefused && error.reason === 'wrongKey')
+      if (isNew && error instanceof OperationRefused && error.reason === 'wrongKey') {
         await this.#ask('peers.remove', { peer: key });
+      }
       throw error;
     }
   }
 
   #withoutInvitation({ invitation, ...input }: ValueMap): ValueMap {
     if (invitation === undefined) return input;
-    if ('key' in input || 'address' in input)
+    if ('key' in input || 'address' in input) {
       throw new OperationRefused('invalid', 'give either an invitation, or an address and a key');
+    }
     return { ...input, ...parseInvitation(invitation as string) };
   }
 

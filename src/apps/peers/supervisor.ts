@@ -149,8 +149,9 @@ export class PeerSupervisor {
     const asked = this.#node.then((node) => node.operate(name, mapFields(input, stored), privateFields, signal));
     this.#pendingOperations.add(asked);
     const outcome = await asked.finally(() => this.#pendingOperations.delete(asked));
-    if ('result' in outcome)
+    if ('result' in outcome) {
       return mapFields(outcome.result as ValueMap, (value) => (isBlobRef(value) ? blobs.get(value) : value));
+    }
     throw refusalFor(outcome.declined);
   }
 

@@ -106,8 +106,9 @@ export class PeerFormat implements WireFormat {
   }
 
   read(packet: Packet): Parcel | PacketRefusal | undefined {
-    if (typeof packet === 'string')
+    if (typeof packet === 'string') {
       return packet.length > handshakeLengthMax ? 'tooLarge' : this.#readHandshake(parseObject(packet));
+    }
     if (equalBytes(packet.subarray(0, magic.length), magic)) return this.#readContainer(packet);
     const parcel = this.#own.read(packet);
     return typeof parcel === 'object' ? { ...parcel, frame: { ...parcel.frame, ...blank } } : parcel;
@@ -140,8 +141,9 @@ export class PeerFormat implements WireFormat {
     const session = this.#session;
     if (type !== 'handshake_ack' || session === undefined) return 'malformed';
     const response = bytesOf(challengeResponse);
-    if (accepted === true)
+    if (accepted === true) {
       return parcelOf({ kind: 'CompatibleReply', session, key, response, ...(deferred === true ? { deferred } : {}) });
+    }
     const known = [...refusals].find(([, words]) => textOf(reason).startsWith(words))?.[0];
     return parcelOf({ kind: 'HandshakeRefused', session, reason: known ?? reasonOf(reason, 'refused') });
   }

@@ -104,8 +104,9 @@ class Dialer {
       this.#log(
         (from ?? to) === to ? `The session uses ${to}.` : `The session has moved from ${from} to ${to} (${why}).`,
       );
-    } else if (isKind(seen, 'tunnel-session-ended'))
+    } else if (isKind(seen, 'tunnel-session-ended')) {
       this.#log(`The session has ended (${seen.data.reason}); its connections are reset.`);
+    }
   }
 
   #note(route: string, reason: string, message: string): void {

@@ -35,8 +35,9 @@ export interface Endpoint {
 /** Reads `HOST:PORT`, `[IPV6]:PORT`, or a port of 127.0.0.1. */
 export function endpointOf(text: string | number): Endpoint | undefined {
   const [, inBrackets, name, port] = /^(?:(?:\[([\da-f:.]+)\]|(\w[\w.-]*)):)?(\d{1,5})$/iu.exec(String(text)) ?? [];
-  if (port === undefined || Number(port) > 65_535 || (inBrackets !== undefined && !isIPv6(inBrackets)))
+  if (port === undefined || Number(port) > 65_535 || (inBrackets !== undefined && !isIPv6(inBrackets))) {
     return undefined;
+  }
   return { host: (inBrackets ?? name ?? '127.0.0.1').toLowerCase(), port: Number(port) };
 }
 
@@ -221,20 +222,23 @@ function reportDuplicates(
   report: ReportProblem,
 ): void {
   for (const [place, value] of values.entries()) {
-    if (value !== undefined && values.indexOf(value) < place)
+    if (value !== undefined && values.indexOf(value) < place) {
       report([list, place, key], `an earlier entry has this ${key}: change one`);
+    }
   }
 }
 
 function checkRoutes({ routes, end }: TunnelConfiguration, report: ReportProblem): void {
-  if (routes.length === 0)
+  if (routes.length === 0) {
     report(['routes'], 'needs at least one route, such as { name: web, address: "h2://127.0.0.1:8443/feed" }');
+  }
   const addresses = routes.map((route, place) => {
     try {
       const address = parseAddress(route.address);
       if ('looksLike' in route) checkDialOptions(address, route);
-      if (address.port === 0 && end === 'client')
+      if (address.port === 0 && end === 'client') {
         report(['routes', place, 'address'], 'port 0 cannot be dialled: name another');
+      }
       return address.port === 0 ? undefined : formatAddress(address);
     } catch (error) {
       if (!(error instanceof CarrierFailure)) throw error;
@@ -258,8 +262,9 @@ function checkClient(
 ): void {
   const endpoint = endpointOf(listen);
   if (endpoint === undefined) report(['listen'], endpointWords);
-  else if (!isLoopback(endpoint.host))
+  else if (!isLoopback(endpoint.host)) {
     report(['listen'], `other machines could use the tunnel: write 127.0.0.1:${endpoint.port}`);
+  }
   const hasWebSocket = routes.some(({ address }) => /^websocket:/iu.test(address));
   if (ticketPlaces.cookie + ticketPlaces.query + (hasWebSocket ? 0 : ticketPlaces.body) === 0) {
     report(

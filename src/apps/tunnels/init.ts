@@ -58,8 +58,9 @@ function writeDraft(folder: string, files: Readonly<Record<string, string>>): vo
     rmSync(draft, { recursive: true, force: true });
     mkdirSync(draft, { mode: 0o700 });
     keepFolderOutOfGit(draft);
-    for (const [name, text] of Object.entries(files))
+    for (const [name, text] of Object.entries(files)) {
       writeFileSync(join(draft, name), text, { mode: 0o600, flag: 'wx', flush: true });
+    }
   });
 }
 
@@ -127,13 +128,15 @@ export async function addClient(
   const namesake = clients.find((client) => client.name === name);
   if (namesake !== undefined && isDraftOf(namesake.key, folder)) return publish(folder);
   if (namesake !== undefined) throw fileRefused(file, `has a client "${name}" already: choose another name`);
-  if (clients.length === clientsMax)
+  if (clients.length === clientsMax) {
     throw fileRefused(file, `has ${clientsMax} clients, which is the limit: remove one`);
+  }
   refuseExisting(folder, 'choose another name, or another folder with --out');
   const { pem, first } = await readChain(server.folder, server.certificateFile);
   const reachedAt = host ?? /^(?:DNS|IP Address):([\w.:-]+)(?:,|$)/u.exec(first.subjectAltName ?? '')?.[1];
-  if (reachedAt === undefined)
+  if (reachedAt === undefined) {
     throw fileRefused(file, 'its certificate names no single host: give the host of the server with --host');
+  }
   const routes = server.routes.map((route) => ({
     ...route,
     address: new URL(formatAddress({ ...parseAddress(route.address), host: reachedAt })).href,
@@ -171,8 +174,9 @@ function isDraftOf(key: string, folder: string): boolean {
 function listClient(file: string, name: string, key: string): void {
   const document = parseDocument(readFileSync(file, 'utf8'));
   const clients = document.errors.length === 0 ? document.get('clients') : undefined;
-  if (!isSeq(clients))
+  if (!isSeq(clients)) {
     throw fileRefused(file, 'cannot be changed safely: save it as plain YAML in UTF-8, with a list under "clients"');
+  }
   clients.flow = false;
   clients.add(document.createNode({ name, key }, { flow: true }));
   replaceFile(file, document.toString({ lineWidth: 0 }), { mode: 0o600, flush: true });

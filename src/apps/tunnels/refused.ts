@@ -18,8 +18,9 @@ export const refuseListening =
   (place: Pick<Problem, 'at' | 'path'>) =>
   (error: NodeJS.ErrnoException): never => {
     const words = listenWords[error.code ?? ''];
-    if (words !== undefined)
+    if (words !== undefined) {
       throw new TunnelRefused({ ...place, message: `cannot listen there, because ${words}: choose another address` });
+    }
     throw error.name === 'CarrierFailure'
       ? new TunnelRefused({ ...place, message: error.message.replace(/\.$/u, '') })
       : error;

@@ -73,8 +73,9 @@ async function acceptFlows(
       const socket = connect({ ...endpoint, allowHalfOpen: true, noDelay: true, timeout: targetTimeoutMs });
       const failed = ({ code }: NodeJS.ErrnoException): void => {
         transport.turnAway('targetUnreachable');
-        if (wasReached)
+        if (wasReached) {
           log(`The target ${endpointText(endpoint)} cannot be reached (${code}). Connections are reset until it can.`);
+        }
         wasReached = false;
       };
       socket.once('timeout', () => socket.destroy(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' })));
@@ -105,8 +106,9 @@ export async function serveTunnel(configuration: ServerConfiguration, log: Log):
   };
   try {
     await end.operate('tunnel-serve', { secret, ticketSecret, clients: clients.map(({ key }) => key) });
-    for (const place of configuration.routes.keys())
+    for (const place of configuration.routes.keys()) {
       routes.push(await openRoute(configuration, place, certificate, end));
+    }
   } catch (error) {
     await close();
     throw error;

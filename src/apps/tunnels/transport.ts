@@ -76,8 +76,9 @@ export class CarrierTransport implements Transport {
 
   send({ to, message }: Pick<Frame, 'to' | 'message'>): void {
     if (this.#isOver) return;
-    if (message.kind === 'Open')
+    if (message.kind === 'Open') {
       return void this.#dial(this.#add(to, message['link'] as number), message['ticket'] as Uint8Array);
+    }
     const link = this.#links.get(to);
     if (link === undefined || link.number !== message['link']) return; // The actor is about to hear that the link has ended.
     if (message.kind === 'Bytes') this.#write(link, bytesOf(message['chunks'] as Uint8Array[]));
@@ -120,8 +121,9 @@ export class CarrierTransport implements Transport {
     for (const bytes of link.early.splice(0)) this.#write(link, bytes);
     try {
       for await (const bytes of pipe as AsyncIterable<Uint8Array>) {
-        for (const chunks of chunksOf(new Uint8Array(bytes)))
+        for (const chunks of chunksOf(new Uint8Array(bytes))) {
           if (!signal.aborted) await this.#deliver(link, { kind: 'Bytes', chunks });
+        }
       }
     } catch {
       // The actor treats a broken pipe like one that has ended.

@@ -14,8 +14,9 @@ import { framesTo } from './system-view.ts';
 export function textOfMove(system: ActorSystem, action: CheckedAction): string {
   const ids = system.system.nodes.map(({ id }) => id);
   if ('side' in action && action.side === 0) return 'the network heals';
-  if ('side' in action)
+  if ('side' in action) {
     return `the network is cut: ${ids.filter((_, place) => ((action.side >> place) & 1) === 1).join(', ')} | the rest`;
+  }
   return `${textOfNodeMove(system, action, ids[action.node]!)}${textOfChoices(action.choices)}`;
 }
 

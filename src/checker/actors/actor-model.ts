@@ -209,8 +209,9 @@ function refuseUnfit({ nodes, network, budgets = {}, interchangeable = [] }: Che
   if (interchangeable.length > 0 && nodes.some(usesVault)) {
     throw new CheckRefused('the keys in a vault cannot be renamed with their nodes: leave out `interchangeable`');
   }
-  if (nodes.length > nodesMax)
+  if (nodes.length > nodesMax) {
     throw new CheckRefused(`a checked system has at most ${nodesMax} nodes, and this one has ${nodes.length}`);
+  }
   for (const name of ['losses', 'duplications'] as const) {
     if (network === 'unordered' || (budgets[name] ?? 0) === 0) continue;
     throw new CheckRefused(`the budget of ${name} is for an unordered network, and this one is ${network}`);

@@ -137,8 +137,9 @@ export class NodeMoves {
     const declared = this.#shared.system.computes?.[task];
     const what = `\`computes\` of the task ${task}`;
     const answers = declared && callUser(what, () => declared(copyOf(input), this.#node.id), anArray);
-    if (answers === undefined)
+    if (answers === undefined) {
       throw new CheckRefused(`the task ${task} has no declared answers: computes: { '${task}': … }`);
+    }
     const after = { ...before, tasks: before.tasks.toSpliced(index, 1) };
     const eventOf = (answer: TaskAnswer): InputEvent =>
       'result' in answer

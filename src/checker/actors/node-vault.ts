@@ -96,8 +96,9 @@ export class NodeVault {
     try {
       assert(depth <= limits.vaultAnswersInARowMax, 'each of its answers causes another command');
       for (const command of outcome.commands) vault = this.#carry(vault, command, commands, answers);
-      if (vault.entries.some(({ handle }) => handle.startsWith(privateHandle(''))))
+      if (vault.entries.some(({ handle }) => handle.startsWith(privateHandle('')))) {
         [, vault] = this.#transact(vault, forgetReceived);
+      }
     } catch (error) {
       if (error instanceof CheckRefused) throw error;
       return [

@@ -48,8 +48,9 @@ function timerConstraints(steps: readonly OwnStep[], last: number): TimeConstrai
   for (const { index, move, step, after } of steps) {
     if (move?.kind === 'fire') {
       const { at, delayUs, isDrawn } = armed.get(move.about)!;
-      if (isDrawn)
+      if (isDrawn) {
         throw new CheckRefused(`the timer ${move.about} of the path may have a delay that a run draws for itself`);
+      }
       constraints.push(...exactly(at, index, delayUs));
       armed.delete(move.about);
     }
@@ -60,8 +61,9 @@ function timerConstraints(steps: readonly OwnStep[], last: number): TimeConstrai
       constraints.push(before(at, index, delayUs));
       armed.delete(id);
     }
-    for (const { id, delayUs, isDrawn } of step.armed)
+    for (const { id, delayUs, isDrawn } of step.armed) {
       if (isArmed.has(id)) armed.set(id, { at: index, delayUs, isDrawn });
+    }
   }
   for (const { at, delayUs } of armed.values()) constraints.push(before(at, last, delayUs));
   return constraints;

@@ -43,8 +43,9 @@ export class Promises {
     const declared = new Set(parts.flatMap(({ records }) => Object.keys(records ?? {})));
     for (const { name, watches } of properties) {
       const untold = watches.find((kind) => neverTold.has(kind));
-      if (untold !== undefined)
+      if (untold !== undefined) {
         throw new CheckRefused(`"${name}" watches ${untold}, which the model checker does not observe`);
+      }
       for (const kind of watches) this.#checkWatched(name, kind, declared);
     }
     this.properties = properties;

@@ -66,8 +66,9 @@ export function scenarioOfPath(
 
 function textOfScenario(system: ActorSystem, path: SystemPath, property: string, modelImport: string): string {
   const frame = system.system.scenario;
-  if (frame === undefined)
+  if (frame === undefined) {
     throw new CheckRefused('the model does not say how to write its nodes as a scenario (CheckedSystem.scenario)');
+  }
   const promise = system.promises.properties.find(({ name }) => name === property);
   if (promise !== undefined && promise.kind !== 'always') {
     throw new CheckRefused(`"${property}" is not an always property: no single run violates it`);

@@ -149,8 +149,9 @@ export function nodesOf(
     const known = Object.fromEntries(role.knows.map((name) => [name, ids(name)]));
     for (const name of role.knows.filter((other) => !(other in counts))) {
       const meant = Object.keys(counts).find((other) => editDistance(name, other) <= 2);
-      if (meant !== undefined)
+      if (meant !== undefined) {
         warnOnce(`the role ${role.name} knows "${name}", which has no nodes: did you mean "${meant}"?`);
+      }
     }
     const keys = [...role.protocols, role].flatMap(({ section }) => (section === undefined ? [] : [section.key]));
     for (const key of keys) assert(key in sections, `the nodes of ${role.name} need the section "${key}"`);

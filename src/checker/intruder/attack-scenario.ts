@@ -54,15 +54,16 @@ class Script {
       this.#write({ leak: ids[action.node]! });
       return;
     }
-    if (action.kind !== 'inject')
+    if (action.kind !== 'inject') {
       throw new CheckRefused(`an intruder cannot arrange that ${textOfAction(this.#states, action)}`);
+    }
     const { delivery } = action;
     const original = hearsay.frames.find(({ key }) => key === delivery.key);
     const { kind, ...fields } = delivery.message;
     const route = { from: ids[delivery.from]!, to: ids[delivery.node]! };
-    if (original === undefined)
+    if (original === undefined) {
       this.#write({ send: kind, ...route, with: Object.fromEntries(this.#fields(fields, '', hearsay)) });
-    else this.#write({ pass: this.#frameNames.get(original.number)!, ...route });
+    } else this.#write({ pass: this.#frameNames.get(original.number)!, ...route });
     this.#hear(delivery);
   }
 
@@ -83,8 +84,9 @@ class Script {
 
   #learn(state: CheckedState, before: CheckedState | undefined): void {
     const { knowledge } = this.#states.hearsay(state);
-    for (const { term } of this.#states.learned(state, before))
+    for (const { term } of this.#states.learned(state, before)) {
       this.#write({ learn: this.#text(knowledge.recipeFor(term)!) });
+    }
   }
 
   /** A plain value is copied from a frame where possible: it may depend on keys, which differ in a run. */
@@ -104,8 +106,9 @@ class Script {
   }
 
   #text(recipe: Recipe): string {
-    if (typeof recipe === 'string')
+    if (typeof recipe === 'string') {
       return recipe.replace(/^@(\d+)/u, (_, frame: string) => this.#frameNames.get(Number(frame))!);
+    }
     const text =
       this.#texts.get(recipe) ?? `${recipe.call}(${recipe.inputs.map((input) => this.#text(input)).join(', ')})`;
     this.#texts.set(recipe, text);
@@ -121,8 +124,9 @@ class Script {
 /** A scenario needs a `sometimes`, and knows only those of its roles. */
 function sometimesOf({ actors, staticKeys }: IntrudedStates): string {
   const owners = actors.system.nodes.flatMap(({ role }) => [role, ...role.protocols]);
-  if (owners.some(({ phrases = [] }) => phrases.some(({ name }) => name === intruderFinishes.name)))
+  if (owners.some(({ phrases = [] }) => phrases.some(({ name }) => name === intruderFinishes.name))) {
     return intruderFinishes.name;
+  }
   if (staticKeys.some((key) => key !== undefined)) return 'key-owned';
   throw new CheckRefused('a scenario needs a `sometimes`: add intruderFinishes to the properties of a role');
 }
@@ -135,11 +139,13 @@ export function scenarioOfAttack(
   modelImport: string,
 ): ScenarioText {
   const { actors } = states;
-  if (scenario === undefined)
+  if (scenario === undefined) {
     return { refused: 'the model does not say how to write its nodes as a scenario (IntrudedSystem.scenario)' };
+  }
   const kind = actors.promises.properties.find(({ name }) => name === property)?.kind;
-  if (kind !== undefined && kind !== 'always')
+  if (kind !== undefined && kind !== 'always') {
     return { refused: `"${property}" is not an always property: no single run violates it` };
+  }
   try {
     const steps = new Script(states, path).lines.map((line) => `      ${line}\n`).join('');
     const roles = rolesOf(actors, scenario, modelImport);

@@ -60,8 +60,9 @@ function holeWithin(terms: readonly Term[]): Term | undefined {
 
 /** A step, continued until its saves are answered: the intruder controls the network and not the disk. */
 export function withSavesAnswered(node: NodeMoves, step: NodeStep, depth = 0): readonly NodeStep[] {
-  if (depth > savesInARowMax)
+  if (depth > savesInARowMax) {
     throw new CheckRefused(`a node saves ${savesInARowMax} times in a row: does each answer cause another save?`);
+  }
   const answered = node.acknowledgements(node.states.stateOf(step.nodeAfter));
   if (answered.length === 0) return [step];
   return answered.flatMap((next) =>

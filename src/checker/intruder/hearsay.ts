@@ -162,10 +162,12 @@ export class Hearsay {
 
   #cryptographic(slot: Slot): readonly Term[] {
     const meaning = slot.meaning!;
-    if (meaning.is === 'sealed')
+    if (meaning.is === 'sealed') {
       return meaning.contents.map((atoms) => this.#hole(slot, keyBytes * atoms.length + tagBytes));
-    if (meaning.is === 'mac' || meaning.is === 'signature')
+    }
+    if (meaning.is === 'mac' || meaning.is === 'signature') {
       return [this.#hole(slot, meaning.is === 'mac' ? keyBytes : 2 * keyBytes)];
+    }
     return [...this.#atoms(meaning.is), ...this.#heardTerms(slot)];
   }
 
@@ -174,8 +176,9 @@ export class Hearsay {
     const own = Array.from({ length: this.#intruder.ownValues }, (_, index) =>
       this.#terms.leaf('own', `${name}${index + 1}`, keyBytes),
     );
-    if (atom !== 'nonce')
+    if (atom !== 'nonce') {
       return [...own.map((secret) => this.#terms.apply(atom, keyBytes, secret)), ...this.#held(atom)];
+    }
     const known = (['random', 'hash', 'deriveKey'] as const).flatMap((is) => this.#held(is));
     return [
       ...own,
@@ -199,8 +202,9 @@ export class Hearsay {
   #inferred(slot: Slot): readonly Term[] {
     if (slot.isOfSession === true) return [];
     const heard = this.#heardTerms(slot);
-    if (heard.length === 0)
+    if (heard.length === 0) {
       return (['publicKey', 'verifyingKey', 'nonce'] as const).flatMap((atom) => this.#atoms(atom));
+    }
     const alike = (term: Term): readonly Term[] => {
       const {
         is,

@@ -65,8 +65,9 @@ function refuseUnfit({ nodes, intruder }: IntrudedSystem): void {
     throw new CheckRefused(`intruder.${name} must be a whole number from 0 to 1000, and is ${powers[name]}`);
   }
   const unknown = powers.insiders.find((id) => !ids.includes(id));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new CheckRefused(`the insider ${unknown} is not one of the nodes: ${ids.join(', ')}`);
+  }
 }
 
 /** Without keys no peer counts as honest, and `secret` and `agreement` would hold for any protocol. */
@@ -77,7 +78,8 @@ function refuseKeyless(states: IntrudedStates): void {
     needing === undefined ||
     staticKeys.some((key) => key !== undefined) ||
     actors.failureIn(states.first()[0]!) !== ''
-  )
+  ) {
     return;
+  }
   throw new CheckRefused(`"${needing.name}" needs the keys of honest nodes: observe ownKey(key) when a node starts`);
 }

@@ -39,8 +39,9 @@ export const product = <Item>(lists: readonly (readonly Item[])[]): Item[][] =>
 export function shapesOf({ protocols, ciphers }: RoleDefinition): readonly Shape[] {
   const clear = protocols.flatMap(({ messages }) => messages).filter(({ sealed }) => sealed !== true);
   return [...clear, ...(ciphers === undefined ? [] : [sealedFrame])].flatMap(({ kind, schema, signed }) => {
-    if (signed)
+    if (signed) {
       throw new CheckRefused(`the host signs frames of ${kind}, which the intruder does not model: sign in an act`);
+    }
     const fields = SchemaAST.toType(schema.ast).propertySignatures.filter(({ name }) => name !== 'kind');
     const isOfSession = schema === sealedFrame.schema;
     return waysOfFields(fields, [], kind).map((slots) => ({
@@ -64,8 +65,9 @@ function waysOfFields(fields: readonly SchemaAST.PropertySignature[], path: read
 }
 
 function waysOf(ast: SchemaAST.AST, path: readonly string[], kind: string): Slot[][] {
-  if (ast._tag === 'Objects' && ast.propertySignatures.length > 0)
+  if (ast._tag === 'Objects' && ast.propertySignatures.length > 0) {
     return waysOfFields(ast.propertySignatures, path, kind);
+  }
   if (ast._tag === 'Union' && hasMeaning(ast)) return ast.types.flatMap((member) => waysOf(member, path, kind));
   const meaning = meaningOf(ast);
   if (meaning === undefined && hasMeaning(ast)) {
@@ -79,8 +81,9 @@ function waysOf(ast: SchemaAST.AST, path: readonly string[], kind: string): Slot
 function hasMeaning(ast: SchemaAST.AST): boolean {
   if (ast._tag === 'Union') return ast.types.some(hasMeaning);
   if (ast._tag === 'Arrays') return [...ast.elements, ...ast.rest].some(hasMeaning);
-  if (ast._tag === 'Objects')
+  if (ast._tag === 'Objects') {
     return [...ast.propertySignatures, ...ast.indexSignatures].some(({ type }) => hasMeaning(type));
+  }
   return meaningOf(ast) !== undefined;
 }
 

@@ -31,15 +31,18 @@ export async function backup(
   { terminal }: Surroundings,
 ): Promise<number> {
   const { out, verify, json = false } = flags;
-  if (verify !== undefined && places.length > 0)
+  if (verify !== undefined && places.length > 0) {
     throw new CommandRefused('--verify reads only the backup: leave out the other places');
+  }
   if (verify !== undefined) return showBackup(verify, json, terminal);
-  if (out === undefined)
+  if (out === undefined) {
     throw new CommandRefused('give --out with a new folder for the backup, or --verify with an existing one');
+  }
   const nodes = (await configuredNodes(places, flags.node, terminal.environment)).filter((node) => {
     const why = whyLeftOut(node);
-    if (why !== undefined && flags.node !== undefined)
+    if (why !== undefined && flags.node !== undefined) {
       throw new CommandRefused(`${node.node} cannot be backed up: ${why}`);
+    }
     if (why !== undefined) terminal.words(`${node.node} is left out: ${why}`);
     return why === undefined;
   });

@@ -78,8 +78,9 @@ export async function configuredNodes(
     if (read.kind === 'refused') throw refusalOf(read);
     const { id, data, scenario, set, roster } = read.configuration;
     if (only?.includes(id) === false) continue;
-    if (found.has(id))
+    if (found.has(id)) {
       throw new CommandRefused(`${file} configures ${id} a second time: name one deployment, and each node once`);
+    }
     const key = JSON.stringify([scenario, set, roster]);
     if (!networks.has(key)) networks.set(key, await networkOf(read.configuration, environment));
     const node = networks.get(key)!.find((one) => one.node === id);

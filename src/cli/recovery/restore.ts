@@ -27,8 +27,9 @@ type Chosen = ConfiguredNode & { readonly backedUp: BackedUpNode };
 
 function whyRefused({ role, rule, scenario, publicKey, backedUp }: Chosen, nowMs: number): string | undefined {
   if (backedUp.publicKey !== publicKey) return 'the backup is of another network: its key is not the one in the roster';
-  if (backedUp.scenario !== scenario)
+  if (backedUp.scenario !== scenario) {
     return `the backup is of the scenario ${printable(backedUp.scenario)}, not of ${scenario}`;
+  }
   if (backedUp.takenAtMs > nowMs) return 'the clock of this machine is earlier than the backup: set it';
   return rule === undefined ? withoutRule(role) : undefined;
 }

@@ -46,8 +46,9 @@ export async function deployHunt(
 function filesOf(read: ReadScenarios, seeds: number, flags: DeployFlags): DeploymentFiles {
   const { parallelism, processors, memory = '4Gi' } = flags;
   const image = imageOf(flags, 'orrery-hunt:latest');
-  if (!/^\d+(?:\.\d+)?(?:[KMGT]i?)?$/u.test(memory))
+  if (!/^\d+(?:\.\d+)?(?:[KMGT]i?)?$/u.test(memory)) {
     throw new CommandRefused(`--memory ${memory} is not a quantity such as 4Gi`);
+  }
   // A pod without a seed would have no work.
   const completions = Math.min(seeds, flags.completions ?? parallelism);
   return kubernetesFiles({

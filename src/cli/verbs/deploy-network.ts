@@ -49,8 +49,9 @@ export async function deployNetwork(
   surroundings: Surroundings,
 ): Promise<number> {
   const [file, second] = scenarios;
-  if (second !== undefined)
+  if (second !== undefined) {
     throw new CommandRefused(`a live network runs one scenario: leave out ${second}, or deploy it by itself`);
+  }
   refuseForeignFolder(flags.out);
   const loaded = await loadForDeployment(file!, flags, surroundings);
   const [unsafe] = deploymentProblems(loaded);
@@ -93,8 +94,9 @@ const roleLettersMax = 40;
 /** A name that is short enough for every object's name to be a DNS label, with any of the roles in it. */
 function nameOf({ name, nodes }: ResolvedScenario, { target }: DeployFlags): string {
   const longest = Object.keys(nodes).reduce((one, other) => (other.length > one.length ? other : one), '');
-  if (longest.length > roleLettersMax)
+  if (longest.length > roleLettersMax) {
     throw new CommandRefused(`the role ${longest} has a name of more than ${roleLettersMax} letters`);
+  }
   const lettersMax = setLettersMax - 1 - longest.length;
   const label = objectName(name, lettersMax);
   // The name of a Service begins with a letter (RFC 1035).

@@ -101,8 +101,9 @@ async function reportOf(plan: HuntPlan, subject: Subject, flags: HuntFlags, term
       wallSeconds,
     };
   } catch (error) {
-    if (error instanceof RoleFailsAlready)
+    if (error instanceof RoleFailsAlready) {
       throw new CommandRefused(`${error.message}; a mutant that fails as well would show nothing`);
+    }
     throw error;
   }
 }

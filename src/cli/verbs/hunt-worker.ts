@@ -22,8 +22,9 @@ import { queueAddressOf, withQueue } from '../queue-link.ts';
 /** Executes runs for the hunts of a queue. */
 export async function huntWorker(flags: HuntWorkerFlags, { terminal, engine }: Surroundings): Promise<number> {
   const address = queueAddressOf(flags, terminal, 'orrery hunt-worker');
-  if (address === undefined)
+  if (address === undefined) {
     throw new CommandRefused('no queue was given: use --queue postgres://… or the variable ORRERY_QUEUE');
+  }
   const { systems } = await engine();
   const fromMs = terminal.nowMs();
   const meanwhile = `results are kept in ${flags.ledger}`;

@@ -35,8 +35,9 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
   const { name, files } = filesOf(flags);
   const installation = installationFor(folder);
   const manifest = manifestFor(folder, installation.specifier, `scenarios/${name}.yaml`);
-  if (installation.isCheckout)
+  if (installation.isCheckout) {
     files.set('.npmrc', '; Build and copy the checkout of Orrery, instead of linking it.\ninstall-links=true\n');
+  }
 
   const outcomes = new Map<string, Outcome>();
   try {
@@ -66,8 +67,9 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
   }
   terminal.words('Next:');
   if (folder !== process.cwd()) terminal.words(`  cd ${shellWord(given)}`);
-  for (const line of ['npm install', 'npm test', `npx orrery hunt scenarios/${name}.yaml --seeds 1..100`])
+  for (const line of ['npm install', 'npm test', `npx orrery hunt scenarios/${name}.yaml --seeds 1..100`]) {
     terminal.words(`  ${line}`);
+  }
   terminal.words('The guide is node_modules/orrery/docs/start/getting-started.md.');
   const kept = [...outcomes.values()].filter((outcome) => outcome === 'kept').length;
   terminal.result(`init=done template=${flags.template} written=${outcomes.size - kept} kept=${kept}`);
@@ -85,8 +87,9 @@ function filesOf({ template, withBug }: InitFlags): { readonly name: string; rea
   const files = readTemplate(template);
   const { name, about, bug } = JSON.parse(files.get('template.json')!) as Template;
   files.delete('template.json');
-  for (const [path, text] of readTemplate('common'))
+  for (const [path, text] of readTemplate('common')) {
     files.set(path, text.replaceAll('__NAME__', name).replaceAll('__ABOUT__', about));
+  }
   if (withBug === true) {
     const textOf = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
     const around = files.get(`src/${name}.ts`)!.split(textOf(bug.correct));

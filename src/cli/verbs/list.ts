@@ -19,8 +19,9 @@ export async function list(text: string | undefined, { json }: ListFlags, { term
     ['Shipped with Orrery:', true],
   ] as const) {
     const group = scenarios.filter(({ shipped }) => shipped === isShipped);
-    if (group.length > 0)
+    if (group.length > 0) {
       for (const line of [title, ...scenarioRows(group, terminal.resultColumns?.())]) terminal.result(line);
+    }
   }
   terminal.words(scenarios.length === 0 ? `No scenario matches "${text ?? ''}".` : 'To run one: npx orrery run NAME');
   return exitCodes.pass;

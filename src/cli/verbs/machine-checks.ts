@@ -100,8 +100,9 @@ export async function checkDataFolders(
       };
     }),
   );
-  if (named.length === 0)
+  if (named.length === 0) {
     checks.push({ name: 'Data folder', state: 'absent', words: 'ORRERY_DATA is not set; generated data need none' });
+  }
   checks.push(await checkFetchedFolder(fetched));
   const folders = splitFolders(dataFoldersOf(environment));
   const files = publishedFiles.flatMap((file) => folders.map((folder) => checkDataFile(join(folder, file.name), file)));

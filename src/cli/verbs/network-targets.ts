@@ -90,10 +90,11 @@ function composeTarget(
   const user = `${process.getuid?.() || imageUser}:${process.getgid?.() || imageUser}`;
   const target = { ...plan, user, mounts, firstControlPort: controlPort };
   const last = [...publishedPorts({ ...target, publicKeys: new Map() }).values()].at(-1) ?? 0;
-  if (last > 65_535)
+  if (last > 65_535) {
     throw new CommandRefused(
       `--control-port ${controlPort} leaves no port for the last client, which would have ${last}`,
     );
+  }
   return {
     files: (publicKeys) => composeFiles({ ...target, publicKeys }),
     prepareSecrets() {
@@ -138,8 +139,9 @@ function systemdTarget(
   const places = nodePlaces({ nodes: plan.nodes, hosts, firstPort });
   // A node's control server has the port after its own.
   const last = Math.max(...[...places.values()].map(({ port }) => port + 1));
-  if (last > 65_535)
+  if (last > 65_535) {
     throw new CommandRefused(`${places.size} nodes need more ports than there are: add machines with --host`);
+  }
   const paths = {
     projectFolder: process.cwd(),
     wholeFolder: resolve(out),
@@ -147,8 +149,9 @@ function systemdTarget(
     node: process.execPath,
   };
   const unwritable = Object.values(paths).find((path) => /\p{Cc}/u.test(path));
-  if (unwritable !== undefined)
+  if (unwritable !== undefined) {
     throw new CommandRefused(`a unit cannot name ${JSON.stringify(unwritable)}: it has a control character`);
+  }
   const machinesOf = (nodes: readonly NodeId[]): string[] => [...new Set(nodes.map((id) => places.get(id)!.host))];
   const operated = machinesOf(nodesOf(plan.operated ?? [], plan.nodes));
   const token = textOf(contentOf(join(out, 'keys', tokenFile)) ?? newToken());

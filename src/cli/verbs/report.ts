@@ -45,10 +45,12 @@ export async function report(
 ): Promise<number> {
   const [first, second, ...more] = (runs.length > 0 ? runs : [await defaultRun({ terminal, engine })]).map(namedRun);
   if (first === undefined || more.length > 0) throw new CommandRefused('report takes one run, or two with --compare');
-  if (second === undefined && flags.compare === true)
+  if (second === undefined && flags.compare === true) {
     throw new CommandRefused('--compare requires two runs, but one was given');
-  if (second !== undefined && flags.compare !== true)
+  }
+  if (second !== undefined && flags.compare !== true) {
     throw new CommandRefused('two runs were given; add --compare to compare them');
+  }
   if (flags.compare === true && (flags.svg ?? flags.csv) !== undefined) {
     throw new CommandRefused('--svg and --csv require a single run; a comparison is a page');
   }

@@ -34,8 +34,9 @@ export function earlierRun(run: string, systems: readonly SystemDefinition[], us
     .flatMap(({ section, outcome }) =>
       section === undefined || outcome?.checkpoints === undefined ? [] : [`${section.key}.${outcome.checkpoints.key}`],
     );
-  if (key === undefined)
+  if (key === undefined) {
     throw new CommandRefused('--resume needs a protocol that writes checkpoints, and there is none');
+  }
   const folder = namedRun(run);
   if (![checkpointFile, runFiles.model].some((file) => existsSync(join(folder, file)))) {
     throw new CommandRefused(

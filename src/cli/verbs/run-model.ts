@@ -39,8 +39,9 @@ export async function runModel(file: string, flags: RunFlags, { terminal }: Surr
 function refuseFlagsOfScenarios({ world, out, twice, pure, wire, stepper, threads, resume, webgpu }: RunFlags): void {
   const flags = { world, out, twice, pure, wire, stepper, threads, resume, webgpu };
   const given = Object.entries(flags).find(([, value]) => value !== undefined);
-  if (given !== undefined)
+  if (given !== undefined) {
     throw new CommandRefused(`--${given[0]} applies only to scenarios: a model runs without a world`);
+  }
 }
 
 function printWalk(summary: WalkSummary, wallSeconds: number, terminal: Terminal): void {

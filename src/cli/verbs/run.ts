@@ -29,8 +29,9 @@ export async function runScenario(
   { terminal, engine, observer }: Surroundings,
 ): Promise<number> {
   const ofModel = flags.path === undefined ? (flags.steps === undefined ? undefined : 'steps') : 'path';
-  if (ofModel !== undefined)
+  if (ofModel !== undefined) {
     throw new CommandRefused(`--${ofModel} applies only to models (.ts): a scenario has no paths to choose from`);
+  }
   const { systems, ...rest } = await engine();
   const usesWebGpu = flags.webgpu !== undefined;
   const earlier =

@@ -86,8 +86,9 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
   } catch (error) {
     if (error instanceof ShrinkingCut) return endBeforeReproduction(error, asked);
     if (error instanceof FolderRefused) return endWithoutResult('invalid', [`orrery: ${error.message}`], asked);
-    if (error instanceof SectionRefused)
+    if (error instanceof SectionRefused) {
       return endWithoutResult('invalid', [`orrery: ${error.path.join('.')}: ${error.message}`], asked);
+    }
     throw error;
   }
 }
@@ -111,8 +112,9 @@ async function shrinkOpened(run: OpenedRun, origin: Origin, asked: ShrinkRequest
     timeOver: AbortSignal.timeout(Math.ceil(flags.minutes * 60_000)),
     onProgress: progress.show,
   });
-  if (result.kind === 'passed')
+  if (result.kind === 'passed') {
     return endWithoutResult('invalid', [`orrery: ${origin.line} passes: there is no failure to shrink`], asked);
+  }
   if (result.kind === 'unsteady') {
     const line = `npx orrery run ${shellWord(run.file)} --seed ${run.scenario.seed} --twice`;
     const message = `orrery: the scenario is nondeterministic and cannot be shrunk: ${line} names the first difference`;

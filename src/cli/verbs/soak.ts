@@ -44,8 +44,9 @@ export async function soak(
   flags: SoakFlags,
   { terminal, engine }: Surroundings,
 ): Promise<number> {
-  if (flags.judge !== undefined && scenarios.length > 0)
+  if (flags.judge !== undefined && scenarios.length > 0) {
     throw new CommandRefused('--judge takes no scenario: the folder has its own');
+  }
   const { systems } = await engine();
   const { seed = randomInt(1, 1_000_000), for: durationUs = defaultDurationUs } = flags;
   const folder = resolve(flags.judge ?? flags.out ?? join('runs', 'soak', String(seed)));
@@ -103,8 +104,9 @@ async function run(scenarios: readonly string[], folder: string, asked: Asked): 
   const twice = names.find((name, index) => names.indexOf(name) < index);
   if (twice !== undefined) throw new CommandRefused(`two of the scenarios are named ${twice}; give each its own name`);
   const unknown = flags.work.find((kind) => !networks.some(({ work }) => work.includes(kind)));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new CommandRefused(`--work ${unknown}: no role of these scenarios records this observation`);
+  }
   const nodes = networks.flatMap(({ scenario }) => nodeIdsOf(scenario.nodes)).length;
   const faults = networks.flatMap(({ scenario }) => scenario.faults).filter(({ drawn }) => drawn).length;
   const size = [counted(networks.length, 'network'), counted(nodes, 'node'), counted(faults, 'drawn fault')].join(', ');

@@ -55,13 +55,15 @@ export async function study(
 }
 
 function refuseContradictions(files: readonly string[], { out, gallery, grid }: StudyFlags): void {
-  if (files.length === 0)
+  if (files.length === 0) {
     throw new CommandRefused('no study was given: expected a file such as sims/accuracy-against-liars.yaml');
+  }
   if (out !== undefined && (files.length > 1 || gallery !== undefined)) {
     throw new CommandRefused('--out names the folder of one study: leave it out for several, and with --gallery');
   }
-  if (gallery !== undefined && grid === 'small')
+  if (gallery !== undefined && grid === 'small') {
     throw new CommandRefused('--gallery makes both grids: leave --grid out');
+  }
 }
 
 /** Writes the results of each study into a folder of its own. */

@@ -14,8 +14,9 @@ export interface VerifyFlags {
 
 export function verify(release: string, flags: VerifyFlags, terminal: Terminal): number {
   const installed = flags.installed === true ? ownPackageFolder : flags.installed;
-  if (flags.locked && installed === undefined)
+  if (flags.locked && installed === undefined) {
     throw new CommandRefused('--locked checks installed dependencies: add --installed.');
+  }
   const found = verifyRelease({ release, keyFile: flags.key, ...(installed === undefined ? {} : { installed }) });
   const verdict = flags.locked && found.verdict === 'intact' && found.unlisted.length > 0 ? 'unlocked' : found.verdict;
   if (flags.json) terminal.result(printableJson({ ...found, verdict }));
@@ -34,8 +35,9 @@ function tell(found: Verification, verdict: string, terminal: Terminal): void {
   const { key, version, commit, files, differences, unlisted } = found;
   for (const { kind, path } of differences) terminal.result(`${kind} ${printable(path)}`);
   for (const dependency of unlisted) terminal.result(`unlisted ${printable(dependency)}`);
-  if (unlisted.length > 0)
+  if (unlisted.length > 0) {
     terminal.words('"npm ci" in the release folder installs exactly the dependencies that the release lists.');
+  }
   terminal.result(
     `verify=${verdict} version=${version} commit=${commit} files=${files} differences=${differences.length} key=${key}`,
   );

@@ -92,8 +92,9 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
       'orrery: the run does not repeat: its trace differs from the stored one, so it cannot be explained.',
     );
     terminal.words(verdict.findings[0]?.message ?? `the trace was ${subject.trace} and is ${trace}`);
-    if (verdict.verdict === 'invalid')
+    if (verdict.verdict === 'invalid') {
       terminal.words(`to explain it as this version runs it:\n  ${againLine(path, 'why')}`);
+    }
     return finish({ why: 'differs', scenario }, exitCodes.nondeterministic);
   }
   if (answer.kind === 'nothing') {
@@ -105,8 +106,9 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   const certainty =
     flags.inevitable === true ? await findCertainty(subject, explanation, flags, surroundings, dataFolder) : undefined;
   if (certainty === 'interrupted') return finish({ why: 'interrupted', scenario, explanation }, exitCodes.interrupted);
-  if (certainty !== undefined && flags.json !== true)
+  if (certainty !== undefined && flags.json !== true) {
     for (const line of certaintyLines(certainty)) terminal.result(line);
+  }
   const written = await writePictures(subject, explanation, certainty, flags);
   for (const file of written) terminal.words(`Written: ${file}`);
   return finish(
@@ -122,8 +124,9 @@ async function answerOf(
   flags: WhyFlags,
   { terminal }: Surroundings,
 ): Promise<Answer> {
-  if (flags.quiet !== true)
+  if (flags.quiet !== true) {
     terminal.words(`Running ${scenario.name} with seed ${scenario.seed} again to explain its failure.`);
+  }
   const lines = new PacedLines(terminal, flags.quiet ?? false);
   installNodeTripwires();
   await startBackends();
@@ -213,8 +216,9 @@ export async function findCertainty(
   const refusal = refusalOfVariants(files);
   if (refusal !== undefined) throw new CommandRefused(`--inevitable: ${refusal}`);
   const { finding, shape } = explanation;
-  if (quiet !== true)
+  if (quiet !== true) {
     terminal.words(`Reseeding ${counted(redraws, 'time')} at ${counted(moments, 'point')}, and then between points.`);
+  }
   let shownAtMs = terminal.nowMs();
   const runs = new Redraws({
     scenario,
@@ -235,8 +239,9 @@ export async function findCertainty(
   try {
     const path = causalPath(explanation);
     const found = await inevitability({ path, failedAt: finding.at, moments, probe: (at) => runs.at(at) });
-    if (runs.lost.length > 0)
+    if (runs.lost.length > 0) {
       terminal.words(`Ignoring ${counted(runs.lost.length, 'lost run')}: one process ${runs.lost[0]}.`);
+    }
     return found ?? 'interrupted';
   } finally {
     await runs.close();

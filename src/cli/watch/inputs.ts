@@ -36,8 +36,9 @@ export function followImports(report: (paths: readonly string[]) => void): void 
     if (seen.has(path) || isInside(sourceRoot, path) || /[\\/]node_modules[\\/]/u.test(path)) return;
     seen.add(path);
     report([path]);
-    if (isSource(path) && isFile(path))
+    if (isSource(path) && isFile(path)) {
       for (const named of filesNamedBy(path, readFileSync(path, 'utf8'), 'loads')) visit(named);
+    }
   };
   registerHooks({
     resolve(specifier, context, next) {

@@ -57,8 +57,9 @@ export async function watch(file: string, flags: RunFlags, terminal: Terminal): 
     await run.stop(terminal.interrupted.aborted ? 'interrupted' : 'obsolete');
     await reported;
     files.retain((path) => run.inputs.has(path) || !run.arguments.has(path));
-    if (!terminal.interrupted.aborted)
+    if (!terminal.interrupted.aborted) {
       writeStyled(terminal, [{ text: '' }, { text: `Changed: ${listOf(changed)}`, style: 'bold' }]);
+    }
   }
   return exitCodes.interrupted;
 }

@@ -26,8 +26,9 @@ export class SymbolicPrimitives implements Primitives {
   hash(hash: HashName, bytes: Uint8Array): Uint8Array {
     const input = this.terms.read(bytes);
     const text = input.is === 'bytes' ? utf8.decode(bytes) : '';
-    if (text.startsWith(scenarioKeyLabel))
+    if (text.startsWith(scenarioKeyLabel)) {
       return shown(this.terms.leaf('random', text.slice(scenarioKeyLabel.length), keyBytes));
+    }
     const digest = this.terms.apply('hash', keyBytes, this.terms.word(hash), input);
     this.watcher?.computed(digest);
     return shown(digest);

@@ -59,8 +59,9 @@ function numberAt(bytes: Uint8Array, at: number): number {
 }
 
 function patternOf(digest: Uint8Array, length: number): Uint8Array {
-  if (length < period)
+  if (length < period) {
     throw new NotSymbolic(`an act draws ${length} random bytes, and a term needs ${period}: draw more`);
+  }
   return new Uint8Array(length).map((_, at) =>
     at % period < numberBytes ? digest[at % period]! : mark[(at % period) - numberBytes]!,
   );

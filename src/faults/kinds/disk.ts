@@ -93,7 +93,8 @@ export const disk = defineFault({
 function drawnTrouble({ name, atRecord }: DrawnStrike, { draws, strength }: ChaosField): DiskFault {
   const ways = atRecord ? (['full', 'stall'] as const) : (['full', 'stall', 'slow'] as const);
   const way = draws.pick(`${name} way`, ways);
-  if (way === 'slow')
+  if (way === 'slow') {
     return { slowFactor: draws.between(`${name} factor`, Math.min(2, strength.slowDisk), strength.slowDisk) };
+  }
   return way === 'full' ? { full: true } : { stall: true };
 }

@@ -85,8 +85,9 @@ function checkStep(step: StepWords, index: number, known: Known, reader: FaultRe
     if (key === 'from' || key === 'to' || key === 'leak') reader.select({ id: value }, [index, key]);
     if ((key === 'hear' || key === 'send') && value !== sealedKind) reader.transportsOf([value], [index, key]);
     if (key === 'be' || key === 'learn') checkRecipeAt(value, [index, key], known, reader);
-    if (key === 'pass' && !known.heard.has(value))
+    if (key === 'pass' && !known.heard.has(value)) {
       report([index, key], `no earlier step hears a message as "${value}"`);
+    }
   }
   for (const [field, value] of Object.entries(step.with ?? {})) {
     if (typeof value === 'string') checkRecipeAt(value, [index, 'with', field], known, reader);
@@ -95,8 +96,9 @@ function checkStep(step: StepWords, index: number, known: Known, reader: FaultRe
   if (step.as !== undefined) known.heard.add(step.as);
   const name = step.as ?? step.let;
   if (name === undefined) return;
-  if (!/^[A-Za-z][\w-]*$/u.test(name))
+  if (!/^[A-Za-z][\w-]*$/u.test(name)) {
     report([index], `"${name}" is not a name: begin with a letter, and use letters, digits and hyphens`);
+  }
   if (known.names.has(name)) report([index], `an earlier step has the name "${name}": choose another`);
   known.names.add(name);
 }
@@ -110,8 +112,9 @@ function checkRecipeAt(
   try {
     checkRecipe(parseRecipe(recipe), names, (id: NodeId, call) => {
       reader.select({ id }, keys);
-      if (call === 'secretKeyOf' && !leaked.has(id))
+      if (call === 'secretKeyOf' && !leaked.has(id)) {
         reader.report(keys, `the key of ${id} has not leaked: put { leak: ${id} } before`);
+      }
     });
   } catch (error) {
     if (!(error instanceof RecipeFailed)) throw error;

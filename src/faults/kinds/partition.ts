@@ -39,8 +39,9 @@ function readSides(words: readonly SelectorWords[], reader: FaultReader): Select
     const nodes = selection.kind === 'nodes' ? selection.nodes : [];
     const twice = nodes.find((node) => taken.has(node));
     if (twice !== undefined) reader.report([index], `${twice} is on two sides`);
-    if (side === 'rest' && nodes.length === 0)
+    if (side === 'rest' && nodes.length === 0) {
       reader.report([index], 'matches nothing: the other sides hold every node');
+    }
     for (const node of nodes) taken.add(node);
     sides[index] = selection;
   }

@@ -33,8 +33,9 @@ export const restore = defineFault({
       description: 'Backs nodes up. After `for` it kills them, empties their disks, and restores the backup.',
     }),
   read: ({ nodes, ...settings }, reader) => {
-    for (const key of ['down', 'recoversWithin'] as const)
+    for (const key of ['down', 'recoversWithin'] as const) {
       checkSpan(settings[key], limits.virtualTimeUsMax, [key], reader.report);
+    }
     return { who: reader.select(nodes, ['nodes']), restore: settings };
   },
   write: (effect: RestoreEffect) => ({ nodes: selectorWordsOf(effect.who), ...effect.restore }),

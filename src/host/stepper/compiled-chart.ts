@@ -33,8 +33,9 @@ export class CompiledChart implements ChartTables {
   /** Throws `NotCompiled` for a chart that is not covered. */
   constructor(surroundings: Surroundings) {
     this.machine = surroundings.machine;
-    if (Object.getPrototypeOf(this.machine) !== StateMachine.prototype)
+    if (Object.getPrototypeOf(this.machine) !== StateMachine.prototype) {
       throw new NotCompiled('its steps were altered by hand');
+    }
     this.#compile(this.machine.root, surroundings);
     this.#rehearsal = new Rehearsal(this.machine);
   }
@@ -118,8 +119,9 @@ export class CompiledChart implements ChartTables {
       if (!this.#operations.has(action)) this.#operations.set(action, compileAction(action, surroundings));
     }
     for (const transition of transitions) {
-      if ((transition.target?.length ?? 0) > 1)
+      if ((transition.target?.length ?? 0) > 1) {
         throw new NotCompiled(`its state "${node.id}" has a transition to several states at once`);
+      }
       const { condition, composed, marks } =
         transition.guard === undefined ? noGuard : compileGuard(transition.guard, this.machine);
       this.#candidates.set(transition, { transition, condition, composed, marks });

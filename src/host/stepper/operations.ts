@@ -95,8 +95,9 @@ function timerAction(
     const command = { type: 'cancel', id: interned(sendId) } as const;
     return () => output.give(command);
   }
-  if (type !== 'xstate.raise' || typeof id !== 'string' || typeof event !== 'object' || delay === undefined)
+  if (type !== 'xstate.raise' || typeof id !== 'string' || typeof event !== 'object' || delay === undefined) {
     return undefined;
+  }
   const named =
     typeof delay === 'string'
       ? (machine.implementations.delays as Readonly<Record<string, Delay>>)[delay]

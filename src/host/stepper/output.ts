@@ -67,8 +67,9 @@ export class StepOutput {
     if (list.length === 0) return;
     if (this.#commands === noCommands) this.#commands = list;
     else for (let index = 0; index < list.length; index += 1) this.give(list[index]!);
-    if (this.#watch !== undefined)
+    if (this.#watch !== undefined) {
       for (const command of list) if (command.type === 'save') this.#watch.saved(command.key);
+    }
     this.#checkCount();
   }
 

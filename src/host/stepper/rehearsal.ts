@@ -51,8 +51,9 @@ export class Rehearsal {
     this.#copy.config = { ...this.#copy.config, context: {} };
     this.#copy.getTransitionData = (_snapshot, event) => this.#choose(event as RaisedEvent);
     this.#pair(machine.root, this.#copy.root);
-    for (const [node, counterpart] of this.#counterparts)
+    for (const [node, counterpart] of this.#counterparts) {
       if (node.machine === machine) this.#annotate(node, counterpart);
+    }
   }
 
   /** The first microstep: from nothing into the initial states. */
@@ -96,8 +97,9 @@ export class Rehearsal {
 
   #pair(node: AnyStateNode, copy: AnyStateNode): void {
     this.#counterparts.set(node, copy).set(copy, node);
-    for (const [key, child] of Object.entries(node.states))
+    for (const [key, child] of Object.entries(node.states)) {
       this.#pair(child as AnyStateNode, copy.states[key] as AnyStateNode);
+    }
   }
 
   /**
@@ -107,8 +109,9 @@ export class Rehearsal {
   #annotate(node: AnyStateNode, copy: AnyStateNode): void {
     copy.entry = node.entry.map(this.#noting);
     copy.exit = node.exit.map(this.#noting);
-    if (node.type === 'compound')
+    if (node.type === 'compound') {
       (copy.initial as { actions: unknown }).actions = node.initial.actions.map(this.#noting);
+    }
     copy.transitions = new Map(
       [...node.transitions].map(([type, transitions]) => [type, transitions.map(this.#copied)]),
     );

@@ -99,10 +99,12 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
   /** `address` is like `http://127.0.0.1:7070`. `operations` are those of the node's role. */
   constructor(address: string, options: ClientOptions & { readonly operations?: Operations } = {}) {
     const url = URL.parse(address);
-    if (url?.protocol !== 'http:' && url?.protocol !== 'https:')
+    if (url?.protocol !== 'http:' && url?.protocol !== 'https:') {
       throw new TypeError('the address of a node is like http://127.0.0.1:7070');
-    if (/[^\x20-\x7e]/u.test(options.token ?? ''))
+    }
+    if (/[^\x20-\x7e]/u.test(options.token ?? '')) {
       throw new TypeError('the token must be printable ASCII, without a line break');
+    }
     this.address = url.origin + url.pathname.replace(/\/$/u, '');
     this.#options = options;
     this.#operations = options.operations ?? {};

@@ -32,8 +32,9 @@ const configurationBytesMax = 1_048_576;
 export function readControlAddresses(place: string): ControlAddressesRead {
   if (/^https?:\/\//u.test(place) && URL.canParse(place)) return read([{ address: new URL(place).origin }]);
   if (statSync(place, { throwIfNoEntry: false })?.isDirectory() === true) return ofFolder(place);
-  if (controlAddressOf(place) !== undefined && URL.canParse(`http://${place}`))
+  if (controlAddressOf(place) !== undefined && URL.canParse(`http://${place}`)) {
     return read([{ address: `http://${place}` }]);
+  }
   return {
     kind: 'refused',
     words: `${place} is neither an address such as 127.0.0.1:7070 nor the folder of a deployment`,
@@ -59,8 +60,9 @@ function ofFolder(folder: string): ControlAddressesRead {
   const compose = join(folder, 'compose.yaml');
   const found = existsSync(compose) ? publishedIn(compose) : configuredIn(folder, depthMax);
   const token = join(folder, 'keys', 'control.token');
-  if (found.length === 0)
+  if (found.length === 0) {
     return { kind: 'refused', words: `${folder} has no node whose control server can be reached from here` };
+  }
   return read(found, existsSync(token) ? token : undefined);
 }
 

@@ -27,8 +27,9 @@ export function liveRefusals(
     refusals.push(`${id}: ${as} overhears what others send, and a live network encrypts every connection`);
   }
   for (const { name, proxies } of roles.values()) {
-    if (proxies !== undefined && (cast[name]?.length ?? 0) > 0)
+    if (proxies !== undefined && (cast[name]?.length ?? 0) > 0) {
       refusals.push(`nodes.${name}: live nodes use a real proxy, set by --proxy`);
+    }
   }
   return refusals.map((refusal) => `${refusal}. The world sim can do it.`);
 }

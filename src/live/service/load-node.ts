@@ -104,8 +104,9 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     return refused({ at: { file: 'bootstrap' }, path: '', message });
   }
   const self = read.peers.find((peer) => peer.id === id);
-  if (self === undefined)
+  if (self === undefined) {
     return refused({ at: { file: roster }, path: 'nodes', message: `has no ${id}, the id of this node` });
+  }
   try {
     const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files);
     const casting = { ...prepared, scenario, registry: data.registry, peers: read.peers };

@@ -79,8 +79,9 @@ export class LogWatcher implements NodeWatcher {
     }
     if (event.type === 'linkDown') return this.#tellLost(String(event['peer']), String(event['reason']));
     if (event.type === 'saveFailed') return this.#warn(`a record was not saved: ${String(event['reason'])}`);
-    if (event.type === 'computeFailed')
+    if (event.type === 'computeFailed') {
       return this.#warn(`${String(event['task'])} was not computed: ${String(event['reason'])}`);
+    }
     if (!this.#log.takes('debug')) return;
     const frame = frameOfInput(this.#node, entry);
     this.#log.say('debug', `took ${event.type}`, frame === undefined ? {} : { frame });

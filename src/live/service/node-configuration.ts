@@ -99,13 +99,15 @@ export async function readNodeConfiguration(request: NodeConfigurationRequest): 
   const joined = joinLayers(layers, { file: file ?? 'the configuration of the node' });
   const problems = unknownVariables(environment);
   const decoded = decodeSource(nodeSchema, joined);
-  if (decoded.kind === 'refused')
+  if (decoded.kind === 'refused') {
     return { kind: 'refused', problems: inOrderOfPlace([...problems, ...decoded.problems]) };
+  }
   const { root } = decoded;
   const report: Report = (path, message) => void problems.push({ message, ...placeOf(root, path) });
   const configuration = configurationOf(decoded.value as NodeWords, hostname, report);
-  if (configuration === undefined || problems.length > 0)
+  if (configuration === undefined || problems.length > 0) {
     return { kind: 'refused', problems: inOrderOfPlace(problems) };
+  }
   return { kind: 'read', configuration };
 }
 
@@ -178,9 +180,9 @@ function idOf({ id, role, index }: NodeWords, hostname: string, report: Report):
   }
   if (id !== undefined) return id;
   if (role === undefined || index === undefined) {
-    if (role === undefined && index === undefined)
+    if (role === undefined && index === undefined) {
       report([], `no node is named: ${waysToSay('id')}, or by role and index`);
-    else if (role === undefined) report(['index'], 'does not identify a node by itself: set role too');
+    } else if (role === undefined) report(['index'], 'does not identify a node by itself: set role too');
     else report(['role'], 'does not identify a node by itself: set index too');
     return undefined;
   }

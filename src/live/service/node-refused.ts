@@ -35,8 +35,9 @@ const listenPattern = /\blisten (E[A-Z]+): .*? (\S+):(\d+)$/mu;
 
 /** Converts a startup error to a `NodeRefused`; undefined for an unexpected error, which is a bug. */
 export function refusalOf(error: unknown): NodeRefused | undefined {
-  if (error instanceof NodeFolderRefused || error instanceof BackendUnavailable)
+  if (error instanceof NodeFolderRefused || error instanceof BackendUnavailable) {
     return new NodeRefused(error.message, { cause: error });
+  }
   const [, code = '', host, port] = listenPattern.exec(error instanceof Error ? error.message : '') ?? [];
   const words = listenWords[code];
   return words === undefined

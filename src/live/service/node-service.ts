@@ -279,8 +279,9 @@ export class NodeService {
   startWork(): string | undefined {
     const refusal = this.#refusal();
     if (refusal !== undefined) return refusal;
-    if ((this.#next ?? this.#purpose) === 'stopWork')
+    if ((this.#next ?? this.#purpose) === 'stopWork') {
       return `it is stopping the ${this.#parts.work.name}: ask again when it has`;
+    }
     if (this.#purpose === undefined) this.#ask('takePart');
     return undefined;
   }

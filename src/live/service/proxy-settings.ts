@@ -26,8 +26,9 @@ function parsed(text: string, report: (message: string) => void): Proxy | undefi
 export function proxySettingsOf(words: NodeWords, report: (path: KeyPath, message: string) => void): ProxySettings {
   const { proxy: text, proxyFile, listen = ['/ip4/127.0.0.1/tcp/4001'], announce = [], bootstrap = [] } = words;
   if (text === undefined && proxyFile === undefined) {
-    if (bootstrap.some(isOnionAddress))
+    if (bootstrap.some(isOnionAddress)) {
       report(['bootstrap'], 'an onion address is reached only through Tor: set proxy to its SOCKS port');
+    }
     return {};
   }
   for (const address of listen.filter((one) => !isLoopback(one.split('/')[2]!))) {
@@ -54,8 +55,9 @@ export function proxySettingsOf(words: NodeWords, report: (path: KeyPath, messag
 /** Adds a problem and returns undefined if the file is unsafe or invalid. */
 export function readProxyFile(file: string, problems: Problem[]): Proxy | undefined {
   const secret = readSecret(file);
-  if (secret.kind === 'read')
+  if (secret.kind === 'read') {
     return parsed(secret.text, (message) => void problems.push({ at: { file }, path: '', message }));
+  }
   problems.push(secret.problem);
   return undefined;
 }

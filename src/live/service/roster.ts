@@ -91,8 +91,9 @@ function checkDoubles(listed: RosterWords['nodes'], report: (path: string, messa
   listed.forEach(({ id, publicKey }, index) => {
     const owner = owners.get(publicKey);
     if (ids.has(id)) report(`nodes.${index}`, `${id} is listed twice`);
-    else if (owner !== undefined)
+    else if (owner !== undefined) {
       report(`nodes.${index}`, `${id} has the public key of ${owner}: every node has a key of its own`);
+    }
     ids.add(id);
     owners.set(publicKey, id);
   });

@@ -44,8 +44,9 @@ export interface RunNodeOptions {
  */
 export async function runNode(options: RunNodeOptions): Promise<NodeEnd> {
   const prepared = await prepareNode(options);
-  if (prepared.kind === 'refused')
+  if (prepared.kind === 'refused') {
     throw new NodeRefused(prepared.problems.map((problem) => problemText(problem)).join('\n'));
+  }
   const { how, words } = await serveNode(prepared.node);
   return { how, words };
 }

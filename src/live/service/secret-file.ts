@@ -43,8 +43,9 @@ const tokenCharactersMin = 16;
 /** Reads the token of a control server. */
 export function readToken(file: string): SecretRead {
   const secret = readSecret(file);
-  if (secret.kind === 'refused' || (/^[\x21-\x7e]+$/u.test(secret.text) && secret.text.length >= tokenCharactersMin))
+  if (secret.kind === 'refused' || (/^[\x21-\x7e]+$/u.test(secret.text) && secret.text.length >= tokenCharactersMin)) {
     return secret;
+  }
   const message = `holds no token: ${tokenCharactersMin} characters or more without spaces, as openssl rand -hex 32 gives them`;
   return { kind: 'refused', problem: { at: { file }, path: '', message } };
 }

@@ -43,8 +43,9 @@ class Variables {
   choice<Choice extends string>(name: string, choices: readonly Choice[]): Choice {
     const text = this.text(name)?.toLowerCase();
     const chosen = choices.find((choice) => choice === text);
-    if (text !== undefined && chosen === undefined)
+    if (text !== undefined && chosen === undefined) {
       this.warnings.push(`${name} is ignored: expected one of ${choices.join(', ')}`);
+    }
     return chosen ?? choices[0]!;
   }
 

@@ -83,8 +83,9 @@ const youngerKeys: readonly YoungerKey[] = ['cryptography', 'warm', 'devices'];
 /** The places at which a path is written, in all items of the lists on its way. An empty list sets nothing. */
 function writtenAt(node: SourceNode, [key, ...rest]: readonly string[], above: KeyPath = []): KeyPath[] {
   if (key === undefined) return node.kind === 'list' && node.items.length === 0 ? [] : [above];
-  if (node.kind === 'list')
+  if (node.kind === 'list') {
     return node.items.flatMap((item, index) => writtenAt(item, [key, ...rest], [...above, index]));
+  }
   const child = node.kind === 'map' ? node.entries.get(key)?.node : undefined;
   return child === undefined ? [] : writtenAt(child, rest, [...above, key]);
 }

@@ -66,8 +66,9 @@ export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
     case 'mimic':
       return mimic(honestOf(attack, knowledge, 1), attack.victim, streamFor(attack, knowledge));
     case 'fang': {
-      if (attack.against !== 'krum')
+      if (attack.against !== 'krum') {
         return sendable(fangAgainstTrimming(honestOf(attack, knowledge, 1), streamFor(attack, knowledge)));
+      }
       const { update, isSelected } = fangAgainstKrum(honestOf(attack, knowledge, 2), knowledge.liars);
       return sendable(
         update,
@@ -88,8 +89,9 @@ export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
 function mimic(honest: readonly Float32Array[], named: number | null, stream: Stream): Forged {
   const victim = named ?? ranked(outlierScores(honest, stream)).at(-1)!;
   const update = honest[victim];
-  if (update === undefined)
+  if (update === undefined) {
     throw new TaskRefused(`mimic: victim ${victim} is none of the honest workers 0 to ${honest.length - 1}`);
+  }
   return { update: update.slice(), weakenings: [], victim };
 }
 
@@ -97,8 +99,9 @@ type Searching = Extract<Attack, { evaluations: number }>;
 
 function searched(attack: Searching, knowledge: Knowledge): Forged {
   const { rehearse } = knowledge;
-  if (rehearse === undefined)
+  if (rehearse === undefined) {
     throw new TaskRefused(`${attack.name} needs the rule of the committee, and does not know it`);
+  }
   const honest = honestOf(attack, knowledge, attack.name === 'optimal-alie' ? 2 : 1);
   const { line, wide } = optimised(attack.name, honest, attack.evaluations, (forged) => rehearse(clamped(forged)));
   if (attack.search === 'wide' || wide === line) return sendable(wide.forged);

@@ -13,7 +13,8 @@ const halfStep = 1 / 8_589_934_592; // 2^-33
 /** Independent N(mean, deviation²) for each coordinate, each from one value of the stream. */
 export function gaussian(dimensions: number, mean: number, deviation: number, stream: Stream): Float32Array {
   const update = new Float32Array(dimensions);
-  for (let index = 0; index < dimensions; index += 1)
+  for (let index = 0; index < dimensions; index += 1) {
     update[index] = mean + deviation * inverseNormal(stream() + halfStep);
+  }
   return update;
 }

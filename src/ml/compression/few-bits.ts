@@ -50,10 +50,11 @@ function codecOf({ blockLength, levels, quantise }: Quantiser): Codec {
           for (const last = Math.min(end, at + perByte); at < last; at += 1, rest = (rest / base) | 0) {
             into[at]! += Math.fround(scale * levels[rest % base]!);
           }
-          if (rest !== 0)
+          if (rest !== 0) {
             throw new CompressionRefused(
               `byte ${offset} is ${bytes[offset]}, which stands for no digits in base ${base}`,
             );
+          }
         }
       }
     },

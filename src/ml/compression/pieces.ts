@@ -41,8 +41,9 @@ export const compressPieces = (pieces: readonly Piece[], vector: Float32Array, s
 /** Overwrites the coordinates of the pieces. The bytes may be hostile: throws `CompressionRefused`. */
 export function decompressPieces(pieces: readonly Piece[], bytes: Uint8Array, into: Float32Array): Float32Array {
   const expected = bytesOfPieces(pieces);
-  if (bytes.length !== expected)
+  if (bytes.length !== expected) {
     throw new CompressionRefused(`${bytes.length} bytes, but these coordinates have ${expected}`);
+  }
   let at = 0;
   for (const piece of pieces) {
     scatter(piece, decompress(piece.method, bytes.subarray(at, (at += piece.bytes)), piece.length), into);

@@ -63,8 +63,9 @@ function estimate(vector: Float32Array, k: number): { least: number; count: numb
   const rank = Math.ceil(expected + 4 * Math.sqrt(expected) + 4);
   if (words.length < sampledFrom || rank > words.length / sampleStride) return { least: 0, count: words.length };
   counts.fill(0);
-  for (let index = 0; index < words.length; index += sampleStride)
+  for (let index = 0; index < words.length; index += sampleStride) {
     counts[(words[index]! & withoutSign) >> firstShift]! += 1;
+  }
   const { digit, above } = digitOfRank(rank);
   return { least: digit << firstShift, count: Math.min(words.length, 2 * sampleStride * (above + counts[digit]!)) };
 }

@@ -66,12 +66,13 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     );
   }
   if (hasTargets) requireNumbers(cells, outputs, 'training.predict is numbers');
-  if (options.features === 'tokens')
+  if (options.features === 'tokens') {
     requireNumbers(
       cells,
       ofAllRows.features.map(({ at }) => at),
       'training.features is tokens',
     );
+  }
   const kept = keptRows(table, ofAllRows, options);
   const classes = hasTargets
     ? { names: [], counts: [], labels: new Uint8Array(kept.rows.length) }
@@ -168,11 +169,12 @@ function keptRows(table: ReadTable, { features }: Columns, { missing, predict }:
   }
   const [worst, count] = [...gaps].reduce((most, one) => (one[1] > most[1] ? one : most), ['', 0]);
   const where = cells.placeOf(firstGapLine);
-  if (gaps.get(cells.columns[label]!) === cells.rows)
+  if (gaps.get(cells.columns[label]!) === cells.rows) {
     throw new DatasetRefused(
       cells.name,
       `the column ${quoted(cells.columns[label]!)}, which is to be learned, is empty`,
     );
+  }
   if (count > 0 && missing === 'refuse') {
     throw new DatasetRefused(
       where,
@@ -277,10 +279,11 @@ function notesOf(
     );
   }
   const { remarks } = cells;
-  if (remarks !== undefined)
+  if (remarks !== undefined) {
     notes.push(
       `Lines that are not rows are left out: ${remarks.count}, the first of them ${cells.lineInWords(remarks.firstLine)}.`,
     );
+  }
   for (const { column, why } of leftOut) if (why !== 'as asked') notes.push(`${quoted(column)} is left out: ${why}.`);
   if (surplus.length > 0) notes.push(`Columns that the first file lacks are left out: ${fewOf(surplus)}.`);
   notes.push(...notesOnNegativeLabels(classes.names));
@@ -297,10 +300,11 @@ function notesOf(
   }
   const clients = client === undefined ? [] : (cells.texts[client]?.texts ?? []);
   for (const texts of [classes.names, clients, ...features.map((feature) => feature.texts)]) {
-    for (const names of nearlyEqual(texts))
+    for (const names of nearlyEqual(texts)) {
       notes.push(
         `${names.map(quoted).join(' and ')} are treated as different values: spell them alike if they are the same.`,
       );
+    }
   }
   for (const { column, at } of features.filter(({ kind }) => kind === 'number')) {
     if (!countsRows(cells, at)) continue;
@@ -326,7 +330,8 @@ function nearlyEqual(names: readonly string[]): (readonly string[])[] {
 }
 
 function countsRows(cells: TableCells, column: number): boolean {
-  for (let row = 1; row < cells.rows; row += 1)
+  for (let row = 1; row < cells.rows; row += 1) {
     if (cells.numberAt(row, column) !== cells.numberAt(row - 1, column) + 1) return false;
+  }
   return cells.rows > 4 && Number.isInteger(cells.numberAt(0, column));
 }

@@ -50,11 +50,12 @@ export function ownDataset(format: OwnFormat, path: string, options: OwnOptions)
 function readSamples(format: OwnFormat, sources: readonly Source[], options: OwnOptions, input: Input): OwnSamples {
   const { path } = sources[0]!;
   const entries = sources.map((source) => entriesOf(source, sources[1], input));
-  if (format === 'images')
+  if (format === 'images') {
     return imageSamples(
       sources.map((source, at) => ({ path: source.path, entries: entries[at]! })),
       options,
     );
+  }
   const files = sources.flatMap((source, at): DataFile[] =>
     entries[at]!.map(({ name, bytes }) => ({
       name: source.isFolder ? `${source.path}/${name}` : name,
@@ -80,8 +81,9 @@ function entriesOf(source: Source, test: Source | undefined, input: Input): read
   const isTested = ({ name }: FolderEntry): boolean =>
     test !== undefined && plain(`${source.path}/${name}`).startsWith(plain(test.path));
   const entries = unpackFolder(file).filter((entry) => source.isTest || !isTested(entry));
-  if (entries.length === 0)
+  if (entries.length === 0) {
     throw new DatasetRefused(source.path, 'the folder has no file but those of training.testData');
+  }
   return entries;
 }
 

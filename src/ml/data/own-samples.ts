@@ -150,11 +150,12 @@ function refuseTooLarge(
     (readTargets === undefined ? 0 : 4 * classes) +
     labelAndOwner;
   const most = Math.floor((limits.blobBytesMax - 2 * datasetHeaderBytes) / each);
-  if (rows > most)
+  if (rows > most) {
     throw new DatasetRefused(
       name,
       `${rows} samples of ${sides} are more than the ${most} that fit: take fewer or smaller`,
     );
+  }
 }
 
 type Features<Part> = Readonly<Record<keyof Split, Part>> & { readonly scale: Scale | undefined };
@@ -230,8 +231,9 @@ function vocabularyOf({ name, shape, labels, readRow, featureName }: OwnSamples)
 }
 
 function ownersOf({ name, clients }: OwnSamples, rows: readonly number[]): Uint32Array {
-  if (clients === undefined)
+  if (clients === undefined) {
     throw new DatasetRefused(name, 'training.partition: files needs a folder with several files, one a worker');
+  }
   const places = new Map(inNaturalOrder(clients).map((client, place) => [client, place]));
   return Uint32Array.from(rows, (row) => places.get(clients[row]!)!);
 }

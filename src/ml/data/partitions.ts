@@ -92,8 +92,9 @@ function ownersOf({ partition, seed, workers }: Division, data: Labels): Uint32A
     case 'dirichlet':
       return ownersByDirichlet(seed, workers, data, partition.alpha);
     case 'given': {
-      if (data.owners === undefined)
+      if (data.owners === undefined) {
         throw new DatasetRefused('training set', 'the partition is given, and the samples name no clients');
+      }
       const places = new Map(workers.map((worker, place) => [parseNodeId(worker)?.index, place]));
       return data.owners.map((client) => places.get(client % partition.workers) ?? workers.length);
     }

@@ -50,8 +50,9 @@ export function checkedSplit({ name, labels }: LabelledTable, split: (labels: Ui
     );
   }
   const parts = split(labels);
-  if (parts.test.length === 0)
+  if (parts.test.length === 0) {
     throw new DatasetRefused(name, 'every class has only one row, so that none can be tested');
+  }
   return parts;
 }
 

@@ -76,8 +76,9 @@ export function renderChat(
   specialTokens: Readonly<Record<string, string>>,
   now: LocalTime = scenarioTime,
 ): string {
-  if (template.length > templateCharactersMax)
+  if (template.length > templateCharactersMax) {
     refuse(`the chat template has more than ${grouped(templateCharactersMax)} characters`);
+  }
   return refusingAs('the chat template fails', () => {
     const environment = new Environment();
     const variables = {

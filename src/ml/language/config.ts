@@ -81,10 +81,12 @@ export function readConfig(text: string): ModelConfig {
   // The first conversions of Llama spell it "LLaMA".
   const other = named?.find((name) => name.toLowerCase() !== wanted.toLowerCase());
   if (other !== undefined) refuse(`${file}: the architecture ${quotedName(other)} is not supported; ${wanted} is`);
-  if ((json['quantization_config'] ?? null) !== null)
+  if ((json['quantization_config'] ?? null) !== null) {
     refuse(`${file} has a quantization_config: use the model's unquantised weights`);
-  if ((json['auto_map'] ?? null) !== null)
+  }
+  if ((json['auto_map'] ?? null) !== null) {
     refuse(`${file} has an auto_map: the model needs code of its own, which Orrery does not run`);
+  }
   const config = type === 'gpt2' ? gpt2Config(json) : llamaConfig(type, json);
   // No precision needs less memory than this one.
   const problem = shapeProblem(config.shape, 'ternary');

@@ -40,7 +40,8 @@ export function readDescription(textOf: (name: string) => string | undefined, wi
     tokenizer.endToken ?? -1,
   ];
   const endTokens = [...new Set(ends)].filter((token) => token >= 0 && token < vocabulary);
-  if (endTokens.length > endTokensMax)
+  if (endTokens.length > endTokensMax) {
     refuse(`it has ${endTokens.length} end tokens, and at most ${endTokensMax} are supported`);
+  }
   return { config, tokenizer, tokenizerFiles, endTokens };
 }

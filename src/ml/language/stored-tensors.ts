@@ -123,12 +123,14 @@ export function tensorSources(config: ModelConfig, tensors: readonly StoredTenso
     const found =
       stored.get(name) ?? refuse(`the weights lack the tensor ${quotedName(name)}, which config.json implies`);
     const [is, wanted] = [found.shape.slice(0, 8).join(', '), shape.join(', ')];
-    if (is !== wanted)
+    if (is !== wanted) {
       refuse(`the tensor ${quotedName(found.name)} has the shape [${is}], and config.json implies [${wanted}]`);
+    }
     unused.delete(name);
   }
-  for (const name of unused)
+  for (const name of unused) {
     refuse(`the weights have the tensor ${quotedName(name)}, for which config.json has no place`);
+  }
   return (layer) => (name) => {
     const place = layers[layer]?.get(name);
     return place?.convert(valuesOf(stored.get(place.name)!));

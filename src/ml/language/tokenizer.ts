@@ -132,7 +132,8 @@ function partsOf(definition: JsonObject, specialTokens: JsonObject): { inner: In
   const idsOf = textEncodingOf(definition, inner.model);
   // The library drops what a vocabulary lacks, such as the mark for a space after an editor has re-encoded the file.
   const text = inner.decode(idsOf('a b', false), { clean_up_tokenization_spaces: false });
-  if (text.trim() !== 'a b')
+  if (text.trim() !== 'a b') {
     throw new Error('it does not give back the text "a b" that it encoded, so it is probably damaged');
+  }
   return { inner, idsOf };
 }

@@ -49,8 +49,9 @@ const countMax = 1_000_000;
 function kindOf(word: string): LayerKind {
   if (Object.hasOwn(forms, word)) return word as LayerKind;
   const plain = word.toLowerCase().replaceAll(/[12]d$|[^a-z]/gu, '');
-  if (plain.endsWith('softmax'))
+  if (plain.endsWith('softmax')) {
     throw new ModelRefused('the loss cross-entropy applies softmax itself; leave this layer out');
+  }
   const nearest = layerKinds.reduce((best, kind) =>
     editDistance(plain, kind) < editDistance(plain, best) ? kind : best,
   );
@@ -65,8 +66,9 @@ export class LayerWords {
   readonly #given = new Map<string, string>();
 
   constructor(text: string) {
-    if (/[:,([{]/u.test(text))
+    if (/[:,([{]/u.test(text)) {
       throw new ModelRefused('expected a layer such as "dense 128": words with spaces, and no other marks');
+    }
     const [first = '', ...words] = text.trim().split(/\s+/u);
     this.kind = kindOf(first);
     const names = forms[this.kind].at(0)?.split(' ') ?? [];

@@ -64,11 +64,13 @@ function slidingLayer(words: LayerWords, input: Shape): Partial<Layer> {
   const kernel = words.is('kernel', 'all') ? sides : bySide('kernel');
   const stride = bySide('stride', pools ? kernel : [1]);
   const same = words.is('padding', 'same');
-  if (same && (sizeOf(stride) > 1 || sizeOf(kernel) % 2 === 0))
+  if (same && (sizeOf(stride) > 1 || sizeOf(kernel) % 2 === 0)) {
     refuse('padding=same needs an odd kernel and stride 1; give a number');
+  }
   const padding = same ? kernel.map((side) => (side - 1) / 2) : bySide('padding', [0], 0);
-  if (pools && padding.some((pad, side) => 2 * pad > kernel[side]!))
+  if (pools && padding.some((pad, side) => 2 * pad > kernel[side]!)) {
     refuse('the padding of a pooling is at most half of its kernel');
+  }
   const places = sides.map(
     (length, side) => Math.floor((length + 2 * padding[side]! - kernel[side]!) / stride[side]!) + 1,
   );
@@ -103,19 +105,22 @@ function normalisation(words: LayerWords, input: Shape): Partial<Layer> {
     return { groups: channels, tensors: [...tensors, ...statistics], operations };
   }
   const groups = words.kind === 'layernorm' ? sizeOf(input) / sizeOf(shape) : words.count('groups');
-  if (channels % groups !== 0)
+  if (channels % groups !== 0) {
     refuse(`it gets ${counted(channels, 'channel')}, which cannot be divided into ${groups} equal groups`);
+  }
   if (groups === sizeOf(input)) refuse('it would normalise each value on its own, which leaves nothing of the input');
   return { groups, tensors, operations };
 }
 
 function embedding(words: LayerWords, input: Shape, index: number, vocabulary: number | undefined): Partial<Layer> {
   if (index > 0) refuse('an embedding reads the tokens of the data, so it must be the first layer');
-  if (vocabulary === undefined)
+  if (vocabulary === undefined) {
     refuse('an embedding needs token ids, and these data have none; set training.features: tokens');
+  }
   const [size, tokens] = [words.count('size'), words.count('tokens', vocabulary)];
-  if (tokens < vocabulary)
+  if (tokens < vocabulary) {
     refuse(`it has ${counted(tokens, 'token')}, and the data have ids up to ${vocabulary - 1}; leave tokens out`);
+  }
   return {
     output: words.kind === 'embedding' ? [sizeOf(input), size] : [size],
     tensors: [{ name: 'weight', shape: [tokens, size], fanIn: 1, first: 'normal' }],
@@ -147,8 +152,9 @@ function particulars(words: LayerWords, input: Shape, index: number, model: Laye
       return { output: [sizeOf(input)], operations: 0 };
     case 'reshape': {
       const output = words.counts('shape', 3);
-      if (sizeOf(output) !== sizeOf(input))
+      if (sizeOf(output) !== sizeOf(input)) {
         refuse(`that shape holds ${counted(sizeOf(output), 'value')}, and it gets ${shapeText(input)}`);
+      }
       return { output, operations: 0 };
     }
     case 'transpose':
@@ -188,8 +194,9 @@ export function layersOf(model: LayersModel): readonly Layer[] {
   const layers: Layer[] = [];
   for (const index of model.layers.keys()) layers.push(layerAt(model, index, layers.at(-1)?.output ?? model.shape));
   const parameters = layers.flatMap(({ tensors }) => tensors).reduce((sum, { shape }) => sum + sizeOf(shape), 0);
-  if (parameters === 0)
+  if (parameters === 0) {
     throw new ModelRefused(`no layer has weights to learn; add "dense ${model.classes}"`, ['layers']);
+  }
   if (parameters > parametersMax) {
     throw new ModelRefused(
       `the layers have ${grouped(parameters)} parameters; the limit is ${grouped(parametersMax)}`,

@@ -39,8 +39,9 @@ export function modelFileOf(model: Model, blob: Uint8Array, metadata: Metadata =
 export function parametersOfFile(model: Model, file: Uint8Array): Float32Array {
   const { tensors, metadata } = readSafetensors(file);
   const format = Number(metadata['orrery'] ?? modelFormat);
-  if (format > modelFormat)
+  if (format > modelFormat) {
     throw new SafetensorsRefused(`it has format ${format} of Orrery, and this version reads format ${modelFormat}`);
+  }
   const found = new Map(tensors.map((tensor) => [tensor.name, tensor]));
   requireSameNames(
     [...found.keys()],

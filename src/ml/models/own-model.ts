@@ -143,8 +143,9 @@ function numbersOf(model: Source, value: unknown, length: number, what: string):
     refuseFile(model, `${what} must be an array of ${length} numbers, and there is none`);
   }
   const numbers = value as ArrayLike<number>;
-  if (numbers.length !== length)
+  if (numbers.length !== length) {
     refuseFile(model, `${what} must be ${length} numbers in one flat array, and there are ${numbers.length}`);
+  }
   for (let at = 0; at < length; at += 1) {
     if (!Number.isFinite(numbers[at])) {
       refuseFile(model, `${what} must be finite numbers, and that at index ${at} is ${String(numbers[at])}`);
@@ -170,8 +171,9 @@ export function fileModelOf(source: Source, seed: number): FileModel {
       ? tensor
       : refuseFile(source, `firstWeights must return tensors, ${form}; "${name}" is none`);
   });
-  if (!Schema.is(FileModel.fields.tensors)(tensors))
+  if (!Schema.is(FileModel.fields.tensors)(tensors)) {
     refuseFile(source, `firstWeights must return 1 to 4,096 tensors, ${form}`);
+  }
   const fault = faultOfTensors(tensors);
   if (fault !== undefined) refuseFile(source, `firstWeights: ${fault}`);
   const parameters = tensors.reduce((sum, { shape }) => sum + sizeOf(shape), 0);
@@ -261,8 +263,9 @@ export function ownObjective(model: FileModel, data: Dataset): Objective {
     const before = weights.slice();
     const answer = call(model, name, named(weights), batch, ...random);
     const changed = guarded[name].find((tensor) => differ(before, weights, tensor));
-    if (changed !== undefined)
+    if (changed !== undefined) {
       refuseFile(model, `${name} changes the weights "${changed.name}"; only the optimiser may move them`);
+    }
     return answer;
   };
   return {
@@ -276,10 +279,11 @@ export function ownObjective(model: FileModel, data: Dataset): Objective {
         if (kind === 'frozen' && Object.hasOwn(statistics, name)) {
           refuseFile(model, `gradients returns statistics of "${name}", which is frozen; give it the kind statistic`);
         }
-        if (trainable !== false)
+        if (trainable !== false) {
           into.set(numbersOf(model, gradients[name], length, `the gradients of "${name}"`), offset);
-        else if (name in statistics)
+        } else if (name in statistics) {
           weights.set(numbersOf(model, statistics[name], length, `the statistics of "${name}"`), offset);
+        }
       }
       return loss;
     },

@@ -108,8 +108,9 @@ export function headerOf(bytes: Uint8Array): Header {
   refusePickled(bytes);
   if (bytes.length < lengthBytes) refuse(`${bytes.length} bytes are fewer than the length of a header`);
   const length = new DataView(bytes.buffer, bytes.byteOffset, lengthBytes).getBigUint64(0, true);
-  if (length > BigInt(headerBytesMax))
+  if (length > BigInt(headerBytesMax)) {
     refuse(`a header of ${length} bytes is longer than the ${headerBytesMax} of the format`);
+  }
   const headerBytes = Number(length);
   if (headerBytes > bytes.length - lengthBytes) {
     refuse(`the file is cut short: its header has ${headerBytes} bytes, and ${bytes.length - lengthBytes} are there`);
@@ -117,8 +118,9 @@ export function headerOf(bytes: Uint8Array): Header {
   const text = headerText(bytes.subarray(lengthBytes, lengthBytes + headerBytes));
   if (!text.startsWith('{')) refuse('the header does not begin with "{"');
   const json = text.slice(0, text.lastIndexOf('}') + 1);
-  if (json.length + trailingSpaces(text) !== text.length)
+  if (json.length + trailingSpaces(text) !== text.length) {
     refuse('the header is padded with something other than spaces');
+  }
   const entries = parsedJson(json);
   requireUniqueNames(json);
   return { bytes: headerBytes, entries };
@@ -207,8 +209,9 @@ function placedTensor(name: string, entry: unknown, types: TensorTypes): PlacedT
   if (valueBytes === undefined && otherTypes.has(dtype)) refuse(`${called} holds ${dtype}; ${types.advice}`);
   if (valueBytes === undefined) refuse(`${called} has an unknown type ${quotedName(dtype)}`);
   if (!Array.isArray(shape) || !shape.every(isCount)) refuse(`${called} has no shape of whole numbers`);
-  if (!Array.isArray(offsets) || offsets.length !== 2 || !offsets.every(isCount))
+  if (!Array.isArray(offsets) || offsets.length !== 2 || !offsets.every(isCount)) {
     refuse(`${called} has no pair of offsets`);
+  }
   const [begin, end] = offsets as [number, number];
   const bytes = (shape as number[]).reduce((product, side) => product * side, valueBytes);
   if (end - begin !== bytes) {

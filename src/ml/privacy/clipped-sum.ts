@@ -74,15 +74,17 @@ export function loadClippedSum(
   const { add, ...loaded } = loadExampleGradients(model, weights, shard);
   const sumOf: ClippedSum['sumOf'] = (persons, dropout) => {
     let count = 0;
-    for (const person of persons)
+    for (const person of persons) {
       for (let row = firstRows[person]!; row < firstRows[person + 1]!; row += 1, count += 1) batch[count] = row;
+    }
     if (count * persons.length > rowsTimesPersonsMax) {
       throw new TaskRefused('DP-SGD: a batch has millions of rows, so nothing is released; lower the sampling rate');
     }
     const sums = loaded.memory.doublesAt(loaded.sums, weights.length).fill(0);
     const rows = batch.subarray(0, count);
-    for (let first = 0; first < count; first += chunkRows)
+    for (let first = 0; first < count; first += chunkRows) {
       add(rows.subarray(first, first + chunkRows), factorOf, dropout);
+    }
     loaded.memory.kernels.roundSums(loaded.sums, weights.length);
     return sums;
   };

@@ -45,8 +45,9 @@ export function loadExampleGradients(
 ): ExampleGradients {
   const data = present(shard, `the shard of model ${model.name}`);
   if (model.name === 'layers') return rowByRow(loadLayers(model, weights, data, 1), weights.length);
-  if (model.name === 'file')
+  if (model.name === 'file') {
     return rowByRow(loadObjective(forgetfulObjective(model, data, weights), weights), weights.length);
+  }
   return byOuterProducts(networkOf(model), weights, data);
 }
 

@@ -127,8 +127,9 @@ export function addDiscreteGaussian(target: Float64Array, deviation: number, ent
       draws.chance(2 * begin + offset, 64 * deviation) &&
       draws.chance(32 * offset, deviation) &&
       draws.chance(1, count)
-    )
+    ) {
       count += 1;
+    }
     if (count % 2 === 0) continue;
     const sign = (draws.byte() & 2) - 1;
     const magnitude = begin + offset;

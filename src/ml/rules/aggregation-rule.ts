@@ -283,8 +283,9 @@ export function aggregateUpdates(
   let updates = given;
   for (const step of rule.preAggregate ?? []) {
     if (step.name === 'bucketing') updates = bucketMeans(updates, step.size, stream());
-    else
+    else {
       updates = step.name === 'nnm' ? mixNeighbours(updates, rule.byzantine) : clipAdaptively(updates, rule.byzantine);
+    }
   }
   switch (rule.name) {
     case 'median':

@@ -25,8 +25,9 @@ export function leastDiameterSubset(updates: readonly Float32Array[], byzantine:
     while (dropped[pairs[rank]!.one] === 1 || dropped[pairs[rank]!.other] === 1) rank += 1;
     const { one, other, squared } = pairs[rank]!;
     if (left === 0) {
-      if (squared < best.squared || (squared === best.squared && keepsLowerPlaces()))
+      if (squared < best.squared || (squared === best.squared && keepsLowerPlaces())) {
         best = { squared, dropped: dropped.slice() };
+      }
       return;
     }
     for (const end of [one, other]) {

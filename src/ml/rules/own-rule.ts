@@ -43,8 +43,9 @@ export function runOwnRule(
     const found = Object.keys(exports).join(', ') || 'nothing';
     throw new TaskRefused(`${file} exports ${found}: expected "export function aggregate(updates, context)"`);
   }
-  if (rule.constructor.name === 'AsyncFunction')
+  if (rule.constructor.name === 'AsyncFunction') {
     throw new TaskRefused(`the rule of ${file} must return at once: remove "async"`);
+  }
   const { weights, lastAggregate, options, round } = context;
   const copies = { weights: weights.slice(), lastAggregate: lastAggregate?.slice(), options: { ...options } };
   const where = `the rule of ${file}, given ${updates.length} updates in round ${round},`;

@@ -77,8 +77,12 @@ export function excessOf(rule: RobustRule, updates: number, dimensions: number, 
   let count = updates;
   for (const step of [...preAggregate, rule]) {
     if (step.name === 'bucketing') count = Math.ceil(count / step.size);
-    if (count <= comparedMax || !['nnm', 'krum', 'multi-krum', 'bulyan', 'mda', 'dnc', 'signguard'].includes(step.name))
+    if (
+      count <= comparedMax ||
+      !['nnm', 'krum', 'multi-krum', 'bulyan', 'mda', 'dnc', 'signguard'].includes(step.name)
+    ) {
       continue;
+    }
     const table = `${grouped(count)}² = ${grouped(count * count)} distances`;
     return `${step.name} of ${grouped(count)} updates keeps ${table}, and the limit is ${grouped(comparedMax)}²: ${remedy}`;
   }

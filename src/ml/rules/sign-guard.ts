@@ -58,8 +58,12 @@ function largestCluster(points: readonly Float32Array[]): number[] {
     let members = around(point);
     for (let shift = 0; shift < shiftsMax; shift += 1) {
       const next = around(meanAt(points, members));
-      if (next.length === 0 || (next.length === members.length && next.every((place, rank) => place === members[rank])))
+      if (
+        next.length === 0 ||
+        (next.length === members.length && next.every((place, rank) => place === members[rank]))
+      ) {
         break;
+      }
       members = next;
     }
     return members;

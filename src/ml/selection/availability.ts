@@ -88,8 +88,9 @@ function workerIndexOf(where: string, cell: string, workers: number): number {
 /** Adds a new device to `known`, which maps normalised names to original ones, and returns its index. */
 function deviceIndexOf(where: string, name: string, known: Map<string, string>): number {
   const plain = name.normalize('NFKC').toLowerCase().replace(/[.:]$/u, '');
-  if (/^(?:total|sum)$/u.test(plain))
+  if (/^(?:total|sum)$/u.test(plain)) {
     throw new DatasetRefused(where, `${quoted(name)} looks like a row of sums: delete or rename it`);
+  }
   const alike = known.get(plain);
   if (alike === undefined) return known.set(plain, name).size - 1;
   throw new DatasetRefused(
@@ -108,8 +109,9 @@ export function parseAvailability(
   const header = (Object.keys(separators) as Separator[])
     .map((one) => headerBy(file.name, text, one))
     .find((one) => one !== undefined);
-  if (header === undefined)
+  if (header === undefined) {
     throw new DatasetRefused(file.name, 'no line names the columns worker (or device), from and to, once each');
+  }
   const { separator, columns, names } = header;
   const namesWorkers = names.includes('worker');
   const traces: Span[][] = Array.from({ length: namesWorkers ? workers : 0 }, () => []);
@@ -121,18 +123,22 @@ export function parseAvailability(
     if (columns.every((column) => nameOf(fields[column] ?? '') === names[column])) continue; // The header of a file that was appended.
     const where = `${file.name}:${line}`;
     const [who, from, to] = columns.map((column) => visibleText(fields[column] ?? ''));
-    if (!who || !from || !to)
+    if (!who || !from || !to) {
       throw new DatasetRefused(where, `a row needs all of ${columns.map((column) => names[column]).join(', ')}`);
-    if (!isBlank(fields.slice(names.length)))
+    }
+    if (!isBlank(fields.slice(names.length))) {
       throw new DatasetRefused(where, `the row has more fields than the header's ${names.length}`);
-    if (!devices.has(who))
+    }
+    if (!devices.has(who)) {
       devices.set(who, namesWorkers ? workerIndexOf(where, who, workers) : deviceIndexOf(where, who, spellings));
+    }
     const [fromUs, toUs] = [timeOf(where, from, separator), timeOf(where, to, separator)];
-    if (toUs <= fromUs)
+    if (toUs <= fromUs) {
       throw new DatasetRefused(
         where,
         `the span ends at ${quoted(to)}, which is not after its start at ${quoted(from)}`,
       );
+    }
     if ((spans += 1) > spansMax) throw new DatasetRefused(where, `a file has at most ${spansMax} spans`);
     (traces[devices.get(who)!] ??= []).push([fromUs, toUs]);
     periodUs = Math.max(periodUs, toUs);

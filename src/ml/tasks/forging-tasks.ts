@@ -91,8 +91,9 @@ export const forgeTask = defineLearningTask({
     const vectors = input.compression === undefined ? plainVectors : (input.strategy?.updateVectors ?? 1);
     const ownParts = own === null ? [] : readVectors(model, own, vectors, 'own update', context);
     const honestParts = honest.map((update, place) => {
-      if (input.compression === undefined)
+      if (input.compression === undefined) {
         return readVectors(model, update, vectors, `honest update ${place + 1}`, context);
+      }
       const joined = readUpdate(input, update, `honest update ${place + 1}`, context);
       return [joined.subarray(0, dimensions), joined.subarray(dimensions)];
     });
@@ -131,12 +132,13 @@ function rehearsalOf(
   const times = attack.evaluations + smallFactors.length;
   const refusal = refusalOf(rule, senders.length) ?? excessOf(rule, senders.length, parameterCount(model), times);
   if (refusal !== undefined) throw new TaskRefused(`${attack.name} cannot try the rule out: ${refusal}`);
-  if (isReport)
+  if (isReport) {
     return (forged) =>
       aggregateReports(
         rule,
         senders.map((_, place) => honest[place] ?? forged),
       );
+  }
   const aggregate = ruleOfRound(rule, { ...defence, model, round }, context, 'adversary');
   return (forged) =>
     aggregate(

@@ -49,8 +49,9 @@ function readUpdate(
     return typeof read === 'string' ? new Float64Array(parameters) : new Float64Array(read.subarray(0, parameters));
   }
   const expected = parameters * (isTotal ? 8 : 4);
-  if (update.bytes < expected)
+  if (update.bytes < expected) {
     throw new TaskRefused(`an update has ${update.bytes} bytes, but one of this model has ${expected}`);
+  }
   const bytes = new Uint8Array(context.read(update).subarray(0, expected));
   const values = isTotal ? new Float64Array(bytes.buffer) : new Float64Array(floatsOfBytes(bytes));
   // A Byzantine worker may send anything. Its view then tells nothing.
@@ -80,8 +81,9 @@ export const leakageTask: LearningTaskDefinition = defineLearningTask({
       })),
     }));
     const leakage = measureLeakage(network, read, readDataset(model, test, 'test set', context));
-    if (leakage === null)
+    if (leakage === null) {
       throw new TaskRefused('no row of a victim has a row of the same label in the test set to be compared with');
+    }
     return leakage;
   },
 });

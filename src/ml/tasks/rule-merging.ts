@@ -123,8 +123,9 @@ function rootUpdateOf(
     trained.weights.map((weight, index) => weight - weights[index]!),
     untrainedTensorsOf(model),
   );
-  if (faultOfDelta(update) !== undefined)
+  if (faultOfDelta(update) !== undefined) {
     throw new TaskRefused('FLTrust: training on the root data set diverged; lower the learning rate');
+  }
   return strategy === undefined || strategy.averagePersonal
     ? update
     : clearTensors(update, personalTensorsOf(strategy, model));

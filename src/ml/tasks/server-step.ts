@@ -56,8 +56,9 @@ export function stepServer(
   const { model, round = 1, serverRate: rate = 1 } = input;
   const definition = definitionOf(strategy);
   const { serverState: names = [], broadcast } = definition;
-  if (strategy.stateVectors < names.length)
+  if (strategy.stateVectors < names.length) {
     throw new TaskRefused(`strategy ${strategy.name} keeps ${names.length} vectors`);
+  }
   const before = readVector(model, input.weights, 'weights', context);
   const exempt = exemptTensorsOf(strategy, model);
   const state = namedState(names, readState(strategy, input, context));

@@ -28,8 +28,9 @@ export const sumVectorsTask = defineLearningTask({
       ),
     );
     const at = sum.findIndex((value) => !Number.isFinite(value));
-    if (at >= 0)
+    if (at >= 0) {
       throw new TaskRefused(`coordinate ${at} of a sum is ${sum[at]}; if training diverged, lower the learning rate`);
+    }
     return { vector: context.write(bytesOfFloats(sum)) };
   },
 });

@@ -18,8 +18,9 @@ export function readJoined(
 ): Float32Array {
   if (count === 1) return readVector(model, ref, what, context);
   const expected = 4 * count * parameterCount(model);
-  if (ref.bytes !== expected)
+  if (ref.bytes !== expected) {
     throw new TaskRefused(`${what}: ${ref.bytes} bytes, but ${count} vectors of the model have ${expected}`);
+  }
   return floatsOfBytes(context.read(ref));
 }
 

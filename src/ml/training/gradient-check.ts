@@ -71,8 +71,9 @@ function disagreement(
     const measured = (lossAfter(step) - lossAfter(-step)) / (2 * step);
     // A short step that changes nothing was lost in rounding, and does not confirm a gradient of 0.
     if (measured === 0 && step < steps[0]!) break;
-    if (Math.abs(measured - claimed) <= relativeTolerance * Math.abs(claimed) + roundingTolerance * Math.abs(loss))
+    if (Math.abs(measured - claimed) <= relativeTolerance * Math.abs(claimed) + roundingTolerance * Math.abs(loss)) {
       return undefined;
+    }
     first ??= measured;
   }
   return `it is ${claimed.toPrecision(4)}, and finite differences of the loss give ${first!.toPrecision(4)}`;

@@ -91,7 +91,7 @@ export class KernelNetwork {
     for (const stage of this.stages) stage.forward(samples.length);
     for (const [index, { outputs, inputs, weight, bias, output }] of layers.entries()) {
       if (index === 0) kernels.multiplyRows(parameters + weight, this.rows, this.#panel, output, outputs, inputs, line);
-      else
+      else {
         kernels.multiply(
           parameters + weight,
           inputs * floatBytes,
@@ -102,6 +102,7 @@ export class KernelNetwork {
           inputs,
           line,
         );
+      }
       // ReLU follows every layer except the last.
       kernels.activate(output, parameters + bias, outputs, line, index === layers.length - 1 ? -Infinity : 0);
     }

@@ -92,8 +92,9 @@ function dense(site: Site): Stage {
     backward({ samples, line }) {
       // Without momentum the velocity is the gradient; the weight update goes to a scratch buffer.
       kernels.descendSparse(gradient, line, rows, samples, spare, byWeight, outputs, inputs, 0, lists, strip);
-      if (site.passesBack)
+      if (site.passesBack) {
         kernels.multiply(weight, floatBytes, inputs * floatBytes, gradient, site.inputGradient, inputs, outputs, line);
+      }
     },
   });
 }
@@ -120,8 +121,9 @@ function windowsOf({ memory, layer }: Site): (line: number) => Windows {
       (place % columns) * stride[1] - padding[1],
     ];
     for (let y = top; y < top + kernel[0]; y += 1) {
-      for (let x = left; x < left + kernel[1]; x += 1, at += 1)
+      for (let x = left; x < left + kernel[1]; x += 1, at += 1) {
         seen[at] = y >= 0 && y < height && x >= 0 && x < width ? y * width + x : -1;
+      }
     }
   }
   const table = memory.copyOf(seen);
@@ -248,8 +250,9 @@ function embedding({ memory, layer, input, output, gradient, tensor }: Site): St
   const [weight, byWeight] = tensor('weight');
   const eachToken = (columns: number, act: (inTable: number, inBatch: number) => void): void => {
     const ids = memory.floatsAt(input, length * columns);
-    for (let at = 0; at < ids.length; at += 1)
+    for (let at = 0; at < ids.length; at += 1) {
       act(ids[at]! * size, Math.floor(at / columns) * step * columns + (at % columns));
+    }
   };
   return {
     forward({ columns }) {

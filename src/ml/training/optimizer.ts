@@ -108,9 +108,9 @@ export function optimizerOf(
     const kept = fixed.map(({ offset, length }) => weights.slice(offset, offset + length));
     if (origin !== 0) kernels.addDistance(gradients, parameters, origin, bytes, proximal);
     if (corrections !== 0) kernels.addScaled(gradients, corrections, bytes, 1);
-    if (weightDecay !== 0 && optimizer === 'adamw')
+    if (weightDecay !== 0 && optimizer === 'adamw') {
       kernels.addScaled(parameters, parameters, bytes, -rate * weightDecay);
-    else if (weightDecay !== 0) kernels.addScaled(gradients, parameters, bytes, weightDecay);
+    } else if (weightDecay !== 0) kernels.addScaled(gradients, parameters, bytes, weightDecay);
     if (optimizer === 'sgd') {
       kernels.stepSgd(parameters, gradients, means, bytes, rate, momentum);
     } else {

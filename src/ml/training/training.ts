@@ -105,8 +105,9 @@ function runEpochs(
 ): Omit<TrainingResult, 'weights'> {
   const samples = assertInteger(shard.labels.length, 'samples of a shard', 1, 0xffff_ffff);
   let last: PassResult = { accuracy: 0, loss: 0, lossRms: 0 };
-  for (let epoch = 0; epoch < options.epochs; epoch += 1)
+  for (let epoch = 0; epoch < options.epochs; epoch += 1) {
     last = passOver(shard, sampleOrder(samples, options, epoch), options.batch, step);
+  }
   return { ...last, steps: options.epochs * Math.ceil(samples / options.batch) };
 }
 

@@ -88,8 +88,9 @@ export function requirePieces(
     pieceLengths(shape, precision, layer).join(' + '),
     pieces.map(({ length }) => length).join(' + '),
   ];
-  if (wanted !== given)
+  if (wanted !== given) {
     throw new ModelRefused(`the weights of a layer have ${given || 0} bytes, and should have ${wanted}`);
+  }
 }
 
 export class LayerMemory {

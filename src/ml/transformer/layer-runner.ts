@@ -74,12 +74,13 @@ export class LayerRunner {
     const steps = begun.filter((step): step is Step => 'request' in step);
     this.#advance(span, head === undefined ? loaded : loaded.slice(0, -1), steps, context);
     const failed = new Set(steps.filter(({ rows }) => !rows.every(isFiniteRow)));
-    if (head !== undefined)
+    if (head !== undefined) {
       drawTokens(
         head,
         steps.filter((step) => !failed.has(step)),
         failed,
       );
+    }
     return {
       steps: begun.map((step): StepResult | StepRefusal => {
         if (!('request' in step)) return step;

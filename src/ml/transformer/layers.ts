@@ -21,8 +21,9 @@ import {
 } from './shape.ts';
 
 function requireContext({ contextTokens }: TransformerShape, tokens: number): void {
-  if (tokens > contextTokens)
+  if (tokens > contextTokens) {
     throw new ModelRefused(`${tokens} tokens are more than the model's context of ${contextTokens}`);
+  }
 }
 
 export class Embedding {
@@ -133,8 +134,9 @@ export class Block {
     assert(new Set(steps.map(({ cache }) => cache)).size === steps.length, 'each step of a batch has its own cache');
     for (const { cache, activations } of steps) {
       assert(cache.pool === this.#pool, 'a cache belongs to one block');
-      if (activations.length % width !== 0)
+      if (activations.length % width !== 0) {
         throw new ModelRefused(`${activations.length} activations are no whole tokens of ${width}`);
+      }
       requireContext(this.#shape, cache.length + activations.length / width);
       cache.reserve(activations.length / width);
     }
@@ -145,8 +147,9 @@ export class Block {
         activations: output.subarray(at * width, (at + 1) * width),
       })),
     );
-    for (let first = 0; first < tokens.length; first += blockTokensMax)
+    for (let first = 0; first < tokens.length; first += blockTokensMax) {
       this.#pass(tokens.slice(first, first + blockTokensMax));
+    }
     return outputs;
   }
 

@@ -125,7 +125,8 @@ function requireFitting(span: SpanWeights): void {
       pieces.map(({ bytes }) => bytes).join(' + '),
       pieceLengths(shape, precision, from + at).join(' + '),
     ];
-    if (found !== wanted)
+    if (found !== wanted) {
       throw new TaskRefused(`the weights of layer ${from + at} have ${found || 0} bytes, and should have ${wanted}`);
+    }
   });
 }

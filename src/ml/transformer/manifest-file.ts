@@ -85,16 +85,18 @@ const parsed = new WeakMap<Uint8Array, Parsed>();
 
 function parse(file: Uint8Array): Parsed {
   const content: unknown = decode(file);
-  if (Schema.is(Later)(content))
+  if (Schema.is(Later)(content)) {
     throw new ModelRefused(`it has format ${content.version}, and this version of Orrery reads format 1`);
+  }
   if (!Schema.is(Content)(content)) throw new ModelRefused('it is damaged, or no manifest of a model');
   const { shape, precision, layers, endTokens, tokenizer } = content;
   const problem = shapeProblem(shape, precision);
   if (problem !== null) throw new ModelRefused(`its model cannot be computed: ${problem}`);
   const fits = (pieces: readonly WeightPiece[], layer: number): boolean =>
     String(pieces.map(({ bytes }) => bytes)) === String(pieceLengths(shape, precision, layer));
-  if (layers.length !== layerCount(shape) || !layers.every(fits))
+  if (layers.length !== layerCount(shape) || !layers.every(fits)) {
     throw new ModelRefused('its weights do not fit its shape');
+  }
   return {
     fields: { shape, precision, layers, endTokens },
     tokenizer: encode({ files: tokenizer, vocabulary: shape.vocabulary }),

@@ -60,12 +60,14 @@ export function packLayer(
 function checked(values: Float32Array | undefined, length: number, called: string): Float32Array {
   if (values === undefined && called.includes('.bias')) return new Float32Array(0);
   if (values === undefined) throw new ModelRefused(`the tensor ${called} is missing`);
-  if (values.length !== length)
+  if (values.length !== length) {
     throw new ModelRefused(`the tensor ${called} has ${values.length} values, and should have ${length}`);
+  }
   const words = new Int32Array(values.buffer, values.byteOffset, length);
   for (let at = 0; at < length; at += 1) {
-    if ((words[at]! & 0x7f80_0000) === 0x7f80_0000)
+    if ((words[at]! & 0x7f80_0000) === 0x7f80_0000) {
       throw new ModelRefused(`the tensor ${called} holds ${values[at]} at index ${at}`);
+    }
   }
   return values;
 }

@@ -161,15 +161,18 @@ const greatest = {
 export function shapeProblem(shape: TransformerShape, precision: Precision): string | null {
   for (const [name, most] of Object.entries(greatest)) {
     const value = shape[name as keyof typeof greatest];
-    if (!Number.isInteger(value) || value < 1 || value > most)
+    if (!Number.isInteger(value) || value < 1 || value > most) {
       return `its ${name} is ${value}, not a whole number from 1 to ${most}`;
+    }
   }
   const { width, headWidth, heads, keyValueHeads, rotaryFrequencies } = shape;
-  if (width % 4 !== 0 || headWidth % 4 !== 0)
+  if (width % 4 !== 0 || headWidth % 4 !== 0) {
     return `its width (${width}) and that of its heads (${headWidth}) must be multiples of 4`;
+  }
   if (heads % keyValueHeads !== 0) return `its ${heads} heads cannot be divided among ${keyValueHeads} key-value heads`;
-  if (!(shape.normEpsilon > 0 && shape.normEpsilon < 1))
+  if (!(shape.normEpsilon > 0 && shape.normEpsilon < 1)) {
     return `the epsilon of its norms is ${shape.normEpsilon}, not between 0 and 1`;
+  }
   const wanted = shape.family === 'llama' ? headWidth / 2 : 0;
   if (rotaryFrequencies.length !== wanted || !rotaryFrequencies.every((one) => one >= 0 && one <= 16)) {
     return `it needs ${wanted} rotary frequencies from 0 to 16`;

@@ -37,8 +37,9 @@ export function refusalOf(span: SpanWeights, request: StepRequest): StepRefusal 
   if (from === 0) {
     if (!('tokens' in input) || count === 0) return refusal('badToken', 'layer 0 needs at least one token');
     const unknown = input.tokens.find((token) => !Number.isInteger(token) || token < 0 || token >= shape.vocabulary);
-    if (unknown !== undefined)
+    if (unknown !== undefined) {
       return refusal('badToken', `the model has ${grouped(shape.vocabulary)} tokens, and ${unknown} is not one`);
+    }
   } else if ('tokens' in input || count === 0 || !Number.isInteger(count)) {
     return refusal('badActivations', `layer ${from} needs whole rows of ${shape.width} numbers, and at least one`);
   }

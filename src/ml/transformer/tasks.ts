@@ -42,8 +42,9 @@ function defineTask<Input extends Value>(verb: string, task: InferenceTask<Input
         return task.run(input as Input, context);
       } catch (error) {
         if (isOutOfMemory(error)) {
-          if (context.ownThread !== undefined)
+          if (context.ownThread !== undefined) {
             throw new TaskRefused('not enough memory: give this node fewer layers or requests');
+          }
           // An answer that depends on the machine, or on what earlier runs left in the runner, would change a simulated
           // run.
           throw new Error('not enough memory on this machine: use a lower precision or a smaller model', {

@@ -37,8 +37,9 @@ export class Transformer {
         if (tokens.length === 0) throw new ModelRefused('a model needs at least one token to continue');
         let activations = this.#embedding.embed(tokens, caches[0]!.length);
         for (const cache of caches) cache.reserve(tokens.length);
-        for (const [at, block] of this.#blocks.entries())
+        for (const [at, block] of this.#blocks.entries()) {
           activations = block.forward([{ cache: caches[at]!, activations }])[0]!;
+        }
         return this.#head.logits([activations.subarray(-this.shape.width)])[0]!;
       },
       release: () => caches.forEach((cache) => cache.release()),

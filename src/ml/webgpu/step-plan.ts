@@ -55,8 +55,9 @@ function asLayers(
   model: DeviceModel,
   loss: LossName,
 ): readonly [LayersModel, (index: number, name: string) => PlacedTensor | undefined] {
-  if (model.name === 'layers')
+  if (model.name === 'layers') {
     return [model, (index, name) => tensorsOf(model).find((tensor) => tensor.name === `${index}.${name}`)];
+  }
   const [inputs, { classes }, { convolutions, dense }] = [inputsOf(model), model, networkOf(model)];
   const stages = filterCounts.flatMap((filters) => [`conv ${filters} ${filterSide}`, `maxpool ${poolSide}`, 'relu']);
   const layers = [

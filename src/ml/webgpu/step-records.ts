@@ -45,8 +45,9 @@ export function* stepRecords(
         at + stepCounts.length,
       );
       writeSamples(samples, floats.subarray(at + headWords));
-      for (let draw = 0; draw < plan.draws; draw += 1)
+      for (let draw = 0; draw < plan.draws; draw += 1) {
         records[at + headWords + plan.drawsAt + draw] = random() * 0x1_0000_0000;
+      }
       if (sizes.push(samples.length) * recordWords < records.length) continue;
       yield sizes;
       sizes = [];

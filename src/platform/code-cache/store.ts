@@ -54,8 +54,9 @@ function removeOrphans(ofUser: string): void {
     const origin = readPrivate(join(ofUser, name, originName))?.toString();
     if (!origin) continue;
     const writtenAtMs = fs.statSync(join(ofUser, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-    if (!fs.existsSync(origin) || Date.now() - writtenAtMs > keptMs)
+    if (!fs.existsSync(origin) || Date.now() - writtenAtMs > keptMs) {
       fs.rmSync(join(ofUser, name), { recursive: true, force: true });
+    }
   }
 }
 

@@ -132,8 +132,9 @@ async function attemptOnce(request: DownloadRequest): Promise<void> {
   } catch (error) {
     if (error instanceof DownloadRefused || error instanceof AttemptFailed) throw error;
     // Errors of the network hide their system call in a cause; one that shows it is of the disk.
-    if ((error as NodeJS.ErrnoException).syscall !== undefined)
+    if ((error as NodeJS.ErrnoException).syscall !== undefined) {
       throw new DownloadRefused(`${part} cannot be written: ${reasonOf(error)}`);
+    }
     throw new AttemptFailed(silence.ended ? `no data arrived for ${request.silenceMsMax / 1_000} s` : reasonOf(error));
   } finally {
     silence.stop();
@@ -224,8 +225,9 @@ async function store(
   } finally {
     await file.close();
   }
-  if (total !== undefined && bytes < total)
+  if (total !== undefined && bytes < total) {
     throw new AttemptFailed(`the connection ended after ${bytes} of ${total} bytes`);
+  }
 }
 
 /** The reason of an error of fetch, which hides it in its cause. */

@@ -228,8 +228,9 @@ export class GatedServer {
     const connection = this.#connections.use(request.socket);
     if (connection === undefined) return stopParsing(request.socket);
     if (connection.endings.size >= pipelinedMax) return this.#drop(connection, 'pipelining');
-    if (request.httpVersion === '1.1' && request.headers.host === undefined)
+    if (request.httpVersion === '1.1' && request.headers.host === undefined) {
       return this.#reject(request.socket, 'malformed', 400);
+    }
     const caller = this.#service.callerOf(request);
     connection.isOwners = caller === 'owner';
     const isFirst = connection.latest === undefined;

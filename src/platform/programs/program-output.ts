@@ -39,8 +39,9 @@ export function adviceOnModule(output: string): string {
     return name === undefined ? '' : `. Install it: npm install ${name}`;
   }
   const [, module = '', dot] = python;
-  if (module === 'orrery_trainer')
+  if (module === 'orrery_trainer') {
     return '. Keep the PYTHONPATH that Orrery sets, or install its folder sdk/python with pip';
+  }
   // A missing submodule belongs to a package that is there, in another version.
   const command = `pip install ${dot === '' ? '' : '--upgrade '}${distributions.get(module) ?? module}`;
   return `. Unless it is a file of yours, install it for the Python of this command: ${command}`;

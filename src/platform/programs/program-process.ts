@@ -122,8 +122,9 @@ export class ProgramProcess {
     const shared = bytes > pipedBytesMax && this.#hello?.['shared'] === true && this.#files.write(body, bytes);
     const { stdin } = this.#child;
     stdin.cork();
-    for (const part of [headLine({ ...head, id: this.#calls, bytes, shared }), ...(shared ? [] : body)])
+    for (const part of [headLine({ ...head, id: this.#calls, bytes, shared }), ...(shared ? [] : body)]) {
       stdin.write(part);
+    }
     stdin.uncork();
     const answer = await this.#next(options, 'gave no answer');
     const error = 'head' in answer ? answer.head['error'] : undefined;

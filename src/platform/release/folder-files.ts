@@ -23,8 +23,9 @@ export function entriesIn(root: string): Map<string, boolean> {
         if (path === 'node_modules') continue;
         if (entry.isDirectory()) folders.push(`${path}/`);
         else entries.push([path, entry.isFile()]);
-        if (entries.length + folders.length > entriesMax)
+        if (entries.length + folders.length > entriesMax) {
           throw new FolderRefused(`${root} has more than ${entriesMax} files.`, root);
+        }
       }
     } finally {
       listing.closeSync();
@@ -40,8 +41,9 @@ export function sha256OfFile(path: string): string {
     const digest = createHash('sha256');
     const file = openSync(path, 'r');
     try {
-      for (let count = readSync(file, piece); count > 0; count = readSync(file, piece))
+      for (let count = readSync(file, piece); count > 0; count = readSync(file, piece)) {
         digest.update(piece.subarray(0, count));
+      }
     } finally {
       closeSync(file);
     }
@@ -53,8 +55,9 @@ export function sha256OfFile(path: string): string {
 export function readSmallFile(path: string): Buffer {
   return orRefuse('read', path, () => {
     const status = statSync(path);
-    if (!status.isFile() || status.size > smallBytesMax)
+    if (!status.isFile() || status.size > smallBytesMax) {
       throw new FolderRefused(`${path} is not a file of at most 16 MiB.`, path);
+    }
     return readFileSync(path);
   });
 }

@@ -46,8 +46,9 @@ export function installedDependencies(root: string): string[] {
   for (const folder of folders) {
     const file = join(folder, 'package.json');
     const described = decodePackage(readSmallFile(file).toString());
-    if (Option.isNone(described))
+    if (Option.isNone(described)) {
       throw new FolderRefused(`${file} does not describe a package: install it again.`, file);
+    }
     if (folder !== start) found.add(`${described.value.name}@${described.value.version}`);
     for (const [name, { isOptional }] of neededBy(described.value)) {
       const next = folderOf(name, folder);

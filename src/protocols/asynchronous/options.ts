@@ -93,11 +93,12 @@ export const formOf = ({ model, compression }: AsynchronousOptions): UpdateForm 
 export const takesOneEach = (rule: AggregationRule): boolean => rule.name !== 'mean';
 
 function refuseWhatCannotWork(words: LearnerOptions<Words>, workers: number, servers: number): void {
-  if (servers !== 1)
+  if (servers !== 1) {
     throw new SectionRefused(
       `a training without rounds needs one parameter-server, and the scenario has ${servers}`,
       [],
     );
+  }
   const brief = (['patience', 'retryAfter'] as const).find((key) => words[key] < 1_000);
   if (brief !== undefined) throw new SectionRefused(`${brief} must be at least 1ms`, [brief]);
   const [rule, { buffer }] = [ruleOf(words), words];
@@ -160,8 +161,9 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
   const usual = Math.floor((atOnce - 1) / buffer);
   const lag = `With ${atOnce} workers at a time and a buffer of ${buffer}, an update lags by about ${counted(usual, 'version')}`;
   const advice = [...strategyAdvice(words), ...aggregationAdvice({ ...words, quorum: 1 }, buffer)];
-  if (usual > stalenessMax)
+  if (usual > stalenessMax) {
     advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or buffer.`);
+  }
   if (usual > stableLagMax && (words.serverRate ?? words.strategy) === undefined && words.rate === 'auto') {
     advice.push(`${lag}, and the training may diverge: lower asynchronous.serverRate, rate or concurrency.`);
   }

@@ -29,8 +29,9 @@ export const checkUpdateTask = defineLearningTask({
   work: ({ model }) => (operationsOfCoding.decompress + 2) * parameterCount(model),
   run(input, context): Refusal | null {
     const [{ bytes }, expected] = [input.update, updateBytes(input)];
-    if (bytes !== expected)
+    if (bytes !== expected) {
       return { reason: 'wrongLength', words: `it has ${bytes} bytes, and an update of this model has ${expected}` };
+    }
     const update = updateOrFault(input, input.update, 'update', context);
     if (typeof update === 'string') return { reason: 'badValues', words: `it cannot be decompressed: ${update}` };
     const index = update.findIndex((coordinate) => !isMergeable(coordinate));

@@ -135,13 +135,14 @@ export function withoutIds(pool: Mempool, ids: Iterable<string>): Mempool {
   if (dropped.size === 0) return pool;
   let rest = pool;
   for (const { account, nonce, entries } of pool.pages.flatMap(({ queues }) => queues)) {
-    if (entries.some(({ id }) => dropped.has(id)))
+    if (entries.some(({ id }) => dropped.has(id))) {
       rest = withQueue(
         rest,
         account,
         nonce,
         entries.filter(({ id }) => !dropped.has(id)),
       );
+    }
   }
   return rest;
 }
@@ -167,8 +168,9 @@ function roomFor(given: Mempool, transaction: Transaction, capacity: number, non
     const [offered, paid] = [toBigInt(fee), toBigInt(rival.fee)];
     return offered > paid && 10n * offered >= 11n * paid ? pool : 'underpriced';
   }
-  if (transaction.nonce - nonce >= pendingPerSenderMax || entries.length >= pendingPerSenderMax)
+  if (transaction.nonce - nonce >= pendingPerSenderMax || entries.length >= pendingPerSenderMax) {
     return 'tooManyPending';
+  }
   if (pool.size < capacity) return pool;
   // A transaction does not evict one that it has to follow.
   const victim = victimIn(pool, index === entries.length ? account : undefined);
@@ -233,9 +235,9 @@ export function* candidatesOf(pool: Mempool, nonceOf: (account: string) => numbe
   };
   for (const page of pool.pages) add({ price: page.best, account: page.queues[0]!.account, page });
   for (let offer = offers.pop(); offer !== undefined; offer = offers.pop()) {
-    if ('page' in offer)
+    if ('page' in offer) {
       for (const queue of offer.page.queues) add({ price: queue.best, account: queue.account, queue });
-    else if (offer.index === undefined) addEntry(offer.queue, nonceOf(offer.account));
+    } else if (offer.index === undefined) addEntry(offer.queue, nonceOf(offer.account));
     else {
       const { transaction } = offer.queue.entries[offer.index]!;
       yield transaction;

@@ -44,8 +44,9 @@ export const chainSection: SectionDefinition = {
       checkpointFrom === null ||
       parseNodeId(checkpointFrom)?.role === 'validator' ||
       counts['validator'] === undefined
-    )
+    ) {
       return section;
+    }
     throw new SectionRefused(`${checkpointFrom} is not a validator, and only validators give checkpoints`, [
       'checkpointFrom',
     ]);

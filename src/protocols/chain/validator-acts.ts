@@ -124,8 +124,9 @@ export const readBlocks = defineAct(
     const blocks: Block[] = [];
     for (const ref of input.refs.toReversed()) {
       const { block } = readBlock(vault, ref);
-      if (blockDigest(block) !== (blocks.at(-1)?.header.parent ?? certificate.ballot.digest))
+      if (blockDigest(block) !== (blocks.at(-1)?.header.parent ?? certificate.ballot.digest)) {
         throw new ActRefused('notAChain');
+      }
       blocks.push(block);
     }
     return { blocks: blocks.toReversed(), certificate };

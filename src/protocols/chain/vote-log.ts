@@ -100,13 +100,15 @@ export const signVotes = defineAct('chain/sign-votes', (input: VotesToSign, vaul
     if (entry.certificates.some(({ ballot }) => isSameBallot(ballot, certificate.ballot))) continue;
     vault.put(entryHandle(input, entry), { ...entry, certificates: [...entry.certificates, certificate] }, 'disk');
   }
-  for (const entry of entriesIn(vault, input))
+  for (const entry of entriesIn(vault, input)) {
     if (slotNumber(entry) <= input.prunedTo) vault.forget(entryHandle(input, entry));
+  }
   const { floor, isSuspended } = signerIn(vault, input);
   return input.ballots.map((ballot, index) => {
     const entry = entryAt(vault, input, ballot);
-    if (isSuspended || slotNumber(ballot) <= floor || entry.votes.some((vote) => areConflicting(vote.ballot, ballot)))
+    if (isSuspended || slotNumber(ballot) <= floor || entry.votes.some((vote) => areConflicting(vote.ballot, ballot))) {
       return null;
+    }
     const signature = scheme.sign(keysIn(vault).secret, ballotBytes(chain, ballot));
     const votes = [...entry.votes.filter((vote) => !isSameBallot(vote.ballot, ballot)), { ballot, signature }];
     vault.put(entryHandle(input, entry), { ...entry, votes, block: input.blocks[index] ?? entry.block }, 'disk');

@@ -33,8 +33,9 @@ function dutyOf(
   const charge = device.isPlugged || device.batteryPercent === null ? 1 : device.batteryPercent / 100;
   const headroomCelsius = policy.headroom + (before.reason === 'heat' ? coolingCelsius : 0);
   if (charge < policy.leaveBelow) return { duty: 'leaving', reason: 'battery' };
-  if (device.isMetered && (device.allowanceBytes ?? Infinity) <= policy.reserve)
+  if (device.isMetered && (device.allowanceBytes ?? Infinity) <= policy.reserve) {
     return { duty: 'leaving', reason: 'allowance' };
+  }
   if (charge < policy.declineBelow) return { duty: 'declining', reason: 'battery' };
   if ((device.headroomCelsius ?? Infinity) < headroomCelsius) return { duty: 'declining', reason: 'heat' };
   return { duty: 'serving', reason: 'none' };

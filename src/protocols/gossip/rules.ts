@@ -40,8 +40,9 @@ export function missingThere(
   const missing = [];
   for (const { teller, texts } of heard) {
     const known = theirs.find((one) => one.teller === teller)?.count ?? 0;
-    if (known < texts.length)
+    if (known < texts.length) {
       missing.push({ teller, first: known + 1, texts: fitting(texts.slice(known, known + textsPerFrameMax)) });
+    }
   }
   return missing;
 }

@@ -34,8 +34,9 @@ function follow(
 ): void {
   const { open } = requests;
   if (kind === 'inference-begun') open[name] = { client: node, expected: data.expected, released: 0, killedAt: null };
-  if (kind === 'inference-token' && name in open)
+  if (kind === 'inference-token' && name in open) {
     Object.assign(open[name]!, { released: open[name]!.released + 1, killedAt: null });
+  }
   if (kind === 'inference-ended') {
     const { end, words } = data;
     delete open[name];

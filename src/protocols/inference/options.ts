@@ -74,8 +74,9 @@ export const inferenceSection: SectionDefinition = {
     });
     const { shape } = model.manifest;
     const chunkTokens = Math.min(words.chunkTokens, stepTokensOf(shape));
-    if (chunkTokens === 0)
+    if (chunkTokens === 0) {
       throw new SectionRefused(`has a width of ${shape.width}, so one token does not fit into a message`, ['model']);
+    }
     const requests = planRequests(words, model, written.get(model.tokenizer.blob)!, input);
     return { ...words, ...model, chunkTokens, requests };
   },

@@ -39,8 +39,9 @@ export function positionsIn(
   { tokens, activations }: Payload,
   hasTokens: boolean,
 ): number | null {
-  if (hasTokens)
+  if (hasTokens) {
     return activations.length === 0 && tokens.every((token) => token < shape.vocabulary) ? tokens.length : null;
+  }
   const count = bytesIn(activations) / rowBytesOf(shape);
   return tokens.length === 0 && Number.isInteger(count) && areFinite(activations) ? count : null;
 }

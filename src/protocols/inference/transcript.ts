@@ -178,8 +178,9 @@ export function accept(
       Object.assign(stage, { verified: position + 1, dissent: [] });
     } else {
       const others = stage.dissent.filter((opinion) => !isSame(opinion.row, row));
-      if (others.length < stage.dissent.length)
+      if (others.length < stage.dissent.length) {
         return [...convictions, ...outvoted([{ server: stage.author! }, ...others])];
+      }
       stage.dissent = [...others, { server, row }];
       return convictions;
     }

@@ -63,11 +63,12 @@ export class Books {
   }
 
   remove(key: Key<readonly string[]>, item: string): void {
-    if (this.list(key).includes(item))
+    if (this.list(key).includes(item)) {
       this.draft.setList(
         key,
         this.list(key).filter((other) => other !== item),
       );
+    }
   }
 
   job(id: Digest): MarketJob | undefined {

@@ -57,12 +57,14 @@ export function sweep(books: Books): void {
     if (deleted.includes(job)) draft.set(marketJobKey(job.id), null);
     else if (isOverdue(job, height)) books.rules.timeOut(books, job);
     // The few workers that it has passed over may be all that there are.
-    else if (job.status === 'funded' && job.offer === null && job.passedOver.length > 0)
+    else if (job.status === 'funded' && job.offer === null && job.passedOver.length > 0) {
       books.putJob({ ...job, passedOver: [] });
+    }
   }
-  if (deleted.length > 0)
+  if (deleted.length > 0) {
     draft.setList(
       key,
       jobs.filter((job) => !deleted.includes(job)).map(({ id }) => id),
     );
+  }
 }

@@ -36,16 +36,18 @@ function nextTurn(books: Books, job: Leased, dispute: Dispute): void {
 }
 
 function rangeOf({ parameters }: Books, { lease }: Leased, about: Calls['dispute']['about']): Range | undefined {
-  if (typeof about !== 'number')
+  if (typeof about !== 'number') {
     return { first: lease.first, steps: lease.steps, before: lease.artifact, after: lease.result! };
+  }
   const [index, ends] = [lease.challenge!.segments[about], lease.ends[about]];
   return index === undefined ? undefined : { ...segmentOf(lease, parameters.segments, index), ...ends! };
 }
 
 /** Each seat disputes once, and the sponsor once about the work and once about the delivery. So every review ends. */
 function withRightUsed(books: Books, job: Leased, from: string, isDelivery: boolean): Leased | string {
-  if (from !== job.sponsor)
+  if (from !== job.sponsor) {
     return !isDelivery && hasOpenSeat(job.lease, from) ? withFinding(books, job, from, 'disputed') : 'noSeat';
+  }
   const [{ review }, used] = [job.lease, isDelivery ? ('demanded' as const) : ('disputed' as const)];
   return review.includes('approved') || review.includes(used)
     ? 'alreadyReviewed'

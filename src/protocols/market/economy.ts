@@ -99,8 +99,9 @@ const honestWorkersArePaid: Property<Pay> = property({
       if (side === 'worker' && strategy === 'honest') state.names[account] = name;
     } else if (kind === 'lease-begun') {
       const { job, worker, pay } = data;
-      if (worker in state.names)
+      if (worker in state.names) {
         state.leases[job] = { worker, calledAt: sequence, due: tokensOf(pay), paid: 0, isCommitted: false };
+      }
     } else if (kind === 'market-paid') {
       const { account, amount, for: earning } = data;
       if (lease?.worker === account && earning === 'work') lease.paid += tokensOf(amount);
@@ -126,8 +127,9 @@ const atTheEnd = (name: string, judge: (profits: Profits, end: Observation) => O
   watches: [...bookedKinds, runEnded],
   start: noProfits,
   observe(profits, observation) {
-    if (observation.kind === runEnded)
+    if (observation.kind === runEnded) {
       return observation.data.complete === true ? judge(profits, observation) : irrelevant;
+    }
     book(profits, observation.kind, observation.data);
     return irrelevant;
   },

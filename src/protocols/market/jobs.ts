@@ -84,8 +84,9 @@ function displaceCheapest(books: Books, job: MarketJob): boolean {
     .list(queueKey)
     .map((id) => books.job(id)!)
     .reduce((least, one) => (isCheaper(one, least) ? one : least), job);
-  if (cheapest !== job)
+  if (cheapest !== job) {
     closeJob(new Books(books.draft, books.parameters, books.rules, null), cheapest, 'expired', 'crowdedOut');
+  }
   return cheapest !== job;
 }
 

@@ -77,8 +77,9 @@ function findOffer(books: Books, job: MarketJob, suppliers: readonly Supplier[])
 export function makeOffers(books: Books): void {
   const { draft, parameters, height } = books;
   const queue = books.list(queueKey);
-  if (queue.length === 0 || draft.bytes > stateLimits.entries || books.active('auditor').length < parameters.panel)
+  if (queue.length === 0 || draft.bytes > stateLimits.entries || books.active('auditor').length < parameters.panel) {
     return;
+  }
   let suppliers = books.list(rosterKey('worker')).flatMap((account) => supplierOf(books, account));
   const offered = new Set<string>();
   for (const id of queue) {
@@ -99,11 +100,12 @@ export function makeOffers(books: Books): void {
     draft.emit('lease-offered', { job: id, offer: job.offers + 1, worker, steps, speed: books.member(worker).speed });
     suppliers = suppliers.flatMap((one) => (one.account === worker ? supplierOf(books, worker) : [one]));
   }
-  if (offered.size > 0)
+  if (offered.size > 0) {
     draft.setList(
       queueKey,
       books.list(queueKey).filter((id) => !offered.has(id)),
     );
+  }
   if (draft.need(pricesKey).funded >= fundedMax) expireUnservable(books);
 }
 

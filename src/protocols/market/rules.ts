@@ -78,8 +78,9 @@ function booksOf(draft: Draft, caller: string | null): Books | undefined {
   const parameters = draft.get(marketKey);
   if (parameters === undefined) return undefined;
   // Before all other events of the market, whose properties need it.
-  if (draft.height === 1 && !draft.events.some(({ kind }) => kind === 'market-opened'))
+  if (draft.height === 1 && !draft.events.some(({ kind }) => kind === 'market-opened')) {
     draft.emit('market-opened', parameters);
+  }
   return new Books(draft, parameters, draft.marketRules ?? soundRules, caller);
 }
 

@@ -133,8 +133,9 @@ export type Response = 'check' | 'confirm' | 'dispute' | 'copy' | 'ignore';
 
 /** `exposure` is that of a friend's lease, and null for any other. */
 export function auditResponseOf({ strategy, tactics }: Player, exposure: Exposure | null): Response {
-  if (strategy === 'colluding' && exposure !== null)
+  if (strategy === 'colluding' && exposure !== null) {
     return tactics.cautious && exposure === 'mixed' ? 'dispute' : 'confirm';
+  }
   return strategy === 'lazy-verifier'
     ? 'confirm'
     : strategy === 'griefing'

@@ -45,15 +45,17 @@ function richestOf(
 
 function checkHeads({ workload, parameters: { panel, assumedWithholders }, heads }: Trade): void {
   const [auditors, needed] = [heads('auditor'), Math.max(panel, assumedWithholders + 1)];
-  if (auditors.count < needed)
+  if (auditors.count < needed) {
     refuse(`${auditors.key} is ${auditors.count}, and the panel and the beacon need ${needed}: raise it`);
+  }
   for (const side of sides) {
     const { count, key } = heads(side);
     const named = leastDeviantsOf(workload, side, count);
-    if (named > count)
+    if (named > count) {
       refuse(
         `market.strategies.${side}s adds up to ${named}, and ${key} is ${count}: lower the one or raise the other`,
       );
+    }
   }
 }
 
@@ -66,8 +68,9 @@ function checkAmounts(trade: Trade): void {
   };
   for (const side of ['worker', 'auditor'] as const) {
     const [stake, least, { tokens, words }] = [stakes[side], parameters[`${side}StakeMin`], richestOf(trade, side)];
-    if (stake < least)
+    if (stake < least) {
       refuse(`market.${side}Stake is ${stake}, and ledger.market.${side}StakeMin is ${least}: raise the stake`);
+    }
     if (stake + fee >= tokens) refuse(`each ${side} stakes ${stake}, and ${words}: raise that`);
   }
   // A reward is a safe integer, so neither the stake nor the escrow overflows.
@@ -81,8 +84,9 @@ function checkAmounts(trade: Trade): void {
   const funds =
     tokensOf(escrowOf(reward, parameters)!) + parameters.baseFee * unitsOf(workload.steps, stepGas, parameters);
   const { tokens, words } = richestOf(trade, 'sponsor');
-  if (funds + fee >= tokens)
+  if (funds + fee >= tokens) {
     refuse(`a job's escrow and base fee are ${funds}, and ${words}: raise that or lower market.price`);
+  }
 }
 
 /** Throws `SectionRefused`. */
@@ -93,12 +97,15 @@ export function checkTrade(trade: Trade): void {
     stepGas,
   } = trade;
   const [{ stepGasMax, unitsTarget, baseFee }, units] = [parameters, unitsOf(steps, stepGas, parameters)];
-  if (stepGas > stepGasMax)
+  if (stepGas > stepGasMax) {
     refuse(`a step takes ${stepGas} gas, and ledger.market.stepGasMax is ${stepGasMax}: raise that`);
-  if (units > 2 * unitsTarget)
+  }
+  if (units > 2 * unitsTarget) {
     refuse(`a job has ${units} units, and a block funds ${2 * unitsTarget}: raise ledger.market.unitsTarget`);
-  if (baseFeeMax < baseFee)
+  }
+  if (baseFeeMax < baseFee) {
     refuse(`market.baseFeeMax is ${baseFeeMax}, and the base fee never falls below ${baseFee}: raise it`);
+  }
   checkHeads(trade);
   checkAmounts(trade);
 }

@@ -222,8 +222,9 @@ export function stakeOf(
   stepGas: number,
   parameters: MarketParameters,
 ): number {
-  if (side === 'auditor')
+  if (side === 'auditor') {
     return workload.auditorStake ?? Math.min(Number.MAX_SAFE_INTEGER, 2 * parameters.auditorStakeMin);
+  }
   const locked = Number(toBigInt(stakeFor(rewardOf(workload, stepGas, parameters), parameters) ?? 0)) * workload.slots;
   return workload.workerStake ?? Math.min(Number.MAX_SAFE_INTEGER, Math.max(parameters.workerStakeMin, locked));
 }

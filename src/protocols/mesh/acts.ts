@@ -173,8 +173,9 @@ export const read = defineAct('mesh/read', ({ packet }: { packet: Packet }, vaul
   const { type, sender, timestampMs, payload } = packet;
   if (type === packetTypes.direct) return open(vault, payload);
   verify(vault, packet);
-  if (type === packetTypes.post)
+  if (type === packetTypes.post) {
     return readOf(vault.primitives, sender, timestampMs, payload.subarray(keysBytes), null);
+  }
   if (letterIn(packet).length < letterAt.payload) throw new ActRefused('malformed');
   return tagIn(packet) === tagOf(vault.primitives, ownKeys(vault).both, dayOf(timestampMs))
     ? open(vault, letterIn(packet))

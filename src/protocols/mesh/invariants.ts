@@ -47,8 +47,9 @@ const deliveredAsSent: Property<{ honest: Record<string, NodeId>; recipients: Re
       if (kind !== 'mesh-delivered' || !(data.author in honest)) return irrelevant;
       const { author, message } = data;
       const recipient = recipients[message];
-      if (recipient === undefined)
+      if (recipient === undefined) {
         return broken(observation, `${node} showed a message that ${honest[author]!} never sent`);
+      }
       return (recipient ?? node) === node
         ? satisfied
         : broken(observation, `${node} showed a message for ${recipient!}`);

@@ -51,11 +51,13 @@ export const meshSection: SectionDefinition = {
   sizes: ['messages'],
   prepare(section) {
     const { lifetime, retryAfter, syncEvery, sendFrom, sendUntil } = section as MeshOptions;
-    if (lifetime > 86_400_000_000)
+    if (lifetime > 86_400_000_000) {
       throw new SectionRefused('may be 24h at most: the tags of recipients change daily', ['lifetime']);
+    }
     if (retryAfter < 100_000) throw new SectionRefused('must be at least 100ms', ['retryAfter']);
-    if (syncEvery !== null && syncEvery < 1_000_000)
+    if (syncEvery !== null && syncEvery < 1_000_000) {
       throw new SectionRefused('must be at least 1s, or off', ['syncEvery']);
+    }
     if (sendUntil < sendFrom) throw new SectionRefused('lies before sendFrom', ['sendUntil']);
     return section;
   },

@@ -74,8 +74,9 @@ export function readNumber(bytes: Uint8Array, at: number, length: number): numbe
 }
 
 export function writeNumber(bytes: Uint8Array, at: number, length: number, number: number): Uint8Array {
-  for (let index = at + length - 1, rest = number; index >= at; index -= 1, rest = Math.floor(rest / 256))
+  for (let index = at + length - 1, rest = number; index >= at; index -= 1, rest = Math.floor(rest / 256)) {
     bytes[index] = rest % 256;
+  }
   return bytes;
 }
 

@@ -82,8 +82,9 @@ function byJourney({ contacts }: History, { from, at }: Sent, until: Micros): Ma
     const here = arrivals.get(node)!;
     for (const contact of contacts[node]!) {
       const arrival = Math.max(here, contact.from) + crossingUs;
-      if (arrival > Math.min(contact.until ?? until, until) || arrival >= (arrivals.get(contact.peer) ?? Infinity))
+      if (arrival > Math.min(contact.until ?? until, until) || arrival >= (arrivals.get(contact.peer) ?? Infinity)) {
         continue;
+      }
       arrivals.set(contact.peer, arrival);
       improved.add(contact.peer);
     }

@@ -50,7 +50,7 @@ function following(
     observe(messages, observation) {
       const outcome = judge(messages, observation);
       const { node, kind: what, data } = observation;
-      if (what === 'mix-message-written')
+      if (what === 'mix-message-written') {
         messages[data.id] = {
           from: node,
           to: data.to,
@@ -59,6 +59,7 @@ function following(
           isKnown: false,
           isSettled: false,
         };
+      }
       const known = 'id' in data ? messages[data.id] : undefined;
       if (what === 'mix-message-received' && known !== undefined) known.hasArrived = known.isKnown = true;
       if (what === 'mix-message-answered' && known !== undefined) known.isSettled = true;

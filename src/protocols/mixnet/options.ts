@@ -76,8 +76,9 @@ function check({ layers, delay, epoch, overlap }: MixnetOptions, counts: Prepare
   if (delay > meanDelayUsMax) refuse('the mean delay may be 4m at most: lower it', 'delay');
   if (overlap >= epoch) refuse('the overlap must be shorter than an epoch: lower it, or raise epoch', 'overlap');
   if (mix + clients + directories === 0) return;
-  if (mix < layers)
+  if (mix < layers) {
     refuse(`${layers} layers need as many mixes, and there are ${mix}: lower it, or add mixes`, 'layers');
+  }
   if (directories !== 1) refuse('a mixnet has exactly one directory: write mix-directory: 1 under nodes');
   if (clients === 1) refuse('a single client has no contact to write to: write mix-client: 2 or more under nodes');
   if (mix + clients > membersMax) refuse(`a directory lists at most ${membersMax} mixes and clients: use fewer nodes`);

@@ -119,8 +119,9 @@ export function restoreLog(
     const digits = isWhole ? toHex(bytes) : '';
     const before = keys[place.key] ?? noTags;
     let { seen } = before;
-    for (let start = 0; start < digits.length; start += tagDigits)
+    for (let start = 0; start < digits.length; start += tagDigits) {
       seen = withTag(seen, digits.slice(start, start + tagDigits));
+    }
     keys[place.key] = place.page >= before.page ? { seen, page: place.page, tail: digits } : { ...before, seen };
   }
   return { log: { keys, changed: {} }, unsafe: [...unsafe] };

@@ -114,19 +114,22 @@ export function enrolPerson(vault: ActContext, node: NodeId, consent: Consent, l
   const revoked = isConsent(earlier) && earlier.revocation !== null ? [...kept, earlier] : kept;
   for (const { revocation, hash } of revoked) {
     // A consent may be revoked before it begins.
-    if (consent.retention.from <= revocation!.at || revokeConsent(consent, revocation!.at).hash === hash)
+    if (consent.retention.from <= revocation!.at || revokeConsent(consent, revocation!.at).hash === hash) {
       throw new ActRefused('revoked');
+    }
   }
   if (revoked !== kept) vault.put(personalHandles.revoked(consent), revoked, 'disk');
-  if (vault.get(personalHandles.key(consent)) === undefined)
+  if (vault.get(personalHandles.key(consent)) === undefined) {
     vault.put(personalHandles.key(consent), vault.random(keyBytes), 'disk');
+  }
   vault.put(personalHandles.consent(consent), consent, 'disk');
   if (
     (earlier ?? restoredAt) !== undefined ||
     limit === null ||
     vault.get(personalHandles.budget(consent)) !== undefined
-  )
+  ) {
     return;
+  }
   vault.put(
     personalHandles.budget(consent),
     budgetOf(vault.primitives, { owner: ownerOf(node, consent), limit, charges: [] }),

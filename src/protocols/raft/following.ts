@@ -18,8 +18,9 @@ import { change, refuse, say, store, type Turn } from './turn.ts';
 export function hearEntries(turn: Turn, from: NodeId, message: EntriesAppended, nowUs: Micros): void {
   if (!follow(turn, from, message, nowUs)) return;
   const { previousIndex, previousTerm, entries, commitIndex } = message;
-  if (entries.some(({ index }, place) => index !== previousIndex + 1 + place))
+  if (entries.some(({ index }, place) => index !== previousIndex + 1 + place)) {
     return refuse(turn, 'malformedEntries', { from });
+  }
   const before = acknowledgedIndex(turn.state);
   // Receiver 2: reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm.
   if (!agreesAt(turn.state, previousIndex, previousTerm)) return refuseFrame(turn, from, previousIndex);

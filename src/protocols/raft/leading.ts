@@ -170,8 +170,9 @@ export function hearAnswer(
   const follower = followerOf(turn.state, from);
   if (accepted) takeAcknowledgement(turn, follower, Math.min(index, heldIndex(state)));
   // Ignore rejections of frames sent before nextIndex was last lowered: that already addressed their cause.
-  else if (sequence >= follower.repairSequence && index < follower.nextIndex)
+  else if (sequence >= follower.repairSequence && index < follower.nextIndex) {
     stepBack(turn, follower, Math.max(index, 1));
+  }
 }
 
 /** Leaders 3, if successful: update nextIndex and matchIndex. */

@@ -12,8 +12,9 @@ export const raftRecovery: RecoveryRule = {
   amend({ records, vault }) {
     const votes = Object.entries(records).filter(([key]) => isVoteKey(key));
     // Without any record of this protocol, a member that has run before is returning too.
-    if (votes.length === 0)
+    if (votes.length === 0) {
       return { records: withoutPrefixes(records, ['log/', 'checkpoint-even/', 'checkpoint-odd/']), vault };
+    }
     const marked = votes.map(([key, vote]) => [key, { ...(vote as ValueMap), returning: true }]);
     return { records: { ...records, ...Object.fromEntries(marked) }, vault };
   },

@@ -100,8 +100,9 @@ export function voteIsStored({ voteStored, voteSequence }: RaftState): boolean {
 export function awaitsDisk(state: RaftState): boolean {
   if (!voteIsStored(state) || !checkpointIsStored(state)) return true;
   const { log } = state;
-  for (let place = storedEntries(log); place < log.length; place += 1)
+  for (let place = storedEntries(log); place < log.length; place += 1) {
     if (log[place]!.verified && !log[place]!.stored) return true;
+  }
   return false;
 }
 

@@ -167,7 +167,8 @@ export function takeSaveFailed(turn: Turn, key: string, ticket: string): void {
 /** Tries the saves again that the disk refused, in their order. */
 export function saveAgain(turn: Turn): void {
   const { owedSaves } = turn.state;
-  for (const { key, value, ticket, failed } of owedSaves)
+  for (const { key, value, ticket, failed } of owedSaves) {
     if (failed) turn.commands.push({ type: 'save', key, value, ticket });
+  }
   change(turn, { owedSaves: owedSaves.map((owed) => ({ ...owed, failed: false })) });
 }

@@ -42,8 +42,9 @@ function amongMembers(name: string, conflict: (a: Stepped, b: Stepped) => string
         .filter(({ group }) => group === step.group);
       last[observation.node] = { ...step, fact };
       const other = members.find((member) => conflict(member, step));
-      if (other !== undefined)
+      if (other !== undefined) {
         return violated(`members of the group ${step.group} ${conflict(other, step)}`, other.fact, fact);
+      }
       return members.length === 0 ? irrelevant : satisfied;
     },
   });
@@ -82,8 +83,9 @@ const statesAreMade: Property<Record<string, true>> = property({
     const key = `d${digest.slice(0, 16)}`;
     if (observation.kind !== 'swarm-state-taken') made[key] = true;
     else if (made[key] === true) return satisfied;
-    else if (observation.honest)
+    else if (observation.honest) {
       return violated('a state came from no step', factOf(observation, `took the state ${digest}`));
+    }
     return irrelevant;
   },
 });

@@ -124,8 +124,9 @@ export const swarmSection = learnerSection({
       compression,
       learners: { count: peers },
     } = options;
-    if (peers > groupSizeMax)
+    if (peers > groupSizeMax) {
       throw new SectionRefused(`has ${peers} peers, and its one group can have at most ${groupSizeMax}`, []);
+    }
     if (method === 'synchronous' && options.divideBySpeed) {
       throw new SectionRefused('a synchronous round is one step, which cannot be divided: take the method diloco', [
         'divideBySpeed',

@@ -56,10 +56,12 @@ function readState(
   const bytes = context.read(state);
   const header = new DataView(bytes.buffer, bytes.byteOffset, headerBytes);
   const [version, steps, samples] = [header.getUint32(0, true), header.getUint32(4, true), header.getFloat64(8, true)];
-  if (version !== formatVersion)
+  if (version !== formatVersion) {
     throw new TaskRefused(`the state has format ${version}, and this release reads format ${formatVersion}`);
-  if (!Number.isSafeInteger(samples) || samples < steps)
+  }
+  if (!Number.isSafeInteger(samples) || samples < steps) {
     throw new TaskRefused(`the state claims ${samples} samples in ${steps} rounds`);
+  }
   const [floats, length] = [floatsOfBytes(bytes.subarray(headerBytes)), parameterCount(model)];
   const vectorAt = (place: number): Float32Array => floats.subarray(place * length, (place + 1) * length);
   return {
@@ -127,8 +129,9 @@ const stepState = defineLearningTask({
       tensorsOf(input.model),
       input,
     );
-    if (!isFinite(after))
+    if (!isFinite(after)) {
       throw new TaskRefused('training diverged: the step gives numbers that are not finite; lower the learning rate');
+    }
     return writeState(after, Math.min(Number.MAX_SAFE_INTEGER, before.samples + input.samples), context);
   },
 });

@@ -44,8 +44,9 @@ export class JsonLinesWriter implements FormatWriter {
   add(event: TracedEvent): void {
     if (event.kind === 'step') return this.#step(event);
     const { kind, at: atUs, node } = event;
-    if (event.kind === 'observation')
+    if (event.kind === 'observation') {
       return this.#line({ kind, atUs, node, observation: event.name, data: event.data });
+    }
     const [first, second] = event.words;
     this.#line(
       kind === 'hit'

@@ -58,8 +58,9 @@ export class ShivizWriter implements FormatWriter {
   #tick({ mark, cause }: TracedStep): Clock {
     const clock = this.#latest.get(mark.node)?.slice() ?? new Uint32Array(this.#keys.length);
     const known = cause?.wait === 'message' ? (cause.step.note as Clock | undefined) : undefined;
-    if (known !== undefined)
+    if (known !== undefined) {
       for (let place = 0; place < clock.length; place += 1) clock[place] = Math.max(clock[place]!, known[place]!);
+    }
     clock[this.#places.get(mark.node)!]! += 1;
     this.#latest.set(mark.node, clock);
     mark.note = clock;

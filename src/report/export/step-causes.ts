@@ -54,8 +54,9 @@ export class StepCauses {
 
   /** Handles a command of a step, in the form of the trace. */
   asked(step: StepMark, command: Value): void {
-    if (Array.isArray(command) && command[0] === 'arm')
+    if (Array.isArray(command) && command[0] === 'arm') {
       this.#asked.set(String(command[4]), { step, wait: 'timer', frame: null });
+    }
     if (!isMap(command)) return;
     const { type } = command;
     if (type === 'cancel') this.#asked.delete(String(command['id']));

@@ -35,8 +35,9 @@ export function* tensorboardEvents({
   }));
   for (const observation of observations) {
     const { at, node, kind, data } = observation;
-    if (!about.byzantine.has(node))
+    if (!about.byzantine.has(node)) {
       for (const measure of about.measures) addMeasure(file, measure, observation, lastSteps);
+    }
     for (const { noun, roundField, fields, ends } of sources.filter((one) => one.kind === kind)) {
       const round = roundIn(data, roundField);
       if (round === undefined) continue;
@@ -47,8 +48,9 @@ export function* tensorboardEvents({
   }
   for (const { source, noun, fields, ends } of sources) {
     for (const field of fields) {
-      for (const { round, values } of source.distributions(field))
+      for (const { round, values } of source.distributions(field)) {
         file.histogram(ends.get(round)!, round, `${noun}s/${field}`, values);
+      }
       yield file.take();
     }
   }

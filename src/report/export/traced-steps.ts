@@ -133,9 +133,9 @@ class StepBuilder implements FrameListener {
     const parts = Array.isArray(value) ? (value as readonly Value[]) : [];
     if (kind === 'input') this.#begin(record, parts);
     else if (kind === 'commands') this.#command(record, parts);
-    else if (kind === 'observation')
+    else if (kind === 'observation') {
       this.#observe({ kind, at, node, name: String(parts[0]), data: isMap(parts[1]) ? parts[1] : {} });
-    else if (kind === 'faultHit' || kind === 'frameFate') {
+    } else if (kind === 'faultHit' || kind === 'frameFate') {
       this.#ledger.record(record);
       this.#enqueue({
         kind: kind === 'faultHit' ? 'hit' : 'fate',

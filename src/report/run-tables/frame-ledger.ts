@@ -123,8 +123,9 @@ export class FrameLedger implements RunReader {
   #copyMessages(until: number): void {
     for (const frame of this.#onTheWay.values()) {
       if (frame.sequence >= until) break;
-      if (frame.sequence >= this.#copiedUntil && frame.message !== undefined)
+      if (frame.sequence >= this.#copiedUntil && frame.message !== undefined) {
         frame.message = decode(encode(frame.message)) as ValueMap;
+      }
     }
     this.#copiedUntil = until;
   }

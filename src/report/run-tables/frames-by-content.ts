@@ -136,21 +136,23 @@ function hashOf(value: Value, before: number): number {
   if (typeof value === 'number') return mixed(mixed(before, value), value * 0x1_0000_0000);
   if (typeof value === 'boolean' || value === null) return mixed(before, value === true ? 1 : 2);
   let hash = before;
-  if (typeof value === 'string')
+  if (typeof value === 'string') {
     for (let index = 0; index < value.length; index += 1) hash = mixed(hash, value.charCodeAt(index));
-  else if (value instanceof Uint8Array)
+  } else if (value instanceof Uint8Array) {
     for (let index = 0; index < value.length; index += 1) hash = mixed(hash, value[index]!);
-  else if (Array.isArray(value)) for (const element of value) hash = hashOf(element, hash);
+  } else if (Array.isArray(value)) for (const element of value) hash = hashOf(element, hash);
   else for (const key in value) hash = hashOf((value as ValueMap)[key]!, hash);
   return hash;
 }
 
 function equalValues(a: Value, b: Value | undefined): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b || Object.is(a, b);
-  if (a instanceof Uint8Array || b instanceof Uint8Array)
+  if (a instanceof Uint8Array || b instanceof Uint8Array) {
     return a instanceof Uint8Array && b instanceof Uint8Array && equalBytes(a, b);
-  if (Array.isArray(a))
+  }
+  if (Array.isArray(a)) {
     return Array.isArray(b) && a.length === b.length && a.every((element, index) => equalValues(element, b[index]));
+  }
   for (const key in a) if (!equalValues((a as ValueMap)[key]!, (b as ValueMap)[key])) return false;
   return !Array.isArray(b) && Object.keys(a).length === Object.keys(b).length;
 }

@@ -74,8 +74,9 @@ export class NodeLives implements RunReader {
     const byNode = new Map<NodeId, Moment[]>(nodes.map((node) => [node, []]));
     // A start at the same time as an end comes after it: that is a restart.
     const rank = (moment: Moment): number => (moment.change === 'start' ? 1 : 0);
-    for (const moment of [...this.#moments].sort((a, b) => a.at - b.at || rank(a) - rank(b)))
+    for (const moment of [...this.#moments].sort((a, b) => a.at - b.at || rank(a) - rank(b))) {
       byNode.get(moment.node)?.push(moment);
+    }
     const own = nodes.flatMap((node) => this.#ownSpans(node, byNode.get(node)!));
     const [leading, living] = [true, false].map((leads) => own.filter(({ state }) => (state === 'leader') === leads));
     return [...living!, ...leading!, ...this.#pauses(faults, lasting), ...this.#cuts(faults, own)];
@@ -87,8 +88,9 @@ export class NodeLives implements RunReader {
     let since: { state: NodeState; at: Micros } | undefined;
     let leadsSince: Micros | undefined;
     const close = (at: Micros): void => {
-      if (since !== undefined && at > since.at)
+      if (since !== undefined && at > since.at) {
         spans.push({ node, state: since.state, beginUs: since.at, endUs: at, words: '' });
+      }
       since = undefined;
     };
     const follow = (at: Micros): void => {

@@ -48,12 +48,14 @@ export class NodeMetrics implements RunReader {
     const round = kind === this.definition.kind ? roundIn(data, roundField) : undefined;
     if (round === undefined) return;
     for (const field in data) {
-      if (field !== roundField && typeof data[field] === 'number' && this.#fields.size < fieldsMax)
+      if (field !== roundField && typeof data[field] === 'number' && this.#fields.size < fieldsMax) {
         this.#fields.add(field);
+      }
     }
     const before = this.#latest.get(node) ?? { round: -1, rounds: 0 };
-    if (round >= before.round)
+    if (round >= before.round) {
       this.#latest.set(node, { node, round, rounds: before.rounds + (round > before.round ? 1 : 0), data });
+    }
     if (!this.byzantine.has(node) && round % this.#stride === 0) this.#hold(round, node, data);
   }
 

@@ -38,8 +38,9 @@ export class ObservationCounts implements RunReader {
 
   observation({ at, kind }: SeenObservation): void {
     let known = this.#kinds.get(kind);
-    if (known === undefined)
+    if (known === undefined) {
       this.#kinds.set(kind, (known = { count: 0, firstUs: at, lastUs: at, byBucket: new Map() }));
+    }
     known.count += 1;
     known.lastUs = at;
     const bucket = Math.floor(at / this.#widthUs);

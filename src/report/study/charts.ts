@@ -119,8 +119,9 @@ function titleOf({ plan }: StudySummary, column: string): string {
 /** The specification with every text `$word` replaced by that word's value. */
 function withWords(specification: ChartSpecification, words: Words): ChartSpecification {
   const replaced = (value: unknown): unknown => {
-    if (typeof value === 'string')
+    if (typeof value === 'string') {
       return value.startsWith('$') && Object.hasOwn(words, value.slice(1)) ? words[value.slice(1)] : value;
+    }
     if (Array.isArray(value)) return value.map(replaced);
     if (typeof value !== 'object' || value === null) return value;
     return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, replaced(part)]));

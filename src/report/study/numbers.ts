@@ -37,7 +37,8 @@ export function estimateText(
   if (n > 1 && low === null) return `${figureText(mean)} (unbounded)`;
   if (mean === null || low === null || high === null) return figureText(mean);
   const isSkewed = Math.abs(mean - (low + high) / 2) > skewMax * (high - low);
-  if (isShare || isSkewed)
+  if (isShare || isSkewed) {
     return `${figureText(mean)} (${figureText(low)}${low < 0 ? ' to ' : '–'}${figureText(high)})`;
+  }
   return `${figureText(mean)} ± ${figureText((high - low) / 2)}`;
 }

@@ -227,8 +227,9 @@ function figureTables(summary: StudySummary): ReaderTable[] {
   const { axes } = summary.plan;
   const measures = columnsOf(summary.plan).filter((measure) => !alwaysPassed(summary, measure));
   const [only] = axes;
-  if (axes.length > 1)
+  if (axes.length > 1) {
     return measures.map((measure) => ({ ...crossTable(summary, measure), ...leadOf(summary, [measure]) }));
+  }
   const rows = only!.values.map(({ label }): [string, ...string[]] => {
     const ofCell = summary.estimates.filter(
       ({ cell, measure }) =>

@@ -98,8 +98,9 @@ export class EventReader {
 
   #read(offset: number, length: number): ArrayBuffer {
     const bytes = this.#source.read(offset, length);
-    if (bytes.length < length)
+    if (bytes.length < length) {
       throw new FolderRefused(`${this.#source.path} was cut short while it was read`, this.#source.path);
+    }
     return bytes.buffer as ArrayBuffer;
   }
 
@@ -174,11 +175,13 @@ function readTail(source: EventSource): EventTail {
   const { path, length } = source;
   const refuse = (what: string): FolderRefused => new FolderRefused(`cannot use ${path}: ${what}`, path);
   const head = source.read(0, eventHeadBytes);
-  if (head.length < eventHeadBytes || text.decode(head.subarray(0, eventMagic.length)) !== eventMagic)
+  if (head.length < eventHeadBytes || text.decode(head.subarray(0, eventMagic.length)) !== eventMagic) {
     throw refuse('it holds no events');
+  }
   const format = numberAt(head, eventMagic.length);
-  if (format !== eventFormat)
+  if (format !== eventFormat) {
     throw refuse(`it has format ${format} and this version reads ${eventFormat}; run it again`);
+  }
   const end = source.read(length - eventEndBytes, eventEndBytes);
   if (text.decode(end.subarray(4)) !== eventMagic) throw refuse('it is truncated');
   const tailBytes = numberAt(end, 0);

@@ -37,8 +37,9 @@ export function finishKilled(folder: string, place: string): VerdictFile | undef
     parts.push([records, progress[chain].records], [segments, progress[chain].segments]);
   }
   // The operating system may have lost writes that it had accepted.
-  if (parts.some(([name, { bytes }]) => (statSync(pathOf(name), { throwIfNoEntry: false })?.size ?? -1) < bytes))
+  if (parts.some(([name, { bytes }]) => (statSync(pathOf(name), { throwIfNoEntry: false })?.size ?? -1) < bytes)) {
     return undefined;
+  }
   return orRefuse('write', folder, () => {
     for (const [name, { bytes, ending }] of parts) {
       truncateSync(pathOf(name), bytes);

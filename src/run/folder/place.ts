@@ -354,14 +354,16 @@ export function recoverKilled(run: string): void {
   if (look(left)?.isDirectory() === true && livingOwner(left) !== undefined) return;
   if (look(left) === undefined || foreignIn(left) !== undefined) return;
   // It was killed between the two renamings of `putInPlace`.
-  if (look(path) === undefined && typeof storedVerdict(old) === 'object')
+  if (look(path) === undefined && typeof storedVerdict(old) === 'object') {
     orRefuse('move', old, () => renameSync(old, path));
+  }
   const verdict = finishKilled(left, path);
   if (verdict === undefined) return;
   const settled = putInPlace(left, path);
   // Update the replay command: the original target path may hold another run's scenario.
-  if (settled.path !== path && verdict.partial === true)
+  if (settled.path !== path && verdict.partial === true) {
     replaceVerdict(settled.path, { ...verdict, replay: againFrom(settled.path) });
+  }
 }
 
 /**

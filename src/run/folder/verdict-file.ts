@@ -90,8 +90,9 @@ export function parseVerdictFile(text: string): { readonly verdict: VerdictFile 
     return { wrong: 'it is not JSON' };
   }
   const format = (json as { readonly format?: unknown } | null)?.format;
-  if (Number(format) > verdictFormat)
+  if (Number(format) > verdictFormat) {
     return { wrong: `it has format ${Number(format)}, and this version reads format ${verdictFormat}` };
+  }
   try {
     return { verdict: decodeVerdict(json) };
   } catch (error) {

@@ -15,8 +15,9 @@ const journalBytesMax = 64 * 1_048_576;
 export function endOfNode(folder: string, node: string): LifeEnded | undefined {
   try {
     const life = countLives(folder) - 1;
-    if (life < 0 || livingOwner(folder) !== undefined || journalBytes(folder, life)! > journalBytesMax)
+    if (life < 0 || livingOwner(folder) !== undefined || journalBytes(folder, life)! > journalBytesMax) {
       return undefined;
+    }
     let last: LifeEnded | undefined;
     for (const { entry } of entriesOf(folder, node, life)) if (entry.entry === 'end') last = entry;
     return last;

@@ -50,8 +50,9 @@ export class FoldedLife {
   /** Applies the next input; returns a message if the previous step issued commands that the journal lacks. */
   take({ input, cause, frame }: InputTaken): string | undefined {
     const [missing] = this.#asked;
-    if (missing !== undefined)
+    if (missing !== undefined) {
       return `the journal does not have what the step before it asks for: ${valueText(withoutTime(missing))}`;
+    }
     this.#journal.input(input, { at: 0, cause, frame });
     this.fired =
       frame === undefined ? this.#hosted.timers.armed().find((timer) => timer.event === input.event.type) : undefined;
@@ -66,8 +67,9 @@ export class FoldedLife {
     if (stored.entry === 'state') return differenceOf('snapshot', stored.snapshot, this.#hosted.persisted);
     if (!this.#isAskedFor(stored)) return undefined;
     const asked = this.#asked.shift();
-    if (asked === undefined)
+    if (asked === undefined) {
       return `the journal has ${valueText(withoutTime(stored))}, and the actor asks for nothing more`;
+    }
     // A fold has no keys, so it cannot know the size of a ciphertext.
     const size = stored.entry === 'sent' && stored.session !== undefined ? { sizeBytes: stored.sizeBytes } : {};
     return differenceOf('what it asks for', withoutTime(stored), withoutTime({ ...asked, ...size }));
@@ -82,8 +84,9 @@ function withoutTime(entry: JournalEntry): Value {
 function differenceOf(what: string, stored: Value, folded: Value | undefined): string | undefined {
   const path = firstDifferingPath(stored, folded);
   if (path === undefined) return undefined;
-  if (path === '')
+  if (path === '') {
     return `${what} is ${valueText(stored)} in the journal, and ${valueText(folded)} when its inputs are folded`;
+  }
   const [left, right] = [partAt(stored, path), folded === undefined ? undefined : partAt(folded, path)];
   return `${what} differs in ${path}: the journal has ${valueText(left)}, and its inputs give ${valueText(right)}`;
 }

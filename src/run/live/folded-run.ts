@@ -63,8 +63,9 @@ export class FoldedRun {
     const { node, incarnation, entry } = placed;
     if (entry.entry === 'life') return this.#begin(placed, entry);
     const following = this.#lives.get(`${node}#${incarnation}`);
-    if (following === undefined)
+    if (following === undefined) {
       return placeOf(placed, 0, `its journal does not begin with a life, but with ${entry.entry}`);
+    }
     const difference = this.#follow(following, placed);
     return difference === undefined ? undefined : placeOf(placed, Math.max(0, following.inputs - 1), difference);
   }
@@ -99,8 +100,9 @@ export class FoldedRun {
         : `its step throws "${following.thrown}", and the journal goes on with ${entry.entry}`;
     }
     if (entry.entry !== 'input') return following.life.compare(entry);
-    if (entry.number !== following.inputs)
+    if (entry.number !== following.inputs) {
       return `the journal goes on with input ${entry.number}: those between are missing`;
+    }
     following.inputs += 1;
     try {
       return this.#withoutSender(node, entry) ?? following.life.take(entry);

@@ -68,8 +68,9 @@ function killsOf({ observations, trace }: OpenRun): ReadonlyMap<string, Kill> {
   const kills = new Map<string, Kill>();
   const hits: TraceRecord[] = [];
   for (const record of trace?.reader.records() ?? []) {
-    if (record.kind === 'faultHit' && faultKindNamed((record.value as string[])[1]!)?.endsLives === true)
+    if (record.kind === 'faultHit' && faultKindNamed((record.value as string[])[1]!)?.endsLives === true) {
       hits.push(record);
+    }
   }
   for (const { at, node, value } of observations?.reader.records() ?? []) {
     const [kind, data] = value as unknown as [string, { incarnation: number; how: Death['how'] }];

@@ -127,9 +127,9 @@ export class LifeInRecording {
       this.generations.set(command.id, count);
       this.#armed.set(command.id, sourceOfTimer(command.id, count));
     } else if (command.type === 'cancel') this.#takeBack(command.id);
-    else if (command.type === 'save')
+    else if (command.type === 'save') {
       this.#ask(sourceOfSave(command.key, command.ticket), { key: command.key, value: command.value });
-    else if (command.type === 'compute') this.#ask(sourceOfTask(command.task, command.key));
+    } else if (command.type === 'compute') this.#ask(sourceOfTask(command.task, command.key));
   }
 
   #takeBack(timer: string): void {

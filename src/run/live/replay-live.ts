@@ -52,8 +52,9 @@ export async function replayLive(
   const cast = await castAgain(stored, scenario);
   const began = performance.now();
   const found = await new LiveReplay(stored, cast, scenario.scenario, request).run();
-  if (found?.class === 'nondeterministic' && isMadeByOtherCode(stored, scenario))
+  if (found?.class === 'nondeterministic' && isMadeByOtherCode(stored, scenario)) {
     return endOfOtherCode(stored, shownFolder, found);
+  }
   const earlier = stored.verdict.findings.map((one) => ({ facts: [], ...one }));
   const findings = inOrderOfWeight(found === undefined ? earlier : [found, ...earlier]);
   const verdict = {
@@ -126,8 +127,9 @@ class LiveReplay {
     const place = join(this.#stored.path, nodesFolder);
     try {
       const missing = this.#withoutJournal(place);
-      if (missing !== undefined)
+      if (missing !== undefined) {
         return finding(undefined, `${missing} has no journal in ${nodesFolder}: what it did cannot be checked`);
+      }
       return await this.#follow(place);
     } catch (error) {
       if (error instanceof JournalRefused || error instanceof TraceRefused) return finding(undefined, error.message);

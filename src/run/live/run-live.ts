@@ -194,8 +194,9 @@ class LiveRun {
       await launcher.close();
     }
     if (end.kind === 'crashed' && mayChooseAgain && (await this.#wasPortTaken())) return 'portTaken';
-    if (end.kind === 'crashed')
+    if (end.kind === 'crashed') {
       end = { ...end, words: withLastLines(end.words, lastLogLines(join(place, end.node), end.node)) };
+    }
     const finished = this.#judge(place, end, injector);
     // The keys were made for this run alone, and are not needed any more.
     for (const node of this.#secrets.keys()) rmSync(join(place, node, 'identity.pem'), { force: true });
@@ -294,8 +295,9 @@ function findingOf(
 ): Finding | undefined {
   const base = { property: '', at, event, facts: [] };
   if (end.kind === 'crashed') return { ...base, class: 'crash', node: end.node, message: end.words };
-  if (end.kind === 'interrupted')
+  if (end.kind === 'interrupted') {
     return { ...base, class: 'interrupted', node: '', message: 'the run was interrupted before its end' };
+  }
   if (end.kind !== 'time' || unfinished.length === 0) return undefined;
   const message = `${unfinished.join(', ')} had not finished when ${endWords.time}`;
   return { ...base, class: 'stalled', node: unfinished[0]!, message };

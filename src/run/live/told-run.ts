@@ -135,8 +135,9 @@ export class ToldRun {
 
   #tellAdversary(node: NodeId): void {
     const wrapping = this.#cast.get(node)?.wrapping;
-    if (wrapping !== undefined)
+    if (wrapping !== undefined) {
       this.#recorder.observe(node, 'world-adversary-started', { as: wrapping.definition.name }, true);
+    }
   }
 }
 

@@ -38,8 +38,9 @@ export async function judgeSoak(
   const plan = readPlan(folder);
   const series = await seriesOf(readLines(folder));
   const { begunAt, durationUs, end, endedNetworks } = series;
-  if (begunAt === Infinity)
+  if (begunAt === Infinity) {
     throw new FolderRefused(`the soak in ${folder} has not begun, so there is nothing to judge`, folder);
+  }
   const histories: NetworkHistory[] = [];
   for (const { name, work } of plan.networks) {
     const complete = end === 'time' && !endedNetworks.some(({ network }) => network === name);

@@ -96,8 +96,9 @@ export async function runSoak(request: SoakRequest): Promise<void> {
 
 function writePlan({ folder, networks, seed, durationUs }: SoakRequest): void {
   orRefuse('make', folder, () => mkdirSync(folder, { recursive: true }));
-  if (readdirSync(folder).length > 0)
+  if (readdirSync(folder).length > 0) {
     throw new FolderRefused(`${folder} is not empty: delete it, or name another with --out`, folder);
+  }
   const plan: SoakPlan = {
     format: 1,
     seed,

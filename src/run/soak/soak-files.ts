@@ -86,15 +86,17 @@ const fileBytesMax = 256 * 1_048_576;
 /** A pipe or a device may never end. */
 function checkFile(file: string): void {
   const status = orRefuse('read', file, () => statSync(file));
-  if (!status.isFile() || status.size > fileBytesMax)
+  if (!status.isFile() || status.size > fileBytesMax) {
     throw new FolderRefused(`${file} is not a file of at most 256 MiB`, file);
+  }
 }
 
 /** Throws `FolderRefused`. */
 export function readPlan(folder: string): SoakPlan {
   const file = join(folder, soakFiles.plan);
-  if (!existsSync(file))
+  if (!existsSync(file)) {
     throw new FolderRefused(`${folder} is not the folder of a soak: it has no ${soakFiles.plan}`, folder);
+  }
   checkFile(file);
   const text = orRefuse('read', file, () => readFileSync(file, 'utf8'));
   const plan = Schema.decodeUnknownOption(Schema.fromJsonString(SoakPlan))(text);
@@ -127,8 +129,9 @@ async function* linesOf<Line>(file: string, decode: (text: string) => Option.Opt
   let number = 0;
   let isCut = false;
   for await (const text of createInterface({ input })) {
-    if (isCut)
+    if (isCut) {
       throw new FolderRefused(`line ${number} of ${file} is damaged; delete that line to judge the rest`, file);
+    }
     number += 1;
     const read = decode(text);
     if (Option.isSome(read)) yield read.value;

@@ -150,8 +150,9 @@ function* entriesUntil(
   { excused, unread }: JournalNotes,
 ): Generator<PlacedEntry> {
   const stranger = orRefuse('read', place, () => journaledNodes(place)).find((node) => !nodes.includes(node));
-  if (stranger !== undefined)
+  if (stranger !== undefined) {
     throw new FolderRefused(`${place} holds ${stranger}, which is not a node of its scenario`, place);
+  }
   const missing = new Set(nodes);
   const ended: JournalEnded = (_node, _incarnation, { isDamaged, torn }) => {
     if (isDamaged === true) unread.push(torn);

@@ -131,8 +131,9 @@ export async function seriesOf(lines: AsyncIterable<SoakLine> | Iterable<SoakLin
     if (line.kind === 'begun') begunAt = line.at;
     const at = Math.max(0, line.at - begunAt);
     durationUs = Math.max(durationUs, at);
-    if (line.kind === 'ended')
+    if (line.kind === 'ended') {
       return { begunAt, durationUs, end: line.how, endedNetworks, processes: [...processes.values()], reference };
+    }
     if (line.kind === 'reference') reference.push({ ...line, at });
     else if (line.kind === 'network-ended') endedNetworks.push({ ...line, at });
     else if (line.kind !== 'begun') {

@@ -174,8 +174,9 @@ class Drawing {
   }
 
   #victim(name: string, role: StruckRole, manner: Manner): Selection {
-    if (manner === 'by state' || manner === 'by state at observations')
+    if (manner === 'by state' || manner === 'by state at observations') {
       return { kind: 'state', role: role.role, state: role.aim! };
+    }
     const nodes = manner === 'the same' ? this.#same(role) : role.nodes;
     return { kind: 'nodes', nodes: [this.#draws.pick(`${name} victim`, nodes)] };
   }

@@ -103,8 +103,9 @@ function checkTimes(
   checkSpan(strength.delay, networkSpanUsMax, ['chaos', 'strength', 'delay'], report);
   checkSpan(strength.jump, limits.virtualTimeUsMax, ['chaos', 'strength', 'jump'], report);
   checkDrift(strength.drift, ['chaos', 'strength', 'drift'], report);
-  if (strength.drift < 0)
+  if (strength.drift < 0) {
     report(['chaos', 'strength', 'drift'], 'is the largest drift in either direction: write it without a sign');
+  }
 }
 
 function checkKinds(
@@ -136,9 +137,9 @@ function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: Resolv
   }
   for (const [role, count] of Object.entries(dead)) {
     const limit = atOnce[role];
-    if (limit === undefined)
+    if (limit === undefined) {
       report(['chaos', 'dead', role], `atOnce does not name the role ${role}, so none of its nodes gets a fault`);
-    else if (typeof limit === 'number' && count! > limit) {
+    } else if (typeof limit === 'number' && count! > limit) {
       report(['chaos', 'dead', role], `lets ${count} die, but atOnce allows faults on only ${limit} at a time`);
     }
   }
@@ -146,11 +147,11 @@ function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: Resolv
     const limit = atOnce[role];
     const path = ['chaos', 'aim', role];
     if (limit === undefined) report(path, `atOnce does not name the role ${role}, so none of its nodes gets a fault`);
-    else if (limit === 1)
+    else if (limit === 1) {
       report(path, 'may affect two nodes at a time, the old and the new holder of the state: atOnce must allow 2');
-    else if (/^(?:all|\d.*)$/u.test(state!))
+    } else if (/^(?:all|\d.*)$/u.test(state!)) {
       report(path, `"${state}" is not a state: expected a state of the role's statechart`);
-    else resolveSelector({ [role]: state! }, { path: ['chaos', 'aim'], drawName: '', taken: new Set() }, context);
+    } else resolveSelector({ [role]: state! }, { path: ['chaos', 'aim'], drawName: '', taken: new Set() }, context);
   }
 }
 

@@ -91,8 +91,9 @@ export async function readDataFiles(
     for (const [name, bytes] of read.files) files.set(name, bytes);
     said.push(...read.notes);
     problems.push(...read.problems.map((message) => ({ ...place([key]), message: `needs the data file ${message}` })));
-    if (read.problems.length === 0)
+    if (read.problems.length === 0) {
       said.push(...(definition?.notesOnFiles?.(section, { files: read.files, gunzip: gunzipData }) ?? []));
+    }
   }
   const notes = [...notesOf(files), ...said];
   const unopened =
@@ -235,8 +236,9 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
     const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const stats = await file.stat();
-      if (!stats.isFile())
+      if (!stats.isFile()) {
         return `which is not a file: ${path}${stats.isDirectory() ? ' (end the path of a data folder with /)' : ''}`;
+      }
       if (stats.size > fileBytesMax) return `which is larger than 1 GiB: ${path}`;
       return await file.readFile();
     } finally {

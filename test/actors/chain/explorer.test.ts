@@ -9,8 +9,9 @@ type Seen = readonly [kind: string, data: ValueMap, node?: string];
 
 function readerOf(seen: readonly Seen[]): ViewReader {
   const reader = chainView.read(new Set(['validator-03']));
-  for (const [at, [kind, data, node = 'validator-00']] of seen.entries())
+  for (const [at, [kind, data, node = 'validator-00']] of seen.entries()) {
     reader.observation({ at, sequence: at, node, kind, data });
+  }
   return reader;
 }
 

@@ -85,8 +85,9 @@ describe('proposals', () => {
     const cluster = lonely();
     const { block, digest } = proposal(cluster);
     for (const vote of ['notarize', 'finalize'] as const) {
-      for (const signer of [0, 1, 2])
+      for (const signer of [0, 1, 2]) {
         cluster.hear(3, node(signer), voteCast(cluster.vote(signer, { ...notarize(digest), vote })));
+      }
     }
     cluster.act(3, (harness) => harness.pass(260));
     const asked = cluster.letters.filter(({ message }) => message.kind === 'BlockWanted').map(({ to }) => to);

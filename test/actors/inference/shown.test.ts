@@ -19,8 +19,9 @@ const whole = { from: 0, to: 4 };
 function shown(told: readonly Told[]) {
   const [view, report, devices] = [inferenceView.read(new Set()), inferenceReport.read(), new DeviceReadings()];
   for (const [sequence, [seconds, node, kind, data]] of told.entries()) {
-    for (const reader of [view, report, devices])
+    for (const reader of [view, report, devices]) {
       reader.observation({ at: seconds * 1_000_000, node, kind, data, sequence });
+    }
   }
   return { replay: view.page('streams')!.replay!, view, tables: report.tables(), devices };
 }

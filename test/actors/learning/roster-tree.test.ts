@@ -30,7 +30,8 @@ it('every version of a tree of three levels holds what a roster of the same rows
     expect(sizeOf(version)).toBe(rows.length);
     expect(even(version)).toEqual(rows.filter(isEven));
     expect(rows.filter((row) => findRow(version, row.node) !== row)).toEqual([]);
-    for (const absent of ['aggregator-00', 'worker-07', 'constructor'])
+    for (const absent of ['aggregator-00', 'worker-07', 'constructor']) {
       expect(findRow(version, absent)).toBeUndefined();
+    }
   }
 });

@@ -47,15 +47,17 @@ function caseOf(fields: object, height = 100) {
 }
 
 function flood({ step, own }: Case): void {
-  for (let n = 0; n < 256; n += 1)
+  for (let n = 0; n < 256; n += 1) {
     takeWanted(step, own, `provider-1${n % 8}`, { kind: 'StateWanted', job: 'job', state: `${n}` });
+  }
 }
 
 test('strangers that fill the table do not keep a seated auditor out', () => {
   const at = caseOf({ lease: { seats: [{ node: 'auditor-00', finding: null }] } });
   flood(at);
-  for (const node of ['auditor-00', 'auditor-01'])
+  for (const node of ['auditor-00', 'auditor-01']) {
     takeWanted(at.step, at.own, node, { kind: 'BundleWanted', job: 'job' });
+  }
   serve(at.step, at.own, undefined);
   expect([at.sent, at.rejected]).toEqual([['auditor-00'], ['rateLimited']]);
 });

@@ -101,8 +101,9 @@ describe('mix-dies finds the planted bug', () => {
     while (
       seed <= 8 &&
       !(await mixnetRun(dies, seed, [planted(bug), 'limits.virtualTime=16s', ...set])).broken.includes(once)
-    )
+    ) {
       seed += 1;
+    }
     expect(seed).toBeLessThanOrEqual(8);
     expect((await mixnetRun(dies, seed, ['limits.virtualTime=16s', ...set])).broken).not.toContain(once);
   });

@@ -33,8 +33,9 @@ test('an introduced member gets no data and starts no chat, until the owner acce
   cy.allow(bob);
   cy.operate('work.authorize', { peer: bob.name });
   expect(bob.operate('dataset.distribute')).toMatchObject({ declined: expect.stringContaining('no peer can work') });
-  for (const operation of ['chat.start', 'work.stats'])
+  for (const operation of ['chat.start', 'work.stats']) {
     expect(bob.operate(operation, { peers: [name] })).toMatchObject({ declined });
+  }
   cy.operate('chat.start', { peers: [bob.name] });
   expect(receive(cy).chats.find(({ founded }) => founded)).toMatchObject({ members: [{ state: 'refused' }] });
   bob.operate('keyExchange.accept', { peer: name });

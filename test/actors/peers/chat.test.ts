@@ -24,8 +24,9 @@ function chatting(mode = 'ratchet') {
       return from.wire.map(({ message }) => ({ from, message }));
     };
     const queue = sentBy(first);
-    for (const { from, message } of queue)
+    for (const { from, message } of queue) {
       queue.push(...sentBy((from === alice ? bob : alice).hear(from.self, message)));
+    }
   }
 
   function ask(node: ActorHarness, name: string, input: ValueMap = {}): ValueMap {

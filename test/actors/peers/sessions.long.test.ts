@@ -26,8 +26,9 @@ describe.each([{ 'sessions.pattern': 'XX' }, { 'sessions.pattern': 'XK' }, { 'se
   '%j',
   (set) => {
     test('recovers from chaos', async () => {
-      for (const seed of seedsFrom(1, 20))
+      for (const seed of seedsFrom(1, 20)) {
         expect([seed, (await runScenario(chaos, { seed, set })).findings]).toEqual([seed, []]);
+      }
     });
 
     test.each([

@@ -57,8 +57,9 @@ describe.each([{ pattern: 'XX' }, { pattern: 'XK' }, { pattern: 'IK' }, compatib
       ...first,
       ...('key' in first ? { key, challenge: key } : { ephemeral: key }),
     });
-    for (const bad of [{ ...first, version: '2.0' }, withKey(new Uint8Array(32)), withKey(new Uint8Array(31))])
+    for (const bad of [{ ...first, version: '2.0' }, withKey(new Uint8Array(32)), withKey(new Uint8Array(31))]) {
       bob.hear('eve#1', bad);
+    }
     expect(bob.refused).toEqual({ notAllowed: 1, otherVersion: 1, badKey: 1 });
     expect(bob.actor.refusals).toEqual([`${first.kind} from eve#1: schema`]);
     expect([bob.context.sessions, bob.actor.secrets.length, bob.said.at(-1)!.kind]).toEqual([[], 1, 'LinkClosed']);
@@ -413,8 +414,9 @@ describe('the owner', () => {
       ['keyExchange.accept', { peer: 'eve' }, 'unknownPeer'],
       ['keyExchange.accept', { peer: key, name: 'rob' }, 'keyHasAnotherName'],
       ['peers.remove', { peer: 'bob' }, 'configured'],
-    ] as const)
+    ] as const) {
       expect(ann.operate(name, input)).toEqual({ declined });
+    }
     expect(ann.operate('peers.list')).toEqual(before);
     expect(ann.actor.operate('keyExchange.accept', { peer: other }).saveFailed().outcomes.at(-1)).toEqual({
       declined: 'saveFailed',

@@ -71,8 +71,9 @@ describe('a long run', () => {
   it('forgets its oldest steps, says how many, and keeps the rest findable', () => {
     const log = new StepLog(100_000); // two chunks of 65,536
     const steps = 65_536 * 4 + 10;
-    for (let step = 0; step < steps; step += 1)
+    for (let step = 0; step < steps; step += 1) {
       note(log, step * 2, 'a-00', { type: 'tick' }, step === 0 ? null : (step - 1) * 2);
+    }
     expect(log.forgotten).toBe(65_536 * 3);
     expect(log.size).toBe(65_536 + 10);
     expect(log.step(0)).toBeUndefined();

@@ -31,8 +31,9 @@ async function refusalOf(address: string): Promise<string> {
     return 'it serves';
   } catch (error) {
     if (!(error instanceof QueueRefused)) throw error;
-    if (JSON.stringify([error.message, told]).includes(postgresPassword))
+    if (JSON.stringify([error.message, told]).includes(postgresPassword)) {
       throw new Error('the password was told', { cause: error });
+    }
     return error.message;
   }
 }

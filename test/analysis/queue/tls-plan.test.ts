@@ -22,8 +22,9 @@ it.each(['sslrootcert=system', 'sslmode=verify-full', 'sslmode=require&channel_b
 );
 
 it("reads the driver's own words, which addresses for earlier releases have", () => {
-  for (const query of ['sslmode=no-verify', 'ssl=1'])
+  for (const query of ['sslmode=no-verify', 'ssl=1']) {
     expect(planOf(query).attempts).toEqual([{ rejectUnauthorized: false }]);
+  }
   expect(planOf('ssl=0').attempts).toEqual([false]);
 });
 

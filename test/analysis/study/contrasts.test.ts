@@ -145,8 +145,9 @@ describe('a contrast', () => {
   });
 
   it('computes the quantiles of the table', () => {
-    for (let degrees = 1; degrees <= 30; degrees += 1)
+    for (let degrees = 1; degrees <= 30; degrees += 1) {
       expect(studentQuantileAt(degrees, 0.025)).toBe(studentQuantile(degrees));
+    }
   });
 });
 

@@ -30,8 +30,9 @@ describe("Student's t", () => {
     fc.assert(
       fc.property(values, fc.integer({ min: -500, max: 500 }), (given, shift) => {
         const [plain, moved] = [estimateOf(given), estimateOf(given.map((value) => 2 * value + shift))];
-        for (const end of ['mean', 'low', 'high', 'min', 'max'] as const)
+        for (const end of ['mean', 'low', 'high', 'min', 'max'] as const) {
           expect(moved[end]).toBeCloseTo(2 * plain[end]! + shift, 6);
+        }
         expect(plain.low! <= plain.mean! && plain.mean! <= plain.high!).toBe(true);
       }),
     );

@@ -58,8 +58,9 @@ it('servers fetch their layers from a peer, and give the text of one process alt
   expect(await cluster.inputsOf(serverAt(0), 'LayerStep')).toBeLessThan(steps + asked.max_tokens);
 
   // A journal would hold the prompts.
-  for (const node of [clientNode, serverAt(0)])
+  for (const node of [clientNode, serverAt(0)]) {
     expect(journalBytes(join(cluster.folderOf(node), 'data'), 0)).toBeLessThan(1_000);
+  }
   await cluster.kill(clientNode);
   await expect(api.completions.create(asked)).rejects.toMatchObject({ status: 503, code: 'model_unavailable' });
 });

@@ -48,9 +48,9 @@ it('ready and status show the token to a server that limits callers without it',
   };
   const shown: (string | undefined)[] = [];
   const server = createServer(({ headers, url }, response) => {
-    if (headers.authorization !== `Bearer ${token}`)
+    if (headers.authorization !== `Bearer ${token}`) {
       response.writeHead(503).end('{ "code": "BACKPRESSURE", "message": "busy" }');
-    else response.end(JSON.stringify(status), () => shown.push(url));
+    } else response.end(JSON.stringify(status), () => shown.push(url));
   }).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');

@@ -32,8 +32,9 @@ test('a notice lists what the roles of the scenario store, and nothing of other 
     for (const { holds, personal, inNotices = true } of entries) {
       expect(text.includes(holds!), holds).toBe(personal !== 'no' && inNotices);
     }
-    for (const words of ['Example Ltd', 'not legal advice', 'The rows that each person gave', 'adds noise'])
+    for (const words of ['Example Ltd', 'not legal advice', 'The rows that each person gave', 'adds noise']) {
       expect(text).toContain(words);
+    }
     expect(text).not.toMatch(/validator|chat|\{\{/u);
   }
   expect(await project.output('privacy inventory calm')).not.toContain('personal-rows');

@@ -76,8 +76,9 @@ it("limits the rate, and requests without the token do not use up the owner's", 
     ['', 401],
     ['Bearer right', 200],
   ] as const) {
-    for (let count = 0; count < apiLimits.rate.burst; count += 1)
+    for (let count = 0; count < apiLimits.rate.burst; count += 1) {
       expect((await ask({ headers: { authorization } })).status).toBe(status);
+    }
     expect(await ask({ headers: { authorization } })).toMatchObject({ status: 429, headers: { 'retry-after': '1' } });
   }
   clock.ms += 1_000;

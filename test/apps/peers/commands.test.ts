@@ -78,10 +78,12 @@ it('reads an invitation as people paste it, and refuses a part of one', () => {
   ]) {
     expect(parseInvitation(text)).toEqual({ address, key });
   }
-  for (const text of [address, `${address}#${key.slice(1)}`])
+  for (const text of [address, `${address}#${key.slice(1)}`]) {
     expect(() => parseInvitation(text)).toThrow('copy all of it');
-  for (const text of ['', key, `wss://a/#${key}`, `ws://a:b@c/#${key}`])
+  }
+  for (const text of ['', key, `wss://a/#${key}`, `ws://a:b@c/#${key}`]) {
     expect(() => parseInvitation(text)).toThrow('has the form');
+  }
 });
 
 it('invites to an address that others can dial', () => {
@@ -104,8 +106,9 @@ it('the transcript keeps each message once, and is bounded', () => {
   const transcript = new Transcript();
   const { linesPerChat, endedChats } = transcriptLimits;
   transcript.update([{ chat: 'a' } as Chat]);
-  for (let count = 0; count < 2 * (linesPerChat + 5); count += 1)
+  for (let count = 0; count < 2 * (linesPerChat + 5); count += 1) {
     transcript.add({ chat: 'a', from: 'bob', number: count >> 1, text: '' });
+  }
   transcript.update([]);
   expect(transcript.after(0).chats).toEqual([{ chat: 'a', state: 'closed', firstLine: 6 }]);
   expect(transcript.after(0).lines).toHaveLength(linesPerChat);

@@ -170,8 +170,9 @@ it('keeps identity, chat and proxy over a restart, and its first dial already us
   expect(await bob.run('key-exchange start --peer alice', alice.invitation)).toMatchObject({ exitCode: 3 });
   const { chat } = await bob.ask<{ chat: string }>('chat start alice');
   await bob.ask('chat send', chat, 'only by proxy');
-  for (const name of ['settings.json', 'control.json'])
+  for (const name of ['settings.json', 'control.json']) {
     expect(statSync(join(bob.folder, name)).mode & 0o777).toBe(0o600);
+  }
   const { token } = readControl(bob.folder)!;
   expect(JSON.stringify(await bob.stop())).not.toContain(token);
   expect([filesWith(bob.folder, 'hunter2'), filesWith(bob.folder, token)]).toEqual([['settings.json'], []]);
@@ -223,8 +224,9 @@ it('gives a slow proxy all its time, and then names it as the cause', async () =
 it('counts what its transport and its host refuse, and its sessions go on', async () => {
   const [alice, bob] = await pair();
   const shortKey = JSON.stringify({ type: 'handshake', payload: { identity: { publicKey: 'AAAA' } } });
-  for (const packet of ['garbage', 'x'.repeat(5_000), shortKey])
+  for (const packet of ['garbage', 'x'.repeat(5_000), shortKey]) {
     (await plainClient(alice.invitation.split('#')[0]!)).send(packet);
+  }
   await eventually(() => alice.ask('list')).toMatchObject({ refused: { malformed: 1, tooLarge: 1, schema: 1 } });
   expect(await bob.ask('list')).toMatchObject({ peers: [{ status: 'connected' }] });
 });

@@ -15,8 +15,9 @@ test.each(['hardened', 'compatible'])(
     await peers.alice.ask('key-exchange start --peer bob', peers.bob.invitation);
     await peers.bob.ask('key-exchange accept --name alice', peers.alice.fingerprint);
     await eventually(() => peers.alice.ask('key-exchange start --peer bob')).toMatchObject({ status: 'connected' });
-    for (const [, name, line] of manual.matchAll(/^(alice|bob)\$ orrery peer (.+)/gmu))
+    for (const [, name, line] of manual.matchAll(/^(alice|bob)\$ orrery peer (.+)/gmu)) {
       await peers[name as 'alice'].ask(line!);
+    }
     await eventually(async () => (await peers.alice.ask<Training>('training status')).round).toBeGreaterThan(1);
     await peers.alice.stop();
     const alice = await livePeer(peers.alice.folder);

@@ -33,8 +33,9 @@ async function wired(change: (bytes: Buffer) => Buffer) {
     for (const [one, other] of [
       [near, far],
       [far, near],
-    ] as const)
+    ] as const) {
       one.on('error', () => {}).on('close', () => other.destroy());
+    }
   }).listen(0, '127.0.0.1');
   onTestFinished(() => void wire.close());
   await once(wire, 'listening');

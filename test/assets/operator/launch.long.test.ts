@@ -39,8 +39,9 @@ async function heldPorts(): Promise<{ port: string; release: () => Promise<unkno
 
 /** So that the check of the disk does not depend on this machine. */
 function limitJournals(deployment: string): void {
-  for (const file of globSync(join(deployment, '*/*/node.yaml')))
+  for (const file of globSync(join(deployment, '*/*/node.yaml'))) {
     writeFileSync(file, 'journalMax: 64 MiB\n', { flag: 'a' });
+  }
 }
 
 async function expectListed(deployment: string): Promise<string[]> {

@@ -93,8 +93,9 @@ export async function writtenIn(file: string, overrides: readonly string[] = [])
         fate: nothing,
         hit: nothing,
         command: (_, node, command) => {
-          if (command.type === 'save' && command.value !== null)
+          if (command.type === 'save' && command.value !== null) {
             note({ role: parseNodeId(node)!.role, kind: 'record', name: command.key });
+          }
         },
       },
     });

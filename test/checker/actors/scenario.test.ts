@@ -37,8 +37,9 @@ async function runOf(text: ScenarioText) {
   const file = join(folder, 'scenario.yaml');
   await writeFile(file, text.files.get('scenario.yaml')!);
   const loaded = await loadScenario({ file, overrides: [], systems });
-  if (loaded.kind === 'refused')
+  if (loaded.kind === 'refused') {
     throw new Error(loaded.problems.map(({ path, message }) => `${path}: ${message}`).join('\n'));
+  }
   const execution = await new TrialRunner().execute(loaded.scenario, { registry: loaded.registry, files: new Map() });
   return trialEnd(execution);
 }

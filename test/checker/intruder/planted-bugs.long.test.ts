@@ -49,8 +49,9 @@ describe.each(['XX', 'XK'] as const)('the intruder finds in %s', (pattern) => {
       const opened = isPayload && how !== 'ignored' ? undefined : open.apply(this, inputs);
       return isPayload ? new Uint8Array(0) : opened;
     });
-    for (const side of ['initiator', 'responder'])
+    for (const side of ['initiator', 'responder']) {
       expect(check({ attack: side }).failed).toEqual([`no ${side} is deceived`]);
+    }
   });
 
   it('an ephemeral key that is no secret', () => {

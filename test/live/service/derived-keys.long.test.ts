@@ -57,16 +57,19 @@ function project(more = ''): { folder: string; orrery: (line: string) => Promise
 
 test('`node` and `deploy` refuse the peers of a scenario', async () => {
   const { folder, orrery } = project();
-  for (const line of [node, deploy])
+  for (const line of [node, deploy]) {
     expect(await orrery(line)).toMatch(/^2 .*anyone can compute them: set `identity: own`/su);
+  }
   expect(existsSync(join(folder, 'out'))).toBe(false);
-  for (const set of ['nodes.peer=1', 'sessions.identity=own'])
+  for (const set of ['nodes.peer=1', 'sessions.identity=own']) {
     expect(await orrery(`${deploy} --set ${set}`)).toMatch(/^0 /u);
+  }
 });
 
 test('an own role may derive a key in a run, and not under `node`', async () => {
   const { orrery } = project('roles: { peer: ./own.ts }\nsessions: { identity: 1 }\n');
-  for (const world of ['sim', 'memory'])
+  for (const world of ['sim', 'memory']) {
     expect(await orrery(`run net.yaml --world ${world} --no-report --out ${world}`)).toMatch(/^0 /u);
+  }
   expect(await orrery(node)).toMatch(/^[1-9].*anyone can compute a scenarioKey/su);
 });

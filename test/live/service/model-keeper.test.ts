@@ -23,8 +23,9 @@ function keeperAfter(rounds: readonly number[], folder: string, confidential = f
     log,
     named: (blob) => blobs.get(blob),
   });
-  for (const round of rounds)
+  for (const round of rounds) {
     keeper.wrote({ at: 0, entry: 'observed', kind: 'round-evaluated', data: { round, weights: `of-${round}` } });
+  }
   blobs.clear();
   return { keeper, said };
 }

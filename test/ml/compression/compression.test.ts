@@ -180,8 +180,9 @@ describe('over many steps', () => {
     const [vector, draws] = [waves(100), 1_000];
     const first = fc.sample(fc.nat(), 1)[0]!;
     const sums = new Float64Array(100);
-    for (let seed = first; seed < first + draws; seed += 1)
+    for (let seed = first; seed < first + draws; seed += 1) {
       through(method(name), vector, seed).forEach((one, at) => (sums[at]! += one));
+    }
     // A draw spans 1/127 or 0.82, so each tolerance is eight standard errors or more.
     expect(Math.max(...sums.map((sum, at) => Math.abs(sum / draws - vector[at]!))), `seeds from ${first}`).toBeLessThan(
       tolerance,
@@ -225,8 +226,9 @@ describe('bad input', () => {
         return Math.abs(decompress(method(name), bytes, 1)[0]!);
       };
       expect(greatestOf(2 ** 64 - 2 ** 40)).toBe(2 ** 64 - 2 ** 40);
-      for (const scale of [2 ** 64, 2 ** 69, 2 ** 127])
+      for (const scale of [2 ** 64, 2 ** 69, 2 ** 127]) {
         expect(() => greatestOf(scale)).toThrow('values of a magnitude below 2^64');
+      }
     },
   );
 

@@ -229,8 +229,9 @@ describe('classes', () => {
   });
 
   test('are no marks of missing values, but a minus beside a plus is one', () => {
-    for (const mark of ['NaN', '?', 'NA', 'N/A', '', 'null', '-', '#N/A'])
+    for (const mark of ['NaN', '?', 'NA', 'N/A', '', 'null', '-', '#N/A']) {
       expect(namesOf(['a', 'b', 'a', mark])).toEqual(['a 2', 'b 1']);
+    }
     expect(namesOf(['+', '-', '+'])).toEqual(['+ 2', '- 1']);
   });
 });

@@ -83,8 +83,9 @@ describe('sorted', () => {
     const data = evenLabels(1_000, 10);
     const shares = sharesOf({ name: 'sorted' }, 3, workersUpTo(8), data);
     expect(shares.map((share) => share.length)).toEqual(shares.map(() => 125));
-    for (const share of shares)
+    for (const share of shares) {
       expect(histogram(share, data).filter((count) => count > 0).length).toBeLessThanOrEqual(3);
+    }
   });
 
   test('does not hand labels out by name, and mixes the samples of one label', () => {

@@ -47,8 +47,9 @@ describe.each([
   it('is the gradient that the membership attack computes', () => {
     const view = viewOf(network, shard);
     const errors = errorsUnder(network, view.weights)(row!);
-    for (const [index, { bias }] of unitsOf(network.dense[0]!, view.update).entries())
+    for (const [index, { bias }] of unitsOf(network.dense[0]!, view.update).entries()) {
       expect(bias).toBeCloseTo(-0.1 * errors[index]!, 6);
+    }
     expect(membershipScores(network, [view], [row!], [])[0]).toBeCloseTo(1, 6);
   });
 });

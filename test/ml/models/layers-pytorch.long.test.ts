@@ -60,6 +60,7 @@ test.skipIf(!hasPyTorch)('PyTorch trains our layers to our weights (needs PyTorc
     expect.soft(Math.max(...weights.map((value, at) => Math.abs(value - theirs[at]!))), what).toBeLessThan(1e-5);
     expect.soft(evaluateLocally(model, theirs, data).loss, what).toBeCloseTo(losses[index]!, 4);
   }
-  for (const name of ['zip.pt', 'pickle.pt'])
+  for (const name of ['zip.pt', 'pickle.pt']) {
     expect(() => parametersOfFile(cases[0]!.model, read(name))).toThrow('as torch.save writes');
+  }
 });

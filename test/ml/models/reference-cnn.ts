@@ -31,17 +31,23 @@ function visitProducts(
   output: Planes,
   visit: (output: number, input: number, weight: number) => void,
 ): void {
-  for (let o = 0; o < output.channels; o += 1)
-    for (let y = 0; y < output.side; y += 1)
-      for (let x = 0; x < output.side; x += 1)
-        for (let i = 0; i < input.channels; i += 1)
-          for (let ky = 0; ky < 5; ky += 1)
-            for (let kx = 0; kx < 5; kx += 1)
+  for (let o = 0; o < output.channels; o += 1) {
+    for (let y = 0; y < output.side; y += 1) {
+      for (let x = 0; x < output.side; x += 1) {
+        for (let i = 0; i < input.channels; i += 1) {
+          for (let ky = 0; ky < 5; ky += 1) {
+            for (let kx = 0; kx < 5; kx += 1) {
               visit(
                 (o * output.side + y) * output.side + x,
                 (i * input.side + y + ky) * input.side + x + kx,
                 ((o * input.channels + i) * 5 + ky) * 5 + kx,
               );
+            }
+          }
+        }
+      }
+    }
+  }
 }
 
 /** Pooling and ReLU; `chosen` is where each output came from. */

@@ -52,8 +52,9 @@ test('what was written is read back, from any place in memory', () => {
       const byName = new Map(
         read.map(({ name, shape, values }) => [name, { shape, bytes: toHex(bytesOfFloats(values)) }]),
       );
-      for (const { name, shape, values } of tensors)
+      for (const { name, shape, values } of tensors) {
         expect(byName.get(name)).toEqual({ shape, bytes: toHex(bytesOfFloats(values)) });
+      }
     }),
   );
 });

@@ -42,8 +42,9 @@ export class BatchReader {
   #fillColumn(column: Float32Array, rowLength: number, first: number, features: number): void {
     if ('values' in this.#dataset) {
       const { values } = this.#dataset;
-      for (let feature = 0, at = 0; feature < features; feature += 1, at += rowLength)
+      for (let feature = 0, at = 0; feature < features; feature += 1, at += rowLength) {
         column[at] = values[first + feature]!;
+      }
       return;
     }
     const { pixels } = this.#dataset;

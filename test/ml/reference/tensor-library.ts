@@ -14,6 +14,7 @@ export function startTensorLibrary(): Promise<void> {
 async function start(): Promise<void> {
   tf.env().set('WASM_HAS_MULTITHREAD_SUPPORT', false);
   setWasmPaths(`${dirname(createRequire(import.meta.url).resolve('@tensorflow/tfjs-backend-wasm'))}/`);
-  if (!(await tf.setBackend('wasm')))
+  if (!(await tf.setBackend('wasm'))) {
     throw new Error('the WebAssembly backend of tfjs did not start: run "npm ci" again');
+  }
 }

@@ -77,8 +77,9 @@ test('no order of the updates matters beyond rounding', () => {
   fc.assert(
     fc.property(permutedUpdates(), ([updates, shuffled]) => {
       const found = centeredClipping(shuffled, clipping(3, 3));
-      for (const [index, value] of centeredClipping(updates, clipping(3, 3)).entries())
+      for (const [index, value] of centeredClipping(updates, clipping(3, 3)).entries()) {
         expect(found[index]).toBeCloseTo(value, 4);
+      }
     }),
   );
 });

@@ -44,8 +44,9 @@ test('no update, and not their mean, has a lesser sum of distances than where it
         (_, index) => updates.reduce((sum, update) => sum + update[index]!, 0) / updates.length,
       );
       // A thousand steps come this near where an update itself is the median, which is where steps are smallest.
-      for (const other of [...updates, mean])
+      for (const other of [...updates, mean]) {
         expect(found).toBeLessThanOrEqual(distanceSum(other, updates) * 1.001 + 1e-4);
+      }
     }),
   );
 });
@@ -63,8 +64,9 @@ test('no order of the updates matters beyond rounding', () => {
     fc.property(permutedUpdates(), ([updates, shuffled]) => {
       const steps = { smoothing: 1e-3, smoothingIterations: 8 };
       const found = geometricMedian(shuffled, steps);
-      for (const [index, value] of geometricMedian(updates, steps).entries())
+      for (const [index, value] of geometricMedian(updates, steps).entries()) {
         expect(found[index]).toBeCloseTo(value, 4);
+      }
     }),
   );
 });

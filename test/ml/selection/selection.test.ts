@@ -55,8 +55,9 @@ describe('Oort', () => {
     [7, 25],
   ])('with %d times the utility of the window before prefers percentile %d', (factor, percentile) => {
     let history = firstHistory;
-    for (let round = 1; round <= 40; round += 1)
+    for (let round = 1; round <= 40; round += 1) {
       history = historyAfter(history, round, [['worker-00', round, round > 20 ? factor : 1, 1]]);
+    }
     expect(history.percentile).toBe(percentile);
   });
 });

@@ -119,8 +119,9 @@ export class Rounds {
   }
 
   play(rounds: number, workersOf: (round: number) => readonly number[] = () => everyWorker): this {
-    for (let played = 0; played < rounds; played += 1)
+    for (let played = 0; played < rounds; played += 1) {
       this.merge(workersOf(this.round).map((worker) => this.train(worker)));
+    }
     return this;
   }
 }

@@ -67,8 +67,9 @@ const greatest = (values: ArrayLike<number>) =>
 function rounded(weights: Float32Array, columns: number, precision: Precision): number[] {
   if (precision === 'float32') return [...weights];
   const mean = Math.fround(weights.reduce((sum, weight) => sum + Math.abs(weight), 0) / weights.length);
-  if (precision === 'ternary')
+  if (precision === 'ternary') {
     return [...weights].map((weight) => (Math.abs(weight) > mean / 2 ? mean * Math.sign(weight) : 0));
+  }
   const kept: number[] = [];
   while (kept.length < weights.length) {
     const group = weights.subarray(kept.length, kept.length + Math.min(64, columns - (kept.length % columns)));

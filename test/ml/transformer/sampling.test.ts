@@ -22,8 +22,9 @@ describe('sampling', () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const counts = weights.map(() => 0);
-        for (let position = 0; position < draws; position += 1)
+        for (let position = 0; position < draws; position += 1) {
           counts[sampleToken(logits, { ...greedy, ...options, seed }, position)]! += 1;
+        }
         const total = weights.reduce((a, b) => a + b);
         // More than six standard deviations.
         for (const [token, weight] of weights.entries()) {

@@ -164,8 +164,9 @@ describe('inference/forward', () => {
       cacheBytesMax: 10_000,
       layerBytesMax: 2 * layerBytes(smallShape, 'float32', 1),
     });
-    for (let seed = 0; seed < 20; seed += 1)
+    for (let seed = 0; seed < 20; seed += 1) {
       stepper.step(model.span(1 + (seed >> 3), 2 + (seed >> 3)), stepAfter(null, rows(5, seed)));
+    }
     expect(stepper.runner.sequences.bytes).toBeGreaterThan(5_000);
     expect(stepper.runner.sequences.bytes).toBeLessThanOrEqual(10_000);
     expect(stepper.runner.layers.bytes).toBe(2 * layerBytes(smallShape, 'float32', 1));
@@ -274,8 +275,9 @@ describe('inference/load', () => {
     runTask(stepper.tasks.load, { span, cacheTokens }, wide.blobs, withFree(1e9));
     const block = stepper.runner.layers.of(span, { read: (ref) => wide.blobs.get(ref) })[0]!.layer as Block;
     const before = block.memoryBytes;
-    for (let seed = 0; seed < count; seed += 1)
+    for (let seed = 0; seed < count; seed += 1) {
       stepper.step(wide.span(1, 2), stepAfter(null, rows(tokens, seed), { digests: false }));
+    }
     expect(block.memoryBytes - before).toBeLessThanOrEqual((cacheTokens + 512) * cacheBytesPerToken(shape));
   });
 

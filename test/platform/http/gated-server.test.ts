@@ -67,8 +67,9 @@ it('lets guests wait for their turn under pressure, and refuses only those whose
 
 it('makes room with a slow body, and not with older requests that are being served', async () => {
   const { port, jobs, refusals, open } = await served({ connections: 3 });
-  for (const headers of ['Authorization: Bearer right\r\nContent-Length: 9\r\n', '', 'Content-Length: 9\r\n'])
+  for (const headers of ['Authorization: Bearer right\r\nContent-Length: 9\r\n', '', 'Content-Length: 9\r\n']) {
     await open(jobOf(headers));
+  }
   expect((await askOnce(port, { path: '/' })).status).toBe(200);
   expect(jobs.map(({ req }) => req.socket.destroyed)).toEqual([false, false, true]);
   expect(refusals).toEqual(['connections']);

@@ -82,8 +82,9 @@ describe('a step of FedBuff', () => {
       fc.property(vector, buffer, fc.constantFrom(0.25, 1, 3), (weights, updates, serverRate) => {
         const more = { strategy: strategyOf('fedavg', {}, 0), serverRate };
         const next = step(weights, entriesOf(updates), more);
-        for (const at of [0, 1])
+        for (const at of [0, 1]) {
           expect(valuesOf(next.weights)[at]).toBeCloseTo(weights[at]! + serverRate * referenceMean(updates, at), 5);
+        }
         expect(step(weights, entriesOf(updates).toReversed(), more)).toEqual(next);
       }),
       { numRuns: 40 },

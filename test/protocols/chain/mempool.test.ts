@@ -116,11 +116,12 @@ test('the pool behaves as a plain list with the same rules', () => {
             model.nonces.set(account, model.nonceOf(account) + 1);
             model.held = model.held.filter(({ from, nonce }) => nonce >= model.nonceOf(from));
             pool = withoutStale(pool, [account, accountOf(9)], model.nonceOf);
-          } else
+          } else {
             pool = withoutIds(
               pool,
               model.held.splice(step.drop % (model.held.length + 1), 1).map((one) => transactionId(one)),
             );
+          }
           expect([sizeOf(pool), model.held.every((one) => holds(pool, one))]).toEqual([model.held.length, true]);
         }
         const restored = decode(encode(pool)) as Mempool;

@@ -66,8 +66,9 @@ class Rig {
     });
     for (const { server } of accept(transcript, stage, seat, rows.slice(seat.position), true)) {
       this.convicted.add(server);
-      for (const each of transcript.stages)
+      for (const each of transcript.stages) {
         for (const other of duties) if (each[other]?.server === server) each[other] = null;
+      }
       discredit(transcript, server);
     }
     if (stage.dissent.some(({ server }) => server === seat.server)) stage[duty] = null;

@@ -41,8 +41,9 @@ test('fee, escrow, lease and deposit are those of the ledger', () => {
 test('the worst fee is the one after full blocks', () => {
   const market = new TestMarket({ unitsTarget: 8, baseFee: 100, draftBlocks: 20 });
   const { atWorst } = estimated(market, { waitBlocks: 3 }) as Estimate;
-  for (const job of [1, 2, 3].map(() => market.drafted()))
+  for (const job of [1, 2, 3].map(() => market.drafted())) {
     market.call('sponsor', { type: 'fund', job, baseFeeMax: 1_000 });
+  }
   expect(atWorst).toMatchObject({ baseFee: market.entry(pricesKey).baseFee, burned: 16 * 141 });
   expect(estimated(market, { baseFee: 1 })).toMatchObject({ now: { baseFee: 100 } });
 });

@@ -46,16 +46,18 @@ function callOf(market: TestMarket, name: string, sent: readonly Call[], pick: P
   const jobs = (market.entry(sponsorKey(digest('sponsor')))?.jobs ?? []).map((id) => market.job(id));
   const [member, luck] = [market.member(name), pick(Array.from({ length: 100 }, (_, index) => index))];
   if (luck < 20) return undefined;
-  if (luck < 28)
+  if (luck < 28) {
     return pick([...sent, ...jobs.map(({ id: job }) => ({ type: 'cancel', job }) as const), { type: 'withdraw' }]);
+  }
   if (luck === 28) return { type: 'leave' };
   if (owesSecret(market.entry(beaconKey), digest(name))) return market.secretOf(name);
   if (member?.standing === 'paused') return market.update(name, 500);
   if (member?.standing === 'left' && member.jobs.length === 0 && member.stake !== 0) return { type: 'withdraw' };
   if ((member?.stake ?? 0) === 0 && auditors.includes(name)) return market.joinAsAuditor(name);
   if ((member?.stake ?? 0) === 0 && ['wen', 'wil'].includes(name)) return market.joinAsWorker(name);
-  if (name === 'sponsor' && jobs.length < 3 && luck > 60)
+  if (name === 'sponsor' && jobs.length < 3 && luck > 60) {
     return market.draftOf({ steps: pick([1, 5, 9]), expiresAt: market.height + 40 });
+  }
   return pick(jobs.flatMap((job) => dueCall(market, name, job, pick) ?? []));
 }
 

@@ -84,8 +84,9 @@ describe('flooding', () => {
       fromTheFuture: { timestampMs: 200_000 },
       badReceipt: { type: packetTypes.receipt },
     };
-    for (const [reason, change] of Object.entries(forgeries))
+    for (const [reason, change] of Object.entries(forgeries)) {
       expect(hear(relay, third, { ...post, ...change }).rejected).toEqual([reason]);
+    }
     expect(relay.context).toMatchObject({ seen: [], posts: [], relays: [] });
     expect(relayed(hear(relay, third, { ...post, ttl: 1 }))).toEqual([]);
     expect(relayed(hear(relay, left, post))).toEqual([`${right} 6`, `${third} 6`]);

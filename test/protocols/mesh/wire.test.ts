@@ -130,8 +130,9 @@ describe('fragments', () => {
 
   it('are given up when they are too many or too old', () => {
     let state: Assembled = { assemblies: [] };
-    for (let number = 0; number <= bounds.assemblies; number += 1)
+    for (let number = 0; number <= bounds.assemblies; number += 1) {
       state = assemble(state.assemblies, payloadsOf(long(600, number))[0]!, 0);
+    }
     expect([state.assemblies.length, state.refusal]).toEqual([bounds.assemblies, 'tooManyAssemblies']);
     const second = payloadsOf(long(600, 1))[1]!;
     expect(assemble(state.assemblies, second, 29_000_000).whole).toBeDefined();

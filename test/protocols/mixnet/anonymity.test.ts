@@ -63,8 +63,9 @@ describe('the observer of all links', () => {
     const control = [...withoutCover, 'mixnet.delay=0s', 'network.latency=5ms', 'mix-client.writeEvery=3s', anyAnswer];
     const { measures } = await mixnetRun(file, 1, control);
     expect(measures['sender-entropy']).toBeLessThan(0.2);
-    for (const name of ['sender-identified', 'flow-correlation', 'statistical-disclosure'])
+    for (const name of ['sender-identified', 'flow-correlation', 'statistical-disclosure']) {
       expect(measures[name]).toBeGreaterThan(0.9);
+    }
     expect(measures['contact-chance']).toBeLessThan(0.25);
   });
 

@@ -32,8 +32,9 @@ function answer(peer: SteppedActor, result: Value): SteppedActor {
 /** A peer that has trained from the first state, and looks for a group. */
 function grouping(words: object = {}): SteppedActor {
   const peer = new SteppedActor(swarmPeer, self, configOf(words)).tell({ type: 'restored', records: {}, damaged: [] });
-  for (const result of [{ shard: null, samples: 200 }, { weights: blobNamed('f', 32) }, heldOf('0', 0)])
+  for (const result of [{ shard: null, samples: 200 }, { weights: blobNamed('f', 32) }, heldOf('0', 0)]) {
     answer(peer, result);
+  }
   for (const other of [second, third]) peer.hear(other, { kind: 'CheckpointsOffered', request: 1, offers: [] });
   expect(answer(peer, { update: blobNamed('e', 32), samples: 200, loss: 1 }).isIn('grouping')).toBe(true);
   return peer;

@@ -57,8 +57,9 @@ describe('a trace for Perfetto', () => {
     expect(Buffer.compare(Buffer.from(Trace.encode(Trace.decode(bytes)).finish()), bytes)).toBe(0);
     for (const [name, fields] of Object.entries(perfettoFields)) {
       const published = Trace.root.lookupType(`perfetto.protos.${name}`).fieldsById;
-      for (const [field, id] of Object.entries(fields))
+      for (const [field, id] of Object.entries(fields)) {
         expect(protobuf.util.camelCase(published[id]!.name)).toBe(field);
+      }
     }
   });
 
@@ -69,8 +70,9 @@ describe('a trace for Perfetto', () => {
     const begins = new Map(steps.flatMap((step) => (step.flowIds ?? []).map((flow) => [flow, step] as const)));
     const arrivals = steps.filter(({ terminatingFlowIds }) => terminatingFlowIds !== undefined);
     expect(arrivals.length).toBe(recorded.result.verdict.messages);
-    for (const { at, terminatingFlowIds } of arrivals)
+    for (const { at, terminatingFlowIds } of arrivals) {
       expect(begins.get(terminatingFlowIds![0]!)!.at).toBeLessThanOrEqual(at);
+    }
   });
 
   it('has slices that never overlap on their track, for what computed and for each fault', () => {

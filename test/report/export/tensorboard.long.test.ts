@@ -45,8 +45,9 @@ it('has each observation as a line of CSV, and each client in the report', async
   expect(await rowsOf(run)).toEqual(recorded);
   expect((await orrery(['report', run, '--csv', place], engine)).results).toContain(join(place, 'clients.csv'));
   const page = readFileSync(join(run, 'report.html'), 'utf8');
-  for (const part of ['chart-client-loss-by-round', 'chart-client-loss-at-the-end', '<td>worker-03</td>'])
+  for (const part of ['chart-client-loss-by-round', 'chart-client-loss-at-the-end', '<td>worker-03</td>']) {
     expect(page).toContain(part);
+  }
 });
 
 it('says how to get metrics that a run did not record', async () => {
@@ -77,8 +78,9 @@ it('writes events that TensorBoard reads', async ({ skip }) => {
   ]);
   expect(tags['accuracy']!.at(-1)).toEqual([3, Math.fround(accuracy!)]);
   const rows = await rowsOf(run);
-  for (const { node, round, loss } of rows)
+  for (const { node, round, loss } of rows) {
     expect(tags[`client-loss/${node}`]![round - 1]).toEqual([round, Math.fround(loss)]);
+  }
   expect(tags['clients/loss']).toEqual(
     [1, 2, 3].map((step) => {
       const losses = rows.filter(({ round }) => round === step).map(({ loss }) => loss);

@@ -23,8 +23,9 @@ export async function withSurroundings<T>(
   over: 'tcp' | 'quic',
   work: (surroundings: Surroundings) => Promise<T>,
 ): Promise<T> {
-  if (chromiumPath === undefined)
+  if (chromiumPath === undefined) {
     throw new Error('recording needs Chromium: install it, or name it in ORRERY_CHROMIUM');
+  }
   const publicKey = new X509Certificate(certificate.cert).publicKey.export({ type: 'spki', format: 'der' });
   const args = [
     '--no-sandbox',

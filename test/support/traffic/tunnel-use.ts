@@ -34,8 +34,9 @@ function answerRequests(pipe: Duplex): void {
   pipe.on('data', (bytes: Buffer) => {
     held = Buffer.concat([held, bytes]);
     if (held.length < 8 || held.length < held.readUInt32BE(0)) return;
-    for (let left = held.readUInt32BE(4); left > 0; left -= frame.bytesMax)
+    for (let left = held.readUInt32BE(4); left > 0; left -= frame.bytesMax) {
       pipe.write(randomBytes(Math.min(left, frame.bytesMax)));
+    }
     held = Buffer.alloc(0);
   });
 }

@@ -131,8 +131,9 @@ export async function abuseFigures(): Promise<readonly Figure[]> {
       const measure = (): ReturnType<typeof servedLatencies> => servedLatencies(port, rounds, deadlineMs);
       await measure(); // The node finishes its start, and the compiler warms up.
       figures.push(...figuresOf(`${limits}, no load`, await measure()));
-      for (const load of Object.keys(loads))
+      for (const load of Object.keys(loads)) {
         figures.push(...figuresOf(`${limits}, ${load}`, await underLoad(load, port, measure)));
+      }
     });
   }
   return figures;

@@ -36,8 +36,9 @@ function lastUpdateUs(proposal: Observation, counted: readonly Observation[]): M
     const name = nameOf(data as Named);
     if (at <= proposal.at && data['round'] === round && named.has(name)) times.set(name, at);
   }
-  if (times.size !== named.size)
+  if (times.size !== named.size) {
     throw new Error(`round ${round} names ${named.size} updates, and ${times.size} were counted`);
+  }
   return Math.max(...times.values());
 }
 

@@ -125,8 +125,9 @@ const membersOf = ({ nodes }: ResolvedScenario): number => nodes['aggregator']!.
 /** The median latency of one frame. */
 function messageDelayUs({ weather: environment }: ResolvedScenario): number {
   const { latency } = environment.network;
-  if (latency.kind !== 'logNormal')
+  if (latency.kind !== 'logNormal') {
     throw new Error(`a message delay is the median of a log-normal latency, not ${latency.kind}`);
+  }
   return latency.medianUs;
 }
 

@@ -38,8 +38,9 @@ export const conflicter = defineAdversary<Place>({
   about:
     'Votes to notarize and to finalize each block, and a made-up one too. Half of its peers get the false vote first.',
   speak(place, command) {
-    if (command.type === 'send' && command.message.kind === 'VoteCast' && command.message['vote'] !== 'nullify')
+    if (command.type === 'send' && command.message.kind === 'VoteCast' && command.message['vote'] !== 'nullify') {
       return { say: [] };
+    }
     const ballot = dataIn(command, 'vote-cast');
     if (ballot === undefined || ballot.vote === 'nullify') return reseated(place, command);
     const [real, madeUp] = [unsigned(ballot, seatOf(place)), unsigned(forAnotherBlock(ballot), seatOf(place))];

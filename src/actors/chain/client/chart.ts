@@ -113,8 +113,9 @@ function opened(step: Step, parts: readonly Part[], { results }: Happened<'vault
     const { key, purse } = results[1 + active.length + index] as { key: string; purse: Purse };
     addAccount(step, name, key, purse);
   }
-  for (const [index, part] of active.entries())
+  for (const [index, part] of active.entries()) {
     part.start(step, ownOf(step, part), results[1 + index] as string[], records);
+  }
   for (const [turn, key] of checkpointRecords.entries()) {
     const saved = records[key] as SavedCheckpoint | undefined;
     if (saved?.chain !== chain || saved.height <= step.height) continue;

@@ -33,8 +33,9 @@ const wantHead = (step: Step, to: NodeId, follows: boolean): void =>
 function drawValidators(step: Step, count: number, except: readonly (NodeId | null)[]): NodeId[] {
   const left = step.profile.validators.filter((node) => !except.includes(node));
   const drawn: NodeId[] = [];
-  while (drawn.length < count && left.length > 0)
+  while (drawn.length < count && left.length > 0) {
     drawn.push(...left.splice(choose(step.dice, step.purpose(), left.length), 1));
+  }
   return drawn;
 }
 
@@ -126,8 +127,9 @@ export function takeHead(step: Step, from: NodeId, { handovers, head }: Omit<Hea
   const { height } = head.header;
   if (height <= trusted.height) return survey === null ? undefined : countAnswer(step, from, null);
   // A source sends each handover once, and a survey may have passed over it.
-  if (from === source && handovers.length === 0 && head.header.epoch > step.follower.set.epoch)
+  if (from === source && handovers.length === 0 && head.header.epoch > step.follower.set.epoch) {
     return wantHead(step, from, true);
+  }
   const digest = sharedHeaderDigest(head.header);
   if (survey !== null && survey.best?.digest === digest) return countAnswer(step, from, null);
   step.follow({ checking: { from, height, digest, set: null } });
@@ -206,8 +208,9 @@ export function takeCheckpoint(step: Step, from: NodeId, { checkpoint }: Checkpo
   if (
     !step.follower.expired &&
     !isExpired(step.follower.trusted.height, checkpoint.height, step.profile.unbondingBlocks)
-  )
+  ) {
     return;
+  }
   const { chain, height, digest, set } = checkpoint;
   if (chain !== step.profile.chain) return step.reject('otherChain', { from });
   if (height <= step.follower.trusted.height) return step.reject('notAhead', { from });

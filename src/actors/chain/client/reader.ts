@@ -32,8 +32,9 @@ export function askForProofs(step: Step): void {
 }
 
 function renewReads(step: Step, changes: (one: Read) => Partial<Read>): void {
-  if (step.context.reads.length > 0)
+  if (step.context.reads.length > 0) {
     step.context.reads = step.context.reads.map((one) => ({ ...one, ...changes(one) }));
+  }
 }
 
 /** A new source is asked for every key, and has its own time for them. */

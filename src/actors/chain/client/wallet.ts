@@ -203,8 +203,9 @@ export function takeRefusal(step: Step, from: NodeId, { id, reason }: Transactio
   if (account === undefined || !account.tried.includes(from) || passingReasons.has(reason)) return;
   // A proof says what the fee is.
   if (reason === 'feeTooLow') return read(step, parametersKey);
-  if (account.refusals[from] === reason)
+  if (account.refusals[from] === reason) {
     return account.purse.slots.length === 1 ? judgeRefusals(step, account, reason) : undefined;
+  }
   const [{ name }, first] = [account, account.purse.slots.slice(0, 1)];
   change(step, name, { refusals: { ...account.refusals, [from]: reason } });
   // Two more for each refusal reach a quorum in few hops, and one false refusal costs two messages.

@@ -51,8 +51,9 @@ export class BlockTree {
 
   fateOf(view: SeenView, block: SeenBlock): Fate {
     const final = this.#history.finals.get(block.digest);
-    if (final !== undefined && inOrder(final, view) === 0)
+    if (final !== undefined && inOrder(final, view) === 0) {
       return this.finalsByHeight.get(final.height)!.length > 1 ? 'conflict' : 'final';
+    }
     if (final !== undefined && inOrder(final, view) < 0) return 'repeated';
     if (!isCertified(view, block)) return 'proposed';
     const { newest } = this;

@@ -64,8 +64,9 @@ export function amountCell(amount: Value | undefined): ViewCell {
 }
 
 function wordsOf(chain: Chain, value: Value): string {
-  if (typeof value === 'string')
+  if (typeof value === 'string') {
     return chain.names.get(value) ?? value.replaceAll(/([0-9a-f]{8})[0-9a-f]{56,}/gu, '$1');
+  }
   if (value instanceof Uint8Array) return String(amountCell(value)) || `${value.length} bytes`;
   if (typeof value !== 'object' || value === null) return String(value);
   if (Array.isArray(value)) return `[${value.map((item: Value) => wordsOf(chain, item)).join(', ')}]`;

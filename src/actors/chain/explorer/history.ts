@@ -82,9 +82,9 @@ export class History {
     if (kind === 'certificate-accepted') this.#certificate(observation);
     else if (kind === 'view-entered') this.#viewOf(data).entered ??= { at, sequence, leader: textIn(data, 'leader') };
     else if (kind === 'proposal-refused') this.#viewOf(data).refusals.push(observation);
-    else if (kind === 'proof-verified' || kind === 'proof-refused' || kind === 'head-refused')
+    else if (kind === 'proof-verified' || kind === 'proof-refused' || kind === 'head-refused') {
       this.proofs.push(observation);
-    else if (kind === 'double-vote-found') {
+    } else if (kind === 'double-vote-found') {
       entryOf(this.doubleVotes, `${viewKey(epoch, view)}/${textIn(data, 'accused')}`, () => observation);
     } else if (kind === 'epoch-entered') {
       entryOf(this.epochs, epoch, () => ({ epoch, members: membersIn(data['members']), entered: { at, sequence } }));

@@ -26,8 +26,9 @@ export const models = definePart<JobView & { readonly verified: number }>({
     if (isJob) read(step, roundKey(id, round));
     if (key !== roundKey(id, round) || value === null) return;
     const { model, base, evidence, contributors } = value as RoundEntry;
-    if (model !== job.model || evidence !== roundEvidence(id, round, base, contributors))
+    if (model !== job.model || evidence !== roundEvidence(id, round, base, contributors)) {
       return step.reject('badEvidence', { round });
+    }
     own.set({ verified: round });
     step.observe('model-verified', {
       job: id,

@@ -87,8 +87,9 @@ export const script = definePart<State>({
     if (
       steps.length === 0 ||
       (config['known'] as Readonly<Record<string, readonly NodeId[]>>)['light-client']![0] !== self
-    )
+    ) {
       return null;
+    }
     const indicesOf = (name: string): number[] => [...steps.keys()].filter((index) => steps[index]!.account === name);
     const turns = Object.fromEntries(steps.map(({ account }) => [account, indicesOf(account)]));
     return { steps, turns, proposals: {}, council: null, isFinished: false };

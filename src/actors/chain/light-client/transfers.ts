@@ -35,8 +35,9 @@ function advance(step: Step, own: Own<State>): void {
     own.set({ isFinished: true });
     step.observe('transfers-finished', { count, refused: account.purse.refused, payers });
   }
-  if (number >= count || step.now < dueAt || !mayOrder(account, inFlight) || !canAfford(step, own.state, account))
+  if (number >= count || step.now < dueAt || !mayOrder(account, inFlight) || !canAfford(step, own.state, account)) {
     return;
+  }
   // The part has no timer of its own, so it makes up for the time between two heads.
   own.set({ dueAt: Math.max(dueAt + every, step.now - (inFlight - 1) * every) });
   placeAction(step, self, { number, label: null }, { type: 'transfer', to: payees[number % payees.length]!, amount });

@@ -64,8 +64,9 @@ function beginSave(step: Step, write: Write): Write {
 const writingBlobs: Continuation<number> = {
   name: 'writingBlobs',
   done(step, first, [refs]) {
-    if (!step.context.writes.some(({ stage, ref }) => stage === 'waiting' && ref !== null))
+    if (!step.context.writes.some(({ stage, ref }) => stage === 'waiting' && ref !== null)) {
       step.arm('save', saveAfterUs);
+    }
     step.context.writes = step.context.writes.map((write) => {
       const ref = (refs as readonly BlobRef[])[write.id - first];
       return ref === undefined ? write : { ...write, ref };
@@ -149,8 +150,9 @@ export function newestSnapshot({ context }: Step): {
   readonly epoch: number;
   readonly place: number;
 } {
-  for (const write of context.writes.toReversed())
+  for (const write of context.writes.toReversed()) {
     if (write.what === 'snapshot' || write.what === 'synced') return write.record;
+  }
   return context.archive.snapshots[0] ?? { height: 0, epoch: 0, place: 1 };
 }
 

@@ -66,8 +66,9 @@ export function commit(step: Step, branch: Branch, certificate: Certificate): vo
   }
   store(step, items);
   const senders = branch.flatMap(({ block }) => block.transactions.map(({ from }) => from));
-  if (senders.length > 0)
+  if (senders.length > 0) {
     context.mempool = withoutStale(context.mempool, new Set(senders), (account) => nonceOf(tip, account));
+  }
   moveTip(step, tip, head);
 }
 
@@ -126,13 +127,15 @@ export function enterEpoch(step: Step): void {
   } satisfies Partial<typeof context>);
   step.observe('epoch-entered', { epoch: set.epoch, members: set.members.map(({ node, power }) => ({ node, power })) });
   // Before it lost its log, it may have seen this epoch begin, and have voted in it.
-  if (head?.next && abstainedUntil?.epoch === tip.header.epoch && tip.header.view <= abstainedUntil.view)
+  if (head?.next && abstainedUntil?.epoch === tip.header.epoch && tip.header.view <= abstainedUntil.view) {
     suspendSigning(step);
+  }
   const entries = context.log.filter(({ epoch, view }) => epoch === set.epoch && view > context.voter.final.view);
   context.log = context.log.filter(({ epoch }) => epoch > set.epoch);
   const votes = entries.flatMap((entry) => entry.votes);
-  for (const entry of entries)
+  for (const entry of entries) {
     if (entry.block !== null) holdBlock(step, blockDigest(entry.block)!, entry.block, slotNumber(entry));
+  }
   for (const { ballot } of votes) context.voter = withOwnVote(context.voter, ballot);
   for (const certificate of entries.flatMap((entry) => entry.certificates)) acceptCertificate(step, certificate);
   for (const vote of context.seat < 0 ? [] : votes) publishVote(step, vote);

@@ -85,8 +85,9 @@ export function finishGreeting(step: Step): void {
     voter: { epoch, view },
     profile,
   } = context;
-  if (context.isGreeted || context.isSigningPaused || !sync.hasListened || sync.isExpired || sync.checkpoint !== null)
+  if (context.isGreeted || context.isSigningPaused || !sync.hasListened || sync.isExpired || sync.checkpoint !== null) {
     return;
+  }
   const isReached = (node: NodeId): boolean => {
     const slot = sync.claims[node]?.slot ?? Infinity;
     return node === profile.self ? !signer.isSuspended : slot <= slotNumber(context.voter);
@@ -96,8 +97,9 @@ export function finishGreeting(step: Step): void {
     context.isSigningPaused = true;
     return step.ask(changingSigner, null, resumeAfter.call({ slot: { epoch, view: view - 1 } }));
   }
-  if (step.set.members.reduce((sum, { node, power }) => sum + (isReached(node) ? power : 0), 0) < context.quorum)
+  if (step.set.members.reduce((sum, { node, power }) => sum + (isReached(node) ? power : 0), 0) < context.quorum) {
     return;
+  }
   if (signer.isSuspended) {
     context.isSigningPaused = true;
     return step.ask(changingSigner, null, resumeAfter.call({ slot: { epoch, view: view + 1 } }));

@@ -15,8 +15,12 @@ function standingOf({ context: { isHalted, sync, signer, isGreeted, seat, voter,
   const ahead = Object.values(sync.claims).filter(({ height }) => height > tip.header.height + nearBlocks);
   if (isHalted) return 'halted';
   if (sync.isExpired) return 'expired';
-  if (signer.isSuspended || (signer.abstainedUntil !== null && slotNumber(voter) <= slotNumber(signer.abstainedUntil)))
+  if (
+    signer.isSuspended ||
+    (signer.abstainedUntil !== null && slotNumber(voter) <= slotNumber(signer.abstainedUntil))
+  ) {
     return 'suspended';
+  }
   if (sync.checkpoint !== null || 2 * ahead.length > Object.keys(sync.claims).length) return 'syncing';
   return !isGreeted ? 'greeting' : seat < 0 ? 'following' : 'voting';
 }

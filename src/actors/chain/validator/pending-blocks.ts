@@ -60,8 +60,9 @@ function wantBlock(step: Step, digest: Digest, distance: number): void {
     want(step, 'status', (peer) => statusFor(step, peer, true));
     if (context.sync.request !== null) return;
   }
-  if (!context.wantedBlocks.includes(digest))
+  if (!context.wantedBlocks.includes(digest)) {
     context.wantedBlocks = [...context.wantedBlocks.slice(1 - wantedBlocksMax), digest];
+  }
   // The validators that notarized a block have it on their disks.
   const notarization = context.certificates.find(
     ({ ballot }) => ballot.vote === 'notarize' && ballot.digest === digest,
@@ -81,8 +82,9 @@ export function branchTo(step: Step, digest: Digest): Branch | string | undefine
   for (let next = digest, height = Infinity; next !== context.tip.digest;) {
     if (height <= context.tip.header.height) return 'conflictsWithFinalBlock';
     const header = context.blocks[next]?.block.header;
-    if (header === undefined)
+    if (header === undefined) {
       return void wantBlock(step, next, height === Infinity ? 0 : height - context.tip.header.height);
+    }
     digests.push(next);
     [next, height] = [header.parent, header.height - 1];
   }

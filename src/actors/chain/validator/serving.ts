@@ -27,8 +27,9 @@ function refuse(step: Step, source: Source, transaction: Transaction, reason: st
   if (source.by === 'owner') return step.decline(source.id, reason);
   if (reason === 'badSignature') step.blame(source.from, reason);
   else step.reject(reason, source.from);
-  if (source.by === 'client')
+  if (source.by === 'client') {
     step.send(source.from, { kind: 'TransactionRefused', id: transactionId(transaction), reason });
+  }
 }
 
 /**
@@ -86,8 +87,9 @@ export function giveHead(step: Step, from: NodeId, { epoch, follows }: HeadWante
   if (!step.affords(from, 'head')) return;
   const after = sendHead(step, from, epoch);
   if (!follows) return;
-  if (!(from in context.followers) && Object.keys(context.followers).length >= followersMax)
+  if (!(from in context.followers) && Object.keys(context.followers).length >= followersMax) {
     return step.reject('tooManyFollowers', from);
+  }
   context.followers = { ...context.followers, [from]: { epoch: after, untilTick: context.tick + followTicks } };
 }
 

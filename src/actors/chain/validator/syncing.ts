@@ -97,14 +97,16 @@ export function takeStatus(step: Step, from: NodeId, { height, epoch, view, asks
   if (first === null && yours !== null) compareWithLog(step, yours);
   // A peer that restarts may fall back to the last view in which it voted.
   changeClaim(step, from, { height, slot: Math.min(first ?? slot, slot) });
-  if (isFar(step, height) && (from === context.profile.options.checkpointFrom || doesAThirdClaimFar(step)))
+  if (isFar(step, height) && (from === context.profile.options.checkpointFrom || doesAThirdClaimFar(step))) {
     expire(step, height);
+  }
   if (isFar(step, height) && !context.sync.isExpired) {
     changeClaim(step, from, { provesUntil: before?.provesUntil ?? context.tick + provingTicks });
     step.send(from, { kind: 'HeadWanted', epoch: trusted(step).set.epoch, follows: false });
   }
-  if (!context.sync.hasListened)
+  if (!context.sync.hasListened) {
     change(step, { hasListened: context.profile.peers.every((peer) => peer in context.sync.claims) });
+  }
   if (asks) step.send(from, statusFor(step, from, false));
   if (epoch !== context.voter.epoch || view >= context.voter.view) return;
   for (const one of certificatesOfView(step)) step.send(from, certified(one));
@@ -127,8 +129,9 @@ export function syncTicked(step: Step): void {
     hasListened: true,
     overdueHeight: Math.max(0, ...Object.values(sync.claims).map(({ height }) => height)),
   });
-  for (const peer of context.isGreeted ? [step.pick(peers)] : peers)
+  for (const peer of context.isGreeted ? [step.pick(peers)] : peers) {
     if (peer !== undefined) step.send(peer, statusFor(step, peer, true));
+  }
   if (sync.isExpired && peers.includes(checkpointFrom!)) step.send(checkpointFrom!, { kind: 'CheckpointWanted' });
 }
 
@@ -217,8 +220,9 @@ const readingBlocks: Continuation<NodeId> = {
 };
 
 export function takeSnapshot(step: Step, from: NodeId, { snapshot: ref, handovers }: SnapshotGiven): void {
-  if (isAnswer(step, from))
+  if (isAnswer(step, from)) {
     step.ask(openingSnapshot, from, openSnapshot.call({ ref, handovers, trusted: trusted(step).set }));
+  }
 }
 
 export const ledgerIn = ({ head, entries }: Snapshot): Ledger => ledgerOf(head.header, treeOf(entries));

@@ -64,8 +64,9 @@ function isLeaderSilent(step: Step): boolean {
     profile,
   } = step.context;
   const leader = leaderOf(step.set, view);
-  if ((tick - 1 - (heard[step.leaderOf(view)] ?? 0)) * profile.options.statusEvery < 2 * timeOutUs(step, 3))
+  if ((tick - 1 - (heard[step.leaderOf(view)] ?? 0)) * profile.options.statusEvery < 2 * timeOutUs(step, 3)) {
     return false;
+  }
   const recent = Array.from({ length: silentViews }, (_, back) => tallyOf(step, view - 1 - back).piles);
   const wasFollowed = recent.every((piles) => piles.some(({ power }) => power >= step.context.quorum));
   return leader !== seat && wasFollowed && recent.flat().every(({ votes }) => votes[leader] === null);

@@ -156,8 +156,9 @@ export function giveCertificates(step: Step, from: NodeId, { epoch, views }: Cer
   if (epoch !== step.set.epoch || !step.affords(from, 'certificates')) return;
   for (const certificate of step.context.certificates) {
     const { vote, view } = certificate.ballot;
-    if (views.some((wanted) => wanted === view || (vote === 'finalize' && wanted < view)))
+    if (views.some((wanted) => wanted === view || (vote === 'finalize' && wanted < view))) {
       step.send(from, certified(certificate));
+    }
   }
 }
 

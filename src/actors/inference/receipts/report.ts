@@ -55,8 +55,9 @@ export class ReceiptsByServer {
     if (kind === 'work-accepted' && Array.isArray(servers) && Array.isArray(units)) {
       for (const [index, each] of servers.entries()) this.#add(each, 'accepted', numberOf(units[index]));
     }
-    if (kind === 'receipt-countersigned')
+    if (kind === 'receipt-countersigned') {
       this.#add(server, 'receipted', this.#rise([kind, node, server, serial], units));
+    }
     if (kind === 'work-written-off') this.#add(server, 'unsigned', numberOf(units));
     if (kind === 'work-forfeited') this.#add(server, 'forfeited', numberOf(units));
     if (kind === 'server-rated') this.#add(server, 'accepted', 0)?.scores.set(node, numberOf(score));

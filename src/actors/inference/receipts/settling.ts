@@ -43,8 +43,9 @@ function takeEndedOrders(step: InferenceStep<Node>, { notices, context }: ChainS
   for (const notice of notices) {
     if (notice.type !== 'ended') continue;
     const action = account!.purse.slots.find(({ order }) => order.number === notice.order.number)?.transaction.action;
-    if (action?.type === 'settle-receipt')
+    if (action?.type === 'settle-receipt') {
       withReceipts(step, (own) => settlementEnded(own, action.receipt, notice.reason));
+    }
   }
 }
 

@@ -262,13 +262,15 @@ export class InferenceHistory {
       this.layers = Math.max(this.layers, Math.min(layersMax, numberIn(data, 'layers')));
       close(server.open, at, ({ what }) => what === 'holds');
       if (span.from < span.to) this.#open(server, 'holds', span, at);
-      if (!server.isConvicted)
+      if (!server.isConvicted) {
         setState(server.states, span.from < span.to ? { at, text: 'serving' } : { at, text: 'idle', tone: 'quiet' });
+      }
     } else if (kind === 'weights-fetched') {
       const server = this.#server(node);
       server.fetchedBytes += numberIn(data, 'bytes');
-      if (server.open.size === 0 && !server.isConvicted)
+      if (server.open.size === 0 && !server.isConvicted) {
         setState(server.states, { at, text: 'fetching', tone: 'quiet' });
+      }
     } else if (troubles.has(kind)) {
       // Every server says the same of one trouble.
       const words = textIn(data, 'words');
@@ -286,8 +288,9 @@ export class InferenceHistory {
         .get(node)!
         .push({ at, ...known('batteryPercent'), ...known('celsius'), isThrottled: data['isThrottled'] === true });
     } else if (kind === 'world-killed' && node.startsWith('inference-client-')) {
-      for (const request of this.requests)
+      for (const request of this.requests) {
         if (request.client === node && request.end === null) this.#end(request, 'client stopped', at);
+      }
     } else if (node.startsWith('layer-server-')) this.#ofLife(this.#server(node), seen);
   }
 
@@ -329,8 +332,9 @@ export function paceOf({
   tokens,
 }: SeenRequest): Record<'firstSeconds' | 'pauseSeconds' | 'tokensPerSecond', number | null> {
   const [first, last] = [tokens[0], tokens.at(-1)];
-  if (first === undefined || last === undefined)
+  if (first === undefined || last === undefined) {
     return { firstSeconds: null, pauseSeconds: null, tokensPerSecond: null };
+  }
   const pauseUs = tokens.reduce((most, { at }, index) => Math.max(most, at - (tokens[index - 1] ?? first).at), 0);
   const tokensPerSecond = Math.round((tokens.length * 10_000_000) / Math.max(1, last.at - begun.at)) / 10;
   return { firstSeconds: secondsOf(first.at - begun.at), pauseSeconds: secondsOf(pauseUs), tokensPerSecond };

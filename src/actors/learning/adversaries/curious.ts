@@ -86,8 +86,9 @@ function noteSent(memory: Memory, worker: NodeId, message: TrainingMessage): Tur
   if (message.kind === 'RoundOpened' && message.round !== memory.open?.round) {
     return { memory: { ...memory, open: { round: message.round, weights: message.weights } } };
   }
-  if (message.kind !== 'JoinAccepted' || message.shard === null || memory.victims.length === victimsMax)
+  if (message.kind !== 'JoinAccepted' || message.shard === null || memory.victims.length === victimsMax) {
     return undefined;
+  }
   return { memory: { ...memory, shards: [...memory.shards, { worker, shard: message.shard }] } };
 }
 
@@ -129,8 +130,9 @@ export const curious: AdversaryDefinition = defineAdversary<Memory>({
     };
   },
   notice(_, event) {
-    if (event.type !== 'computed')
+    if (event.type !== 'computed') {
       return { say: [observe('task-failed', { task: leakageTask.name, reason: event['reason']! })] };
+    }
     return {
       say: [observe('leakage-measured', event['result'] as ValueMap), { type: 'act', what: 'measured what leaked' }],
     };

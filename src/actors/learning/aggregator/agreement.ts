@@ -84,8 +84,9 @@ function followLeadership(draft: Draft, before: AggregatorContext): void {
   let { agreement } = draft.context;
   for (const entry of agreement.log) {
     const { index, model, evidence } = entry;
-    if (model !== null && evidence === null)
+    if (model !== null && evidence === null) {
       agreement = offerEvidence(agreement, index, { kind: 'model', model, ...serverStateOf(entry) });
+    }
   }
   patch(draft, { agreement });
   beginLeading(draft);
@@ -192,8 +193,9 @@ export const askWhereAllStand = step((draft) => settle(draft, askStandings(draft
 const givingUpChance = 0.01;
 
 export const beatAsLeader = step((draft) => {
-  if (buggify(draft.dice, 'lead given up', givingUpChance))
+  if (buggify(draft.dice, 'lead given up', givingUpChance)) {
     return settle(draft, giveUpLead(draft.context.agreement, 'buggify'));
+  }
   const { agreement, committee } = draft.context;
   settle(draft, heartbeatDue(agreement, committee, draft.nowUs));
 });

@@ -95,6 +95,7 @@ export function findingsOf(
 /** Emits the evaluation of a committed round and sends it to the clients. */
 export function reportEvaluation(draft: Draft, round: number, { accuracy, loss }: Evaluation): void {
   draft.commands.push(record('round-evaluated', { round, accuracy, loss }));
-  for (const client of draft.context.followers)
+  for (const client of draft.context.followers) {
     draft.commands.push(send(client, { kind: 'RoundReported', round, accuracy }));
+  }
 }

@@ -23,8 +23,9 @@ const tallies = new WeakMap<Workers['place'], Tally>();
 
 function tallyOf({ rows, place }: Workers): Tally {
   let tally = tallies.get(place);
-  if (tally?.rows !== rows)
+  if (tally?.rows !== rows) {
     tallies.set(place, (tally = { rows, awaited: rows.filter(isAwaited).length, allIn: undefined }));
+  }
   return tally;
 }
 

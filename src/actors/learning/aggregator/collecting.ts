@@ -68,8 +68,9 @@ export const takeUpdate = step((draft, event) => {
   else if (fault !== undefined) draft.commands.push(reject(fault, { from, round: message.round }));
   if (row === undefined) redirect(draft, from);
   const late = fault === 'lateUpdate' && options.compression?.errorFeedback === true && { late: true as const };
-  if (isForeign || isAcknowledged(fault))
+  if (isForeign || isAcknowledged(fault)) {
     draft.commands.push(send(from, { kind: 'UpdateReceived', round: message.round, ...late }));
+  }
   const frame = present(event.signed, 'the signed frame of an update');
   if (row !== undefined && isTaken(fault)) {
     takeInto(draft, knowing(row, message.round, draft.nowUs), message, frame);
@@ -107,8 +108,9 @@ function takeInto(draft: Draft, row: ServedWorker, message: UpdateSubmitted, fra
 /** Whether the part that was offered last is what the leader wants now. */
 function isCurrent(context: AggregatorContext): boolean {
   const { offered, agreement, openRound, requested } = context;
-  if (offered === null || offered.term !== agreement.term || offered.version !== agreement.bulletin.version)
+  if (offered === null || offered.term !== agreement.term || offered.version !== agreement.bulletin.version) {
     return false;
+  }
   if (offered.round !== openRound || offered.draw !== context.cohort?.draw) return false;
   const isAsked =
     requested.term === agreement.term && requested.round === openRound && requested.attempt > offered.attempt;
@@ -144,8 +146,9 @@ function holdsSameUpdates(
   part: PartOffered,
   count: number,
 ): boolean {
-  if (part.term !== agreement.term || part.version !== agreement.bulletin.version || part.round !== openRound)
+  if (part.term !== agreement.term || part.version !== agreement.bulletin.version || part.round !== openRound) {
     return false;
+  }
   return part.counted.length === count && countsAllTaken(workers, part.counted);
 }
 
@@ -185,8 +188,9 @@ export const nothingIsMade = ({ context }: AggregatorArguments): boolean => cont
 export const takePart = step((draft, event) => {
   if (event.type !== 'computed') return;
   const making = present(draft.context.making, 'what a part is made for');
-  if (making.summed !== undefined)
+  if (making.summed !== undefined) {
     return offer(draft, making.summed, (event.result as { readonly list: BlobRef }).list);
+  }
   const summed = event.result as unknown as Summed;
   if (!isLarge(draft.context) || summed.counted.length === 0) return offer(draft, summed);
   patch(draft, { making: { ...making, summed } });
@@ -214,8 +218,9 @@ export const giveUpPart = step((draft, event) => {
   patch(draft, { making: null });
   draft.commands.push(record('task-failed', { task: event.task, round: making.round, reason: event.reason }));
   if (event.reason === deviceFailed) return;
-  for (const { node, update: taken } of workers.rows)
+  for (const { node, update: taken } of workers.rows) {
     if (taken !== null && taken !== 'refused') refuse(draft, node, 'uncountableUpdate');
+  }
 });
 
 /** The fields of a part that worker selection needs. */

@@ -61,8 +61,9 @@ export function redivide(draft: Draft, before: AggregatorContext): void {
   patch(draft, { workers: rosterOf(rows), dividedBy: given });
   if (taken.length > 0) draft.commands.push(record('workers-taken-over', { workers: taken.map(({ node }) => node) }));
   // No round may open for these for a long time, and their heartbeats would go elsewhere until they are suspected here.
-  for (const { node, resting } of taken)
+  for (const { node, resting } of taken) {
     if (resting === true) draft.commands.push(send(node, { kind: 'Redirected', to: agreement.self }));
+  }
   cutShares(draft);
 }
 
@@ -205,14 +206,16 @@ export function openFor(draft: Draft, worker: NodeId, isForgotten = false): void
 function opening(draft: Draft, row: ServedWorker, isForgotten: boolean): ServedWorker | undefined {
   const { openRound, ledger, options } = draft.context;
   if (openRound === 0 || ledger.model === null || row.resting === true) return undefined;
-  if (row.cut !== 'known' || !row.holds || row.suspected || row.update !== null || row.leaving !== null)
+  if (row.cut !== 'known' || !row.holds || row.suspected || row.update !== null || row.leaving !== null) {
     return undefined;
+  }
   const { opened, knownRound, pace } = row;
   if (knownRound >= openRound && !isForgotten) return undefined;
   const isSame = opened?.round === openRound;
   const fillsLine = opened !== null && opened.bytes > 0 && opened.round > knownRound;
-  if ((isSame || fillsLine) && isUnderWay(opened, pace, isSame ? options.resendAfter : 0, draft.nowUs))
+  if ((isSame || fillsLine) && isUnderWay(opened, pace, isSame ? options.resendAfter : 0, draft.nowUs)) {
     return undefined;
+  }
   const witness = serverOf(draft.context, row.node)?.witness ?? null;
   const message = { kind: 'RoundOpened', round: openRound, weights: ledger.model, witness } as const;
   const broadcast = ledger.carried?.broadcast;

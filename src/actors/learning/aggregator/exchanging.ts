@@ -127,8 +127,9 @@ function ask(draft: Draft, row: Fetch): void {
 export const giveUpdates = step((draft, event) => {
   if (event.type !== 'UpdatesRequested') return;
   const { from, message } = event;
-  if (!draft.context.agreement.members.includes(from))
+  if (!draft.context.agreement.members.includes(from)) {
     return void draft.commands.push(reject('foreignMember', { from }));
+  }
   const { round, attempt, digests } = message;
   const updates = draft.context.held.map(({ update }) => update).filter(({ blob }) => digests.includes(blob));
   draft.commands.push(send(from, { kind: 'UpdatesSent', round, attempt, updates }));
@@ -139,8 +140,9 @@ export const takeUpdates = step((draft, event) => {
   if (event.type !== 'UpdatesSent') return;
   const { from, message } = event;
   const row = rowOf(draft.context.fetches, from);
-  if (row === undefined || row.attempt !== message.attempt)
+  if (row === undefined || row.attempt !== message.attempt) {
     return void draft.commands.push(reject('unaskedUpdates', { from }));
+  }
   patch(draft, { fetches: withoutRow(draft.context.fetches, from) });
   const updateBytes = updateBytesOf(draft.context);
   for (const update of message.updates) {
@@ -153,8 +155,9 @@ export const takeUpdates = step((draft, event) => {
 /** A member that did not send an update is not asked for it again soon. */
 function noteLacking(draft: Draft, { node, digests }: Fetch): void {
   const missing = digests.filter((digest) => !byDigest(draft.context.held).has(digest));
-  if (missing.length > 0)
+  if (missing.length > 0) {
     patch(draft, { lacking: [...draft.context.lacking, ...missing.map((digest) => ({ node, digest }))] });
+  }
 }
 
 /** From time to time: requests that were not answered are given up, and all members may be asked again. */

@@ -29,8 +29,9 @@ export function refuse(
 ): void {
   const { detail, failure = detail ?? wordsOfFaults[reason] ?? reason } = said;
   const row = rowOf(draft.context.workers, worker);
-  if (row !== undefined)
+  if (row !== undefined) {
     patch(draft, { workers: withWorker(draft.context.workers, { ...row, update: 'refused', failure }) });
+  }
   const round = draft.context.openRound;
   draft.commands.push(
     reject(reason, { from: worker, round }),

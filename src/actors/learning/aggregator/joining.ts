@@ -92,9 +92,9 @@ function refuseShare(draft: Draft, worker: NodeId, attempt: number): void {
 /** A worker that no member serves yet: the leader notes it, the others say which member leads. */
 function apply(draft: Draft, from: NodeId, { attempt }: JoinRequested): void {
   if (!leads(draft.context)) return redirect(draft, from);
-  if (isLarge(draft.context))
+  if (isLarge(draft.context)) {
     patch(draft, { manyApplicants: putRow(applicantsOf(draft.context), { node: from, attempt }) });
-  else patch(draft, { applicants: withRow(draft.context.applicants, { node: from, attempt }) });
+  } else patch(draft, { applicants: withRow(draft.context.applicants, { node: from, attempt }) });
   if (!isLarge(draft.context)) admitLate(draft);
 }
 
@@ -109,8 +109,9 @@ export function admitLate(draft: Draft): void {
     sizeOf(applicantsOf(context)) > 0 &&
     countTakingPart(context.ledger) > 0 &&
     !ledgerLags(context)
-  )
+  ) {
     admit(draft);
+  }
 }
 
 /**
@@ -180,9 +181,9 @@ type Shares = { readonly shares: readonly (Share & { readonly worker: NodeId })[
 /** Shards were computed. A worker with an empty one has nothing to train on. */
 export const takeShare = step((draft, event) => {
   if (event.type !== 'computed') return;
-  if (event.task === cutManyTask)
+  if (event.task === cutManyTask) {
     for (const share of (event.result as Shares).shares) giveShare(draft, share.worker, share);
-  else giveShare(draft, workerOfCut(event.key), event.result as Share);
+  } else giveShare(draft, workerOfCut(event.key), event.result as Share);
   cutShares(draft);
 });
 

@@ -91,15 +91,16 @@ export const { leadsNow, leadsNoMore } = seat;
 export const takeOffer = step((draft, event) => {
   if (event.type !== 'PartOffered') return;
   const { from, message } = event;
-  if (!draft.context.agreement.members.includes(from))
+  if (!draft.context.agreement.members.includes(from)) {
     return void draft.commands.push(reject('foreignMember', { from }));
+  }
   if (!leads(draft.context)) return;
   const part: OfferedPart = { node: from, ...message };
   const now = timeOf(draft.context);
   const isOfNext = partsNow([part], { ...now, round: now.round + 1 }).length > 0;
-  if (!isOfNext && partsNow([part], now).length === 0)
+  if (!isOfNext && partsNow([part], now).length === 0) {
     draft.commands.push(reject('latePart', { from, round: message.round }));
-  else patch(draft, { parts: withRow(draft.context.parts, part) });
+  } else patch(draft, { parts: withRow(draft.context.parts, part) });
   readParts(draft);
   noteFailedWorkers(draft);
   fetchUpdates(draft);
@@ -243,8 +244,9 @@ export const proposeRound = step((draft, event) => {
   const merged = mergedWith(draft.context, event.type === 'computed' ? event.result : {});
   const { weights } = merged;
   const round = draft.context.ledger.round + 1;
-  if (event.type === 'computeFailed')
+  if (event.type === 'computeFailed') {
     draft.commands.push(record('task-failed', { task: event.task, round, reason: event.reason }));
+  }
   const evidence = ofSum ?? evidenceOf(parts, merged);
   const updates = parts.flatMap(updatesIn);
   const draw = draft.context.ledger.selection?.draw;

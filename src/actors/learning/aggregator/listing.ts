@@ -75,8 +75,9 @@ export function readCohort(draft: Draft): void {
   if (selection === undefined) return;
   const { round, draw, list, atUs } = selection;
   if (nowUs - atUs < firstSelectionUs) patch(draft, { firstSelectionUs: nowUs - atUs });
-  if (!isNewestDraw(context, selection) || isNewestDraw(context, cohort) || isNewestDraw(context, readingCohort))
+  if (!isNewestDraw(context, selection) || isNewestDraw(context, cohort) || isNewestDraw(context, readingCohort)) {
     return;
+  }
   const key = begin(draft, selectedLists.read, { lists: [list], only: null });
   patch(draft, { readingCohort: { key, round, draw } });
 }
@@ -134,9 +135,9 @@ export const noteUnlisted = step((draft, event) => {
   const mayTryAgain = reason === deviceFailed;
   draft.commands.push(record('task-failed', { task, reason }));
   const part = parts.rows.find((one) => one.reading === key);
-  if (part !== undefined)
+  if (part !== undefined) {
     patch(draft, { parts: mayTryAgain ? withRow(parts, { ...part, reading: null }) : withoutRow(parts, part.node) });
-  else if (writing?.key === key) patch(draft, { writing: null });
+  } else if (writing?.key === key) patch(draft, { writing: null });
   else if (reading?.key === key && mayTryAgain) patch(draft, { reading: null });
   else if (readingCohort?.key === key && mayTryAgain) patch(draft, { readingCohort: null });
 });

@@ -35,8 +35,9 @@ export function askForRemoval(draft: Draft, worker: NodeId, reason: Reason, proo
   if (row !== undefined) patch(draft, { workers: withWorker(draft.context.workers, { ...row, leaving: reason }) });
   const { leader, self } = draft.context.agreement;
   if (leads(draft.context)) proposeRemoval(draft, worker, reason);
-  else if (leader !== null && leader !== self)
+  else if (leader !== null && leader !== self) {
     draft.commands.push(send(leader, { kind: 'RemovalRequested', worker, reason, proof }));
+  }
 }
 
 function proposeRemoval(draft: Draft, worker: NodeId, reason: Reason): void {
@@ -134,8 +135,9 @@ export function compareStatements(draft: Draft, worker: NodeId, frame: SignedFra
 export const takeReport = step((draft, event) => {
   if (event.type !== 'ClaimReported') return;
   const { worker, claim } = event.message;
-  if (!draft.context.agreement.members.includes(event.from))
+  if (!draft.context.agreement.members.includes(event.from)) {
     return void draft.commands.push(reject('foreignMember', { from: event.from }));
+  }
   if (claim.from === worker && statementOf(claim) !== undefined) compareStatements(draft, worker, claim);
   else draft.commands.push(reject('unprovenEquivocation', { from: worker }));
 });
@@ -157,8 +159,9 @@ function compareClaim(draft: Draft, round: number, { worker, digest }: Counted):
   if (claim === undefined || claim.round !== round || claim.frame.message['digest'] === digest) return;
   const server = serverOf(draft.context, worker)?.server;
   if (server === draft.context.agreement.self) compareStatements(draft, worker, claim.frame);
-  else if (server !== undefined)
+  else if (server !== undefined) {
     draft.commands.push(send(server, { kind: 'ClaimReported', worker, round, claim: claim.frame }));
+  }
 }
 
 /**

@@ -44,8 +44,9 @@ export const welcomeFollower = step((draft, event) => {
 /** Another member leads, and answers clients. */
 export const sendToLeader = step((draft, event) => {
   const { leader, self } = draft.context.agreement;
-  if ('from' in event && leader !== null && leader !== self)
+  if ('from' in event && leader !== null && leader !== self) {
     draft.commands.push(send(event.from, { kind: 'Redirected', to: leader }));
+  }
   if (event.type === 'TrainingRequested' || event.type === 'StopRequested') {
     noteStrayRequest(draft, event.from, event.message.attempt);
   }
@@ -138,8 +139,9 @@ export const tellStopped = step((draft, event) => {
 /** Remembers a stop request until the training can be stopped. */
 export const noteStop = step((draft, event) => {
   if (event.type !== 'StopRequested') return;
-  if (parseNodeId(event.from)?.role !== 'client')
+  if (parseNodeId(event.from)?.role !== 'client') {
     return void draft.commands.push(reject('foreignStop', { from: event.from }));
+  }
   follow(draft, event.from);
   patch(draft, { stopReason: `${event.from} asked for it` });
 });

@@ -111,6 +111,7 @@ export const noteFruitlessDraw = step((draft, event) => {
     allCame && possible < leastUpdates(options.aggregate) ? refusalOf(options.aggregate, possible) : undefined;
   const reason = stopReason ?? tooFewLeft(draft.context) ?? (tooFew && `too few workers are ever available: ${tooFew}`);
   if (reason !== undefined) patch(draft, { stopReason: reason });
-  else if (possible > 0)
+  else if (possible > 0) {
     stopIfTooManyFailed(draft, possible, quorumOf(options.quorum, quorumBaseOf(ledger)) / possible);
+  }
 });

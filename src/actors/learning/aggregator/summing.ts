@@ -230,15 +230,20 @@ export const takeAnswer = step((draft, event) => {
   const awaited = awaitedIn(summingOf(context));
   // Otherwise a dead worker would cost every round a time-out.
   const awaitsOnlyAbsent = message.step === 'keys' && awaited.every((worker) => context.absent?.includes(worker));
-  if (awaited.length === 0 || (awaitsOnlyAbsent && areEnough(context, Object.keys(summingOf(context).answers).length)))
+  if (
+    awaited.length === 0 ||
+    (awaitsOnlyAbsent && areEnough(context, Object.keys(summingOf(context).answers).length))
+  ) {
     endStep(draft);
+  }
 });
 
 /** A worker that answers too late is waited for in the next sum. */
 export const noteLateAnswer = step((draft, event) => {
   const { absent } = draft.context;
-  if ('from' in event && absent?.includes(event.from) === true)
+  if ('from' in event && absent?.includes(event.from) === true) {
     patch(draft, { absent: absent.filter((worker) => worker !== event.from) });
+  }
 });
 
 /** No answer has come for `stepTimeout`. */
@@ -247,8 +252,9 @@ export const timeOutStep = step((draft) => {
   const { unsent, answers, declined, tries } = summing;
   const isUnheard = unsent.length === 0 && tries >= triesMax && Object.keys({ ...answers, ...declined }).length === 0;
   if (isUnheard && goAround(draft, draft.context.agreement.self)) return;
-  if (unsent.length === 0 && (tries >= triesMax || areEnough(draft.context, Object.keys(answers).length)))
+  if (unsent.length === 0 && (tries >= triesMax || areEnough(draft.context, Object.keys(answers).length))) {
     return endStep(draft);
+  }
   change(
     draft,
     unsent.length > 0 ? { inFlight: [] } : { inFlight: [], unsent: inIdOrder(awaitedIn(summing)), tries: tries + 1 },
@@ -285,8 +291,9 @@ function takeTotals(draft: Draft, { totals, misfits, spoilt }: Extract<Progress,
     return change(draft, { totals, exposed });
   }
   if (misfits > 0) return skipRound(draft, 'shares that workers revealed do not fit together, so the sum stays masked');
-  if (spoilt > 0)
+  if (spoilt > 0) {
     return skipRound(draft, 'the unmasked total is no sum of valid updates: a worker sent a wrong vector or share');
+  }
   skipRound(draft, `too few groups reached the threshold, for ${refusal}`);
 }
 
@@ -316,12 +323,14 @@ function giveUp(draft: Draft): void {
   }
   const isSampled = poissonRateOf(context) < 1 || workersPerRound(options, admitted) < admitted;
   // To draw again would make the sampling depend on its result, and the accountant assumes that it does not.
-  if (serving === null && poissonRateOf(context) < 1)
+  if (serving === null && poissonRateOf(context) < 1) {
     return skipRound(draft, 'the sample has fewer workers than the threshold', false);
+  }
   // The next round has other groups.
   const isStuck = hadKeys && failedAttempts + 1 >= triesMax;
-  if (isSampled || isStuck || openSelection(ledger) !== undefined)
+  if (isSampled || isStuck || openSelection(ledger) !== undefined) {
     return skipRound(draft, whyTooFew(context, invited, failed));
+  }
   const reason = serving?.step === 'keys' ? whyUnable(context, invited, failed) : undefined;
   if (reason === undefined) {
     draft.commands.push(observe('sum-postponed', { round: ledger.round + 1, reason: whyTooFew(context, invited, []) }));

@@ -93,8 +93,9 @@ export const beginVerifying = step((draft) => {
   patch(draft, { attempts, verifying: { index, term, key } });
   const { model, seed, start } = context.options;
   if (evidence?.kind === 'model') return conclude(draft, evidence.model, null, evidence);
-  if (decree.kind === 'trainingBegun')
+  if (decree.kind === 'trainingBegun') {
     return void draft.commands.push(compute(firstWeightsTask, key, { model, seed, start }));
+  }
   if (decree.kind !== 'roundClosed' || evidence === null) return;
   if (evidence.kind !== 'totals' && evidence.lists !== undefined && evidence.isRead !== true) {
     // A sum is recomputed without its rows: only those of the workers that this member witnesses are needed.
@@ -161,8 +162,9 @@ function takeRows(draft: Draft, rows: readonly CountedUpdate[]): void {
     entry.evidence === null ||
     entry.evidence.kind === 'model' ||
     entry.evidence.kind === 'totals'
-  )
+  ) {
     return;
+  }
   const filled =
     entry.evidence.kind === 'sums' ? { ...entry.evidence, counted: rows } : { ...entry.evidence, updates: rows };
   patch(draft, { agreement: offerEvidence(agreement, entry.index, { ...filled, isRead: true }) });
@@ -175,8 +177,9 @@ export const nothingIsVerified = ({ context }: AggregatorArguments): boolean => 
 
 export const takeVerification = step((draft, event) => {
   if (event.type !== 'computed') return;
-  if (event.task === countedLists.read.name)
+  if (event.task === countedLists.read.name) {
     return takeRows(draft, (event.result as { readonly rows: readonly CountedUpdate[] }).rows);
+  }
   const merged = event.result as Merged;
   conclude(draft, merged.weights, merged.fingerprint ?? null, merged);
 });
@@ -230,10 +233,12 @@ function wrongParts(
   const { decree, evidence } = entry;
   if (evidence?.kind !== 'sums' || decree.kind !== 'roundClosed') return undefined;
   const { parts } = evidence;
-  if (combineFingerprints(parts.map((part) => part.fingerprint)) !== fingerprint)
+  if (combineFingerprints(parts.map((part) => part.fingerprint)) !== fingerprint) {
     return 'the total is not the sum of its parts';
-  if (parts.reduce((sum, part) => sum + part.samples, 0) !== evidence.samples)
+  }
+  if (parts.reduce((sum, part) => sum + part.samples, 0) !== evidence.samples) {
     return 'the samples are not those of its parts';
+  }
   const own = parts.find(({ member }) => member === agreement.self);
   // A member that restarted has forgotten what it offered before, and vouches for the sum alone.
   const known = offers.filter(({ round }) => round === decree.round);

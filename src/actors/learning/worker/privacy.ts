@@ -220,8 +220,9 @@ export const askVaultForAnswer = act<WorkerContext, WorkerEvent>(({ context, eve
     held,
   } = context;
   const { secureAggregation, consent } = options;
-  if (secureAggregation === undefined || parseNodeId(from)?.role !== 'aggregator')
+  if (secureAggregation === undefined || parseNodeId(from)?.role !== 'aggregator') {
     return { commands: [reject('foreignSum', { from })] };
+  }
   const { round, attempt, step } = request;
   const calls: VaultCall[] = [
     answerRequest.call({ options: secureAggregation, self, length: maskedLengthOf(options), request }),

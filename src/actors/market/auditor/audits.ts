@@ -91,8 +91,9 @@ function judged(at: At): Verdict | undefined {
   const [bundle, left, { reviewBlocks }] = [bundleOf(at), deadline - step.height, parameters];
   const findings = lease!.ends.map((_, place) => checked(at, bundle, place)?.finding);
   const told = (by: string, verdict: Verdict | undefined): Verdict | undefined => {
-    if (verdict !== undefined)
+    if (verdict !== undefined) {
       step.observe('lease-checked', { job: id, lease: lease!.number, by, isSound: verdict === 'sound' });
+    }
     return verdict;
   };
   if (findings.includes('wrong')) return told('openings', findings.indexOf('wrong'));
@@ -135,8 +136,9 @@ function verdictOf(at: At): Verdict | undefined {
     !lease!.seats.some(({ finding }) => finding === 'sound') &&
     2 * (deadline - step.height) > state.parameters.reviewBlocks;
   if (response === 'copy' && waits) return undefined;
-  if (exposure !== null && exposure !== 'unseen')
+  if (exposure !== null && exposure !== 'unseen') {
     step.observe('work-falsified', { account: state.account, job: id, lease: lease!.number });
+  }
   return 'sound';
 }
 
@@ -147,10 +149,12 @@ export function findingOf(at: At): Wish | undefined {
   if (verdict === undefined) return undefined;
   decided(at, 'verdict', () => verdict);
   const labels = [bundleLabel, ...[artifact, ...ends.map(({ before }) => before)].map(stateLabel)];
-  if (verdict !== 'unavailable' && !keeps(at, ...labels.filter((label) => itemOf(at, label) !== undefined)))
+  if (verdict !== 'unavailable' && !keeps(at, ...labels.filter((label) => itemOf(at, label) !== undefined))) {
     return undefined;
-  if (verdict === 'sound' || verdict === 'unavailable')
+  }
+  if (verdict === 'sound' || verdict === 'unavailable') {
     return wishOf(at, { type: 'attest', job, lease, finding: verdict });
+  }
   return wishOf(at, { type: 'dispute', job, lease, about: verdict });
 }
 

@@ -116,8 +116,9 @@ function copy(floor: Floor, me: Participant, { id, lease, deadline }: Leased): R
   );
   const best = seen.find(({ action }) => action.type === 'market' && action.call.type === 'dispute') ?? seen[0];
   if (best !== undefined) floor.bids.push({ from: me.account, action: best.action });
-  if (best === undefined && others.some(({ finding }) => finding === 'sound' || finding === 'disputed'))
+  if (best === undefined && others.some(({ finding }) => finding === 'sound' || finding === 'disputed')) {
     return 'confirm';
+  }
   const canWait =
     others.some(({ finding }) => finding === null) && deadline - floor.height > lease.commitment!.blocks + 1;
   return best !== undefined || canWait ? 'ignore' : 'check';
@@ -147,8 +148,9 @@ export function actAsAuditor(floor: Floor, me: Participant): void {
     priceMin: 0,
     commitment: commitmentOf(floor, account, (member?.commitments ?? 0) + 1),
   });
-  if (member === undefined)
+  if (member === undefined) {
     return floor.call(account, { type: 'join', role: 'auditor', node, stake, ...settings(), ticket: null });
+  }
   if (owesSecret(beacon, account)) giveSecret(floor, me, member, beacon);
   for (const job of floor.jobs(member.jobs)) {
     const duty = dutyOf(job, account, floor.height);

@@ -119,8 +119,9 @@ function drawOutage(floor: Floor, me: Participant, dice: Dice): void {
     floor.jobs(floor.entry(memberKey(me.account))?.jobs ?? []).some(({ status }) => status === 'assigned');
   if (before !== null) me.downUntil = floor.height < before ? before : null;
   else if (me.isMortal && isTraining() && uniform(dice, `death of ${name}`) < mortality) me.downUntil = never;
-  else if (outages > 0 && uniform(dice, `outage of ${name}`) < outages)
+  else if (outages > 0 && uniform(dice, `outage of ${name}`) < outages) {
     me.downUntil = floor.height + 1 + choose(dice, name, outageBlocks);
+  }
   if (me.downUntil === before) return;
   floor.observe('participant-absent', {
     name,
@@ -166,8 +167,9 @@ function countEnds(floor: Floor, before: Market['ends'], events: readonly Ledger
     data: { job, outcome, status },
   } of events) {
     const id = job as string;
-    if (kind === 'lease-ended' && outcome === 'paid' && typeof floor.desks[id]?.report?.falseSegment === 'number')
+    if (kind === 'lease-ended' && outcome === 'paid' && typeof floor.desks[id]?.report?.falseSegment === 'number') {
       count('false');
+    }
     if (kind !== 'job-closed') continue;
     count(status as string);
     delete floor.desks[id];
@@ -182,8 +184,9 @@ export function advance(market: Market, dice: Dice): Advanced {
   const first = floor.height % floor.participants.length;
   const order = [...floor.participants.slice(first), ...floor.participants.slice(0, first)];
   for (const isLate of [false, true]) {
-    for (const me of order)
+    for (const me of order) {
       if (me.downUntil === null && (me.strategy === 'front-runner') === isLate) turnOf[me.side](floor, me);
+    }
   }
   const [candidates, { header, set }] = [candidatesOf(floor), market.ledger];
   const view = (header.epoch === set.epoch ? header.view : 0) + 1;

@@ -32,8 +32,9 @@ export function playDispute(
   const { id, move, lease, dispute, terms } = found;
   if (lease === null || dispute === null || (duty !== 'split' && duty !== 'choose' && duty !== 'witness')) return;
   const [job, { range, whole, subject, challenger }] = [{ ...found, lease }, dispute];
-  if (subject === 'delivery')
+  if (subject === 'delivery') {
     return floor.call(account, nextPartOf(job, floor.deskOf(job).report!.checkpoints.at(-1)!));
+  }
   // The second half is never the shorter one, so it keeps the defender busy for longest.
   if (me.strategy === 'griefing' && account !== defenderOf(dispute)) {
     return floor.call(account, { type: 'choose', job: id, move, half: 'second' });

@@ -153,13 +153,14 @@ export class Floor {
   }
 
   spend(account: string, on: Effort, gas: number): void {
-    if (gas > 0)
+    if (gas > 0) {
       this.tell('effort-spent', {
         account,
         on,
         gas,
         cost: costOf(this.setting.workload, gas, this.setting.parameters),
       });
+    }
   }
 
   deskOf({ id, artifact, lease }: Leased): Desk {

@@ -47,8 +47,9 @@ function review(floor: Floor, me: Participant, job: Leased): void {
     if (floor.height + 1 >= deadline) floor.call(me.account, { type: 'dispute', ...of, about: 'delivery' });
     return;
   }
-  if (lease.review.includes('disputed') || response === 'confirm')
+  if (lease.review.includes('disputed') || response === 'confirm') {
     return floor.call(me.account, { type: 'approve', ...of });
+  }
   if (response === 'check') {
     if (floor.height < floor.once(job, 'recheck', () => floor.compute(me, 'check', lease.steps * work.stepGas))) return;
     if (stateDigest(stateAfter(work, floor.deskOf(job).state, lease)) === lease.result) {

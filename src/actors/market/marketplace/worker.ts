@@ -117,8 +117,9 @@ function serve(floor: Floor, me: Participant, account: string, member: Member, f
   if (lease === null) return;
   const job = { ...found, lease };
   if (duty === 'reveal') return reveal(floor, me, job);
-  if (duty === 'claim' && lease.result !== null && job.dispute === null)
+  if (duty === 'claim' && lease.result !== null && job.dispute === null) {
     return floor.call(account, { type: 'claim', job: id });
+  }
   if (duty !== 'commit') return playDispute(floor, me, account, job, duty);
   if (dropsLease(me) || floor.height < floor.once(job, 'training', () => train(floor, me, member, job))) return;
   floor.call(account, {
@@ -140,8 +141,9 @@ function windUp(floor: Floor, me: Participant, account: string): boolean {
   if (mayWithdraw(member, floor.height)) floor.call(account, { type: 'withdraw' });
   if (member.stake !== 0 || member.jobs.length > 0) return true;
   const amount = floor.balanceOf(account) - floor.setting.fee;
-  if (account !== me.account && amount > 0)
+  if (account !== me.account && amount > 0) {
     floor.pending.push({ from: account, action: { type: 'transfer', to: me.account, amount } });
+  }
   return false;
 }
 
@@ -175,7 +177,8 @@ export function actAsWorker(floor: Floor, me: Participant): void {
   for (const { from, action } of floor.pending) {
     const isWorthCopying =
       action.type === 'market' && ['join', 'accept', 'commit', 'reveal'].includes(action.call.type);
-    if (isWorthCopying && floor.ownerOf(from).side === 'worker' && from !== me.account)
+    if (isWorthCopying && floor.ownerOf(from).side === 'worker' && from !== me.account) {
       floor.bids.push({ from: me.account, action });
+    }
   }
 }

@@ -110,8 +110,9 @@ export function moveOf(at: Case, turn: 'split' | 'choose' | 'witness'): Wish | u
   const step = range.first + (turn === 'witness' ? 0 : firstHalfOf(range).steps);
   const state = bundle && stateBefore(at, bundle, step);
   if (bundle === undefined || state === undefined) return undefined;
-  if (turn === 'witness')
+  if (turn === 'witness') {
     return upload(at, made(at, `witness ${step} ${state.blob}`, witnessTask, { bundle, state, step }));
+  }
   if (turn === 'split') return wishOf(at, { type: turn, job, move, middle: state.blob });
   return wishOf(at, { type: turn, job, move, half: state.blob === middle ? 'second' : 'first' });
 }

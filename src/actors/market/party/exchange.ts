@@ -83,8 +83,9 @@ function requestFor(given: Given): [Wanted, BlobRef, bytesMax: number] {
   const { job } = given;
   if (given.kind === 'BundleGiven') return [{ kind: 'BundleWanted', job }, given.bundle, bundleBytesMax];
   // The name of a blob is its digest, so the host has verified the bytes.
-  if (given.kind === 'StateGiven')
+  if (given.kind === 'StateGiven') {
     return [{ kind: 'StateWanted', job, state: given.state.blob }, given.state, witnessBytesMax];
+  }
   return [{ kind: 'OpeningWanted', job, lease: given.lease, place: given.place }, given.opening, openingBytesMax];
 }
 

@@ -38,8 +38,9 @@ export const itemOf = <Held extends Value>(at: Case, label: string): Held | unde
 
 /** An item is never replaced. */
 export function putItem(own: Own<Party>, id: Digest, label: string, era: number, value: Value): void {
-  if (own.state.folders[id]?.items[label] === undefined)
+  if (own.state.folders[id]?.items[label] === undefined) {
     setItem(own, id, label, { value, era, record: null, isSaved: false });
+  }
 }
 
 export const putState = ({ own, job }: Case, state: BlobRef): void =>
@@ -100,8 +101,9 @@ export function endMaking(own: Own<Party>, key: string, value: Value | undefined
   const { job: id, label, era } = own.state.making[key]!;
   own.set({ making: without(own.state.making, key) });
   const job = own.state.folders[id]?.job;
-  if (value !== undefined && job !== undefined && (era === 0 || (job !== null && eraOf(job) === era)))
+  if (value !== undefined && job !== undefined && (era === 0 || (job !== null && eraOf(job) === era))) {
     putItem(own, id, label, era, value);
+  }
 }
 
 export function taskEnded(step: Step, own: Own<Party>, event: Happened<'computed' | 'computeFailed'>): void {
@@ -144,8 +146,9 @@ export function itemSaved(step: Step, own: Own<Party>, event: Happened<'saved' |
   const [id = '', label = ''] = event.ticket.split('/');
   const item = own.state.folders[id]?.items[label];
   if (event.type === 'saveFailed') step.reject('saveFailed', { key: event.key, reason: event.reason });
-  if (item !== undefined && event.key === `${recordPrefix}${item.record}`)
+  if (item !== undefined && event.key === `${recordPrefix}${item.record}`) {
     setItem(own, id, label, { ...item, isSaved: true });
+  }
 }
 
 export function restoreFolders(own: Own<Party>, records: ValueMap): void {
@@ -168,8 +171,9 @@ export function dropItems(
     .filter((label) => isDropped(label, items[label]!))
     .sort();
   if (dropped.length === 0) return;
-  for (const label of dropped)
+  for (const label of dropped) {
     if (items[label]!.record !== null) step.save(`${recordPrefix}${items[label]!.record}`, null);
+  }
   changeFolder(own, id, { items: dropped.reduce(without, items) });
 }
 

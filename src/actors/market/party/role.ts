@@ -122,12 +122,14 @@ function proved(step: Step, own: Own<Party>, key: string, value: Value): void {
   const { folders } = own.state;
   if (key === uploadsKey) return own.set({ uploads: Array.isArray(value) ? value.length : 0, uploadsAt: step.height });
   if (value === null) return;
-  if (key.startsWith(jobPrefix))
+  if (key.startsWith(jobPrefix)) {
     return key.slice(jobPrefix.length) in folders ? takeJob(step, own, value as MarketJob) : undefined;
+  }
   for (const id of Object.keys(folders)) {
     const worker = folders[id]!.job?.offer?.worker;
-    if (worker !== undefined && key === memberKey(worker))
+    if (worker !== undefined && key === memberKey(worker)) {
       changeFolder(own, id, { offered: { worker, node: (value as Member).node } });
+    }
   }
 }
 

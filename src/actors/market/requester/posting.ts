@@ -45,8 +45,9 @@ function isAffordable(step: Step, own: Own<State>, id: Digest): boolean {
   } = own.state;
   if (prices === null) return false;
   if (!isLess(baseFeeMax, prices.baseFee)) return true;
-  if (folders[id]!.items['deferred'] === undefined)
+  if (folders[id]!.items['deferred'] === undefined) {
     step.observe('funding-deferred', { job: id, baseFee: prices.baseFee, baseFeeMax });
+  }
   putItem(own, id, 'deferred', 0, true);
   return false;
 }

@@ -101,10 +101,11 @@ export function reviewOf(at: At): Wish | undefined {
   if (!review.includes('disputed') && (response !== 'confirm' || isOdd)) {
     const isSound = response === 'dispute' && before !== undefined ? false : isTrueResult(at);
     if (isSound === undefined) return undefined;
-    if (!isSound)
+    if (!isSound) {
       return keeps(at, stateLabel(artifact))
         ? wishOf(at, { type: 'dispute', job, lease: number, about: 'lease' })
         : undefined;
+    }
   }
   if (stateOf(at, digest!) === undefined) return demandOf(at);
   return keeps(at, stateLabel(digest!)) ? wishOf(at, { type: 'approve', job, lease: number }) : undefined;

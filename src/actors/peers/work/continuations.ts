@@ -50,9 +50,9 @@ export function compute<Input extends ValueMap>(
   input: NoInfer<Input>,
   next: Continuation,
 ): void {
-  if (Object.keys(node.state.awaited).length >= awaitedMax)
+  if (Object.keys(node.state.awaited).length >= awaitedMax) {
     resume(node, next, requestError('timeout', 'the node is busy; try again'));
-  else node.compute(task.name, ticketFor(node, next), input);
+  } else node.compute(task.name, ticketFor(node, next), input);
 }
 
 export function save(node: WorkNode, key: string, value: Value, next: Continuation): void {

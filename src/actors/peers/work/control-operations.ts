@@ -102,8 +102,9 @@ const workOperations = [
       const key = keyOf(node, id, peer);
       if (key === undefined) return;
       const others = node.state.authorized.filter((other) => other !== key);
-      if (allowed && others.length >= authorizedMax)
+      if (allowed && others.length >= authorizedMax) {
         return node.decline(id, `${authorizedMax} peers are authorised; withdraw one first`);
+      }
       change(node, { authorized: allowed ? [...others, key] : others });
       observeAuthorized(node);
       save(
@@ -263,9 +264,9 @@ function withBundle(
 ): void {
   const path = `${node.contact(peer)?.key}/${name}`;
   const bundle = node.state.bundles[path];
-  if (bundle === undefined)
+  if (bundle === undefined) {
     node.decline(id, `there is no bundle "${name}" from ${peer}; work.status lists the bundles`);
-  else use(bundle, path);
+  } else use(bundle, path);
 }
 
 const bundleOperations = [

@@ -110,9 +110,9 @@ export function restoredDataset(records: ValueMap): Dataset | null {
 export const remoteShards = ({ state }: WorkNode): readonly Shard[] => state.dataset?.shards.slice(1) ?? [];
 
 const datasetSaved = continuation('datasetSaved', (node, report: Report, failure: Fallible) => {
-  if (failure === null)
+  if (failure === null) {
     gather(node, remoteShards(node), (shard, next) => deliver(node, shard, next), distributed(report));
-  else abandon(node, report.id, failure.reason);
+  } else abandon(node, report.id, failure.reason);
 });
 
 /** Sends the pieces of a shard one after the other. `next` gets the last reply. */

@@ -61,11 +61,11 @@ function transmit(node: WorkNode, id: string): void {
   const session = node.session(peer);
   put(node, 'requests', id, { ...pending, sentAt: session === undefined ? null : node.now });
   if (session === undefined) node.connect(peer);
-  else if (question.kind === 'Deploy')
+  else if (question.kind === 'Deploy') {
     node.vault(sealed({ id, session: session.id }), sealBundle.call({ ...question.source, session }));
-  else if (question.kind === 'Packet')
+  } else if (question.kind === 'Packet') {
     node.vault(sealed({ id, session: session.id }), signPacket.call({ ...question.source, session }));
-  else node.send(peer, { ...question, id });
+  } else node.send(peer, { ...question, id });
 }
 
 const sealed = continuation(
@@ -93,8 +93,9 @@ export function receiveReply(
   from: PeerName,
 ): void {
   const pending = node.state.requests[replyTo];
-  if (pending === undefined || pending.key !== node.contact(from)?.key || pending.sentAt === null)
+  if (pending === undefined || pending.key !== node.contact(from)?.key || pending.sentAt === null) {
     return node.reject('unexpectedReply');
+  }
   const { key, question, sentAt } = pending;
   const expected = hasIntent(question, intents.compute) ? 'Gradient' : expectations[question.kind].reply;
   const result =
@@ -103,9 +104,9 @@ export function receiveReply(
       : requestError('invalid', `it replied ${body.kind}, not ${expected}`);
   // Other replies wait for a disk or a task, so their time is not that of the network.
   const isImmediate = question.kind === 'GetStats' || hasIntent(question, intents.handshake);
-  if (!isError(result))
+  if (!isError(result)) {
     score(node, key, 'success', isImmediate ? { latencyMs: (node.now - sentAt) / microsPerMs } : {});
-  else if (result.code !== errorCodes.unauthorized) score(node, key, 'failure');
+  } else if (result.code !== errorCodes.unauthorized) score(node, key, 'failure');
   end(node, replyTo, from, result);
 }
 
@@ -122,8 +123,9 @@ export function expireRequests(node: WorkNode): void {
 }
 
 export function sendWaiting(node: WorkNode, peer: PeerName): void {
-  for (const [id, { key, sentAt }] of entriesOf(node.state.requests))
+  for (const [id, { key, sentAt }] of entriesOf(node.state.requests)) {
     if (sentAt === null && nameOf(node, key) === peer) transmit(node, id);
+  }
 }
 
 export function failRequests(node: WorkNode, peer: PeerName, reason: string): void {

@@ -243,8 +243,9 @@ export function restoreTraining(node: WorkNode, records: ValueMap): void {
     .filter((one) => one.training === training.id && one.point.round <= training.round)
     .map(({ point }) => point);
   change(node, { training, curve: curve.sort((a, b) => a.round - b.round) });
-  if (isRunning(node) && training.dataset !== dataset?.id)
+  if (isRunning(node) && training.dataset !== dataset?.id) {
     halt(node, 'the data set was lost; run dataset.distribute again');
+  }
   node.observe('peer-training-restored', {
     training: training.id,
     round: training.round,

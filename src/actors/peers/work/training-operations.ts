@@ -66,8 +66,9 @@ const datasetDistribute = operation({
     const obstacle = occupationOf(node) ?? oversizeOf(source.csv);
     if (obstacle !== undefined) return node.decline(id, obstacle);
     const unused = (source.csv === undefined ? tableOptions : ['samples']).find((option) => option in source);
-    if (unused !== undefined)
+    if (unused !== undefined) {
       return node.decline(id, `\`${unused}\` applies only ${source.csv ? 'without' : 'with'} \`csv\``);
+    }
     const keys = keysOf(node, id, peers);
     if (keys !== undefined) distribute(node, { id, keys, workers, source: { samples: 1_000, seed: 1, ...source } });
   },
@@ -126,8 +127,9 @@ const trainingStart = operation({
   result: statusFields,
   run(node, { rounds = 10, timeoutSeconds = 60, fresh = false, ...chosen }, id) {
     const { dataset, training } = node.state;
-    if (dataset === null)
+    if (dataset === null) {
       return node.decline(id, occupationOf(node) ?? 'there is no data set; run dataset.distribute first');
+    }
     const { inputs, classes, seed, test, description } = dataset;
     const before = !fresh && training?.dataset === dataset.id ? training : null;
     const settings = {
@@ -210,8 +212,9 @@ const gradientSubmit = operation({
     const [gradient, oversize] = [numbers ?? safetensors, oversizeOf(safetensors)];
     const model = node.state.training ?? node.state.received;
     if (model === null) return node.decline(id, noModel);
-    if (gradient === undefined || (numbers && safetensors))
+    if (gradient === undefined || (numbers && safetensors)) {
       return node.decline(id, 'give either `gradient` or `safetensors`');
+    }
     if (oversize !== undefined) return node.decline(id, oversize);
     const next =
       'coordinator' in model

@@ -61,8 +61,9 @@ export function expectOrders(node: WorkNode, key: string): void {
 
 /** A coordinator cannot dial a worker behind a router or proxy, so the worker restores the session. */
 export function callBackLater(node: WorkNode, key: string): void {
-  if ((node.state.callBackUntil[key] ?? 0) > node.now)
+  if ((node.state.callBackUntil[key] ?? 0) > node.now) {
     after(node, `call/${nameOf(node, key)}`, callBackInterval, callBack(key));
+  }
 }
 
 const callBack = continuation('callBack', (node, key: string) => {
@@ -197,8 +198,9 @@ const trained = continuation(
     change(node, { trainingFor: trainingFor.filter((key) => key !== caller.key) });
     const outcome = isError(result) ? result.reason : `${result.samples} samples, loss ${result.loss.toFixed(4)}`;
     log(node, `round ${order.round} for ${nameOf(node, caller.key)}: ${outcome}`);
-    if (isError(result))
+    if (isError(result)) {
       return reply(node, caller, requestError(result.reason === missingShard ? 'notFound' : 'failed', result.reason));
+    }
     change(node, {
       done: { rounds: done.rounds + 1, samples: done.samples + result.samples, loss: result.loss },
       received: { settings: order, round: order.round - 1, weights, coordinator: caller.key },

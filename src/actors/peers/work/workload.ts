@@ -22,8 +22,9 @@ export function continueWorkload(node: WorkNode): void {
   const { workload, authorized } = node.state;
   if (workload === null) return;
   const place = workload.peers.indexOf(node.self);
-  if (place > 0 && place <= workload.authorizing && authorized.length === 0)
+  if (place > 0 && place <= workload.authorizing && authorized.length === 0) {
     node.operate('work.authorize', { peer: workload.peers[0]! });
+  }
   after(node, 'workload', microsPerSecond, tick(null));
 }
 

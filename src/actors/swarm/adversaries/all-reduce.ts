@@ -49,8 +49,9 @@ function adversary(
     copies: 1,
     start: ({ options: { factor = 1 } }) => ({ factor, cut: null, held: [], count: 0 }),
     speak(memory, command) {
-      if (command.type === 'compute' && command.task === 'all-reduce/cut')
+      if (command.type === 'compute' && command.task === 'all-reduce/cut') {
         return { memory: { ...memory, cut: command.input as CutInput } };
+      }
       if (command.type !== 'send' || memory.cut === null) return undefined;
       return intercept(memory, memory.cut, command.to, command.message as AllReduceMessage);
     },
@@ -92,8 +93,9 @@ const silentReducer = defineAdversary<null>({
     return { give: [{ copy, event: changedResult(event, { values: null, error: null }) }] };
   },
   speak(_, command) {
-    if (command.type !== 'send' || command.message.kind !== 'PartReduced' || command.message['values'] !== null)
+    if (command.type !== 'send' || command.message.kind !== 'PartReduced' || command.message['values'] !== null) {
       return undefined;
+    }
     return { say: [{ type: 'act', what: 'withheld its result' }] };
   },
 });

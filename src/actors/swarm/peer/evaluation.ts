@@ -12,8 +12,9 @@ export function evaluate(turn: Turn): void {
   const { round, weights } = peer.held!;
   const underWay = Object.values(peer.evaluations);
   if (peer.evaluated?.blob === weights.blob || underWay.some((one) => one.weights.blob === weights.blob)) return;
-  if (underWay.length >= evaluationsMax && round < peer.options.rounds)
+  if (underWay.length >= evaluationsMax && round < peer.options.rounds) {
     return void commands.push(reject('tooManyEvaluations', { round }));
+  }
   const key = nextKey(turn);
   peer.evaluations = { ...peer.evaluations, [key]: { round, weights } };
   commands.push(evaluateCommand(peer.options, key, weights));

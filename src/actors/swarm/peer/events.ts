@@ -119,8 +119,9 @@ export function wake(turn: Turn): void {
   reduce(turn, { type: 'wake' });
   if (peer.deadline === null || peer.deadline > now) return;
   if (peer.offered !== null) return missState(turn, peer.offered.from, 'too few peers claim to hold it');
-  if (peer.donor !== null)
+  if (peer.donor !== null) {
     return missState(turn, peer.donor, 'none came in time; raise swarm.stateTimeout for a large model');
+  }
   if (peer.phase === 'lingering') return lingerOrClose(turn);
   if (peer.phase === 'closing') return enter(turn, 'closing');
   const hasRested = peer.phase === 'resting';

@@ -44,8 +44,9 @@ export function noteStanding(turn: Turn, from: NodeId, standing: Standing, wants
   peer.heard = [...others, { ...standing, peer: from, heardAt: now }];
   if (peer.unheard.includes(from)) peer.unheard = peer.unheard.filter((other) => other !== from);
   if (standing.hasFinished) peer.finishers = { ...peer.finishers, [from]: standing.digest };
-  else if (from in peer.finishers)
+  else if (from in peer.finishers) {
     peer.finishers = Object.fromEntries(Object.entries(peer.finishers).filter(([other]) => other !== from));
+  }
 }
 
 export function silentPeers({ peer: { heard, unheard, options }, now }: Turn): NodeId[] {

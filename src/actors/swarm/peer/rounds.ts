@@ -19,13 +19,13 @@ export function proceed(turn: Turn): void {
   const { peer } = turn;
   const ahead = peersAhead(turn);
   if (peer.phase === 'grouping') match(turn, { type: 'stop' });
-  if (ahead.length > 0)
+  if (ahead.length > 0) {
     catchUp(
       turn,
       ahead.map((one) => one.peer),
       0,
     );
-  else if (peer.held!.round >= peer.options.rounds) enter(turn, 'lingering', peer.options.linger);
+  } else if (peer.held!.round >= peer.options.rounds) enter(turn, 'lingering', peer.options.linger);
   else if (peer.update === null) train(turn);
   else seek(turn);
 }

@@ -104,8 +104,9 @@ function finishStep(turn: Turn, held: Held, isWhole: boolean): void {
       : localSteps,
   );
   // One of the members that evaluate is honest.
-  if (members.findIndex((member) => member.peer === self) <= options.byzantine && isEvaluated(options, round))
+  if (members.findIndex((member) => member.peer === self) <= options.byzantine && isEvaluated(options, round)) {
     evaluate(turn);
+  }
   stepShares(turn, { type: 'keep', step: round, state: held.state, holders: members.map((member) => member.peer) });
   proceed(turn);
 }
@@ -115,8 +116,9 @@ function takeState(turn: Turn, offered: Held, from: NodeId): void {
   const { peer, commands } = turn;
   peer.hasRecovered = true;
   const yields = yieldsTo(peer, offered.state.blob);
-  if (!yields && compareRanks(rankOf(offered), rankOf(peer.held!)) <= 0)
+  if (!yields && compareRanks(rankOf(offered), rankOf(peer.held!)) <= 0) {
     return missState(turn, from, 'its state is no better');
+  }
   commands.push(
     observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered), ...(yields && { yields }) }),
   );

@@ -31,8 +31,9 @@ export function receiveState(turn: Turn, from: NodeId, state: BlobRef): void {
   const { peer, commands } = turn;
   if (!peer.asked.includes(from)) return void commands.push(reject('stateUnasked', { from }));
   const expectedBytes = stateBytes(peer.options);
-  if (state.bytes !== expectedBytes)
+  if (state.bytes !== expectedBytes) {
     return void commands.push(reject('stateOfWrongLength', { from, bytes: state.bytes, expectedBytes }));
+  }
   if (peer.donor !== null) peer.offered = { state, from };
   openIfVouched(turn);
 }

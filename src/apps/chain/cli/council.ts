@@ -26,11 +26,12 @@ const bytesOf = ({ chain, nonce, order }: Files['order']): Uint8Array => council
 
 function rowsOf(order: CouncilOrder): string[][] {
   if (order.type === 'cancel') return [['order', `cancel the proposal ${order.proposal}`]];
-  if (order.type === 'schedule')
+  if (order.type === 'schedule') {
     return [
       ['order', `schedule ${changeWords(order.changes)}`],
       ['title', order.title],
     ];
+  }
   return [
     ['order', `replace the council; ${order.threshold} of these must then sign`],
     ...order.members.map((one) => ['member', one]),
@@ -78,8 +79,9 @@ export const cancel = (call: Call, file: string, proposal: string): Promise<Show
 
 export function members(call: Call, file: string, threshold: string, names: readonly string[]): Promise<Shown> {
   const accounts = names.map((name) => accountOf(name, call));
-  if (new Set(accounts).size < accounts.length)
+  if (new Set(accounts).size < accounts.length) {
     throw new CommandRefused('an account is named twice: name each member once');
+  }
   if (accounts.length > councilMax) throw new CommandRefused(`a council has ${councilMax} members at most`);
   return draft(call, file, {
     type: 'set-members',
@@ -99,8 +101,9 @@ export async function show(call: Call, file: string | undefined): Promise<Shown>
 export async function sign(call: Call, file: string): Promise<Shown> {
   const [read, wallet] = [await readOrder(file), readWallet(walletFileOf(call.flags.from!, call))];
   const approvals = merged([...read.approvals, { signer: wallet.account, signature: wallet.sign(bytesOf(read)) }]);
-  if (approvals.length > councilMax)
+  if (approvals.length > councilMax) {
     throw new CommandRefused(`${file} has ${councilMax} signatures, the most that an order takes`);
+  }
   await replaceFile('order', file, { ...read, approvals });
   return shownOrder(file, { ...read, approvals });
 }
@@ -111,17 +114,20 @@ export async function sendOrder(call: Call, files: readonly string[]): Promise<S
   const other = copies.findIndex((copy) => !equalBytes(bytesOf(copy), bytesOf(copies[0]!)));
   if (other >= 0) throw new CommandRefused(`${files[0]} and ${files[other]} hold different orders: send copies of one`);
   const approvals = merged(copies.flatMap((copy) => copy.approvals));
-  if (approvals.length > councilMax)
+  if (approvals.length > councilMax) {
     throw new CommandRefused(`the files have more than ${councilMax} signers: leave out some copies`);
+  }
   return send(call, async (_, reader) => {
-    if (reader.chain !== chain)
+    if (reader.chain !== chain) {
       throw new ChainFailed('declined', 'otherChain', `${files[0]} is an order for the chain ${chain}`);
+    }
     const { entry: council } = await reader.need(councilKey);
     // With another nonce this may be a repetition, after the order has changed the council.
     if (council.nonce !== nonce) return { type: 'council', nonce, order, approvals };
     const valid = approvals.filter(({ signer }) => council.members.includes(signer));
-    for (const one of approvals)
+    for (const one of approvals) {
       if (!valid.includes(one)) call.terminal.words(`${one.signer} is no member: its signature is left out`);
+    }
     if (valid.length < council.threshold) {
       const words = `the order has ${counted(valid.length, 'signature')} of members, and needs ${council.threshold}`;
       throw new ChainFailed('declined', 'tooFewApprovals', words);

@@ -90,8 +90,9 @@ const fileBytesMax = 64 * 1_048_576;
 /** Throws `CommandRefused`, whose message quotes nothing of a wallet. */
 export function parseFile<Kind extends keyof Files>(kind: Kind, file: string, text: string): Files[Kind] {
   const value = jsonToValue(text);
-  if (value === undefined)
+  if (value === undefined) {
     throw new CommandRefused(`${file} is not valid JSON, or has malformed bytes: get an unchanged copy`);
+  }
   const {
     format,
     version: given,
@@ -140,7 +141,8 @@ export async function replaceFile<Kind extends Public>(kind: Kind, file: string,
     if (error instanceof CommandRefused) return undefined;
     throw error;
   });
-  if (before?.chain !== content.chain)
+  if (before?.chain !== content.chain) {
     throw new CommandRefused(`${file} exists, and is no ${kind} of this chain: name a new file`);
+  }
   replaceWholeFile(file, textOfFile(kind, content), { flush: true });
 }

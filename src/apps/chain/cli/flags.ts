@@ -76,8 +76,9 @@ export function idOf(text: string, what: string): string {
 
 function changeOf(text: string): ParameterChange {
   const [, parameter, written] = /^([^=]*)=(.*)$/u.exec(text) ?? [];
-  if (parameter === undefined)
+  if (parameter === undefined) {
     throw new CommandRefused(`${quoted(text)} is not a change: write PARAMETER=VALUE, such as minimumFee=2`);
+  }
   const change = { parameter, value: amountOf(written!, `the value of ${quoted(parameter)}`) };
   const refusal = changeRefusal(change);
   if (refusal === undefined) return change;
@@ -86,17 +87,20 @@ function changeOf(text: string): ParameterChange {
     const advice = nearest === undefined ? '`orrery chain parameters` lists them' : `did you mean ${nearest}?`;
     throw new CommandRefused(`${quoted(parameter)} is not a parameter: ${advice}`);
   }
-  if (refusal === 'fixedParameter')
+  if (refusal === 'fixedParameter') {
     throw new CommandRefused(`${parameter} keeps the value of the genesis, and cannot be changed`);
+  }
   const { min, max } = parameterRules[parameter as ParameterName];
   throw new CommandRefused(`${text} is out of range: write ${max === null ? `at least ${min}` : `${min} to ${max}`}`);
 }
 
 export function motionOf(title: string, changes: readonly string[]): { title: string; changes: ParameterChange[] } {
-  if (!/^[ -~]{0,200}$/u.test(title))
+  if (!/^[ -~]{0,200}$/u.test(title)) {
     throw new CommandRefused('a title has at most 200 characters, all of them printable ASCII');
-  if (changes.length > changesMax)
+  }
+  if (changes.length > changesMax) {
     throw new CommandRefused(`a proposal changes ${changesMax} parameters at most: split it`);
+  }
   return { title, changes: changes.map(changeOf) };
 }
 

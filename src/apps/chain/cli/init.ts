@@ -66,8 +66,9 @@ const usualBalance = 1_000_000;
 
 function balanceOverride(account: string): string {
   const [name = '', ...amount] = account.split('=');
-  if (!isName(name))
+  if (!isName(name)) {
     throw new CommandRefused(`--account ${account}: a name has lower-case letters, digits and dashes, such as alice`);
+  }
   return `ledger.balances.${name}="${decimal(amount.length === 0 ? usualBalance : amountOf(amount.join('='), `the balance of ${name}`))}"`;
 }
 
@@ -129,8 +130,9 @@ function keysOf(plan: GenesisPlan, call: Call): NamedKeys {
   return Object.fromEntries(
     namesIn(plan).map((name) => {
       const [role, wallet] = [parseNodeId(name)?.role, walletFileOf(name, call)];
-      if (role !== undefined && role !== 'validator')
+      if (role !== undefined && role !== 'validator') {
         return [name, { account: derivedKey(keysFolder, name, 'account', 'ed25519') }];
+      }
       const given = Object.hasOwn(plan.keys, name) ? plan.keys[name]!.account : undefined;
       const account = given ?? (existsSync(wallet) ? readWallet(wallet).account : makeWallet(wallet));
       return [
@@ -203,8 +205,9 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   // The owner may have edited the scenario of a chain that exists.
   if (before === undefined || found === undefined) {
     const text = scenarioText(loaded, file, folder, plan);
-    if (found !== undefined && found !== text)
+    if (found !== undefined && found !== text) {
       call.terminal.words(`The earlier scenario is now ${keepCopy(scenarioPath, found)}.`);
+    }
     replaceFile(scenarioPath, text, { flush: true });
     const steadiness = steadinessOf(loaded);
     if (steadiness !== undefined) call.terminal.words(steadiness.note);

@@ -42,8 +42,9 @@ export class Validator {
     try {
       return await this.#call(name, input, changes, signal).catch((error: unknown) => {
         // A read shows the token only to a server that asks for it, or that limits callers without it.
-        if ((error instanceof Unauthorized || error instanceof TryLater) && !changes)
+        if ((error instanceof Unauthorized || error instanceof TryLater) && !changes) {
           return this.#call(name, input, true, signal);
+        }
         throw error;
       });
     } catch (error) {
@@ -58,8 +59,9 @@ export class Validator {
     signal: AbortSignal,
   ): Promise<OperationResults[Asked]> {
     const { address, tokenFile } = this.#place;
-    if (!URL.canParse(address))
+    if (!URL.canParse(address)) {
       throw new ChainFailed('unavailable', 'unreachable', `${this.name} has a malformed address`);
+    }
     const token = withToken && tokenFile !== undefined ? readToken(tokenFile) : undefined;
     if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
     const patience = { ...(name === 'chain.status' && statusPatience), ...(!withToken && { waitMsMax: 0 }) };
@@ -68,17 +70,20 @@ export class Validator {
   }
 
   #failureOf(name: Name, error: NodeApiError): Error {
-    if (error instanceof NoAnswer)
+    if (error instanceof NoAnswer) {
       return new ChainFailed('unavailable', 'unreachable', `${this.name} does not answer: ${error.reason}`);
+    }
     if (error instanceof Unauthorized) {
       return new CommandRefused(`${this.name} refused: ${error.words}. Give the token's file with --token-file`);
     }
     const declined = error instanceof Declined ? (error.declined ?? '') : '';
     if (declined === 'starting') return new ChainFailed('unavailable', declined, `${this.name} is starting`);
-    if (declined === 'noFinalBlock')
+    if (declined === 'noFinalBlock') {
       return new ChainFailed('unavailable', declined, `${this.name} has no final block yet`);
-    if (/^[A-Za-z]{1,64}$/u.test(declined))
+    }
+    if (/^[A-Za-z]{1,64}$/u.test(declined)) {
       return new ChainFailed('declined', declined, `${this.name} declined: ${declined}`);
+    }
     if (error instanceof TryLater || (error instanceof Refused && [503, 504].includes(error.status))) {
       return new ChainFailed('unavailable', 'busy', `${this.name} is not ready: ${error.words}`);
     }
@@ -109,11 +114,13 @@ export function placesIn(place: string): ControlledPlace[] {
 
 export function placesInFolder(call: Call, otherwise: string): ControlledPlace[] {
   const folder = folderOf(call);
-  if (!existsSync(folder))
+  if (!existsSync(folder)) {
     throw new CommandRefused(`the folder ${folder} does not exist: name a network's folder with --net${otherwise}`);
+  }
   const deploy = `orrery deploy ${folder}/chain.yaml --target systemd --out ${folder}`;
-  if (existsSync(`${folder}/chain.yaml`) && !existsSync(`${folder}/README.txt`))
+  if (existsSync(`${folder}/chain.yaml`) && !existsSync(`${folder}/README.txt`)) {
     throw new CommandRefused(`first run \`${deploy}\``);
+  }
   return placesIn(folder);
 }
 
@@ -129,8 +136,9 @@ export function validatorsOf(call: Call, only: string | undefined = call.flags.n
     only !== undefined && parseNodeId(only) === undefined
       ? placesIn(only)
       : placesInFolder(call, ', or an address with --node').filter(isAsked);
-  if (places.length === 0)
+  if (places.length === 0) {
     throw new CommandRefused(`${folderOf(call)} has no ${only ?? 'validator'} that can be reached from here`);
+  }
   return places.map(
     (place) => new Validator(tokenFile === undefined ? place : { ...place, tokenFile }, terminal.interrupted),
   );

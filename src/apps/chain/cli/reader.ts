@@ -109,8 +109,9 @@ export class Reader {
   /** `entry` is null if it is proved to be absent. */
   async read<Entry extends Value>(key: Key<Entry>): Promise<{ readonly entry: Entry | null; readonly header: Header }> {
     const { value, header } = await this.proved(key);
-    if (value === null || Schema.is(entrySchemaOf(key, this.#views))(value))
+    if (value === null || Schema.is(entrySchemaOf(key, this.#views))(value)) {
       return { entry: value as Entry | null, header };
+    }
     throw notVerified('malformedEntry', `the entry ${key} does not have the form that this Orrery knows`);
   }
 
@@ -129,8 +130,9 @@ export class Reader {
   async unverifiedBlock(height: number): Promise<{ block: Block; digest: string; certificate: Certificate | null }> {
     const { block, certificate } = await this.validator.ask('chain.block', { height });
     const digest = blockDigest(block);
-    if (digest === null || block.header.height !== height)
+    if (digest === null || block.header.height !== height) {
       throw notVerified('badBlock', `the block ${height} that was shown is not whole`);
+    }
     return { block, digest, certificate };
   }
 
@@ -143,8 +145,9 @@ export class Reader {
       const { header } = last.block;
       if (header.height === anchor.height || (last.certificate !== null && header.epoch >= anchor.set.epoch)) break;
       const child = await this.unverifiedBlock(header.height + 1);
-      if (child.block.header.parent !== last.digest)
+      if (child.block.header.parent !== last.digest) {
         throw notVerified('badBlock', `block ${header.height + 1} has another parent`);
+      }
       last = child;
     }
     await this.verifier.checkFinal(last.block.header, last.certificate, this.#handoverOf);

@@ -79,8 +79,9 @@ async function usedBy({ from, nonce }: Transaction, head: Header, reader: Reader
       throw error;
     });
     if (found === undefined) break;
-    if (found.digest !== expected)
+    if (found.digest !== expected) {
       throw notVerified('badBlock', `the block ${height} that was shown is not in the chain`);
+    }
     const used = found.block.transactions.find((one) => one.from === from && one.nonce === nonce);
     if (used !== undefined) return transactionId(used);
     expected = found.block.header.parent;
@@ -152,8 +153,9 @@ async function deliver(
       return waits ? undefined : 'submitted';
     });
     if (outcome === undefined) throw new ChainFailed('unavailable', 'timeout', 'the time is up');
-    if (outcome === 'submitted')
+    if (outcome === 'submitted') {
       return { json: { ...facts, status: 'submitted' }, lines: [`${action.type} ${id} is submitted.`] };
+    }
     const { json: verified, words } = trustOf(reader.verifier.anchor);
     const lines = [
       `${action.type} ${id} ${mayBeWaiting ? 'is' : 'was already'} final, by a proof of block ${outcome}.`,
@@ -174,13 +176,14 @@ async function deliver(
     // Another validator may hold a transaction that this one now refuses, so only a used nonce settles it.
     const isOpen = kind === 'unavailable' || mayBeWaiting;
     if (reason === 'nonceUsed' || reason === 'pruned') throw new ChainFailed(kind, reason, message, facts);
-    if (!isOpen)
+    if (!isOpen) {
       throw new ChainFailed(
         kind,
         reason,
         `${message}. That is its word alone: if you try again, give --nonce ${nonce}`,
         facts,
       );
+    }
     throw new ChainFailed('pending', reason, `the transaction may still become final (${message}). ${again}`, facts);
   }
 }
@@ -204,8 +207,9 @@ export async function send(
       const fee = givenFee ?? (await opened.need(parametersKey)).entry.minimumFee;
       return { reader: opened, unsigned: { from, nonce, fee, action: await actionOf(from, opened) } };
     } catch (error) {
-      if (!hasWaited && error instanceof ChainFailed && error.kind === 'unavailable')
+      if (!hasWaited && error instanceof ChainFailed && error.kind === 'unavailable') {
         terminal.words(`Waiting: ${error.message}`);
+      }
       hasWaited = true;
       throw error;
     }

@@ -21,14 +21,16 @@ function nodesOf(call: Call, named: readonly string[]): { node: string; address:
   const all = placesInFolder(call, '').flatMap(({ node, address, configuration }) =>
     node && configuration ? [{ node, address, configuration }] : [],
   );
-  if (all.length === 0)
+  if (all.length === 0) {
     throw new CommandRefused(`${folder} is no deployment with --target systemd: start it as its README.txt says`);
+  }
   const unknown = named.find((id) => !all.some(({ node }) => node === id));
   if (unknown !== undefined) throw new CommandRefused(`${folder} has no node ${unknown}`);
   const chosen = all.filter(({ node }) => named.length === 0 || named.includes(node));
   const machines = [...new Set(chosen.map(({ configuration }) => dirname(dirname(configuration))))];
-  if (machines.length > 1)
+  if (machines.length > 1) {
     throw new CommandRefused(`${folder} has the nodes of several machines: name one, as in --net ${machines[0]}`);
+  }
   return chosen;
 }
 

@@ -109,8 +109,9 @@ export async function prove(call: Call, written: string, file: string): Promise<
   const kinds = ['account', 'stake', 'validator', 'reputation', 'contributions', ...ofModules];
   const [, kind, name] = new RegExp(`^(${kinds.join('|')})/(.+)$`, 'u').exec(written) ?? [];
   const key = kind === undefined ? written : `${kind}/${accountToRead(name!, call)}`;
-  if (!keyKinds.includes(key.split('/')[0]!))
+  if (!keyKinds.includes(key.split('/')[0]!)) {
     throw new CommandRefused(`${written} is no key: one begins with ${keyKinds.join(', ')}`);
+  }
   if (key.length > keyLengthMax) throw new CommandRefused(`a key of the state has ${keyLengthMax} characters at most`);
   const reader = await readerOf(call);
   const proved = await reader.proved(key);
@@ -128,12 +129,14 @@ export async function prove(call: Call, written: string, file: string): Promise<
 
 export async function verify(call: Call, file: string): Promise<Shown> {
   const [proof, verifier] = [await readFile('proof', file), (await ownVerifier(call))!];
-  if (proof.chain !== verifier.anchor.chain)
+  if (proof.chain !== verifier.anchor.chain) {
     throw notVerified('otherChain', `${file} and the checkpoint are of different chains`);
+  }
   await verifier.checkProof(proof, async (epoch) => {
     const head = proof.handovers.find(({ header }) => header.epoch === epoch);
-    if (head === undefined)
+    if (head === undefined) {
       throw notVerified('noHandover', `${file} lacks the handover of epoch ${epoch}: use a newer checkpoint`);
+    }
     return head;
   });
   const { json: verified, words } = trustOf(verifier.anchor);

@@ -65,20 +65,23 @@ export class Verifier {
     const { anchor } = this;
     const digest = headerDigest(header);
     if (this.#final.has(digest)) return;
-    if (header.height === anchor.height)
+    if (header.height === anchor.height) {
       throw notVerified('otherBlock', `the checkpoint has another block at height ${header.height}`);
+    }
     if ('file' in anchor && isExpired(anchor.height, header.height, anchor.unbondingBlocks)) {
       const words = `${anchor.file} has expired: block ${header.height} is an unbonding period or more after its block ${anchor.height}`;
       throw notVerified('expired', `${words}. Get a new checkpoint from a source that you trust`);
     }
     const steps = header.epoch - anchor.set.epoch;
-    if (steps < 0)
+    if (steps < 0) {
       throw notVerified(
         'olderEpoch',
         `block ${header.height} is of an epoch before the checkpoint's: use an older one`,
       );
-    if (steps > handoversMax)
+    }
+    if (steps > handoversMax) {
       throw notVerified('tooManyEpochs', `${steps} epochs follow the checkpoint: get a newer one`);
+    }
     while (this.#sets.length <= steps) {
       const set = this.#sets.at(-1)!;
       const next = followHead(this.#scheme, anchor.chain, set, await handoverOf(set.epoch));
@@ -104,7 +107,8 @@ export class Verifier {
     handoverOf: (epoch: number) => Promise<Head>,
   ): Promise<void> {
     await this.checkFinal(header, certificate, handoverOf);
-    if (!verifyProof(header.state, key, value, proof))
+    if (!verifyProof(header.state, key, value, proof)) {
       throw notVerified('badProof', `block ${header.height} does not have that entry`);
+    }
   }
 }

@@ -24,8 +24,9 @@ export function readWallet(file: string): Wallet {
   if (read.kind === 'refused') throw new CommandRefused(problemText(read.problem));
   const { account, secret } = parseFile('wallet', file, read.text);
   const signer = ed25519Node.signerOf(fromHex(secret));
-  if (toHex(signer.publicKey) !== account)
+  if (toHex(signer.publicKey) !== account) {
     throw new CommandRefused(`${file} is damaged: its secret is not its account's. Restore it`);
+  }
   return { account, sign: (bytes) => signer.sign(bytes) };
 }
 

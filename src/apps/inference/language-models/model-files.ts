@@ -22,8 +22,9 @@ const pointerStart = 'version https://git-lfs';
 function sizeOf(path: string, bytesMax: number): number {
   const status = orRefuseAs(LanguageModelRefused, 'read', path, () => statSync(path));
   if (!status.isFile()) refuse(`${basename(path)} is not a file`);
-  if (status.size > bytesMax)
+  if (status.size > bytesMax) {
     refuse(`${basename(path)} has ${grouped(status.size)} bytes, and at most ${grouped(bytesMax)} are read`);
+  }
   if (new TextDecoder().decode(readRange(path, 0, Math.min(status.size, pointerStart.length))) === pointerStart) {
     refuse(`${basename(path)} is only a pointer of Git LFS: run "git lfs pull" in the model's folder`);
   }
@@ -73,8 +74,9 @@ export async function readCheckpoint(files: ModelFiles): Promise<StoredTensor[]>
   if (shards.size > shardsMax) refuse(`${indexName} names more than ${grouped(shardsMax)} files`);
   const tensors: StoredTensor[][] = [];
   for (const shard of shards) {
-    if (!/^\w[\w.-]{0,150}\.safetensors$/u.test(shard))
+    if (!/^\w[\w.-]{0,150}\.safetensors$/u.test(shard)) {
       refuse(`${indexName} names ${quotedName(shard)}, not a safetensors file beside it`);
+    }
     tensors.push(
       tensorsIn((await files(shard, weightFileBytesMax)) ?? refuse(`${shard} is missing, and ${indexName} names it`)),
     );

@@ -75,8 +75,9 @@ async function readTexts(files: ModelFiles): Promise<ReadonlyMap<string, string 
 async function filesOf(name: string, options: OpenOptions): Promise<ModelFiles> {
   const folder = name === 'tiny' ? tinyFolder : resolve(options.base ?? '', name);
   if (existsSync(folder)) {
-    if (!statSync(folder).isDirectory())
+    if (!statSync(folder).isDirectory()) {
       refuse('it is a file: name the folder that has config.json, tokenizer.json and the weights');
+    }
     return (file) => Promise.resolve(existsSync(join(folder, file)) ? join(folder, file) : undefined);
   }
   const hubName = hubNameOf(name);

@@ -23,8 +23,9 @@ async function fetched(name: string): Promise<Response | undefined> {
   const address = addresses().get(name);
   if (address === undefined) return undefined;
   const response = await fetch(address).catch(() => undefined);
-  if (response?.ok !== true)
+  if (response?.ok !== true) {
     throw new SectionRefused(`${name} of the tiny model could not be fetched from ${address.href}`, []);
+  }
   return response;
 }
 

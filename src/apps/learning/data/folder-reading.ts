@@ -46,8 +46,9 @@ export async function readFolder(
   try {
     if (!(await stat(root)).isDirectory()) return `which is not a folder: ${root}`;
     const { files, strays } = await listFolder(root, format);
-    if (files.length === 0)
+    if (files.length === 0) {
       return `which has no ${wanted[format]}${strays.length === 0 ? '' : `, only ${fewOf(strays)}`}: ${root}`;
+    }
     const notes =
       strays.length === 0 ? [] : [`${path}: Anything that is not a ${wanted[format]} is left out: ${fewOf(strays)}.`];
     if (format !== 'images') {
@@ -125,12 +126,14 @@ async function decodedImages(
     if (
       asked === undefined &&
       (height !== size.height || width !== size.width || Math.max(height, width) > keptSideMax)
-    )
+    ) {
       return undefined;
+    }
     const planes = planesOf(image, size);
     total += planes.length / image.data.BYTES_PER_ELEMENT;
-    if (total > 2 * limits.blobBytesMax)
+    if (total > 2 * limits.blobBytesMax) {
       throw new DatasetRefused(root, 'its pixels take more than 512 MiB; lower training.imageSize');
+    }
     entries.push({ name, bytes: planes, size, ...(image.data instanceof Uint16Array && { bits: 16 }) });
   }
   return entries;

@@ -70,8 +70,9 @@ function jpegSize(view: DataView): ImageSize | string {
       if (view.getUint8(at + 9) === 4) return 'a JPEG image in CMYK is not read: convert it to RGB';
       return { height: view.getUint16(at + 5), width: view.getUint16(at + 7) };
     }
-    if (marker > 0xffc2 && marker <= 0xffcf && marker !== 0xffc4)
+    if (marker > 0xffc2 && marker <= 0xffcf && marker !== 0xffc4) {
       return 'only baseline and progressive JPEG images are read';
+    }
     const hasLength = marker === 0xffc4 || (marker >= 0xffda && marker < 0xffff);
     at += hasLength ? 2 + view.getUint16(at + 2) : 1;
   }

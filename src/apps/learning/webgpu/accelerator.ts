@@ -88,8 +88,9 @@ export class WebGpuAccelerator implements Accelerator {
         });
         this.#last = tried.catch(() => {});
         const done = tried.then(async (computed) => {
-          if (computed !== undefined || this.#isClosed)
+          if (computed !== undefined || this.#isClosed) {
             return void (job = computed ?? { answer: () => ({ refused: deviceFailed }) });
+          }
           const fallback = others.begin(task, input);
           await fallback.ready();
           job = fallback;

@@ -66,8 +66,9 @@ export class TrainingDevice {
   /** A buffer of zeros that kernels can use. */
   storage(name: string, bytes: number): GPUBuffer {
     const limit = Math.min(this.gpu.limits.maxStorageBufferBindingSize, this.gpu.limits.maxBufferSize);
-    if (bytes <= limit)
+    if (bytes <= limit) {
       return this.gpu.createBuffer({ size: Math.max(4, bytes), usage: storage | copySource | copyDestination });
+    }
     throw new DeviceFailure(
       `the buffer "${name}" needs ${mebibytes(bytes)}, and the device allows ${mebibytes(limit)}: use a smaller batch or model`,
     );

@@ -45,8 +45,9 @@ export async function trainOnDevice(
     const into = device.storage(name, floats * floatBytes);
     made.push(into);
     // A blob may be in shared memory, which not every implementation accepts.
-    for (const [place, part] of parts.entries())
+    for (const [place, part] of parts.entries()) {
       if (part) device.gpu.queue.writeBuffer(into, place * count * floatBytes, part.slice());
+    }
     return into;
   };
   try {

@@ -125,8 +125,9 @@ function lapsesIn(entries: Entries): (readonly [Entries, string])[] {
   });
   const lapses: (readonly [Entries, string])[] = [];
   if (deadline >= now && deadline !== expiresAt) lapses.push([withJob({ deadline: past }), 'the deadline passes']);
-  if (expiresAt >= now && lease === null)
+  if (expiresAt >= now && lease === null) {
     lapses.push([withJob({ deadline: past, expiresAt: past }), 'the job expires']);
+  }
   if (beacon.open === null) return lapses;
   return [
     ...lapses,

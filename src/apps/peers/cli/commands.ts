@@ -29,8 +29,9 @@ const jsonFlag = ['--json', 'print the result as one line of JSON'] as const;
 
 function parseListen(text: string): StartFlags['listen'] {
   const [, inBrackets, name, port] = /^(?:(?:\[([\da-f:.]+)\]|([\w.-]*)):)?(\d+)$/iu.exec(text) ?? [];
-  if (port === undefined)
+  if (port === undefined) {
     throw new InvalidArgumentError('expected PORT or HOST:PORT, such as 0.0.0.0:4100 or [::1]:4100.');
+  }
   return { host: inBrackets || name || '0.0.0.0', port: parsePort(port) };
 }
 
@@ -42,8 +43,9 @@ function parseAnnounce(text: string): string {
 }
 
 function parseNumber(text: string): number {
-  if (text.trim() === '' || !Number.isFinite(Number(text)))
+  if (text.trim() === '' || !Number.isFinite(Number(text))) {
     throw new InvalidArgumentError('expected a number, such as 10 or 0.5.');
+  }
   return Number(text);
 }
 

@@ -133,8 +133,9 @@ export class Conversation {
       this.#acceptsNext = true;
       this.#notice('Waiting. The first peer that calls is accepted. The other person runs:');
       this.#output.notice(`  orrery chat '${invitation}'`);
-      for (const chat of chats.filter(isOpen))
+      for (const chat of chats.filter(isOpen)) {
         this.#notice(`A chat with ${membersOf(chat)} is still open: /resume ${chat.chat}`);
+      }
       return;
     }
     const peers: string[] = [];
@@ -170,8 +171,9 @@ export class Conversation {
       (one) => isOpen(one) && one.chat === (id ?? one.chat),
     );
     if (this.#id !== undefined) return this.#notice('You are in a chat already.');
-    if (chats.length !== 1)
+    if (chats.length !== 1) {
       return this.#notice(chats.length === 0 ? 'No such chat is open.' : 'Several chats are open: /resume CHAT');
+    }
     this.#id = chats[0]!.chat;
     this.#resumed.resolve(undefined);
     void this.#reach(chats[0]!.members.filter(isPresent).map(({ peer }) => peer));
@@ -245,8 +247,9 @@ export class Conversation {
       this.#tell(`fingerprint ${peer}`, `Compare by phone or in person. ${name} has the fingerprint ${fingerprint}`);
       if (handshake === 'compatible') this.#tell('handshake', handshakeWords.compatible);
       if (state === 'invited') this.#tell(`state ${peer}`, `Waiting for ${name} to join.`);
-      if (state === 'joined')
+      if (state === 'joined') {
         this.#tell(`state ${peer}`, `${name} is ${status === 'connected' ? 'here' : 'offline; messages wait'}.`);
+      }
     }
     for (const { line, from, text } of lines.filter((one) => one.chat === chat.chat)) {
       if (from !== null) for (const shown of messageLines(from, text)) this.#output.message(shown);
@@ -271,12 +274,14 @@ export class Conversation {
   async #type(typed: AsyncIterable<string>): Promise<void> {
     let sending = Promise.resolve();
     for await (const line of typed) {
-      if (line.trim() === '/quit')
+      if (line.trim() === '/quit') {
         return Promise.race([sending.then(() => this.#drained()), delay(graceMs, undefined, { ref: false })]);
+      }
       if (/^\/(?!\/)/u.test(line)) await this.#obey(wordsOf(line)).catch((error: Error) => this.#notice(error.message));
       else if (line.trim() !== '') {
-        if (this.#id === undefined)
+        if (this.#id === undefined) {
           this.#tell('early', 'No chat has begun. What you type goes to the first peer that calls.');
+        }
         this.#untaken += 1;
         sending = sending.then(() => this.#send(line.replace(/^\//u, '')));
       }
@@ -306,8 +311,9 @@ export class Conversation {
 
   async #obey([command, peer, name]: readonly string[]): Promise<void> {
     if (command === '/accept' && peer !== undefined) return this.#accept(peer, name);
-    if (command === '/name' && peer !== undefined)
+    if (command === '/name' && peer !== undefined) {
       return name === undefined ? this.#name(undefined, peer) : this.#name(peer, name);
+    }
     if (command === '/resume') return this.#resume(peer);
     if (command !== '/who') return help.forEach((line) => this.#notice(line));
     if (this.#chat === undefined) return this.#notice('No peer has called yet.');

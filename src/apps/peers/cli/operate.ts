@@ -78,9 +78,9 @@ export function operate(operation: string, command: Command, terminal: Terminal)
     for (const field of fileFields.filter((name) => name in result)) {
       const bytes = Buffer.from(result[field] as string, 'base64');
       if (out !== undefined) save(out, field, bytes, terminal);
-      if (json !== true)
+      if (json !== true) {
         result[field] = `${bytes.length} bytes, ${out === undefined ? 'which --out FILE saves' : `written to ${out}`}`;
-      else if (out !== undefined) delete result[field];
+      } else if (out !== undefined) delete result[field];
     }
     for (const line of json === true ? [printableJson(result)] : resultLines(result)) terminal.result(line);
   });

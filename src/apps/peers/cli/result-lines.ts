@@ -9,12 +9,13 @@ const isRecord = (value: unknown): value is Json =>
 function cell(value: unknown): string {
   if (typeof value === 'number') return String(Number.isInteger(value) ? value : +value.toPrecision(4));
   if (Array.isArray(value)) return value.map(cell).join('; ') || '-';
-  if (isRecord(value))
+  if (isRecord(value)) {
     return (
       Object.entries(value)
         .map(([key, inner]) => `${printable(key)}=${cell(inner)}`)
         .join(' ') || '-'
     );
+  }
   return printable(String(value ?? '-').replaceAll(/\r?\n/gu, '↵'));
 }
 

@@ -137,8 +137,9 @@ function* commandsOf({ other, initiator }: End, { read, written }: Turn): Genera
 type Event = RoleEvent<MessageOf<typeof payloads>>;
 
 function react(end: End, event: Event): IssuedCommand[] {
-  if (event.type === 'restored')
+  if (event.type === 'restored') {
     return [vault('begin', begin.call(end)), ...(end.initiator ? [vault('turn', turn.call({ end }))] : [])];
+  }
   if (event.type === 'Noise') return [vault('turn', turn.call({ end, fields: event.message }))];
   if (event.type !== 'vaultDone') return event.type === 'vaultRefused' ? [reject(event.reason)] : [];
   return event.ticket === 'begin'

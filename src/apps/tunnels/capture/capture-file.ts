@@ -85,8 +85,9 @@ function interfaceOf(body: Buffer, isLittle: boolean): Interface {
     const [code, length] = [uint16(body, at, isLittle), uint16(body, at + 2, isLittle)];
     const value = body.subarray(at + 4, at + 4 + length);
     if (code === 9 && value.length === 1) ticksPerMs = Math.pow(value[0]! < 0x80 ? 10 : 2, value[0]! & 0x7f) / 1000;
-    if (code === 14 && value.length === 8)
+    if (code === 14 && value.length === 8) {
       offsetMs = Number(isLittle ? value.readBigInt64LE() : value.readBigInt64BE()) * 1000;
+    }
     at += 4 + Math.ceil(length / 4) * 4;
   }
   return { linkType: uint16(body, 0, isLittle), ticksPerMs, offsetMs };
@@ -108,8 +109,9 @@ function* parseBlocks(firstType: Buffer, found: Found): Parser {
     if (isSection && uint32(head, 4, isLittle) !== 0x1a2b3c4d) throw new Malformed('a section names no byte order');
     const [type, length] = [uint32(typeBytes, 0, isLittle), uint32(head, 0, isLittle)];
     const bodyBytes = length - 8 - head.length;
-    if (bodyBytes < (fixedBytes[type] ?? 0) || length > blockBytesMax)
+    if (bodyBytes < (fixedBytes[type] ?? 0) || length > blockBytesMax) {
       throw new Malformed(`a block claims ${length} bytes`);
+    }
     const body = yield [bodyBytes];
     if (uint32(yield [4], 0, isLittle) !== length) throw new Malformed('the two lengths of a block differ');
     if (type === blockTypes.interface && interfaces.push(interfaceOf(body, isLittle)) > interfacesMax) {
@@ -121,9 +123,10 @@ function* parseBlocks(firstType: Buffer, found: Found): Parser {
     const isSimple = type === blockTypes.simplePacket;
     const from = interfaces[isSimple ? 0 : (type === blockTypes.packet ? uint32 : uint16)(body, 0, isLittle)];
     if (from === undefined) throw new Malformed('a packet names an interface that the file does not describe');
-    if (!isSimple)
+    if (!isSimple) {
       timeMs =
         from.offsetMs + (uint32(body, 4, isLittle) * 0x1_0000_0000 + uint32(body, 8, isLittle)) / from.ticksPerMs;
+    }
     const bytes = body.subarray(fixedBytes[type]).subarray(0, uint32(body, isSimple ? 0 : 12, isLittle));
     found({ timeMs, linkType: from.linkType, bytes });
   }
@@ -161,16 +164,18 @@ export async function readFrames(
   let [packets, steps] = [0, 0];
   const parser = parseFile((frame) => {
     packets += 1;
-    if (frame !== undefined)
+    if (frame !== undefined) {
       onFrame({ number: packets, timeMs: frame.timeMs, linkType: frame.linkType, bytes: frame.bytes });
+    }
   });
   const queue = new ByteQueue();
   let wanted = parser.next().value!;
   const sink = new Writable({
     write(chunk: Buffer, _encoding, done) {
       try {
-        for (queue.push(chunk); queue.length >= wanted[0]; steps += 1)
+        for (queue.push(chunk); queue.length >= wanted[0]; steps += 1) {
           wanted = parser.next(queue.take(wanted[0])).value!;
+        }
       } catch (error) {
         return done(error as Error);
       }

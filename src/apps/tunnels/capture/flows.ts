@@ -83,8 +83,9 @@ export class FlowTable {
     try {
       const hellos = handshake instanceof TcpHandshake ? handshake.add(packet) : handshake.add(packet.payload);
       const over = packet.protocol === 'tcp' ? 'tcp' : 'quic';
-      for (const hello of hellos)
+      for (const hello of hellos) {
         this.#listener.hello?.(flow, packet, hello.kind === 'client' ? { ...hello, over } : hello);
+      }
     } catch (error) {
       if (!(error instanceof Malformed)) throw error;
       this.noteGap(`a handshake that cannot be read: ${error.message}`, packet.number);
@@ -130,8 +131,9 @@ export class FlowTable {
   }
 
   #forget({ handshakes, firstPacket }: Tracked): void {
-    if (handshakes.some(({ isIncomplete }) => isIncomplete))
+    if (handshakes.some(({ isIncomplete }) => isIncomplete)) {
       this.noteGap('only a part of the hello', firstPacket, 'flow');
+    }
   }
 }
 

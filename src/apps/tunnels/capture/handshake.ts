@@ -53,8 +53,9 @@ export class HandshakeReader {
       const length = header.readUIntBE(1, 3);
       this.isOver = header[0] !== 1 && header[0] !== 2;
       if (this.isOver) return;
-      if (length > helloBytesMax)
+      if (length > helloBytesMax) {
         throw new Malformed(`the hello claims ${length} bytes, and the limit is ${helloBytesMax}`);
+      }
       if (this.#messages.length < 4 + length) return;
       const body = this.#messages.take(4 + length).subarray(4);
       yield header[0] === 1 ? parseClientHello(body) : parseServerHello(body);

@@ -32,8 +32,9 @@ export function bytesOfHex(text: string): Buffer {
   const isDump = /^0+$/u.test(firstOffset) && firstBytes !== '';
   const parts = lines.map((line, index) => {
     if (!isContent(line)) return '';
-    if (isDump && line === '*')
+    if (isDump && line === '*') {
       throw new Malformed(`line ${index + 1} stands for repeated lines, which hexdump -Cv prints`);
+    }
     const dumped = isDump ? dumpLine.exec(line)?.[2] : undefined;
     if (dumped !== undefined) return dumpedDigits(dumped);
     const words = line
@@ -41,8 +42,9 @@ export function bytesOfHex(text: string): Buffer {
       .replaceAll(/0x([\da-f])\b/giu, ' 0$1')
       .split(/0x|\\x|[\s,:;"'-]/iu);
     const wrong = words.find((word) => !/^[\da-f]*$/iu.test(word));
-    if (wrong !== undefined)
+    if (wrong !== undefined) {
       throw new Malformed(`line ${index + 1} has "${truncated(wrong, 20)}", which is not hexadecimal`);
+    }
     return words.join('');
   });
   const digits = parts.join('');
@@ -69,8 +71,9 @@ export function looseHellos(bytes: Buffer): ClientHello[] {
     .map((linkType) => decodePacket({ number: 1, timeMs: 0, linkType, bytes }))
     .flatMap((packet) => (typeof packet === 'object' ? [packet.payload] : []));
   const found = [bytes, ...payloads].map(hellosIn).find((hellos) => hellos !== undefined);
-  if (found === undefined)
+  if (found === undefined) {
     throw new Malformed('it is not pcap, pcapng, a TLS record, a ClientHello or a QUIC Initial packet');
+  }
   const hellos: Hello[] = [];
   try {
     for (const hello of found) hellos.push(hello);

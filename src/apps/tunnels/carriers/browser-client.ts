@@ -25,8 +25,9 @@ const firstTrusts = new Map<string, string | undefined>();
  */
 export function trusting<Made>(trust: string | undefined, make: () => Made): Made {
   if (trust === undefined) return make();
-  if (!isMainThread)
+  if (!isMainThread) {
     throw new CarrierFailure('bad-options', "With a browser's look, only the main thread can trust a certificate.");
+  }
   const before = ['SSL_CERT_FILE', 'SSL_CERT_DIR'].map((name) => [name, process.env[name]] as const);
   const folder = mkdtempSync(join(tmpdir(), 'orrery-trust-'));
   try {

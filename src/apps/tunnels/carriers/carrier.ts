@@ -171,11 +171,13 @@ export function parseAddress(text: string): CarrierAddress {
   const url = new URL(text);
   const carrier = carrierNames.find((name) => `${name}:` === url.protocol);
   if (carrier === undefined) throw wrong(`begin it with one of ${carrierNames.map((name) => `${name}://`).join(', ')}`);
-  if (url.hostname === '' || url.username + url.password + url.search + url.hash !== '')
+  if (url.hostname === '' || url.username + url.password + url.search + url.hash !== '') {
     throw wrong('give only a host, a port and a path');
+  }
   const path = carrier === 'dns' ? url.pathname.toLowerCase() : url.pathname || '/';
-  if (carrier === 'dns' && !zonePath.test(path))
+  if (carrier === 'dns' && !zonePath.test(path)) {
     throw wrong('end it with a zone of at most 100 characters, like /t.example.org');
+  }
   const usualPort = carrier === 'dns' ? 53 : 443;
   return {
     carrier,

@@ -62,8 +62,9 @@ async function readSite(folder: string): Promise<Map<string, Page>> {
       if (!entry.isFile()) continue;
       const file = join(folder, directory, entry.name);
       bytes += (await stat(file)).size;
-      if (pages.size >= filesMax || bytes > mebibytesMax << 20)
+      if (pages.size >= filesMax || bytes > mebibytesMax << 20) {
         throw new Error(`it exceeds ${filesMax} files or ${mebibytesMax} MiB`);
+      }
       pages.set(directory + entry.name, pageOf(200, extname(file).toLowerCase(), await readFile(file)));
     }
   }

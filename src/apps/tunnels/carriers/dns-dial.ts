@@ -62,8 +62,9 @@ class Asker {
         clearTimeout(timer);
         for (const each of keys) this.#queries.delete(each);
         // The server may have held the query, so a long time says little: the estimate falls at once and rises slowly.
-        if (question.kind !== 'poll')
+        if (question.kind !== 'poll') {
           this.#roundTripMs = Math.min(performance.now() - sentAt, this.#roundTripMs * 1.125 + 1);
+        }
         if (result instanceof Error) reject(result);
         else resolve(result);
       });
@@ -106,8 +107,9 @@ class Asker {
     const code = (packet.flags ?? 0) & 0xf;
     // A resolver that has lost patience says so; the question is repeated.
     if (packet.flag_tc || code === responseCodes.serverFailure) return;
-    if (code !== responseCodes.noError)
+    if (code !== responseCodes.noError) {
       return settle(new Error(`the resolver answered with code ${code} for the zone ${this.zone}`));
+    }
     const [record] = packet.answers ?? [];
     if (record === undefined) return settle(undefined);
     const reply = record.type === 'TXT' ? replyOf(record.data) : undefined;

@@ -68,10 +68,11 @@ class Session {
 
   async #send(message: Buffer): Promise<void> {
     for (const chunk of slicesOf(message, this.#chunkBytes)) {
-      while (this.#chunks.length >= 2 * windowChunks)
+      while (this.#chunks.length >= 2 * windowChunks) {
         await new Promise<void>((resolve) => {
           this.#resumeSending = resolve;
         });
+      }
       this.#chunks.push(chunk);
       this.#made += 1;
       this.#heldPoll?.(this.#reply(true, chunk));
@@ -197,8 +198,9 @@ class Zone {
     const closed = (isClean: boolean): void =>
       queueMicrotask(() => {
         if (!isClean) this.#sessions.delete(id);
-        else if (this.#finished.push(id) > this.#gate.options.limits.sessionsMax)
+        else if (this.#finished.push(id) > this.#gate.options.limits.sessionsMax) {
           this.#sessions.delete(this.#finished.shift()!);
+        }
       });
     this.#sessions.set(id, new Session(entry, replyDataBytes(this.#name, packetBytes), closed));
     return { isFinal: true, made: 0, data: greeting };

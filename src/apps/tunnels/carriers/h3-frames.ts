@@ -78,8 +78,9 @@ export class FrameReader {
     }
     if (!claimControl()) throw new Http3Error(errorCodes.streamCreation, 'There is a second control stream.');
     const first = await this.#next();
-    if (first?.type !== frameTypes.settings)
+    if (first?.type !== frameTypes.settings) {
       throw new Http3Error(errorCodes.missingSettings, 'SETTINGS must come first.');
+    }
     checkSettings(await this.#whole(first.length));
     for (let next = await this.#nextKnown(); next !== undefined; next = await this.#nextKnown()) {
       if (!controlTypes.has(next.type)) throw unexpected(next.type);
@@ -114,8 +115,9 @@ export class FrameReader {
   }
 
   async #whole(length: number): Promise<Buffer> {
-    if (length > sectionBytesMax)
+    if (length > sectionBytesMax) {
       throw new Http3Error(errorCodes.excessiveLoad, `A frame of ${length} bytes is too large.`);
+    }
     const pieces: Uint8Array[] = [];
     for await (const piece of this.#pieces(length)) pieces.push(piece);
     return Buffer.concat(pieces);
@@ -148,8 +150,9 @@ function checkSettings(payload: Uint8Array): void {
     const id = quicVarintAt(payload, at);
     const value = id && quicVarintAt(payload, id.end);
     if (id === undefined || value === undefined) throw cutOff();
-    if (id.value <= 5 && id.value !== 1)
+    if (id.value <= 5 && id.value !== 1) {
       throw new Http3Error(errorCodes.settings, `The setting ${id.value} belongs to HTTP/2.`);
+    }
     at = value.end;
   }
 }

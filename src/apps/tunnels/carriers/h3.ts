@@ -167,8 +167,9 @@ async function exchangeOf(
   const [writer, reader] = [stream.writable.getWriter(), new FrameReader(stream.readable)];
   const fields = await reader.head();
   const [method, target] = [':method', ':path'].map((name) => valuesOf(fields, name));
-  if (method?.length !== 1 || target?.length !== 1)
+  if (method?.length !== 1 || target?.length !== 1) {
     throw new Http3Error(errorCodes.message, 'The request needs one method and one path.');
+  }
   async function* body(): AsyncGenerator<Uint8Array> {
     try {
       yield* reader.body();

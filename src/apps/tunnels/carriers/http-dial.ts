@@ -13,8 +13,9 @@ async function* bytesOfEvents(body: AsyncIterable<Uint8Array>): AsyncGenerator<U
   for await (const chunk of body) {
     parser.feed(Buffer.from(chunk).toString('latin1'));
     bytesSinceEvent = events.length > 0 ? 0 : bytesSinceEvent + chunk.length;
-    if (bytesSinceEvent > 2 * messageBytesMax)
+    if (bytesSinceEvent > 2 * messageBytesMax) {
       throw new CarrierFailure('malformed', 'The server sent an event that is too long.');
+    }
     for (const data of events.splice(0)) yield Buffer.from(data, 'base64');
   }
 }

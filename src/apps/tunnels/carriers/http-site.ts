@@ -73,8 +73,9 @@ export class HttpSite {
   async showDecoy(exchange: Exchange): Promise<void> {
     const { status, headers, body } = this.#decoy(exchange.method, pathOf(exchange));
     exchange.respond(status, headers);
-    for (let at = 0; at < body.length; at += pageSliceBytes)
+    for (let at = 0; at < body.length; at += pageSliceBytes) {
       await exchange.write(body.subarray(at, at + pageSliceBytes));
+    }
     exchange.end();
   }
 
@@ -119,8 +120,9 @@ export class HttpSite {
     const { pipe } = session;
     const release = exchange.connection.hold();
     try {
-      if (session.isReceiving)
+      if (session.isReceiving) {
         throw new CarrierFailure('malformed', 'The client sent two requests of one pipe at once.');
+      }
       session.isReceiving = true;
       await pipe.receive(await this.#readBody(exchange, messageBytesMax));
       session.isReceiving = false;

@@ -18,8 +18,9 @@ import { listenOverTls } from './tls-server.ts';
 async function bind(address: CarrierAddress, gate: Gate): Promise<Bound> {
   if (address.carrier === 'dns') return listenOverDns(address, gate);
   const { certificate, decoyFolder } = gate.options;
-  if (certificate === undefined)
+  if (certificate === undefined) {
     throw new CarrierFailure('bad-options', `The carrier ${address.carrier} needs a certificate and its key.`);
+  }
   const site = new HttpSite(address, gate, await loadDecoy(decoyFolder));
   return (address.carrier === 'h3' ? listenOverQuic : listenOverTls)(address, certificate, gate, site);
 }

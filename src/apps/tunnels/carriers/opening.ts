@@ -40,8 +40,9 @@ export interface HttpRequest {
 export function openingRequest({ path }: CarrierAddress, { ticket, ticketPlace = 'cookie' }: DialOptions): HttpRequest {
   const text = Buffer.from(ticket).toString('base64url');
   if (ticketPlace === 'cookie') return { method: 'GET', target: path, headers: { cookie: `${ticketCookie}=${text}` } };
-  if (ticketPlace === 'header')
+  if (ticketPlace === 'header') {
     return { method: 'GET', target: path, headers: { [ticketHeaderName]: ticketHeader(ticket) } };
+  }
   if (ticketPlace === 'query') return { method: 'GET', target: `${path}?${ticketField}=${text}`, headers: {} };
   const headers = { 'content-type': 'application/x-www-form-urlencoded' };
   return { method: 'POST', target: path, headers, body: Buffer.from(`${ticketField}=${text}`) };
@@ -54,7 +55,8 @@ export function failureOfAnswer(address: CarrierAddress, status: number): Carrie
   if ((status >= 400 && status < 500) || (status === 200 && address.path === '/')) {
     return new CarrierFailure('refused', `${answer} The ticket or the path is wrong, or the server is full.`);
   }
-  if (status >= 500 && status !== 511)
+  if (status >= 500 && status !== 511) {
     return new CarrierFailure('unreachable', `${answer} The server behind it may be down.`);
+  }
   return new CarrierFailure('captive-portal', `${answer} ${portalAdvice}`);
 }

@@ -117,11 +117,12 @@ export class Pipe extends Duplex {
   override _writev(writes: { chunk: Buffer }[], done: (error?: Error) => void): void {
     const chunks = writes.map(({ chunk }) => chunk);
     if (this.#isLost) done(lost());
-    else
+    else {
       (this.#shaped?.write(chunks) ?? this.#sendData(chunks)).then(
         () => done(),
         () => done(lost()),
       );
+    }
   }
 
   override _final(done: (error?: Error) => void): void {
@@ -165,8 +166,9 @@ export class Pipe extends Duplex {
 
   async #sendData(chunks: readonly Buffer[]): Promise<void> {
     for (const chunk of this.#wire.mergesWrites ? [Buffer.concat(chunks)] : chunks) {
-      for (let at = 0; at < chunk.length; at += bufferBytes)
+      for (let at = 0; at < chunk.length; at += bufferBytes) {
         await this.#send(record(kinds.data, chunk.subarray(at, at + bufferBytes)));
+      }
     }
   }
 

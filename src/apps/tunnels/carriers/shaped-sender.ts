@@ -60,9 +60,9 @@ export class ShapedSender {
     if (this.#plan !== undefined || this.#isStopped) return;
     const emission = this.#shaper.next(this.#waiting.length, performance.now());
     if (emission === undefined) return;
-    if (emission.delayMs > 0)
+    if (emission.delayMs > 0) {
       this.#plan = { emission, timer: setTimeout(() => this.#carryOut(emission), emission.delayMs) };
-    else this.#carryOut(emission);
+    } else this.#carryOut(emission);
   }
 
   #carryOut(emission: Emission): void {

@@ -109,7 +109,8 @@ export function upgrader(address: CarrierAddress, gate: Gate, site: HttpSite): U
       feed(pipe, socket);
     });
     // The library calls back at once, or never if the handshake is wrong or the client has left.
-    if (pipe === undefined)
+    if (pipe === undefined) {
       entry({ mergesWrites: false, send: () => Promise.resolve(), close: () => undefined }).lose();
+    }
   };
 }

@@ -51,8 +51,9 @@ export async function readSessions(
         session === undefined ||
         session.packets.length === observed.packetsMax ||
         timeMs - session.startMs > durationMs
-      )
+      ) {
         return;
+      }
       // The times of a capture may step back.
       const atMs = Math.max(timeMs, session.lastMs);
       session.packets.push([isFromClient ? payloadBytes : -payloadBytes, Math.round((atMs - session.lastMs) * 1_000)]);

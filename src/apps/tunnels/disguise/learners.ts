@@ -21,8 +21,9 @@ function bestCut(examples: readonly Example[], feature: number, ones: number): {
   const count = examples.length;
   // The label is the lowest bit of the key, so that one numeric sort orders both.
   const keys = new Float64Array(count);
-  for (let index = 0; index < count; index++)
+  for (let index = 0; index < count; index++) {
     keys[index] = examples[index]!.features[feature]! * 2 + examples[index]!.label;
+  }
   keys.sort();
   const best = { impurity: Infinity, threshold: 0 };
   let onesBelow = 0;

@@ -120,8 +120,9 @@ function* turnsOf(steps: Generator<Step, never>, side: Side): Generator<Turn, ne
     followsClient = bytes > 0;
     if (bytes > 0) count += 1;
     if (bytes > 0 && side === 'client') yield { bytes, atMs };
-    if (bytes < 0 && side === 'server')
+    if (bytes < 0 && side === 'server') {
       yield { bytes: -bytes, atMs, ...(isAnswer && { answers: { count, afterMs: delayMs } }) };
+    }
   }
 }
 

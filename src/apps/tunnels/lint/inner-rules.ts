@@ -14,8 +14,9 @@ export const innerRules: readonly Rule[] = [
       'the ticket travels in a cookie, the query or a form (1.1), or in the header BN-Ticket of every request (1.2)',
     check: eachRoute((route, { configuration: { profile } }) => {
       const key = keyOf(route, 'address');
-      if (route.address.carrier === 'dns')
+      if (route.address.carrier === 'dns') {
         return fail('dns carries the ticket in a name', 'use a carrier over HTTP', key);
+      }
       if (profile !== '1.2') return pass('a cookie, the query or a form', key);
       if (route.address.carrier === 'websocket') return pass('the header of its only request', key);
       return fail('only the request that opens the link has the header', 'use websocket, or profile "1.1"', key);

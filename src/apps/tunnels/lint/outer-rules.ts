@@ -125,8 +125,9 @@ function againstTemplate(
           const { hello, packet } = hellos[0]!;
           const template = templateOf(route, subject, hello);
           if (template !== undefined) return check(hellos, template);
-          if (!isJa4 || route.looksLike === 'node')
+          if (!isJa4 || route.looksLike === 'node') {
             return unobserved(`needs --reference with a hello over ${hello.over.toUpperCase()}`);
+          }
           return fail(
             `${ja4WithName(hello)} is of no known browser`,
             'set looksLike on the client, or give --reference',
@@ -143,8 +144,9 @@ const hellosText = (hellos: readonly Sent[]): string => counted(hellos.length, '
 function checkOrder(hellos: readonly Sent[], { name, orders, hasGrease: isGreased }: Template): Finding {
   const advice = `the TLS library decides this; ${noRemedy}`;
   const odd = hellos.find(({ hello }) => hasGrease(hello) !== isGreased);
-  if (odd !== undefined)
+  if (odd !== undefined) {
     return fail(`${name} sends ${isGreased ? '' : 'no '}GREASE extensions, unlike this hello`, advice, odd.packet);
+  }
   if (orders !== undefined) {
     const wrong = hellos.find(({ hello }) => !orders.includes(hexList(orderOf(hello))));
     if (wrong === undefined) return pass(`${hellosText(hellos)} in the order of ${name}`);
@@ -155,8 +157,9 @@ function checkOrder(hellos: readonly Sent[], { name, orders, hasGrease: isGrease
     );
   }
   const [first = [], ...others] = hellos.map(({ hello }) => orderOf(hello));
-  if (others.length === 0)
+  if (others.length === 0) {
     return unobserved(`${name} shuffles its extensions, and one hello cannot show whether this client does`);
+  }
   // Two shuffles of 15 extensions agree in 8 places about once in 100,000 times.
   const fixed = first.filter((type, place) => others.every((order) => order[place] === type)).length;
   if (fixed * 2 <= first.length) return pass(`${hellosText(hellos)} shuffled, like those of ${name}`);
@@ -175,12 +178,14 @@ export const outerRules: readonly Rule[] = [
       const client = connections.find(
         (seen) => seen.client !== undefined && offeredVersion(seen.client.hello) < tls13,
       )?.client;
-      if (client !== undefined)
+      if (client !== undefined) {
         return fail('the client does not offer TLS 1.3', 'look for a proxy that rewrites TLS', client.packet);
+      }
       const servers = connections.flatMap(({ server }) => server ?? []);
       const older = servers.find(({ version }) => version !== tls13);
-      if (older !== undefined)
+      if (older !== undefined) {
         return fail('the server chose an older version', 'enable TLS 1.3 where TLS ends', older.packet);
+      }
       return servers.length === 0
         ? unseen(subject, 'ServerHello')
         : pass(`${counted(servers.length, 'handshake')} chose TLS 1.3`);
@@ -255,8 +260,9 @@ export const outerRules: readonly Rule[] = [
     sections: { '1.1': '5.3', '1.2': '4' },
     demands: 'neither HTX nor a ticket travels outside TLS',
     check: eachRoute((route, subject) => {
-      if (isDns(route))
+      if (isDns(route)) {
         return fail('DNS queries show the ticket and the headers of HTX frames', lastResort, keyOf(route, 'address'));
+      }
       const connections = connectionsOf(subject.traffic, route);
       const advice = 'end TLS at the tunnel, or capture in front of the proxy that ends it';
       const ticketPacket = connections.find((seen) => seen.ticketPacket !== undefined)?.ticketPacket;

@@ -39,8 +39,9 @@ function checkPings(route: LintedRoute, subject: Subject): Finding {
     .filter(({ lengthMs }) => lengthMs >= 9_000)
     .toSorted((a, b) => a.lengthMs - b.lengthMs);
   const [shortest, longest] = [waits[0], waits.at(-1)];
-  if (shortest === undefined || longest === undefined || waits.length < 5)
+  if (shortest === undefined || longest === undefined || waits.length < 5) {
     return fail('Orrery probes at a fixed period', noRemedy);
+  }
   const evidence = `${waits.length} silences of ${timeText(shortest.lengthMs)} to ${timeText(longest.lengthMs)}`;
   if (longest.lengthMs > 66_000) return fail(evidence, 'lower probeEvery and probeSpareEvery', longest.packet);
   return longest.lengthMs < shortest.lengthMs * 1.02
@@ -73,8 +74,9 @@ function fallbacksIn(connections: readonly Connection[]): Fallback[] {
 function ofFallingBack(check: (subject: Subject, connections: readonly Connection[]) => Finding): Rule['check'] {
   return (subject) => {
     if (subject.configuration.end === 'server') return [forClients];
-    if (!subject.routes.some(isQuic) || !subject.routes.some(isOverTcp))
+    if (!subject.routes.some(isQuic) || !subject.routes.some(isOverTcp)) {
       return [inapplicable('it needs an h3 route and one over TCP')];
+    }
     return [check(subject, subject.traffic?.connections ?? [])];
   };
 }
@@ -161,11 +163,13 @@ export const timingRules: readonly Rule[] = [
     demands: 'after 200 to 1,200 ms without data an end sends 0 to 3 KiB of dummy data',
     check: eachRoute((route, subject) => {
       const key = keyOf(route, 'shaping');
-      if (route.shaping !== 'cover')
+      if (route.shaping !== 'cover') {
         return fail(`shaping is ${route.shaping}`, 'write "shaping: cover" at both ends', key);
+      }
       const silence = silencesOf(subject, route).find(({ lengthMs }) => lengthMs > 1_200 + slackMs);
-      if (silence !== undefined)
+      if (silence !== undefined) {
         return fail(`a silence of ${timeText(silence.lengthMs)}`, 'look for a stalled end', silence.packet);
+      }
       const isSeen = connectionsOf(subject.traffic, route).length > 0;
       return pass(`shaping is cover${isSeen ? ', and the capture has no longer silence' : ''}`, key);
     }),
@@ -181,8 +185,9 @@ export const timingRules: readonly Rule[] = [
     sections: { '1.1': '4.3' },
     demands: 'a client leaves a dead path within 300 ms',
     check: ({ configuration: { end, probeEvery, silenceFloor }, routes }) => {
-      if (end === 'server' || routes.length < 2)
+      if (end === 'server' || routes.length < 2) {
         return [end === 'server' ? forClients : inapplicable('there is only one route')];
+      }
       const totalMs = millis(probeEvery + silenceFloor);
       const evidence = `probeEvery and silenceFloor add up to ${timeText(totalMs)}; a slow path takes longer`;
       return [

@@ -78,8 +78,9 @@ class Observer {
   }
 
   packet(flow: Flow, packet: Packet, isFromClient: boolean): void {
-    if (this.connections.size + this.silences.length >= entriesMax || this.#hellosBytes > hellosBytesMax)
+    if (this.connections.size + this.silences.length >= entriesMax || this.#hellosBytes > hellosBytesMax) {
       this.fullAt ??= packet.number;
+    }
     if (this.fullAt !== undefined) return;
     const { number, timeMs, payload, flags } = packet;
     const connection = this.connections.get(flow) ?? this.#open(flow, packet, isFromClient);
@@ -149,8 +150,9 @@ class Observer {
     const lastMs = this.#lastPayloadMs.get(key) ?? timeMs;
     this.#lastPayloadMs.set(key, timeMs);
     const wasOpen = startMs <= lastMs && closedMs === undefined;
-    if (wasOpen && timeMs - lastMs >= silenceMsMin)
+    if (wasOpen && timeMs - lastMs >= silenceMsMin) {
       this.silences.push({ route, packet: number, lengthMs: timeMs - lastMs });
+    }
   }
 }
 

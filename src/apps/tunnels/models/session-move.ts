@@ -86,8 +86,9 @@ function after(state: State, { what, link }: Action, countsTurns: boolean): Stat
     const up = [...state.links[link]!.up, { next: client.expected, turn }];
     return { ...withLink(state, link, { up }), client: { ...client, link, turn } };
   }
-  if (what !== 'close')
+  if (what !== 'close') {
     return { ...withLink(state, link, { silent: what === 'silence up' ? 'up' : 'down' }), failures: failures + 1 };
+  }
   const off = <End extends { readonly link: number | null }>(end: End): End =>
     end.link === link ? { ...end, link: null } : end;
   return { ...withLink(state, link, newLink), client: off(client), server: off(server), failures: failures + 1 };

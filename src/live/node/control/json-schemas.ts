@@ -68,8 +68,9 @@ export function describeValues(
   const source = Schema.make<Schema.Codec<unknown>>(withHexBytes(Schema.Struct(sources).ast));
   const document = Schema.toJsonSchemaDocument(source, { onExcessProperty: 'error' });
   const { schema, definitions } = JSON.parse(JSON.stringify(document), (key, part: JsonObject | string | null) => {
-    if (key === '$ref' && typeof part === 'string')
+    if (key === '$ref' && typeof part === 'string') {
       return `#/components/schemas/${nameOf(part.slice('#/$defs/'.length))}`;
+    }
     if (typeof part !== 'object' || part === null) return part;
     // Effect describes a struct without fields as anything but null.
     return JSON.stringify(part) === '{"not":{"type":"null"}}' ? { type: 'object', additionalProperties: false } : part;

@@ -124,8 +124,9 @@ export class SenderPort {
   /** Applies the faults to a frame of a stream and sends it, or holds it back. */
   #offer(frame: Frame): void {
     const channel = this.#channelOf(frame);
-    if (channel.held.length + channel.late.length >= limits.sendQueueFramesMax)
+    if (channel.held.length + channel.late.length >= limits.sendQueueFramesMax) {
       return this.#world.refuse(frame, 'queueFull');
+    }
     const cut = this.#cuts.get(frame.to);
     // Without a connection no frame can stall: the transport fails to connect.
     const isCut = cut !== undefined && this.#world.isConnected(frame.to);
@@ -184,8 +185,9 @@ export class SenderPort {
     }
     const { verdict, fault, delayUs, delayedBy, named } = judgeFrame(this.#faults.rules, this.#named, frame);
     if (fault !== '') this.#world.hit(fault, verdict.kind);
-    if (verdict.kind === 'drop' || verdict.kind === 'hold' || verdict.kind === 'break')
+    if (verdict.kind === 'drop' || verdict.kind === 'hold' || verdict.kind === 'break') {
       return this.#world.fate(frame, 'dropped');
+    }
     const { loss, fault: losing } = lossOf(this.#faults.rules, frame, 0);
     if (!named && drawUniform(frame.drawKey, purposes.loss) < loss) {
       this.#world.hit(losing, 'loss');

@@ -58,8 +58,9 @@ function explain({ message }: Error, target: Endpoint): [ProxyFailure, string] {
   if (/Authentication failed|no accepted authentication/u.test(message)) {
     return ['proxyRefused', 'refuses the login: check the user name and password'];
   }
-  if (/Socket closed|ECONNRESET|EPIPE/u.test(message))
+  if (/Socket closed|ECONNRESET|EPIPE/u.test(message)) {
     return ['proxyRefused', 'closed the connection without an answer'];
+  }
   return ['proxyMalformed', 'does not answer in SOCKS5: check that this is its SOCKS port'];
 }
 
@@ -107,8 +108,9 @@ export class ProxyDialer {
     } catch (error) {
       socket.destroy();
       cancelled.throwIfAborted();
-      if (socket.errored === interrupted)
+      if (socket.errored === interrupted) {
         throw this.#failed('proxyTimeout', `did not answer within ${timeoutMs / 1_000} s`);
+      }
       if (isReached) throw this.#failed(...explain(error as Error, target));
       throw this.#failed(
         'proxyUnreachable',

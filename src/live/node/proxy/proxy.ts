@@ -38,8 +38,9 @@ export const isEndpoint = ({ host, port }: Endpoint): boolean =>
 export function parseProxy(text: string): Proxy {
   const url = URL.parse(text);
   if (url === null) throw new InvalidProxy('is not a URL');
-  if (url.protocol !== 'socks5:' && url.protocol !== 'socks5h:')
+  if (url.protocol !== 'socks5:' && url.protocol !== 'socks5h:') {
     throw new InvalidProxy('does not begin with socks5://');
+  }
   if (url.pathname.length > 1 || url.search !== '' || url.hash !== '') throw new InvalidProxy('goes on after the port');
   const endpoint = { host: hostOf(url), port: Number(url.port) };
   if (!isEndpoint(endpoint)) throw new InvalidProxy('lacks a valid host or port');
@@ -56,7 +57,8 @@ function credentialOf(encoded: string): string {
   } catch {
     throw new InvalidProxy('has a % in its credentials that is not written as %25');
   }
-  if (Buffer.byteLength(text) > fieldBytesMax)
+  if (Buffer.byteLength(text) > fieldBytesMax) {
     throw new InvalidProxy(`has a user name or password of more than ${fieldBytesMax} bytes`);
+  }
   return text;
 }

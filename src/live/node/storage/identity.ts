@@ -77,8 +77,9 @@ function readKey(path: string): Uint8Array {
   const text = orRefuseAs(IdentityRefused, 'read', path, () => readPrivately(path));
   try {
     const key = createPrivateKey(text);
-    if (key.asymmetricKeyType === 'ed25519')
+    if (key.asymmetricKeyType === 'ed25519') {
       return new Uint8Array(Buffer.from(key.export({ format: 'jwk' }).d!, 'base64url'));
+    }
   } catch {
     // OpenSSL's message for such a file does not help a user; the sentence below does.
   }

@@ -34,8 +34,9 @@ export function* readJournal(path: string): Generator<Value, JournalEnd, undefin
   try {
     const head = read(0, journalHead.length);
     if (!equalBytes(head, journalHead.subarray(0, head.length))) throw notOurs(path, head);
-    if (head.length < journalHead.length)
+    if (head.length < journalHead.length) {
       return { entries: 0, bytes: 0, torn: `${path} was cut off before its first entry` };
+    }
     let entries = 0;
     let at = journalHead.length;
     for (;;) {

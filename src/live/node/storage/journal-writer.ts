@@ -70,8 +70,9 @@ export class FileJournalWriter implements JournalWriter {
     this.#written += this.#used;
     this.#used = 0;
     // A buffer that grew for a large entry is replaced by a small one.
-    if (this.#buffer.length > limits.journalBytesBeforeWrite)
+    if (this.#buffer.length > limits.journalBytesBeforeWrite) {
       this.#buffer = Buffer.alloc(limits.journalBytesBeforeWrite);
+    }
   }
 
   close(): void {

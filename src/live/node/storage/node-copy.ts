@@ -82,8 +82,9 @@ export function copyStorage(folder: string): StorageCopy {
     const { records: kept, damaged } = restoreRecords(database, (bytes) =>
       blobs.set(hash('sha256', bytes, 'hex'), bytes),
     );
-    if (damaged.length > 0)
+    if (damaged.length > 0) {
       throw new RecordsRefused(`the record "${damaged[0]}" in ${path} is damaged: keep your earlier backups`, path);
+    }
     // host/node-records stores each value with its revision, and a removal without a value.
     const values = Object.entries(kept).map(([key, record]) => [key, (record as ValueMap)['value']] as const);
     return {
@@ -108,8 +109,9 @@ export async function replaceStorage(
   const [path, draft] = [recordsPath(folder), `${recordsPath(folder)}.new`];
   orRefuseAs(NodeFolderRefused, 'write', path, () => {
     writeFileSync(path, '', { mode: 0o600, flush: true });
-    for (const old of [`${path}-wal`, `${path}-shm`, join(folder, 'vault'), join(folder, 'vault.new')])
+    for (const old of [`${path}-wal`, `${path}-shm`, join(folder, 'vault'), join(folder, 'vault.new')]) {
       rmSync(old, { force: true });
+    }
     syncFolder(folder);
   });
   const entries = Object.entries(vault).map(([handle, value]) => ({ handle, value, keep: 'disk' as const }));

@@ -140,8 +140,9 @@ function writerOf(database: DatabaseSync): (save: WaitingSave) => void {
     for (const name of before) if (!blobs.has(name)) freeBlob.run(name);
     if (value === null) remove.run(key);
     else replace.run(key, value, checksumOf(key, value));
-    if (value !== null && Number(count.get()!['records']) > limits.recordsPerNodeMax)
+    if (value !== null && Number(count.get()!['records']) > limits.recordsPerNodeMax) {
       throw new SaveFailed(key, 'tooManyRecords');
+    }
   };
 }
 

@@ -95,8 +95,9 @@ function read(path: string, opened?: number): { version: number; entries: readon
     );
   }
   const bytes = orRefuseAs(VaultFileRefused, 'read', path, () => readFileSync(opened ?? path));
-  if (bytes.length < offsets.body || bytes.toString('latin1', 0, magic.length) !== magic)
+  if (bytes.length < offsets.body || bytes.toString('latin1', 0, magic.length) !== magic) {
     throw damaged('it is not a vault');
+  }
   const version = bytes.readUInt32LE(offsets.version);
   if (version !== versions.plain && version !== versions.encrypted) {
     const known = `this Orrery reads versions ${versions.plain} and ${versions.encrypted}`;

@@ -98,8 +98,9 @@ export class BlobExchange {
 
   async #ask(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
     const { blobs, limits, connectionTo, progressed } = this.#parts;
-    if (ref.bytes > limits.blobBytesMax)
+    if (ref.bytes > limits.blobBytesMax) {
       throw new BlobsMissing(peer, `${ref.bytes} bytes are more than ${limits.blobBytesMax}`);
+    }
     const connection = await connectionTo(peer);
     if (connection === undefined) throw new BlobsMissing(peer, 'there is no connection');
     let bytes: Uint8Array | undefined;

@@ -56,8 +56,9 @@ export class Bootstraps {
         complaint = '';
         void directory.tell(connection);
         // With its peer id, libp2p reuses an existing connection.
-        if (target === address && !text.includes('/p2p/'))
+        if (target === address && !text.includes('/p2p/')) {
           target = address.encapsulate(`/p2p/${connection.remotePeer.toString()}`);
+        }
         await closed(connection, signal);
       } catch (error) {
         if (signal.aborted || isSelf(error)) return;

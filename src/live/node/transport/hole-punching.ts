@@ -92,8 +92,9 @@ export class HolePunching {
     const [self, peer] = [this.#components.peerId, relayed.remotePeer].map(String) as [string, string];
     // Where both have started at once, one of them has to yield, or both would wait for the other's
     // handshake.
-    if (this.#met.get(peer) === 'self' && self < peer)
+    if (this.#met.get(peer) === 'self' && self < peer) {
       throw new Error('this node is already hole punching to that peer');
+    }
     if (this.#answered.has(peer)) throw new Error('this node tried hole punching to that peer a moment ago');
     this.#answered.add(peer);
     setTimeout(() => this.#answered.delete(peer), this.#parts.limits.dialTimeoutMs).unref();
@@ -169,8 +170,9 @@ export class HolePunching {
     if (places.length === 0) throw new Error(`${remotePeer.toString()} sent no address for hole punching`);
     try {
       for (let attempt = 1; ; attempt += 1) {
-        for (const address of places)
+        for (const address of places) {
           ports.plans.set(address.toString(), { localPort, initiator: options.initiator !== false });
+        }
         try {
           return await this.#components.connectionManager.openConnection(places, { signal, force: true });
         } catch (error) {

@@ -61,9 +61,9 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
   const admits = settings && settingsGate(settings, limits.questionTimeoutMs);
   for (const protocol of protocols) {
     await handle(streamNameOf(protocol), frameStreamsMax, async (stream, link, connection) => {
-      if (admits === undefined || (await admits(link.peerId, connection)))
+      if (admits === undefined || (await admits(link.peerId, connection))) {
         link.accept(protocol.name, stream, connection);
-      else stream.abort(new Error('the settings of the peer do not fit'));
+      } else stream.abort(new Error('the settings of the peer do not fit'));
     });
   }
   if (settings !== undefined) {

@@ -127,8 +127,9 @@ export class Reach {
   async reply(question: Value | undefined, asker: PeerId): Promise<boolean | null> {
     const { node, limits } = this.#parts;
     const [name, addresses] = [asker.toString(), addressesIn(question)];
-    if (this.#parts.hasProxy || addresses.length === 0 || this.#trials.has(name) || !this.#rates.take(name))
+    if (this.#parts.hasProxy || addresses.length === 0 || this.#trials.has(name) || !this.#rates.take(name)) {
       return null;
+    }
     this.#trials.add(name);
     try {
       // The asker waits twice as long for the answer.

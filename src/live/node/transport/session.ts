@@ -258,8 +258,9 @@ export class Session {
     this.#over.abort();
     this.#begun.resolve(false);
     for (const frames of this.#outgoing.values()) frames.drop();
-    for (const connection of this.#connections)
+    for (const connection of this.#connections) {
       connection.abort(new Error(`the link to ${this.#parts.peer} ended: ${reason}`));
+    }
     void Promise.all(this.#incoming.values()).then(() => this.#parts.ended(reason));
   }
 

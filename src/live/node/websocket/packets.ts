@@ -61,8 +61,9 @@ export class OwnFormat implements WireFormat {
   read(packet: Packet): Parcel | PacketRefusal | undefined {
     if (typeof packet === 'string') return 'malformed';
     const [tag, labelBytes = 0] = packet;
-    if (tag === tags.piece || tag === tags.lastPiece)
+    if (tag === tags.piece || tag === tags.lastPiece) {
       return this.#readPiece(packet.subarray(1), tag === tags.lastPiece);
+    }
     const envelope = tag === tags.frame ? decodeEnvelope(packet.subarray(2 + labelBytes)) : undefined;
     if (envelope === undefined || this.#pieces.length > 0) return 'malformed';
     const label = Buffer.from(packet.subarray(2, 2 + labelBytes)).toString();

@@ -116,8 +116,9 @@ export class WebSocketTransport implements Transport {
 
   send(frame: Frame): void {
     if (this.#isOver) return;
-    if (!this.#options.protocols.some(({ name }) => name === frame.protocol))
+    if (!this.#options.protocols.some(({ name }) => name === frame.protocol)) {
       return this.#events.refused(frame, 'unknownProtocol');
+    }
     if (this.#options.isLast?.(frame) === true) return this.#sendLast(frame);
     const blobs = this.#blobsOf(frame);
     if (typeof blobs === 'string') return this.#events.refused(frame, blobs);
@@ -149,8 +150,9 @@ export class WebSocketTransport implements Transport {
     const url = urlOf(address);
     if (url === undefined) return 'unknownPeer';
     // Callers do not count here, or they could keep this node from reaching its peers.
-    if ([...this.#connections].filter(({ isDialled }) => isDialled).length >= this.#limits.connectionsMax)
+    if ([...this.#connections].filter(({ isDialled }) => isDialled).length >= this.#limits.connectionsMax) {
       return 'full';
+    }
     const connection = this.#add(link, undefined);
     void dial(url, {
       metIn,

@@ -37,8 +37,9 @@ export function arraysOf(file: NamedFile, expected: 'numpy' | 'safetensors', gun
   const other = (what: string): DatasetRefused => new DatasetRefused(name, `${what}: write the arrays with ${writer}`);
   if (isZip(bytes)) {
     const members = [...zipMembers(file, gunzip)];
-    if (members.some(([member]) => member.endsWith('data.pkl')))
+    if (members.some(([member]) => member.endsWith('data.pkl'))) {
       throw other('this is a file of torch.save, whose pickles are not read');
+    }
     return new Map(
       members
         .filter(([member]) => member.endsWith('.npy'))
@@ -58,11 +59,13 @@ export function arraysOf(file: NamedFile, expected: 'numpy' | 'safetensors', gun
 
 /** Throws `DatasetRefused`. */
 export function npyArray({ name, bytes }: NamedFile): StoredArray {
-  if (!isNpy(bytes) || bytes.length < 12)
+  if (!isNpy(bytes) || bytes.length < 12) {
     throw new DatasetRefused(name, 'this is not a .npy file: write it with numpy.save');
+  }
   const version = bytes[6]!;
-  if (version < 1 || version > 3)
+  if (version < 1 || version > 3) {
     throw new DatasetRefused(name, `version ${version} of the .npy format is unknown; 1 to 3 are read`);
+  }
   const [headerAt, length] =
     version === 1 ? [10, viewOf(bytes).getUint16(8, true)] : [12, viewOf(bytes).getUint32(8, true)];
   const header = new TextDecoder()
@@ -146,8 +149,9 @@ function tensorOf(place: string, entry: unknown, data: Uint8Array): StoredArray 
     throw new DatasetRefused(place, 'the header is damaged: a type, a shape and two offsets were expected');
   }
   const type = numberTypes.find(({ safetensors }) => safetensors === dtype);
-  if (type === undefined)
+  if (type === undefined) {
     throw new DatasetRefused(place, `values of the type ${quoted(dtype)} are not read: convert them to float32`);
+  }
   const [own, needed] = [data.subarray(offsets[0], offsets[1]), valuesIn(shape) * type.bytes];
   if (own.length !== needed) {
     const found = `${type.name} [${shape.join(', ')}] has ${needed} bytes, and ${own.length} are there`;

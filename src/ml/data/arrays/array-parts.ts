@@ -116,8 +116,9 @@ export function partsOf(
 
 function checkedInputs(inputs: StoredArray): StoredArray {
   const { place, type, shape } = inputs;
-  if (type === 'text')
+  if (type === 'text') {
     throw new DatasetRefused(place, 'the samples are texts: turn them into numbers or token ids first');
+  }
   if (shape.length < 1 || shape.length > 4 || valuesIn(shape) === 0 || shape[0]! > samplesMax) {
     const expected = `1 to ${samplesMax} samples along the first axis were expected, each of up to 3 dimensions`;
     throw new DatasetRefused(place, `the shape is [${shape.join(', ')}]; ${expected}`);

@@ -82,8 +82,9 @@ export function arraySamples(
         index,
       } = rows[row]!;
       const begin = index * inputs.strides[0]!;
-      for (let feature = 0; feature < offsets.length; feature += 1)
+      for (let feature = 0; feature < offsets.length; feature += 1) {
         into[feature] = inputs.numberAt(begin + offsets[feature]!);
+      }
     },
     featureName: (feature) => `feature ${feature}`,
     firstTested: tested === undefined ? undefined : trained.length,
@@ -159,10 +160,12 @@ function placed(part: ArrayPart, options: OwnOptions): Part {
     throw new DatasetRefused(inputs.place, `a sample has ${features} features; 1 to ${featuresMax} are possible`);
   }
   const columns = labels.reduce((sum, { shape }) => sum + (shape[1] ?? 1), 0);
-  if (columns > classesMax)
+  if (columns > classesMax) {
     throw new DatasetRefused(labels[0]!.place, `${columns} outputs are more than the ${classesMax} possible`);
-  if ((clients?.shape[1] ?? 1) > 1)
+  }
+  if ((clients?.shape[1] ?? 1) > 1) {
     throw new DatasetRefused(clients!.place, 'training.partitionBy needs one value for each sample');
+  }
   const axes = axesOf(inputs, options);
   const [channels, height, width] = axes.map((axis) => inputs.shape[axis] ?? 1) as [number, number, number];
   const [deep, down, across] = axes.map((axis) => inputs.strides[axis] ?? 0) as [number, number, number];

@@ -57,8 +57,9 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
     notes.push(
       `The classes are ${fewOf(outputs)}. If these are clients with a folder for each class, say training.partition: files.`,
     );
-    if (test === undefined)
+    if (test === undefined) {
       notes.push('If they are splits, name one as training.dataset and one as training.testData.');
+    }
   }
   const { height, width } = images[0]!.size;
   const other = images.find(({ size }) => size.height !== height || size.width !== width);

@@ -82,8 +82,9 @@ function scaledAndTransposed(plane: Levels, from: number, to: number): Levels {
     const first = Math.max(0, Math.round(centre - reach));
     const count = Math.min(from, Math.round(centre + reach)) - first;
     let total = 0;
-    for (let at = 0; at < count; at += 1)
+    for (let at = 0; at < count; at += 1) {
       total += weights[at] = Math.max(0, 1 - Math.abs(first + at + 0.5 - centre) / reach);
+    }
     for (let row = 0; row < rows; row += 1) {
       let sum = 0;
       for (let at = 0; at < count; at += 1) sum += weights[at]! * plane[row * from + first + at]!;

@@ -77,19 +77,21 @@ export function columnsOf(
         ? 'it has no name and only numbers or names the rows'
         : readingOf(cells, at, asked.has(at));
     if (typeof reading === 'string') {
-      if (asked.has(at) && !ignored.has(at))
+      if (asked.has(at) && !ignored.has(at)) {
         throw new DatasetRefused(cells.name, `column ${quoted(column)} gives no categories: ${reading}`);
+      }
       leftOut.push({ column, why: reading });
       continue;
     }
     features.push({ ...reading, slot: width });
     width += reading.width;
   }
-  if (width > sampleSideMax)
+  if (width > sampleSideMax) {
     throw new DatasetRefused(
       cells.name,
       `its columns make ${width} features, and ${sampleSideMax} are possible: name some under training.ignore`,
     );
+  }
   return withSomeFeature({ features, width, leftOut }, cells);
 }
 
@@ -111,8 +113,9 @@ function readingOf(cells: TableCells, at: number, asked: boolean): Omit<Feature,
     texts === undefined ? [] : [...texts.texts.keys()].filter((index) => !isWeaklyMissing(texts.texts[index]!));
   const inWords = words.reduce((sum, index) => sum + texts!.counts[index]!, texts?.others ?? 0);
   if (numbers + inWords === 0) return 'it is empty';
-  if (inWords === 0)
+  if (inWords === 0) {
     return { column, kind: 'number', texts: [], at, width: 1, gaps: gapsOf(texts, true), places: new Map() };
+  }
   const isDated = texts!.texts.filter(isDate).length * 2 > texts!.texts.length;
   if (isDated) return 'it holds dates or times';
   const otherMark = cells.fileAt(texts!.lines[words[0]!] ?? 0).decimal === 'comma' ? 'point' : 'comma';
@@ -142,10 +145,12 @@ function textsOf(cells: TableCells, at: number, texts: ColumnTexts): Omit<Featur
   const gaps = gapsOf(texts, false);
   const codes = [...texts.texts.keys()].map((index) => index + 1).filter((code) => !gaps.has(code));
   const filled = cells.rows - texts.missing;
-  if (texts.others > 0 || codes.length > categoriesMax)
+  if (texts.others > 0 || codes.length > categoriesMax) {
     return `it holds more than ${texts.others > 0 ? texts.texts.length : categoriesMax} different texts`;
-  if (codes.length < 2)
+  }
+  if (codes.length < 2) {
     return codes.length === 0 ? 'it is empty' : `it says ${quoted(texts.texts[codes[0]! - 1]!)} in every row`;
+  }
   if (codes.length === filled && filled > 4) return 'it holds a different text in every row';
   return categoriesOf(cells, at, codes, gaps);
 }

@@ -52,13 +52,15 @@ export function layoutOf(name: string, pieces: () => Iterable<string>, asked: st
       separator,
       rows: read(separator).filter(({ fields }) => told === undefined || !/^sep=/iu.test(fields[0]!)),
     }));
-  if (readings[0] === undefined)
+  if (readings[0] === undefined) {
     throw new DatasetRefused(
       `${name}:1`,
       `${quoted(told!)} is not a known separator: comma, semicolon, tab, "|" or spaces`,
     );
-  if (readings.every(({ rows }) => rows.length === 0))
+  }
+  if (readings.every(({ rows }) => rows.length === 0)) {
     throw problem ?? new DatasetRefused(name, 'is empty; a table was expected');
+  }
   const naming = readings.find(({ rows }) => rows.some(({ fields }) => fields.length > 1 && namesAny(fields, names)));
   const { separator, rows } = naming ?? mostRegular(readings);
   const width = usualWidth(rows);
@@ -181,8 +183,9 @@ function withColumns(
     written.length > 1 &&
     unnamed.test(written.at(-1)!) &&
     body.every(({ fields }) => !isFilled(fields[written.length - 1] ?? ''))
-  )
+  ) {
     written.pop();
+  }
   const index = new Set<number>();
   // R writes row names in a first column that has no header field.
   const hasRowNames =
@@ -196,12 +199,14 @@ function withColumns(
   const columns = header === undefined ? written.map((_, column) => `${column + 1}`) : named(written);
   const where = `${name}:${header?.line ?? rows[0]!.line}`;
   if (columns.length < 2) throw new DatasetRefused(where, 'there is no column beside the label');
-  if (columns.length - 1 > sampleSideMax)
+  if (columns.length - 1 > sampleSideMax) {
     throw new DatasetRefused(where, `${columns.length - 1} columns of features are more than ${sampleSideMax}`);
+  }
   const label = labelIn(where, columns, body, asked);
   index.delete(label);
-  if (written.filter((one) => one !== '' && one === columns[label]).length > 1)
+  if (written.filter((one) => one !== '' && one === columns[label]).length > 1) {
     throw new DatasetRefused(where, `two columns are called ${quoted(columns[label]!)}`);
+  }
   const firstLine = header === undefined ? body[0]!.line : header.line + 1;
   return { separator, headerLine: header?.line ?? null, firstLine, columns, label, index };
 }
@@ -214,8 +219,9 @@ function namesRows(body: readonly Row[], separator: Separator): boolean {
   const names = body.map(({ fields }) => fields[0]!.trim());
   if (new Set(names).size < names.length) return false;
   const areCounted = names.every((name, row) => /^\d+$/u.test(name) && Number(name) === Number(names[0]) + row);
-  if (separator !== 'comma' || areCounted || body.some(({ fields }) => fields.some((cell) => /\d\.\d/u.test(cell))))
+  if (separator !== 'comma' || areCounted || body.some(({ fields }) => fields.some((cell) => /\d\.\d/u.test(cell)))) {
     return true;
+  }
   const areDigits = body[0]!.fields.map((_, column) =>
     body.every(({ fields }) => /^\s*-?\d+\s*$/u.test(fields[column]!)),
   );
@@ -241,11 +247,12 @@ export function columnNamed(where: string, columns: readonly string[], wanted: s
   const exact = columns.indexOf(visibleText(wanted));
   if (exact >= 0) return exact;
   const alike = [...columns.keys()].filter((column) => folded(columns[column]!) === folded(wanted));
-  if (alike.length > 1)
+  if (alike.length > 1) {
     throw new DatasetRefused(
       where,
       `${alike.map((column) => quoted(columns[column]!)).join(' and ')} could both be ${quoted(wanted)}: write the one that is meant`,
     );
+  }
   return alike[0] ?? -1;
 }
 

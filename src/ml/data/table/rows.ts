@@ -46,8 +46,9 @@ export function* rowsOf(name: string, pieces: Iterable<string>, separator: Separ
     const wrong = errors.find(({ row = 0 }) => row < data.length || errors.length > problemsMax);
     const hasQuotes = text.includes('"');
     for (const [index, fields] of data.entries()) {
-      if (wrong !== undefined && (wrong.row ?? 0) === index)
+      if (wrong !== undefined && (wrong.row ?? 0) === index) {
         throw new DatasetRefused(`${name}:${line}`, wrong.message.toLowerCase());
+      }
       yield { line, fields };
       line += 1;
       if (hasQuotes) for (const field of fields) if (field.includes('\n')) line += field.split('\n').length - 1;

@@ -76,8 +76,9 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
     const order = layout.columns.map((column, at) =>
       own.columns[at] === column ? at : columnNamed(file.name, own.columns, column),
     );
-    for (const [column, at] of order.entries())
+    for (const [column, at] of order.entries()) {
       if (at < 0 && !(file.isTest && column === client)) lacking.set(column, file.name);
+    }
     const matched = new Set([...order, ...own.index]);
     for (const [at, column] of own.columns.entries()) if (!matched.has(at)) surplus.add(column);
     if (own.headerLine === null && own.columns.length !== order.length) {

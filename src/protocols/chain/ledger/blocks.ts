@@ -48,8 +48,9 @@ const digests = new WeakMap<Block, Digest | null>();
 /** The digest of a block; null if its header is not that of its body. */
 export function blockDigest(block: Block): Digest | null {
   let digest = digests.get(block);
-  if (digest === undefined)
+  if (digest === undefined) {
     digests.set(block, (digest = bodyRoot(block) === block.header.body ? headerDigest(block.header) : null));
+  }
   return digest;
 }
 

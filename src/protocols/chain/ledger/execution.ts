@@ -80,8 +80,9 @@ function reportBalances(draft: Draft, proposer: string, fees: Unsigned): void {
   }
   const [before, after] = [tokensIn(keys.map((key) => [key, draft.before(key)])), tokensIn([...draft.writes])];
   const minted = minus(draft.need(supplyKey).minted, draft.before(supplyKey)!.minted);
-  if (before !== 0 || after !== 0 || minted !== 0)
+  if (before !== 0 || after !== 0 || minted !== 0) {
     draft.emit('block-settled', { proposer, fees, minted, before, after });
+  }
 }
 
 /** The end of a block, which cannot fail. */
@@ -117,8 +118,9 @@ export function buildBlock(
   assert(followsParent(parent, view) && view <= viewMax, 'a block needs a view after that of its parent');
   const draft = new Draft(parent, replacedRules);
   const evidence: Evidence[] = [];
-  for (const one of offered)
+  for (const one of offered) {
     if (evidence.length < evidencePerBlockMax && punish(draft, one) === undefined) evidence.push(one);
+  }
   judgeTurns(draft, view);
   const transactions: Transaction[] = [];
   const refused: Built['refused'] = [];
@@ -130,8 +132,9 @@ export function buildBlock(
     if (
       bytes + size > blockBytesMax ||
       candidate.nonce !== (draft.get(accountKey(candidate.from))?.nonce ?? candidate.nonce)
-    )
+    ) {
       continue;
+    }
     attempts += 1;
     const reason = applyTransaction(draft, candidate);
     if (reason === undefined) {

@@ -63,8 +63,9 @@ export function genesisOf(plan: GenesisPlan, keysOf: GenesisKeys): Ledger {
   };
   const set = firstSet(plan, keysOf);
   const stakes = new Map(plan.validators.map(({ node, stake }) => [node, stake]));
-  for (const { name, balance } of plan.accounts)
+  for (const { name, balance } of plan.accounts) {
     put(accountKey(keysOf.account(name)), { balance, nonce: 0, last: null });
+  }
   for (const { account, node, key, power } of set.members) {
     put(stakeKey(account), { ...noStake, bonded: stakes.get(node)! });
     put(validatorKey(account), {

@@ -46,11 +46,12 @@ function move(draft: Draft, id: Digest, proposal: ProposalEntry): void {
   const { title, status: to, poll, executesAt } = proposal;
   const open = draft.need(openProposalsKey);
   if (from === null) draft.set(openProposalsKey, [...open, id]);
-  else if (to !== 'queued')
+  else if (to !== 'queued') {
     draft.set(
       openProposalsKey,
       open.filter((other) => other !== id),
     );
+  }
   draft.set(proposalKey(id), proposal);
   draft.emit('proposal-moved', {
     proposal: id,
@@ -168,8 +169,8 @@ function execute(draft: Draft, id: Digest, proposal: ProposalEntry): void {
 export function advanceProposals(draft: Draft): void {
   for (const id of draft.need(openProposalsKey)) {
     const proposal = draft.need(proposalKey(id));
-    if (proposal.status === 'active' && proposal.poll?.deadline === draft.height)
+    if (proposal.status === 'active' && proposal.poll?.deadline === draft.height) {
       closePoll(draft, id, proposal, proposal.poll);
-    else if (proposal.executesAt === draft.height) execute(draft, id, proposal);
+    } else if (proposal.executesAt === draft.height) execute(draft, id, proposal);
   }
 }

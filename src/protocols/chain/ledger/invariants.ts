@@ -252,8 +252,9 @@ export const proposalsFollowRules = always('a proposal moves only by its votes o
 export const timelockHolds = always('a parameter changes only through the timelock', {
   'proposal-moved'({ proposal, height, from, to, executesAt, timelock }, memory) {
     const name = `proposal ${short(proposal)}`;
-    if (to === 'queued' && (executesAt ?? 0) < height + Math.max(1, timelock))
+    if (to === 'queued' && (executesAt ?? 0) < height + Math.max(1, timelock)) {
       return `${name} was queued for less than ${timelock} blocks`;
+    }
     if (to !== 'queued' && from !== 'queued') return undefined;
     const repeated = memory.once(`${proposal}/${to}`, `${name} was ${to} twice`, executesAt);
     const [queued, executed] = [memory.recall(`${proposal}/queued`), memory.recall(`${proposal}/executed`)];

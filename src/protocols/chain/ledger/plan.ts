@@ -78,8 +78,9 @@ export function planOf(options: LedgerOptions, cast: Cast): GenesisPlan {
           ...idsOf('light-client').slice(0, fundedLightClientsMax),
         ];
   const balances = new Map([...nodes, ...funded].map((name) => [name, usual]));
-  for (const [name, written] of Object.entries(options.balances))
+  for (const [name, written] of Object.entries(options.balances)) {
     balances.set(name, amountAt(['balances', name], written));
+  }
   const accounts = [...balances]
     .map(([name, balance]) => ({ name, balance }))
     .sort((a, b) => compareText(a.name, b.name));
@@ -113,15 +114,17 @@ function checkValidators(
   all: readonly NodeId[],
 ): void {
   const nodes = validators.map(({ node }) => node);
-  if (nodes.length === 0)
+  if (nodes.length === 0) {
     refuse(['validators'], 'the genesis has no validator: add `validator: 4` under `nodes`, and name one here');
+  }
   if (typeof options.validators === 'number' && options.validators > all.length) {
     refuse(['validators'], `asks for ${options.validators} of ${all.length} validator nodes: lower it, or add nodes`);
   }
   refuseRepeated(['validators'], nodes);
   const stranger = nodes.find((node) => !all.includes(node));
-  if (stranger !== undefined)
+  if (stranger !== undefined) {
     refuse(['validators'], `${stranger} is no validator node of this scenario: remove it, or add nodes`);
+  }
   if (nodes.length > parameters.setSizeMax) {
     refuse(
       ['validators'],
@@ -133,8 +136,9 @@ function checkValidators(
     ['leaders', leaders],
   ] as const) {
     const other = named.find((node) => !nodes.includes(node));
-    if (other !== undefined)
+    if (other !== undefined) {
       refuse([key], `${other} is no validator of the genesis: remove it here, or add it to \`validators\``);
+    }
   }
   for (const { node, stake } of validators.filter((one) => powerOf(one.stake, parameters) === 0)) {
     const bound = isLess(stake, parameters.minimumStake) ? 'minimumStake' : 'stakePerPower';
@@ -155,8 +159,9 @@ function checkAccounts({ supply, balances }: LedgerOptions, plan: GenesisPlan, c
       const role = parseNodeId(name)?.role;
       return role !== undefined && !(Object.hasOwn(cast, role) && cast[role]!.includes(name));
     });
-    if (stranger !== undefined)
+    if (stranger !== undefined) {
       refuse([key], `${stranger} is no node of this scenario: add the node, or use a name such as alice`);
+    }
   }
   if (plan.accounts.length > genesisAccountsMax) {
     refuse(
@@ -165,8 +170,9 @@ function checkAccounts({ supply, balances }: LedgerOptions, plan: GenesisPlan, c
     );
   }
   const sum = supplyOf(plan);
-  if (fromBigInt(sum) === undefined)
+  if (fromBigInt(sum) === undefined) {
     refuse(['balances'], 'balances and stakes add up to more than 2^256 − 1: lower them');
+  }
   if (supply !== undefined && BigInt(supply) !== sum) {
     refuse(['supply'], `is ${supply}, but balances and stakes add up to ${sum}: correct them, or write ${sum}`);
   }
@@ -182,8 +188,9 @@ function checkKeys({ keys, signatures }: GenesisPlan): void {
       const key = pair[use];
       if (key === undefined) continue;
       const path = ['keys', name, use];
-      if (key.length !== digits)
+      if (key.length !== digits) {
         refuse(path, `has ${key.length} digits, and needs ${digits}: \`orrery chain init\` writes the keys`);
+      }
       const owner = owners.get(`${use}/${key}`);
       if (owner !== undefined) refuse(path, `is also the ${use} key of ${owner}: give each name its own key`);
       owners.set(`${use}/${key}`, name);

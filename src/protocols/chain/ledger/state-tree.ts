@@ -130,8 +130,9 @@ const countOf = (children: readonly (StateTree | null)[]): number =>
 
 /** Of all children of a branch, or of an aligned half, quarter or eighth of them. */
 function hashOfChildren(children: readonly (StateTree | null)[]): Uint8Array {
-  if (children.length === 1 || countOf(children) <= 1)
+  if (children.length === 1 || countOf(children) <= 1) {
     return children.find((child) => child !== null)?.[0].hash ?? emptyHash;
+  }
   const middle = children.length / 2;
   return hashOfPair(nodePrefix, hashOfChildren(children.slice(0, middle)), hashOfChildren(children.slice(middle)));
 }
@@ -207,8 +208,9 @@ export function valueAt(tree: StateTree, key: string): Value | undefined {
   const path = pathOf(key);
   let node = tree;
   for (let depth = 0; isBranch(node); depth += branchBits) node = childAt(node, slotAt(path, depth));
-  for (let index = 1; index < node.length; index += 1)
+  for (let index = 1; index < node.length; index += 1) {
     if ((node[index] as Leaf).key === key) return (node[index] as Leaf).value;
+  }
   return undefined;
 }
 

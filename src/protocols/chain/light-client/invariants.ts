@@ -207,8 +207,9 @@ const followedATurnOver: Property<NodeId[][]> = property({
   start: () => [],
   observe(members, { kind, data }) {
     const epoch = data.epoch;
-    if (kind === 'head-verified')
+    if (kind === 'head-verified') {
       return members[epoch]?.every((node) => members[0]?.includes(node) === false) === true ? satisfied : unmet;
+    }
     if (epoch === members.length) members.push(data.members.map(({ node }) => node));
     return irrelevant;
   },

@@ -37,12 +37,13 @@ function councilAction(
   let order: CouncilOrder;
   if (cancel !== undefined) order = { type: 'cancel', proposal: ids[cancel]! };
   else if (schedule !== undefined) order = { type: 'schedule', ...motionOf(schedule) };
-  else
+  else {
     order = {
       type: 'set-members',
       members: replace!.members.map((name) => accountOf(vault, name)),
       threshold: replace!.threshold,
     };
+  }
   const bytes = councilBytes(trustIn(vault, {}).chain, nonce, order);
   const approvals = signers.map((name) => ({
     signer: accountOf(vault, name),

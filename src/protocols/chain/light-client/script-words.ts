@@ -167,8 +167,9 @@ function checkAction(path: Path, { do: words, refused }: ScriptStep, counts: Pre
   }
   const changed = Object.keys((propose ?? council?.schedule)?.changes ?? {});
   const where = [...path, ...(propose === undefined ? ['council', 'schedule'] : ['propose']), 'changes'];
-  if (changed.length > changesMax)
+  if (changed.length > changesMax) {
     refuse(where, `has ${changed.length} changes, and ${changesMax} is the most: write two proposals`);
+  }
   const unknown = changed.find((name) => !(parameterNames as readonly string[]).includes(name));
   if (unknown !== undefined && (refused === undefined || !/^[A-Za-z]{1,40}$/u.test(unknown))) {
     refuse([...where, unknown], `is no parameter of \`ledger\`${meant(unknown, parameterNames)}`);
@@ -198,10 +199,12 @@ export function checkScript(steps: readonly ScriptStep[], payers: number, counts
     checkAction([...path, 'do'], step, counts);
     for (const [label, wanted, where] of labelsIn(step)) {
       const makes = labels.get(label);
-      if (makes === undefined)
+      if (makes === undefined) {
         refuse([...path, ...where], `no earlier step has the label ${label}${meant(label, [...labels.keys()])}`);
-      if (wanted !== 'step' && makes !== wanted)
+      }
+      if (wanted !== 'step' && makes !== wanted) {
         refuse([...path, ...where], `the step ${label} makes no ${wanted}: name one that does`);
+      }
     }
     if (step.when?.blocksLeft !== undefined && step.when.is !== 'active') {
       refuse(
@@ -210,8 +213,9 @@ export function checkScript(steps: readonly ScriptStep[], payers: number, counts
       );
     }
     if (step.label === undefined) continue;
-    if (labels.has(step.label))
+    if (labels.has(step.label)) {
       refuse([...path, 'label'], `an earlier step has the label ${step.label}: choose another`);
+    }
     labels.set(step.label, makesOf(step));
   }
 }

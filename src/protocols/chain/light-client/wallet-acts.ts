@@ -169,8 +169,9 @@ export const settleOrders = defineAct(
     const before = purseIn(vault, name);
     const used = before.slots.filter(({ transaction }) => transaction.nonce < nonce);
     let { ended } = before;
-    for (const winner of used.map((slot) => winnerOf(slot, input)))
+    for (const winner of used.map((slot) => winnerOf(slot, input))) {
       if (winner) ended = endedWith({ ended }, winner.order, winner.id);
+    }
     let purse = keep(vault, name, { ...before, nonce, ended, slots: before.slots.slice(used.length) });
     for (const slot of used) {
       if (slot.isWithdrawn || winnerOf(slot, input)?.order.number === slot.order.number) continue;

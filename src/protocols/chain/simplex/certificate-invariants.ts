@@ -119,8 +119,9 @@ function neverByOneValidator(
       if (held === undefined) return irrelevant;
       const choice = choiceOf(ballot);
       for (const [vote, before] of Object.entries(held) as [Kind, Brief][]) {
-        if (!clash(vote, ballot.vote, before[0] === choice) && !clash(ballot.vote, vote, before[0] === choice))
+        if (!clash(vote, ballot.vote, before[0] === choice) && !clash(ballot.vote, vote, before[0] === choice)) {
           continue;
+        }
         const [digest, parent] = before[0].split(' ') as [string, string];
         const words = `${verb} ${ballotWords({ ...ballot, vote, digest, parent: Number(parent) })}`;
         const facts = [
@@ -250,13 +251,15 @@ function judgeCertificate(state: Signing, observation: ObservationOf<ChainData, 
     const member = members[index];
     total += member?.power ?? 0;
     if (((bitmap[Math.floor(index / 8)] ?? 0) & (1 << (index % 8))) === 0) continue;
-    if (member === undefined)
+    if (member === undefined) {
       return violated(`a certificate names signer ${index} of ${members.length} members`, accepted(observation));
+    }
     power += member.power;
     signers.push(member.node);
   }
-  if (3 * power <= 2 * total)
+  if (3 * power <= 2 * total) {
     return violated(`a certificate has the power ${power} of ${total}, and so no quorum`, accepted(observation));
+  }
   const missing = unseen(state, ballot, signers);
   if (missing.length > 0) state.owed.push({ ballot, signers: missing, fact: accepted(observation) });
   return satisfied;
@@ -278,8 +281,9 @@ export const certificatesAreValid: Property<Signing> = property({
     const { kind, node, data } = observation;
     for (const { ballot, signers, fact } of due(state.owed, observation)) {
       const [signer] = unseen(state, ballot, signers);
-      if (signer !== undefined)
+      if (signer !== undefined) {
         return violated(`a certificate names ${signer}, which never voted to ${ballotWords(ballot)}`, fact);
+      }
     }
     if (kind === 'certificate-accepted') return judgeCertificate(state, observation);
     if (kind === 'vote-cast') {
@@ -291,8 +295,9 @@ export const certificatesAreValid: Property<Signing> = property({
       recentEntry(state.epochs, data.epoch, rememberedFew, () => data.members);
     } else if (kind === 'world-adversary-started') state.liars[node] = true;
     else if (kind === 'world-killed') {
-      for (const place of state.views.order)
+      for (const place of state.views.order) {
         if (place >= (state.newest[node] ?? 0)) recentAt(state.views, place)!.excused[node] = true;
+      }
     }
     return irrelevant;
   },

@@ -118,8 +118,9 @@ function abandoned(name: string, count: number): Property<Open> {
       if (kind === 'certificate-accepted') {
         const isNew =
           place > open.place && digest !== open.digest && !open.notarized.some((one) => one.digest === digest);
-        if (data.vote === 'notarize' && isNew)
+        if (data.vote === 'notarize' && isNew) {
           open.notarized = [...open.notarized.slice(1 - remembered), { place, digest }];
+        }
         return irrelevant;
       }
       const { height } = data;

@@ -165,9 +165,9 @@ export const finalizesAfterHealing: Property<Recovery> = property({
     else if (kind === 'view-entered' && placeOf(data) > placeOf(state.front)) {
       state.front = { epoch: data.epoch, view: data.view };
       if (observation.at < state.healedAt) state.since = state.front;
-    } else if (kind === 'certificate-accepted' && data.vote === 'finalize')
+    } else if (kind === 'certificate-accepted' && data.vote === 'finalize') {
       takeFinalization(state, observation, { epoch: data.epoch, view: data.view });
-    else if (kind === 'epoch-entered' && data.epoch > state.members.epoch) {
+    } else if (kind === 'epoch-entered' && data.epoch > state.members.epoch) {
       state.members = {
         epoch: data.epoch,
         nodes: data.members.map((member) => member.node),
@@ -189,8 +189,9 @@ export const allReachOneHeight: Property<{ heights: Heights; firsts: { height: n
     const { kind, node, at, data } = observation;
     takeHeight(heights, observation);
     const height = heights[node] ?? 0;
-    if (height > (firsts.at(-1)?.height ?? 0))
+    if (height > (firsts.at(-1)?.height ?? 0)) {
       firsts.push({ height, fact: factOf(observation, `had the final block ${height}`) });
+    }
     while (firsts.length > 1 && at - firsts[1]!.fact.at >= catchUpUs) firsts.shift();
     if (kind !== 'world-run-ended' || data.complete !== true) return irrelevant;
     const [old, last] = [firsts[0], lowest(heights)];

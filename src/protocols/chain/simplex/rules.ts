@@ -108,8 +108,9 @@ export function mayNotarize(voter: Voter): boolean {
  * this too.
  */
 export function onProposal(voter: Voter, proposal: Ballot): Turn {
-  if (proposal.view !== voter.view || !mayNotarize(voter) || safeParent(voter, proposal.parent) === undefined)
+  if (proposal.view !== voter.view || !mayNotarize(voter) || safeParent(voter, proposal.parent) === undefined) {
     return { voter };
+  }
   return { voter: noting(voter, voter.view, { votedNotarize: true }), cast: proposal };
 }
 
@@ -133,8 +134,9 @@ export function onCertificate(voter: Voter, ballot: Ballot): Turn {
   const { vote, view, digest } = ballot;
   const next = entering(voter, view + 1);
   if (vote === 'nullify') return { voter: noting(next, view, { isNullified: true }) };
-  if (vote === 'finalize')
+  if (vote === 'finalize') {
     return { voter: { ...next, final: { view, digest }, rounds: next.rounds.filter((round) => round.view > view) } };
+  }
   const { votedNullify, votedFinalize } = roundOf(voter, view);
   if (votedNullify || votedFinalize) return { voter: noting(next, view, { notarized: digest }) };
   return {

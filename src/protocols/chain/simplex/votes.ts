@@ -68,8 +68,9 @@ export function bitmapOf(set: ValidatorSet, signers: readonly number[]): Uint8Ar
 
 export function signersOf(bitmap: Uint8Array): number[] {
   const signers: number[] = [];
-  for (let signer = 0; signer < bitmap.length * 8; signer += 1)
+  for (let signer = 0; signer < bitmap.length * 8; signer += 1) {
     if ((bitmap[signer >> 3]! >> (signer & 7)) & 1) signers.push(signer);
+  }
   return signers;
 }
 
@@ -78,8 +79,9 @@ export function signersOf(bitmap: Uint8Array): number[] {
  * looked at.
  */
 export function quorumIn(set: ValidatorSet, { ballot, signers }: Certificate): readonly Member[] | undefined {
-  if (ballot.epoch !== set.epoch || !isWellFormed(ballot) || signers.length !== Math.ceil(set.members.length / 8))
+  if (ballot.epoch !== set.epoch || !isWellFormed(ballot) || signers.length !== Math.ceil(set.members.length / 8)) {
     return undefined;
+  }
   const indices = signersOf(signers);
   if (indices.some((index) => index >= set.members.length)) return undefined;
   const members = indices.map((index) => set.members[index]!);

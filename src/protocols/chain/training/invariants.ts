@@ -51,11 +51,13 @@ function faultOf(
   const { model, base, contributors } = verified;
   if (model !== closed.model || base !== closed.base) return 'the chain has another model';
   const isPaid = (earner: Earner): boolean => textOf(earner) === textOf(closed.paid[earner.account] ?? null);
-  if (contributors.length !== closed.count || !contributors.every(isPaid))
+  if (contributors.length !== closed.count || !contributors.every(isPaid)) {
     return 'the chain paid other contributors or amounts';
+  }
   const updates = contributors.map(({ update }) => update).sort();
-  if (honest[job] === true && made[textOf(place, base, model, updates)] !== true)
+  if (honest[job] === true && made[textOf(place, base, model, updates)] !== true) {
     return 'its sponsor did not merge it from these updates';
+  }
   const idle = contributors.find(
     ({ account, update }) => honest[account] === true && made[textOf(place, base, account, update)] !== true,
   );
@@ -64,8 +66,9 @@ function faultOf(
 
 function judge(rounds: Rounds, job: string, place: string): Outcome {
   const [closed, waiting] = [rounds.closed[place], rounds.waiting[place]];
-  if (closed === undefined || waiting === undefined || Object.keys(closed.paid).length < closed.count)
+  if (closed === undefined || waiting === undefined || Object.keys(closed.paid).length < closed.count) {
     return irrelevant;
+  }
   delete rounds.waiting[place];
   for (const verified of waiting) {
     const fault = faultOf(rounds, job, place, closed, verified);

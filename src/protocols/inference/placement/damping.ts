@@ -54,8 +54,9 @@ export function noteOffers(step: ServerStep, before: View): boolean {
     const penalty = Math.min(penaltyMax, (penalties[server] ?? 0) + Number(figuresOf(old) !== figuresOf(offer)));
     const count = (offersInBeat[server] ?? 0) + 1;
     step.set({ penalties: { ...penalties, [server]: penalty }, offersInBeat: { ...offersInBeat, [server]: count } });
-    if (isFlapping(step.state, server) && (penalties[server] ?? 0) <= changesMax)
+    if (isFlapping(step.state, server) && (penalties[server] ?? 0) <= changesMax) {
       step.observe('layer-server-flaps', { server });
+    }
     isPrompt ||= count <= promptOffersMax;
   }
   return isPrompt;

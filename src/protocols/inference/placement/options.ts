@@ -62,11 +62,13 @@ export const placementSection: SectionDefinition = {
   schema: Options,
   prepare(section, { counts }) {
     const count = counts[serverRole] ?? 0;
-    if (count > serversMax)
+    if (count > serversMax) {
       throw new SectionRefused(`has ${count} layer servers, and at most ${serversMax} can share a model`, []);
+    }
     for (const [server, { layers }] of Object.entries((section as PlacementOptions).servers)) {
-      if (!server.startsWith(`${serverRole}-`))
+      if (!server.startsWith(`${serverRole}-`)) {
         throw new SectionRefused(`is no server: write ${serverRole}-00`, ['servers', server]);
+      }
       if (layers !== undefined && layers[0] >= layers[1]) {
         throw new SectionRefused('has no layer: the second number is the first layer after the span', [
           'servers',

@@ -69,8 +69,9 @@ export const servedSpan = ({ serving }: Placement): Span | null => serving;
 
 function answer(step: ServerStep, from: NodeId, { sentAt, doubts }: LayersAsked): void {
   const { setup, listeners, beats, offer: own, view } = step.state;
-  if (from in listeners || Object.keys(listeners).length < listenersMax)
+  if (from in listeners || Object.keys(listeners).length < listenersMax) {
     step.set({ listeners: { ...listeners, [from]: beats } });
+  }
   if (own !== null) step.send(from, { kind: 'LayersOffered', askedAt: sentAt, offer: own });
   for (const { server, incarnation, reason } of doubts) {
     const offer = server === setup.self ? own : view[server]?.offer;
@@ -146,8 +147,9 @@ function announce(step: ServerStep): void {
     ...Object.keys(view),
     ...(before === null ? [...servers, ...clients] : []),
   ]);
-  for (const node of inIdOrder(nodes))
+  for (const node of inIdOrder(nodes)) {
     if (node !== self) step.send(node, { kind: 'LayersOffered', askedAt: null, offer });
+  }
 }
 
 /** `now` is the input's `mono`. */

@@ -128,8 +128,9 @@ function choosePlan(state: Placement, own: Offer): (RankedPlan & { readonly memb
     return { ...chosen, members, isHeld: isHeld(planning, chosen) };
   };
   const counted = membersText(steady) === state.members ? steady : everyone;
-  if (searchText(state, own) === state.searched && planText(planWith(counted, highestPlan).plan) === planText(before))
+  if (searchText(state, own) === state.searched && planText(planWith(counted, highestPlan).plan) === planText(before)) {
     return null;
+  }
   const first = planWith(steady);
   return first.isHeld || steady.length === everyone.length ? first : planWith(everyone);
 }
@@ -160,8 +161,9 @@ export function replan(step: ServerStep, own: Offer): void {
     : null;
   step.set({ plan, members: text, epoch, shortage: words, searched: searchText(step.state, own) });
   if (planText(plan) !== planText(before)) step.observe('layers-planned', { epoch, plan: planText(plan), potential });
-  if (words !== null && words !== shortage)
+  if (words !== null && words !== shortage) {
     step.observe('layers-lack-memory', { covered: potential[0]!, layers: costs.count, words });
+  }
 }
 
 /**

@@ -135,8 +135,9 @@ function bestMove(planning: Planning, spans: Spans, movers: readonly number[]): 
         span,
       );
       const after = potentialOfTally(tally, replicas);
-      if (member.isMetered ? comparePotentials(after, before, holeTerms) <= 0 : !isWorthMoving(after, before, margin))
+      if (member.isMetered ? comparePotentials(after, before, holeTerms) <= 0 : !isWorthMoving(after, before, margin)) {
         continue;
+      }
       const fetched = lengthOf(span) - lengthOf(overlapOf(span, member.serving));
       const slowness = tally.rates.reduce((sum, rate) => sum + (rate > 0 ? 1 / rate : 0), 0);
       const rank = [...after.slice(0, countTerms), -Number(member.isMetered), after[countTerms]!, -fetched, -slowness];
@@ -155,8 +156,9 @@ function climb(planning: Planning, start: Spans): Spans {
   for (const index of idle.sort((a, b) => members[b]!.memoryBytes - members[a]!.memoryBytes)) {
     spans = bestMove(planning, spans, [index]) ?? spans;
   }
-  for (let next = bestMove(planning, spans, movers); next !== null; next = bestMove(planning, spans, movers))
+  for (let next = bestMove(planning, spans, movers); next !== null; next = bestMove(planning, spans, movers)) {
     spans = next;
+  }
   return spans;
 }
 
@@ -182,8 +184,9 @@ function improve(planning: Planning, spans: Spans): Spans {
     if (tiled === null) continue;
     const fresh = climb(planning, tiled);
     const after = potentialOf(planning, fresh);
-    if (comparePotentials(after, before, holeTerms) > 0 || (isFirst && isWorthMoving(after, before, margin)))
+    if (comparePotentials(after, before, holeTerms) > 0 || (isFirst && isWorthMoving(after, before, margin))) {
       best = fresh;
+    }
   }
   return best;
 }

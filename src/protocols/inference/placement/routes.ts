@@ -69,12 +69,14 @@ export function whyNoRoute({ setup: { costs }, view }: Watch): string {
   const missing = `no server holds ${holes.length === 1 ? 'layer' : 'the layers'} ${holes.join(', ')}`;
   const isPlanned = (layer: number): boolean =>
     offers.some(({ plan }) => plan.some((hop) => hop.server in view && includes(hop, layer)));
-  if (!holes.every(isPlanned))
+  if (!holes.every(isPlanned)) {
     return shortageWords(
       costs,
       offers.map(({ memoryBytes }) => memoryBytes),
     );
-  if (offers.some(({ hasAllWeights }) => hasAllWeights))
+  }
+  if (offers.some(({ hasAllWeights }) => hasAllWeights)) {
     return `${missing} yet: servers are fetching and loading the weights`;
+  }
   return `${missing}, and no server has their weights. Start a server of inference.weightsOn (by default the first)`;
 }

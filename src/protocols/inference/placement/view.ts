@@ -84,8 +84,9 @@ function ask(step: PlacementStep, server: NodeId): void {
 
 export function askAll(step: PlacementStep): void {
   const { setup, view } = step.state;
-  for (const server of inIdOrder(new Set([...setup.servers, ...Object.keys(view)])))
+  for (const server of inIdOrder(new Set([...setup.servers, ...Object.keys(view)]))) {
     if (server !== setup.self) ask(step, server);
+  }
 }
 
 /** Notes a doubt about the server that made `offer`, and returns whether it is new. */

@@ -64,8 +64,9 @@ export function settingsProblem(
   }
   if (pin === null) return null;
   const pinned = `${server} is pinned to ${spanWords(pin)}`;
-  if (pin.to > costs.count)
+  if (pin.to > costs.count) {
     return `${pinned}, but the model has ${spanWords({ from: 0, to: costs.count })}. Correct ${own}.layers`;
+  }
   const [needed, available] = [memoryOf(costs, pin), promised ?? deviceBytes ?? Infinity];
   if (needed <= available) return null;
   return `${pinned}, which need ${sizeWords(needed)}, but it has ${sizeWords(available)}. Shorten ${own}.layers`;

@@ -117,8 +117,9 @@ function sent(step: ClientStep, server: NodeId, message: Exchange['message']): E
 function askIfDue(step: ClientStep, due: Due): Due {
   const [{ server, session, from, to, salt, accepted, last }, { every, credit }] = [due, step.terms];
   if (due.exchange !== null || accepted.length === 0) return due;
-  if (!due.isEnded && accepted.length < stepsPerReceiptMax && positionsIn(accepted) < Math.min(every, credit / 4))
+  if (!due.isEnded && accepted.length < stepsPerReceiptMax && positionsIn(accepted) < Math.min(every, credit / 4)) {
     return due;
+  }
   const ask = step.state.asks + 1;
   step.set({ asks: ask });
   const [after, steps] = [
@@ -209,8 +210,9 @@ export function accept(step: ClientStep, request: string, isGood: (work: Work) =
 /** The client will never rely on the answers that `isVoid` chooses. */
 export function discard(step: ClientStep, request: string, isVoid: (work: Work) => boolean): void {
   const isHit = (due: Due): boolean => due.request === request && due.seen.some(isVoid);
-  if (step.state.shares.some(isHit))
+  if (step.state.shares.some(isHit)) {
     change(step, isHit, ({ seen }) => ({ seen: seen.filter((work) => !isVoid(work)) }));
+  }
 }
 
 /** A server that was outvoted forfeits all its answers that are not accepted yet, in every request. */
@@ -237,8 +239,9 @@ export function endRequest(step: ClientStep, request: string): void {
 function askedOf({ state }: ClientStep, server: NodeId, ask: number): { due: Due; count: number } | undefined {
   for (const due of state.shares) {
     const wanted = due.exchange?.message;
-    if (due.server === server && wanted?.kind === 'ReceiptWanted' && wanted.ask === ask)
+    if (due.server === server && wanted?.kind === 'ReceiptWanted' && wanted.ask === ask) {
       return { due, count: wanted.steps.length };
+    }
   }
   return undefined;
 }

@@ -148,8 +148,9 @@ function baseOf(
     const later = state.held.filter(({ receipt }) => receipt.client === client && receipt.serial > last.serial);
     if (later.length < serialsKept / 2) return last;
   }
-  if (offered !== undefined && heldOf(state, offered) === undefined)
+  if (offered !== undefined && heldOf(state, offered) === undefined) {
     return emptyReceipt({ client, server }, wanted, model, offered);
+  }
   // The wall clock keeps the numbers rising where the disk has lost the last one. No payment is repeated if it is
   // wrong.
   step.set({ serial: Math.max(state.serial + 1, Math.floor(at)) });
@@ -198,8 +199,9 @@ function refusalOf(earnings: Earnings, client: NodeId, receipt: Receipt): string
   if (receipt.server !== earnings.terms.self) return 'otherServer';
   if (receipt.model !== earnings.terms.model) return 'otherModel';
   const known = heldOf(earnings, receipt.serial)?.receipt;
-  if (known !== undefined)
+  if (known !== undefined) {
     return known.client === client && known.units < receipt.units ? undefined : 'replayedReceipt';
+  }
   const isOffered = debtOf(earnings, client).steps.some(({ offer }) => offer?.serial === receipt.serial);
   return isOffered || receipt.serial > earnings.totals.forgotten ? undefined : 'replayedReceipt';
 }

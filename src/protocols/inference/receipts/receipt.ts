@@ -128,8 +128,9 @@ export function mismatchOf(given: Receipt, expected: Receipt): string | undefine
   if (given.server !== expected.server) return 'otherServer';
   if (given.model !== expected.model) return 'otherModel';
   if (!isSameShare(given, expected)) return 'otherShare';
-  if (given.positions > expected.positions || given.units > expected.units || given.amount > expected.amount)
+  if (given.positions > expected.positions || given.units > expected.units || given.amount > expected.amount) {
     return 'inflatedReceipt';
+  }
   return digestOf(given) === digestOf(expected) ? undefined : 'otherWork';
 }
 

@@ -62,8 +62,9 @@ function conclude(state: Agreement, nowUs: Micros): Outcome {
     const { sequence, at, present, digest } = state.held[node]!;
     return { sequence, at, node, words: `${node} counted ${present} nodes as present, digest ${digest}` };
   });
-  if (!state.everAgreed)
+  if (!state.everAgreed) {
     return { ...unmet, because: 'no two bootstraps ever counted the same nodes as present', facts };
+  }
   if (state.differSinceUs === null) return satisfied;
   const differUs = nowUs - state.differSinceUs;
   const graceUs = nodes.reduce((longest, node) => Math.max(longest, state.held[node]!.graceUs), 0);

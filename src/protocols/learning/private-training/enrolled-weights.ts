@@ -36,8 +36,9 @@ export function prepareEnrolledWeights(
     ]);
   }
   const missing = [...workers].find((worker) => declared[worker] === undefined);
-  if (missing !== undefined)
+  if (missing !== undefined) {
     throw new SectionRefused(`lacks ${missing}: give the rows of every worker`, ['consent', 'rowsAt']);
+  }
   const rows = sumOf(Object.values(declared));
   // Rounding up adds less than one sample for each worker.
   const rowsPerSample = rows <= samplesMax ? 1 : Math.ceil(rows / (samplesMax - workers.size));

@@ -134,8 +134,9 @@ export const onlyWithConsent: Property<{ [worker: NodeId]: { [person: string]: F
     const { round, persons } = observation.data;
     const ended = (state[node] ??= {});
     if (kind !== 'rows-opened') {
-      for (const person of persons)
+      for (const person of persons) {
         ended[`p${person}`] ??= factOf(observation, `the consent of person ${person} ended`);
+      }
       return irrelevant;
     }
     const used = persons.find((person) => `p${person}` in ended);

@@ -181,8 +181,9 @@ function refuse(message: string, ...path: string[]): never {
 }
 
 function refuseLeaks({ selection, clientMetrics, clientTest }: Words, promise: string): void {
-  if (selection?.by === 'oort')
+  if (selection?.by === 'oort') {
     refuse(`Oort is told each worker's loss, which ${promise} hides: select by random`, 'selection', 'by');
+  }
   if (promise !== 'privacy' || !(clientMetrics || clientTest)) return;
   refuse(
     "a worker's own metrics have no noise, and no budget covers them: remove this key",
@@ -213,8 +214,9 @@ function prepareConsent(words: Words, { workers, rowsPerWorker }: Training): Con
     );
   }
   const late = consent.withdrawals?.find(({ round }) => round > words.rounds);
-  if (late !== undefined)
+  if (late !== undefined) {
     refuse(`the training ends with round ${words.rounds}, before round ${late.round}`, 'consent', 'withdrawals');
+  }
   const { rowsPerPerson = words.privacy?.mechanism === 'dp-sgd' ? 1 : undefined } = consent;
   if (rowsPerPerson !== undefined && rowsPerWorker / rowsPerPerson > personsMax) {
     refuse(`a worker holds at most ${personsMax} persons: use more workers, or more rowsPerPerson`, 'consent');
@@ -236,18 +238,21 @@ function samplingOf(
   consent: ConsentOptions,
 ): Omit<Charge, 'noiseMultiplier'> {
   const { mechanism, samplingRate, adaptiveClip } = words.privacy!;
-  if (samplingRate !== undefined && samplingRate < 1e-6)
+  if (samplingRate !== undefined && samplingRate < 1e-6) {
     refuse('a sampling rate must be at least 0.0001%', 'privacy', 'samplingRate');
+  }
   if (mechanism === 'dp-fedavg') {
-    if (samplingRate === undefined || words.selection === undefined)
+    if (samplingRate === undefined || words.selection === undefined) {
       return { samplingRate: samplingRate ?? 1, steps: 1 };
+    }
     refuse(
       'the accountant assumes Poisson sampling, but `selection` draws a fixed number by a public seed: remove one of the two',
       'selection',
     );
   }
-  if (adaptiveClip !== undefined)
+  if (adaptiveClip !== undefined) {
     refuse('only dp-fedavg adapts its clipping norm: remove this key', 'privacy', 'adaptiveClip');
+  }
   const unfit = whyNotPrivate(model);
   if (unfit !== undefined) refuse(unfit, 'privacy', 'mechanism');
   if (samplingRate === undefined && consent.rows === 'enrolled') {
@@ -264,8 +269,9 @@ function preparePrivacy(words: Words, training: Training, consent: ConsentOption
   const sampling = samplingOf(words, training, consent);
   const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, maySharePersons({ consent }) ? 2 : 1);
   const steps = unit.steps * roundsOfWorker(words, perRound / training.workers);
-  if (steps > accountingRanges.steps[1])
+  if (steps > accountingRanges.steps[1]) {
     refuse(`${steps} steps are too many to account for: raise samplingRate`, 'privacy');
+  }
   const planned = [{ samplingRate: unit.samplingRate, steps }, { epsilon, delta }, 'pld'];
   const least = given.noiseMultiplier ?? leastNoise(JSON.stringify(planned)) / unit.noiseMultiplier;
   if (least === 0 || least > noiseRange[1]) {
@@ -284,8 +290,9 @@ function preparePrivacy(words: Words, training: Training, consent: ConsentOption
     );
   }
   if (mechanism === 'dp-sgd') return privacy;
-  if (training.vectors > 1)
+  if (training.vectors > 1) {
     refuse('dp-fedavg clips one vector, and this strategy sends two: take another one', 'strategy');
+  }
   if (training.keepsState && maySharePersons({ consent })) {
     const why = "what a worker keeps has no noise, and would carry a person's rows past their budget and consent";
     refuse(
@@ -318,8 +325,9 @@ function prepareSums(
   if (words.selection?.devices !== undefined) {
     refuse('secure aggregation draws its workers without their reports: remove this key', 'selection', 'devices');
   }
-  if (words.trustedWorker !== undefined)
+  if (words.trustedWorker !== undefined) {
     refuse('a rule sees only sums of groups, and no single worker: remove this key', 'trustedWorker');
+  }
   const given = words.secureAggregation ?? Schema.decodeUnknownSync(SecureSumWords)({});
   const unservable = refusalOf(aggregate, given.groups, 'Byzantine worker');
   if (unservable !== undefined || (aggregate.name !== 'mean' && given.groups === 1)) {

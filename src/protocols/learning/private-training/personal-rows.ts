@@ -84,8 +84,9 @@ type Columns = { readonly subject: number; readonly outputs: readonly Column[]; 
 function columnsOf(name: string, { columns, index }: Layout, form: RowForm, subjectColumn: string): Columns {
   const place = (column: string): number => {
     const at = columnNamed(name, columns, column);
-    if (at < 0)
+    if (at < 0) {
       throw new DatasetRefused(name, `there is no column ${quoted(column)}, which the scenario's data set has: add it`);
+    }
     return at;
   };
   const subject = columnNamed(name, columns, subjectColumn);
@@ -202,8 +203,9 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
       );
     }
     const person = subject < 0 ? '' : visibleText(fields[subject]!);
-    if (subject >= 0 && person === '')
+    if (subject >= 0 && person === '') {
       throw new DatasetRefused(where, `column ${quoted(subjectColumn)} is empty: name the person`);
+    }
     const values = read.map((column) => valueOf(where, fields, column, decimal));
     const gap = read[values.indexOf(undefined)];
     if (gap !== undefined) {

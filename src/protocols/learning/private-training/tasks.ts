@@ -56,8 +56,9 @@ export const trainPrivatelyTask = defineLearningTask({
     const begun = beginTraining(input, context);
     const rows = privacy.rowsOfPersons.reduce((sum, count) => sum + count, 0);
     if (privacy.entropy.bytes !== keyBytes) throw new TaskRefused(`entropy: a seed has ${keyBytes} bytes`);
-    if (rows !== (begun.data?.labels.length ?? rows))
+    if (rows !== (begun.data?.labels.length ?? rows)) {
       throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
+    }
     const entropy = entropyOf(primitivesPure, context.read(privacy.entropy));
     const trained = trainPrivately(input.model, begun.weights, begun.data, begun.options, { ...privacy, entropy });
     return finishTraining(input, begun, trained, context);
@@ -107,8 +108,9 @@ function readTotal(
   context: TaskContext,
 ): { sum: PartialSum; unclipped: number | null } {
   const bytes = wordBytes * contributionLength(lengthOf(input));
-  if (total.bytes !== bytes)
+  if (total.bytes !== bytes) {
     throw new TaskRefused(`a total has ${total.bytes} bytes, but one of this model has ${bytes}`);
+  }
   const integers = new Float64Array(new Uint8Array(context.read(total)).buffer);
   if (!integers.every(Number.isSafeInteger)) throw new TaskRefused('a total holds numbers that are no integers');
   const { clipping } = input;

@@ -163,8 +163,9 @@ export const applyWithdrawals = defineAct(
     for (const [place, person] of sealed.entries()) {
       const own = due.filter(({ persons }) => place < quorumOf(persons, sealed.length));
       if (own.length > 0 && revokePerson(vault, person, at)) revoked.push(place);
-      if (expired.has(person.subject) || (own.some((one) => one.delete) && deletePerson(vault, person.subject, at)))
+      if (expired.has(person.subject) || (own.some((one) => one.delete) && deletePerson(vault, person.subject, at))) {
         deleted.push(place);
+      }
     }
     return { revoked, deleted };
   },
@@ -252,8 +253,9 @@ export type Basis = { readonly round: number; readonly model: string; readonly b
 /** A server that gave each worker another model could make all updates but one zero (Pasquini et al., CCS 2022). */
 function sumOf({ round, model, broadcast }: Basis, vault: ActContext): ReturnType<typeof awaitingVector> {
   const awaiting = awaitingVector(vault, round);
-  if (awaiting.sum.about['model'] !== model || awaiting.sum.about['broadcast'] !== broadcast)
+  if (awaiting.sum.about['model'] !== model || awaiting.sum.about['broadcast'] !== broadcast) {
     throw new ActRefused('otherModel');
+  }
   return awaiting;
 }
 
@@ -271,8 +273,9 @@ function noisyContribution(
   vault: ActContext,
 ): Float64Array {
   const clip = privacy.countShare === undefined ? privacy.clip : about['clip'];
-  if (typeof clip !== 'number' || clip < clipRange.minimum || clip > clipRange.maximum)
+  if (typeof clip !== 'number' || clip < clipRange.minimum || clip > clipRange.maximum) {
     throw new ActRefused('malformedRequest');
+  }
   const contribution = encodeClipped(delta, { ...privacy, clip });
   if (privacy.mock === true) return contribution;
   addDiscreteGaussian(

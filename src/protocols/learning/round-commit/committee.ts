@@ -210,8 +210,9 @@ export function dispute(state: RoundCommitState, index: number, term: number, re
 export function forgetUnverified(state: RoundCommitState): Outcome {
   return turnOf(state, (turn) => {
     const entry = firstUnverified(state);
-    if (entry === undefined || entry.disputed || entry.index > state.knownCommitted || state.standing === 'leader')
+    if (entry === undefined || entry.disputed || entry.index > state.knownCommitted || state.standing === 'leader') {
       return;
+    }
     const agreedIndex = Math.min(state.agreedIndex, entry.index - 1);
     change(turn, { log: state.log.filter(({ index }) => index < entry.index), agreedIndex });
   });

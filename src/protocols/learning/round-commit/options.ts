@@ -45,8 +45,9 @@ function prepareCommittee(section: ValueMap, { counts }: PrepareInput): ValueMap
   if (members > membersMax) {
     throw new SectionRefused(`a committee has at most ${membersMax} aggregators, and the scenario has ${members}`, []);
   }
-  if (quorum > members)
+  if (quorum > members) {
     throw new SectionRefused(`a quorum of ${group} can never be met: ${quorum} > ${members}`, ['quorum']);
+  }
   if (2 * quorum <= members) {
     const sum = `${quorum} + ${quorum} <= ${members}`;
     throw new SectionRefused(

@@ -98,8 +98,9 @@ function advertise({ options, self, length, request }: ClientInput, vault: ActCo
   if (sum?.round !== request.round || sum.attempt !== request.attempt) refuse('malformedRequest');
   const role = parseNodeId(self)?.role;
   const group = groupsOf(options, sum).find(({ members }) => members.includes(self));
-  if (group === undefined || sum.length !== length || sum.clients.some((one) => parseNodeId(one)?.role !== role))
+  if (group === undefined || sum.length !== length || sum.clients.some((one) => parseNodeId(one)?.role !== role)) {
     refuse('foreignSum');
+  }
   if (sum.round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');
   if (!isQuorum(group, [...group.members.keys()])) refuse('belowThreshold');
   const { primitives } = vault;

@@ -48,16 +48,18 @@ function refuse(key: string, message: string): never {
 function neighboursFor({ neighbours, colluders }: typeof SecureSumWords.Type, size: number): number {
   const least = 2 * (colluders + 1);
   const chosen = neighbours ?? least + 2 * (32 - Math.clz32(size));
-  if (chosen % 2 === 1)
+  if (chosen % 2 === 1) {
     refuse('neighbours', `a worker has as many neighbours on its left as on its right: use ${chosen + 1}`);
+  }
   if (chosen < least) {
     refuse(
       'neighbours',
       `${colluders} colluders could fill one side of ${chosen} neighbours: use at least 2 × (${colluders} + 1) = ${least}`,
     );
   }
-  if (chosen >= holdersMax)
+  if (chosen >= holdersMax) {
     refuse('neighbours', `${chosen} neighbours are too many: use at most ${holdersMax - 1}, or more groups`);
+  }
   return chosen;
 }
 
@@ -109,8 +111,9 @@ export function prepareSecureSum(
 ): SecureSumOptions {
   const { protocol, colluders, groups } = words;
   const [size, largest] = [Math.floor(clients / groups), Math.ceil(most / groups)];
-  if (most > clientsMax)
+  if (most > clientsMax) {
     refuse('protocol', `a secure sum takes at most ${clientsMax} workers, not ${most}: select fewer for a round`);
+  }
   if (size < colluders + 2) {
     const key = groups > 1 ? 'groups' : 'colluders';
     refuse(
@@ -128,8 +131,9 @@ export function prepareSecureSum(
         `but 2 × ${threshold} = ${2 * threshold}. Use at least ${least}, which lets ${size - least} drop out if the quorum allows it`,
     );
   }
-  if (threshold > size)
+  if (threshold > size) {
     refuse('threshold', `a sum of ${size} workers never reaches a threshold of ${threshold}: use ${least} to ${size}`);
+  }
   refuseLargeBlobs({ ...words, threshold }, length);
   if (protocol === 'secagg+') return { ...words, threshold, neighbours: neighboursFor(words, size) };
   if (words.neighbours !== undefined) {

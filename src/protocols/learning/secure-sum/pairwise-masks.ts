@@ -88,8 +88,9 @@ export const pairwiseMasks: Scheme = {
       if (!equalBytes(primitives.publicKey(secret), maskKey)) return false;
       // The masks that this client would have added cancel those of its neighbours.
       for (const other of holdersOf(group, dealer).filter((seat) => survivors.includes(seat))) {
-        if (!addPairMask(primitives, { seat: dealer, secret, other, otherKey: dealers.get(other)!.maskKey }, total))
+        if (!addPairMask(primitives, { seat: dealer, secret, other, otherKey: dealers.get(other)!.maskKey }, total)) {
           return false;
+        }
       }
     }
     return true;

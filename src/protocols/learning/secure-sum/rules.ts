@@ -45,8 +45,9 @@ export function groupsOf(
   return Array.from({ length: groups }, (_, group) => {
     const members = ring.filter((_client, index) => index % groups === group);
     const threshold = Math.max(options.threshold, safeThreshold(members.length, colluders));
-    if (neighbours >= members.length - 1)
+    if (neighbours >= members.length - 1) {
       return { members, length, colluders, threshold, reach: null, sharesNeeded: threshold };
+    }
     return {
       members,
       length,
@@ -83,8 +84,9 @@ export function isQuorum(group: Group, seats: readonly number[]): boolean {
   for (const seat of seats) isPresent[seat] = 1;
   // before[i]: how many of the first i seats are present, going round the ring twice.
   const before = new Uint16Array(2 * members.length + 1);
-  for (let seat = 0; seat < 2 * members.length; seat += 1)
+  for (let seat = 0; seat < 2 * members.length; seat += 1) {
     before[seat + 1] = before[seat]! + isPresent[seat % members.length]!;
+  }
   const countFrom = (first: number, length: number): number => before[first + length]! - before[first]!;
   if (countFrom(0, members.length) < threshold) return false;
   if (reach === null) return members.length <= holdersMax;

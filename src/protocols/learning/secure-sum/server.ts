@@ -92,8 +92,9 @@ export function addMasked(
   const { sum } = readTranscript(blobs, transcript);
   const sums = new BigUint64Array(options.groups * sum.length);
   for (const [index, { members }] of groupsOf(options, sum).entries()) {
-    for (const member of members)
+    for (const member of members) {
       if (member in vectors) addWords(sums.subarray(index * sum.length), wordsOf(blobs.read(vectors[member]!)));
+    }
   }
   return blobs.write(bytesOfWords(sums));
 }
@@ -105,8 +106,9 @@ export function openUnmasking(
   { blobs }: ActContext,
 ): StepResult {
   const { sum, groups } = readTranscript(blobs, transcript);
-  if (masked.parts.some(({ bytes }) => bytes !== options.groups * sum.length * wordBytes))
+  if (masked.parts.some(({ bytes }) => bytes !== options.groups * sum.length * wordBytes)) {
     return { kind: 'belowThreshold' };
+  }
   const asked = groupsOf(options, sum).flatMap((group, index) => {
     const [seats, dealers] = [seatsOf(group, masked.survivors), new Map(groups[index]?.adverts)];
     // Nothing can unmask the vector of a client that dealt no shares.
@@ -186,8 +188,9 @@ function unmask(
     if (revealed.size === 0) continue;
     const total = new BigUint64Array(group.length);
     const bytes = group.length * wordBytes;
-    for (const part of parts)
+    for (const part of parts) {
       addWords(total, wordsOf(vault.blobs.read(part).subarray(index * bytes, (index + 1) * bytes)));
+    }
     const dealers = new Map(Array.from(adverts, ([seat, advert]) => [seat, readAdvert(advert)]));
     if (schemeOf(options).unmask(vault.primitives, group, { dealers, survivors, revealed }, total)) {
       totals.push({ group: index, survivors: survivors.map((seat) => group.members[seat]!), total });
@@ -224,13 +227,14 @@ export function closeStep(options: SecureSumOptions, serving: Serving, bodies: B
     },
   }));
   if (step === 'unmask') return unmask(closings, options, masked, vault);
-  if (step === 'confirm')
+  if (step === 'confirm') {
     return serve(
       sum,
       'unmask',
       closings.flatMap((one) => spreadSignatures(one, vault)),
       { transcript, masked },
     );
+  }
   if (step === 'deliver') {
     const clients = closings.flatMap(({ group, answers }) =>
       Array.from(answers(() => true).keys(), (seat) => group.members[seat]!),

@@ -193,8 +193,9 @@ function rootTrainingOf(
   const dataset = decodeDataset(read(train), 'training set');
   const all = dataset.labels.length;
   const samples = rootSamples ?? Math.min(100, all);
-  if (samples > all)
+  if (samples > all) {
     throw new SectionRefused(`${samples} root samples cannot be drawn from ${all} training samples`, ['rootSamples']);
+  }
   const drawn = [...permutation(all, streamOf(childKey(seedKey(seed, 0), 'root data'))).subarray(0, samples)];
   const steps = localEpochs * Math.ceil(all / (counts['worker'] ?? 1) / batch);
   const epochs = Math.min(1_000, Math.max(1, Math.round(steps / Math.ceil(samples / batch))));

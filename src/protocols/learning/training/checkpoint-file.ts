@@ -88,8 +88,9 @@ export function readCheckpoint(file: Uint8Array): ReadCheckpoint | string {
   const header: unknown = equalBytes(sha256Pure(bytes), file.subarray(digestStart, headerStart))
     ? decode(bytes)
     : undefined;
-  if (!Schema.is(Header)(header) || !acceptanceOf(CarriedSchema)(header.checkpoint.carried))
+  if (!Schema.is(Header)(header) || !acceptanceOf(CarriedSchema)(header.checkpoint.carried)) {
     return 'is damaged: its header cannot be read';
+  }
   const checkpoint = header.checkpoint as Checkpoint;
   const refs = blobsIn(checkpoint);
   if (refs.some((ref) => !Number.isInteger(ref.bytes) || ref.bytes < 0 || ref.bytes > limits.blobBytesMax)) {

@@ -59,8 +59,9 @@ class TrainingCheckpoints implements CheckpointWatch {
     const best = isBestRound(resumed) ? start : this.#options.modelProvenance?.bestModel;
     if (best !== undefined) this.#best = this.#holdRound(round, {}, best.blob);
     if (modelBefore !== null) this.#before = this.#holdRound(round - 1, {}, modelBefore.blob);
-    for (const [worker, kept] of Object.entries(section['resumedWorkers'] ?? {}))
+    for (const [worker, kept] of Object.entries(section['resumedWorkers'] ?? {})) {
       this.#workers.set(worker, this.#hold(round, kept));
+    }
   }
 
   #hold(round: number, value: Value | undefined, ...more: readonly string[]): Held {

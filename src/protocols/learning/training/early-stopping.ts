@@ -43,10 +43,12 @@ export function refuseEndless({ metric, patience, target }: EarlyStopping): void
   }
   if (target === undefined) return;
   const path = ['earlyStopping', 'target'];
-  if (metric === undefined)
+  if (metric === undefined) {
     throw new SectionRefused(`a target of ${target} needs metric: accuracy or metric: loss beside it`, path);
-  if (metric === 'accuracy' && target > 1)
+  }
+  if (metric === 'accuracy' && target > 1) {
     throw new SectionRefused(`an accuracy lies between 0 and 1, and never reaches ${target}`, path);
+  }
 }
 
 /** The best evaluation after one more round, and why that round is the last, if it is. */

@@ -63,8 +63,9 @@ function refuseIdleWords({
   availability,
   devices,
 }: typeof SelectionWords.Type): void {
-  if (fraction === 0)
+  if (fraction === 0) {
     throw new SectionRefused('a fraction of 0% selects no worker: give a larger one', ['selection', 'fraction']);
+  }
   if (
     fraction === undefined &&
     workers === undefined &&

@@ -122,10 +122,12 @@ function fromModel(folder: string, options: TrainingOptions, input: PrepareInput
     );
   }
   let round = 0;
-  for (const [, number] of new TextDecoder().decode(measures).matchAll(/^(\d{1,7}),/gmu))
+  for (const [, number] of new TextDecoder().decode(measures).matchAll(/^(\d{1,7}),/gmu)) {
     round = Math.max(round, Number(number));
-  if (round === 0)
+  }
+  if (round === 0) {
     refuse(`${names.measures} is missing or names no round; training.start takes a model without its round`);
+  }
   return { start: weightsOf(names.model, model, options, input), resumed: { round, modelBefore: null, carried: {} } };
 }
 

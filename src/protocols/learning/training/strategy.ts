@@ -95,14 +95,17 @@ export function prepareStrategy(
     const fault = faultOfSchedule(words[key] ?? 'constant');
     if (fault !== undefined) throw new SectionRefused(fault, [key]);
   }
-  if (words.clientTest === 1)
+  if (words.clientTest === 1) {
     throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['clientTest']);
-  if (words.clientTest && model.name === 'bowl')
+  }
+  if (words.clientTest && model.name === 'bowl') {
     throw new SectionRefused('the quadratic model has no data to hold out', ['clientTest']);
+  }
   if ((words.strategy ?? words.serverRate ?? words.serverRateSchedule ?? words.personal) === undefined) return {};
   const { name, ...given } = choiceOf(words);
-  if (typeof name !== 'string')
+  if (typeof name !== 'string') {
     throw new SectionRefused('a strategy needs its name, as in { name: fedprox, mu: 0.1 }', ['strategy']);
+  }
   const { definition, ...source } = findStrategy(name, words, input);
   if (definition.optimizer !== undefined && definition.optimizer !== (words.optimizer ?? 'sgd')) {
     throw new SectionRefused(`strategy ${name} works only with optimizer: ${definition.optimizer}`, ['optimizer']);
@@ -229,10 +232,12 @@ function personalOf(
 export function strategyAdvice(words: StrategyWords): readonly string[] {
   const advice: string[] = [];
   const [own] = Object.keys(words.strategies ?? {});
-  if (own !== undefined && words.strategy === undefined)
+  if (own !== undefined && words.strategy === undefined) {
     advice.push(`Strategy ${own} is not used: write training.strategy: ${own}.`);
-  if (words.clientTest && words.clientMetrics !== true)
+  }
+  if (words.clientTest && words.clientMetrics !== true) {
     advice.push('training.clientTest holds out data that only clientMetrics uses.');
+  }
   const isPersonal = choiceOf(words)['name'] === 'fedbn' || (words.personal?.length ?? 0) > 0;
   if (isPersonal && words.averagePersonal !== true && words.clientMetrics !== true) {
     advice.push(

@@ -66,10 +66,12 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
     timeoutMs: trainerTimeout / 1_000,
     advise: (head) => adviceOnKinds(words, head['tensors']),
     opening(input) {
-      if (model !== 'mlp')
+      if (model !== 'mlp') {
         throw new SectionRefused('a trainer has its own model: leave out either model or trainer', ['model']);
-      if (trainerTimeout < 1_000 || trainerTimeout > timeoutUsMax)
+      }
+      if (trainerTimeout < 1_000 || trainerTimeout > timeoutUsMax) {
         throw new SectionRefused('expected 1ms to 24h', ['trainerTimeout']);
+      }
       return initializeRequest(loadParts(words, input).train, seed);
     },
   };
@@ -101,8 +103,9 @@ export function modelOfTrainer(
   origin?: Origin,
 ): ReturnType<typeof initializedModel> {
   const bytes = files.get(programFileName);
-  if (bytes === undefined)
+  if (bytes === undefined) {
     throw new SectionRefused('no process can be started here: run the scenario with `orrery run`', ['trainer']);
+  }
   try {
     return initializedModel(
       present(parseReply(bytes), 'the first reply of the trainer'),

@@ -63,10 +63,12 @@ function checkCounted(state: Counted, observation: ObservationOf<WorkSharingData
   const selected = cohort === undefined ? undefined : new Set(cohort);
   for (const { worker, update } of updates) {
     const fact = () => factOf(observation, `${node} counted ${update} of ${worker} in round ${round}`);
-    if (state.admitted[worker] !== true)
+    if (state.admitted[worker] !== true) {
       return violated(`${node} counted an update of ${worker}, which was not admitted`, fact());
-    if (selected?.has(worker) === false)
+    }
+    if (selected?.has(worker) === false) {
       return violated(`${node} counted an update of ${worker}, which was not selected`, fact());
+    }
     if (seen.has(worker)) return violated(`${node} counted two updates of ${worker} in round ${round}`, fact());
     seen.add(worker);
     if (state.liars[worker] === true) continue;

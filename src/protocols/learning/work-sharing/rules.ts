@@ -225,8 +225,9 @@ export function failedAmong(workers: readonly Pick<ServedWorker, 'failure'>[]): 
 /** The first reason of the kind that most workers report. */
 function mostCommon(failed: readonly FailedWorkers[]): string {
   const counts = new Map<string, number>();
-  for (const { workers, reason } of failed)
+  for (const { workers, reason } of failed) {
     counts.set(kindOfFailure(reason), (counts.get(kindOfFailure(reason)) ?? 0) + workers);
+  }
   const most = Math.max(...counts.values());
   return failed.find(({ reason }) => counts.get(kindOfFailure(reason)) === most)!.reason;
 }

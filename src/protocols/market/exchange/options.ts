@@ -81,8 +81,9 @@ function checkJob(words: Words, workload: Workload, train: Dataset | undefined):
   if (batches.length > bundleBatchesMax) {
     refuse(`a job has ${batches.length} batches, and a provider takes ${bundleBatchesMax}: lower market.steps`);
   }
-  if (bytes > bundleBytesMax)
+  if (bytes > bundleBytesMax) {
     refuse(`a job has ${bytes} bytes of data, and a provider takes ${bundleBytesMax}: lower market.steps`);
+  }
   return stepGas;
 }
 

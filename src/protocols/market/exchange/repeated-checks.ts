@@ -19,7 +19,8 @@ export function sharedFinding(subject: string, check: () => Finding, hasTrueProd
   if (history.finding !== undefined) return history.finding;
   const finding = check();
   history.checks += 1;
-  if (history.checks === checksBeforeSharing && finding !== 'unreadable' && hasTrueProducts())
+  if (history.checks === checksBeforeSharing && finding !== 'unreadable' && hasTrueProducts()) {
     history.finding = finding;
+  }
   return finding;
 }

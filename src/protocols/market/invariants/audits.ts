@@ -19,10 +19,12 @@ export const challengesComeLater = always(
     },
     'challenge-drawn'(drawn, { committed, closed }, { isWhole }) {
       const before = take(committed, drawn.job);
-      if (closed !== drawn.round)
+      if (closed !== drawn.round) {
         return `${leaseWords(drawn)} got its challenge where round ${drawn.round} gave no value`;
-      if (before === undefined)
+      }
+      if (before === undefined) {
         return isWhole ? `${leaseWords(drawn)} got a challenge without a commitment` : undefined;
+      }
       return (
         drawn.round > before ||
         `${leaseWords(drawn)} got its challenge from round ${drawn.round}, which opened before its commitment`
@@ -58,8 +60,9 @@ export const panelsAreFull = always('an audit draws its full number of different
   'challenge-drawn'(drawn, _, { parameters }) {
     const { cause, auditors, segments, candidates } = drawn;
     if (cause === null) return undefined;
-    if (segments.length === 0 || hasRepeats(segments))
+    if (segments.length === 0 || hasRepeats(segments)) {
       return `the audit of ${leaseWords(drawn)} samples the segments [${segments.join()}]`;
+    }
     if (hasRepeats(auditors)) return `the audit of ${leaseWords(drawn)} drew an auditor twice`;
     const due = parameters === null ? auditors.length : Math.min(candidates, panelsDrawn * parameters.panel);
     return (

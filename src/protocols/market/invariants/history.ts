@@ -65,8 +65,9 @@ export function always<Memory extends ValueMap>(
     const { kind, node, data } = observation;
     if (kind === 'world-restored') return void delete history.reporting[node];
     const [height, index] = [Number(data['height']), kind === 'block-finalized' ? -1 : Number(data['index'])];
-    if (kind === 'block-finalized' && followsGap(history, node, height))
+    if (kind === 'block-finalized' && followsGap(history, node, height)) {
       [history.memory, history.isWhole] = [fresh(), false];
+    }
     if (isKind(observation, 'market-opened')) history.parameters ??= observation.data;
     if (height < history.height || (height === history.height && index <= history.index)) return undefined;
     const isNewBlock = height > history.height;

@@ -34,8 +34,9 @@ export const lifeCycle = always(
       const was = isEnd(to) ? take(states, job) : states[job];
       if (!isEnd(to)) states[job] = to;
       if (from === null ? to !== 'draft' : !successors[from].includes(to)) return moveWords(move);
-      if (was === undefined)
+      if (was === undefined) {
         return from === null || !isWhole || `${moveWords(move)}, but it had ended or was never drafted`;
+      }
       return was === from || `${moveWords(move)}, but it was ${was}`;
     },
   },
@@ -72,8 +73,9 @@ export const rightParty = always('only the right party moves a job', (): ById<Pa
     parties.deadline = deadline;
     // Who may open a dispute is a property of disputes.
     if (chooser === 'challenger') return undefined;
-    if (chooser !== undefined)
+    if (chooser !== undefined) {
       return by === parties[chooser] || `${moveWords(move)} by ${short(by ?? 'a block')}, not by its ${chooser}`;
+    }
     const isParty = by === null || by === parties.sponsor || by === parties.worker || parties.auditors.includes(by);
     return (
       isParty ||
@@ -91,8 +93,9 @@ export const deadlinesHold = always(
     'job-moved'(move, deadlines) {
       const [{ job, from, to, height, deadline }, due] = [move, deadlines[move.job]];
       deadlines[job] = deadline;
-      if (!Number.isSafeInteger(deadline) || deadline < height)
+      if (!Number.isSafeInteger(deadline) || deadline < height) {
         return `${moveWords(move)} at height ${height} with the deadline ${deadline}`;
+      }
       if (due === undefined) return undefined;
       const isLapse = (from === 'assigned' || from === 'committed') && unleased.some((status) => status === to);
       if (chooserOf(move) === undefined && !isLapse) return undefined;
@@ -113,8 +116,9 @@ const movesOn = (name: string, ...states: readonly JobStatus[]) =>
   always(name, (): Waiting => ({ jobs: {}, earliest: 0 }), {
     'job-moved'({ job, to, height, deadline }, waiting) {
       const before = take(waiting.jobs, job);
-      if (states.includes(to))
+      if (states.includes(to)) {
         [waiting.jobs[job], waiting.earliest] = [{ status: to, deadline }, Math.min(waiting.earliest, deadline)];
+      }
       return before !== undefined && height > before.deadline ? true : undefined;
     },
     // It tells the height where no node reports `block-finalized`.
@@ -158,8 +162,9 @@ export const escrowEnds = always(
       void Object.assign(escrows[lock] ?? {}, { returned: `${big(returned)}` }),
     'market-paid'({ job, amount, for: earning }, escrows) {
       const escrow = job === null ? undefined : escrows[job];
-      if (escrow !== undefined && (earning === 'work' || earning === 'audit'))
+      if (escrow !== undefined && (earning === 'work' || earning === 'audit')) {
         escrow.paid = `${BigInt(escrow.paid) + big(amount)}`;
+      }
     },
     'job-closed'({ job, status }, escrows) {
       const escrow = take(escrows, job);

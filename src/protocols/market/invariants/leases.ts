@@ -69,8 +69,9 @@ export const paidBySteps = always('a lease is paid once, and exactly by its step
     const [{ worker, first, steps, pay, artifact }, job] = [lease, jobs[lease.job]];
     if (job === undefined) return undefined;
     job.lease = { worker, steps, pay, result: '', isPaid: false };
-    if (first !== job.done || artifact !== job.model)
+    if (first !== job.done || artifact !== job.model) {
       return `${leaseWords(lease)} does not continue from the model after step ${job.done}`;
+    }
     const rewardUpTo = (step: number): bigint => (big(job.reward) * BigInt(step)) / BigInt(job.steps);
     const due = rewardUpTo(first + steps) - rewardUpTo(first);
     return (

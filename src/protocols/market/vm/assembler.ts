@@ -117,8 +117,9 @@ class Assembler {
     }
     const wanted = kind.operand === 'none' ? 0 : 1;
     if (operands.length < wanted) return this.refuse(head, () => `${kind.name} needs ${operandInWords(kind)}`);
-    if (kind.operand === 'integers')
+    if (kind.operand === 'integers') {
       return { kind, operand: 0, integers: operands.map((word) => this.#integer(word) ?? 0) };
+    }
     if (operands.length > wanted) {
       const takes = wanted === 0 ? 'its values from the stack and no operand' : 'one operand';
       return this.refuse(
@@ -132,8 +133,9 @@ class Assembler {
 
   #integer(word: Word): number | undefined {
     const integer = integerIn(word.text);
-    if (integer === undefined)
+    if (integer === undefined) {
       return this.refuse(word, () => `${quoted(word.text)} is not an integer; write it like 7, -1_000 or 0xff`);
+    }
     if (integer >= integerMin && integer <= integerMax) return integer;
     return this.refuse(
       word,
@@ -145,8 +147,9 @@ class Assembler {
     const { text } = word;
     const local = integerIn(text) ?? this.#locals.get(text);
     if (local !== undefined && local >= 0 && local < localsMax) return local;
-    if (local !== undefined)
+    if (local !== undefined) {
       return this.refuse(word, () => `a program has ${localsMax} locals, from 0 to ${localsMax - 1}; use one again`);
+    }
     if (!isName(text)) return this.refuse(word, () => `${quoted(text)} is not a name for a local; ${namesAdvice}`);
     return this.refuse(
       word,
@@ -215,10 +218,12 @@ export function assemble(source: string): Assembly {
     );
     break;
   }
-  if (assembler.statements.length === 0)
+  if (assembler.statements.length === 0) {
     assembler.refuse(start, () => 'the program has no instruction; write one, such as "halt"');
-  if (assembler.problems.length > 0)
+  }
+  if (assembler.problems.length > 0) {
     return { problems: assembler.problems.sort((a, b) => a.line - b.line || a.column - b.column) };
+  }
   return {
     code: encodeProgram(program),
     places: assembler.statements.map(({ head: { line, column } }) => ({ line, column })),

@@ -89,8 +89,9 @@ export const wordsOf = (operand: OperandKind): readonly string[] | undefined =>
 export function decodeProgram(bytes: Uint8Array): Program | CodeRefusal {
   const malformed = (message: string): CodeRefusal => ({ trap: 'malformedCode', message });
   if (bytes.length > codeBytesMax) return { trap: 'codeTooLarge', message: `it has more than ${codeBytesMax} bytes` };
-  if (bytes.length < codeHeaderBytes || !isBytecode(bytes))
+  if (bytes.length < codeHeaderBytes || !isBytecode(bytes)) {
     return malformed('it does not begin with "OVM" and a version');
+  }
   const version = bytes[magic.length];
   if (version !== bytecodeVersion) {
     return {

@@ -112,8 +112,9 @@ function run(state: State, code: Uint8Array, program: Program, hooks: Hooks): Ou
       state.charge(prices.checkpoint);
       state.chargeCopies(state.stack.length + state.localsSet, state.held + code.length);
       hooks.checkpoint?.(checkpointOf(state, code));
-    } else if (name === 'jump' || (state.integerOf(state.pop()) !== 0) === (name === 'jumpif'))
+    } else if (name === 'jump' || (state.integerOf(state.pop()) !== 0) === (name === 'jumpif')) {
       next = instruction.operand;
+    }
     hooks.step?.(stepOf(state, instruction));
     state.steps++;
     state.at = next;

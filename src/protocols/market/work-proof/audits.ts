@@ -38,8 +38,9 @@ export function openSegment(work: Work, state: Uint8Array, segment: Span): Uint8
       const needed = end + entries.byteLength;
       isFull ||= needed > openingBytesMax;
       if (isFull) return entries;
-      if (needed > opening.length)
+      if (needed > opening.length) {
         opening = resized(opening, Math.min(openingBytesMax, expected >= needed ? expected : 2 * needed));
+      }
       opening.set(new Uint8Array(entries.buffer, entries.byteOffset, entries.byteLength), end);
       end = needed;
       return entries;

@@ -71,8 +71,9 @@ export function ticketDigest(challenge: Digest, nonce: number): Digest {
   for (let row = 0; row < side; row += 1) {
     for (let column = 0; column < side; column += 1) {
       let sum = 0;
-      for (let inner = 0; inner < side; inner += 1)
+      for (let inner = 0; inner < side; inner += 1) {
         sum += entries[row * side + inner]! * entries[(side + column) * side + inner]!;
+      }
       product.setInt16(2 * (row * side + column), sum);
     }
   }

@@ -102,14 +102,16 @@ type Made = { readonly source: string; readonly batches: Uint8Array[]; readonly 
 function network(kind: JobKind, options: JobOptions, stream: Stream): Made {
   const { data, hidden = jobDefaults.hidden, rate = jobDefaults.rate, batch: wanted = jobDefaults.batch } = options;
   if (data === undefined) throw new JobRefused(`a job of the kind ${kind} needs data`);
-  if (data.targets !== undefined || 'vocabulary' in data)
+  if (data.targets !== undefined || 'vocabulary' in data) {
     throw new JobRefused(`${kind} needs data with features and classes`);
+  }
   const [features, batch] = [featuresPerSample(data), Math.min(wanted, data.labels.length)];
   demandWithin('the number of features', features, networkLimits.features);
   demandWithin('batch', batch, networkLimits.batch);
   demandWithin('hidden', hidden, networkLimits.hidden);
-  if (!(rate > 0 && rate <= networkLimits.rate))
+  if (!(rate > 0 && rate <= networkLimits.rate)) {
     throw new JobRefused(`rate is ${rate}; it must be above 0, up to ${networkLimits.rate}`);
+  }
   const sizes = kind === 'mlp' ? [features, hidden, data.classes] : [features, data.classes];
   const weights = sizes.slice(1).reduce((sum, outputs, layer) => sum + (sizes[layer]! + 1) * outputs, 0);
   const stepBytes = 2 * weights + batch * (features + 1);

@@ -66,8 +66,9 @@ function convolve(
     for (let index = oldest; index < entries.length && entries[index]!.at < at; index += 1) {
       expected[entries[index]!.client]! += density(at - entries[index]!.at);
     }
-    for (const [sender, rate] of rates.entries())
+    for (const [sender, rate] of rates.entries()) {
       if (rate > 0) scores[sender]![receiver]! += weigh(expected[sender]! / rate);
+    }
   }
   return scores;
 }

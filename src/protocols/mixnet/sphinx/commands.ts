@@ -48,8 +48,9 @@ export function readCommands(written: Uint8Array): Commands {
   while (at < commandBytes && written[at] !== 0) {
     const type = written[at];
     const layout = layouts.find((one) => one.type === type);
-    if (layout === undefined || layout.name in commands || at + 1 + layout.bytes > commandBytes)
+    if (layout === undefined || layout.name in commands || at + 1 + layout.bytes > commandBytes) {
       throw new ActRefused('badCommands');
+    }
     const value = written.slice(at + 1, (at += 1 + layout.bytes));
     if (layout.name === 'delay') commands.delay = value.reduce((sum, byte) => sum * 256 + byte, 0);
     else commands[layout.name] = value;

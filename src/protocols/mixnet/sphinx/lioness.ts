@@ -14,8 +14,9 @@ export function xorInto(target: Uint8Array, mask: Uint8Array): Uint8Array {
   // By words, a payload takes a fifth of the time. A view of a small array would cost more than it saves.
   if (target.length > 64) {
     const [words, masks] = [viewOf(target), viewOf(mask)];
-    for (const last = target.length - 4; at <= last; at += 4)
+    for (const last = target.length - 4; at <= last; at += 4) {
       words.setInt32(at, words.getInt32(at, true) ^ masks.getInt32(at, true), true);
+    }
   }
   for (; at < target.length; at += 1) target[at]! ^= mask[at]!;
   return target;

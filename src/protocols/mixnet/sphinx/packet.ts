@@ -57,8 +57,9 @@ function blockOf({ payloadBytes }: Geometry, payload: Uint8Array): Uint8Array {
 }
 
 function payloadOf(block: Uint8Array): Uint8Array {
-  if (block.subarray(0, payloadCheckBytes).reduce((bits, byte) => bits | byte) !== 0)
+  if (block.subarray(0, payloadCheckBytes).reduce((bits, byte) => bits | byte) !== 0) {
     throw new ActRefused('badPayload');
+  }
   return block.slice(payloadCheckBytes);
 }
 

@@ -25,8 +25,9 @@ function masked(primitives: Primitives, nonce: Uint8Array, bytes: Uint8Array): U
   for (let at = 0; at < bytes.length; at += 32) {
     view.setUint32(nonceBytes + 4, at / 32);
     const mask = primitives.hash('SHA256', counter);
-    for (let index = at; index < Math.min(at + 32, bytes.length); index += 1)
+    for (let index = at; index < Math.min(at + 32, bytes.length); index += 1) {
       result[index] = bytes[index]! ^ mask[index - at]!;
+    }
   }
   return result;
 }
@@ -91,7 +92,8 @@ export function openStim(primitives: Primitives, key: Uint8Array, container: Uin
   const [header, payload] = splitAtLength(container.subarray(magic.length));
   const [config, archive] = splitAtLength(payload);
   const given = jsonOf(header) as Record<string, unknown> | null;
-  if (Object.entries(headerOf(config, archive)).some(([name, value]) => given?.[name] !== value))
+  if (Object.entries(headerOf(config, archive)).some(([name, value]) => given?.[name] !== value)) {
     refuseBundle('damagedContainer');
+  }
   return { config: openBox(primitives, key, config), archive: openBox(primitives, key, archive) };
 }

@@ -95,8 +95,9 @@ function headerPathOf(header: Uint8Array): string {
 function safePath(path: string): string {
   const segments = path.split('/').filter((segment) => segment !== '' && segment !== '.');
   if (path.startsWith('/') || segments.includes('..')) refuseBundle('climbingPath');
-  if (utf8.encode(path).length > bundleLimits.pathBytesMax || /[\p{Cc}\\:\uFFFD]/u.test(path))
+  if (utf8.encode(path).length > bundleLimits.pathBytesMax || /[\p{Cc}\\:\uFFFD]/u.test(path)) {
     refuseBundle('invalidPath');
+  }
   return segments.join('/');
 }
 
@@ -135,8 +136,9 @@ export function readTar(archive: Uint8Array): BundleFile[] {
     if (entry.type !== '0') refuseBundle('specialEntry');
     if ((entry.mode & 0o7000) !== 0) refuseBundle('setuidEntry');
     if (path === '') refuseBundle('invalidPath');
-    if (files.some((file) => `${file.path}/`.startsWith(`${path}/`) || path.startsWith(`${file.path}/`)))
+    if (files.some((file) => `${file.path}/`.startsWith(`${path}/`) || path.startsWith(`${file.path}/`))) {
       refuseBundle('duplicatePath');
+    }
     files.push({ path, bytes: entry.bytes });
   }
   return files.sort((a, b) => compareText(a.path, b.path));

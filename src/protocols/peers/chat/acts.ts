@@ -44,8 +44,9 @@ function resend(store: ChatStore, member: number): void {
   effects.push(['introduce', member]);
   if (channel.phase === 'open') return transmit(store, member, channel, 0);
   greet(store, member);
-  if (store.chat.own !== founder && member !== founder)
+  if (store.chat.own !== founder && member !== founder) {
     effects.push(['send', founder, { kind: 'ChatAskMember', chat, member }]);
+  }
 }
 
 /** Resumes the chats on disk. */
@@ -121,8 +122,9 @@ export type Reading = Report & {
 
 function standingOf(store: ChatStore, member: number): Reading['members'][number] {
   const channel = store.channel(member);
-  if (channel.phase !== 'open' && channel.phase !== 'ended')
+  if (channel.phase !== 'open' && channel.phase !== 'ended') {
     return { member, state: 'invited', acknowledged: 0, received: 0 };
+  }
   const { acknowledged, received } = channel;
   return { member, state: channel.phase === 'open' ? 'joined' : channel.reason, acknowledged, received };
 }
@@ -153,8 +155,9 @@ export const readChats = defineAct(
     if (chat === undefined && (after ?? 0) > 0) throw new ActRefused('afterNeedsChat');
     const stores =
       chat === undefined ? idsUnder(vault, chatsPrefix).map((id) => new ChatStore(vault, id)) : [joined(vault, chat)];
-    if (stores.some(({ inbox }) => (after ?? 0) > inbox.read + inbox.unread.length))
+    if (stores.some(({ inbox }) => (after ?? 0) > inbox.read + inbox.unread.length)) {
       throw new ActRefused('unknownIndex');
+    }
     return stores.filter((store) => store.chat.state !== 'joining').map((store) => readingOf(store, after));
   },
 );
@@ -179,8 +182,9 @@ function onMembership(store: ChatStore, from: number, message: Extract<ChatMessa
   const speaker = message.kind === 'ChatAskMember' ? store.chat.own : from;
   if (speaker !== founder || !store.others().includes(member)) throw new ActRefused('badMembers');
   const channel = store.channel(member);
-  if (message.kind === 'ChatMemberGone' && channel.phase !== 'ended' && channel.phase !== 'open')
+  if (message.kind === 'ChatMemberGone' && channel.phase !== 'ended' && channel.phase !== 'open') {
     depart(store, member, message.reason);
+  }
   if (message.kind === 'ChatAskMember' && channel.phase === 'ended') {
     store.effects.push(['reply', { kind: 'ChatMemberGone', chat, member, reason: channel.reason }]);
   }
@@ -229,9 +233,9 @@ export const takeMessage = defineAct(
     const member = store.exists ? store.chat.members.findIndex(({ key }) => key === from) : -1;
     const channel = member < 0 ? undefined : store.channel(member);
     if (channel !== undefined && channel.phase !== 'ended') dispatch(store, member, channel, message);
-    else if (message.kind === 'ChatInvite' && !store.exists && store.farewell === undefined)
+    else if (message.kind === 'ChatInvite' && !store.exists && store.farewell === undefined) {
       onInvite(store, from, message, mode);
-    else turnAway(store, from, message, channel?.reason);
+    } else turnAway(store, from, message, channel?.reason);
     return reportOf(store);
   },
 );

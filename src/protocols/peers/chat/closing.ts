@@ -12,8 +12,9 @@ export function eraseWritten(store: ChatStore): void {
     if (channel.phase !== 'open' && channel.phase !== 'ended') return;
     if (channel.phase === 'open' && store.chat.mode === 'none') until = Math.min(until, channel.acknowledged);
   }
-  for (let number = erased + 1; number <= until; number += 1)
+  for (let number = erased + 1; number <= until; number += 1) {
     store.vault.forget(store.textHandle(store.chat.own, number));
+  }
   if (until > erased) store.written = { sent, erased: until };
 }
 
@@ -46,8 +47,9 @@ function endChannel(store: ChatStore, member: number, reason: Departure): void {
 
 /** Beyond the limit of farewells, the members are told only once. */
 export function bidFarewell(store: ChatStore, owed: readonly number[]): void {
-  if (store.vault.list(farewellsPrefix).length < store.settings.chatsMax)
+  if (store.vault.list(farewellsPrefix).length < store.settings.chatsMax) {
     store.farewell = { members: store.chat.members, owed };
+  }
   for (const member of owed) {
     store.effects.push(['send', member, { kind: 'ChatClose', chat: store.id }], ['settle', member], ['await', member]);
   }
@@ -55,8 +57,9 @@ export function bidFarewell(store: ChatStore, owed: readonly number[]): void {
 
 export function endFarewell(store: ChatStore, member: number): void {
   const { farewell } = store;
-  if (farewell?.owed.includes(member) === true)
+  if (farewell?.owed.includes(member) === true) {
     store.farewell = { ...farewell, owed: farewell.owed.filter((other) => other !== member) };
+  }
   store.effects.push(store.exists || store.farewell !== undefined ? ['settle', member] : ['forget']);
 }
 

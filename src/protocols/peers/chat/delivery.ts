@@ -105,8 +105,9 @@ export function onText(store: ChatStore, member: number, before: OpenChannel, me
   const result = opened(store, before, message);
   if (result === undefined || result.text.length > textBytesMax) throw new ActRefused('badText');
   // Each key that an honest sender skips belongs to a missing message of the window.
-  if ('skipped' in result.keys.cipher && result.keys.cipher.skipped.length >= windowSize)
+  if ('skipped' in result.keys.cipher && result.keys.cipher.skipped.length >= windowSize) {
     throw new ActRefused('beyondWindow');
+  }
   const { nonce } = message.kind === 'ChatText' ? message.envelope : message;
   store.vault.put(store.textHandle(member, number), result.text, 'disk');
   store.observe('chat-stored', { from: member, number, nonce: toHex(nonce), early: number > received + 1 });

@@ -39,8 +39,9 @@ export const readOnceInOrder: Property<Record<string, Reader>> = property({
     if (!honest) return irrelevant;
     const reader = (readers[`${data.chat} ${node}`] ??= { confirmed: 0, unconfirmed: [], shown: 0, last: {} });
     if (kind === 'chat-resumed') reader.shown = reader.confirmed;
-    if (kind === 'chat-confirmed')
+    if (kind === 'chat-confirmed') {
       reader.confirmed += reader.unconfirmed.splice(0, data.index - reader.confirmed).length;
+    }
     if (kind !== 'chat-read') return irrelevant;
     const { from, number, index } = data;
     const message = `message ${number} of ${from}`;
@@ -106,8 +107,9 @@ function enter(
 ): void {
   if (kind === 'world-killed' || kind === 'chat-started') {
     down[node] = kind === 'world-killed';
-    if (kind === 'chat-started' && data.vaultLost)
+    if (kind === 'chat-started' && data.vaultLost) {
       for (const seats of Object.values(chats)) if (node in seats) seats[node]!.isIn = false;
+    }
     return;
   }
   const seat = ((chats[data.chat] ??= {})[node] ??= { isIn: true, sent: 0, read: {}, acknowledged: {} });
@@ -134,8 +136,9 @@ function readInTheEnd(
       for (const reader of nodes.filter((node) => seats[node]!.isIn && down[node] !== true)) {
         for (const author of nodes.filter((node) => node !== reader)) {
           const [read, owed] = [seats[reader]!.read[author] ?? 0, owes(seats[author]!, reader, down[author] !== true)];
-          if (read < owed)
+          if (read < owed) {
             return { ...unmet, because: `${reader} has read ${read} of ${owed} messages of ${author} in chat ${chat}` };
+          }
         }
       }
     }

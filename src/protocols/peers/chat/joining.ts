@@ -61,8 +61,9 @@ function signedPrekey(vault: ActContext): SignedPrekey {
 /** One pair for all chats, because making one is too slow to do for each invitation. */
 function rsaPair({ vault, chat }: ChatStore): KeyPair | undefined {
   if (chat.mode !== 'rsa') return undefined;
-  if (vault.get(handles.rsa) === undefined)
+  if (vault.get(handles.rsa) === undefined) {
     vault.put(handles.rsa, vault.primitives.rsaKeys(vault.random(keyBytes)), 'disk');
+  }
   return vault.get(handles.rsa) as KeyPair;
 }
 
@@ -71,8 +72,9 @@ function rsaWith(store: ChatStore, theirKey: Uint8Array | null): Agreement['rsa'
   if (own === undefined) return null;
   // A key that failed later would stop the messages to all members.
   const probe = new Uint8Array(keyBytes);
-  if (theirKey === null || store.vault.primitives.rsaWrap(theirKey, probe, probe) === undefined)
+  if (theirKey === null || store.vault.primitives.rsaWrap(theirKey, probe, probe) === undefined) {
     throw new ActRefused('badKey');
+  }
   return { ownSecret: own.secret, theirKey };
 }
 
@@ -210,8 +212,9 @@ function openChannel(store: ChatStore, member: number, keys: Keys): void {
     lastReceived,
     early: [],
   };
-  for (let number = 1; number <= store.written.sent; number += 1)
+  for (let number = 1; number <= store.written.sent; number += 1) {
     channel = withText(store, channel, store.text(own, number));
+  }
   store.setChannel(member, channel);
   store.effects.push(['settle', member], ['changed']);
   if (member < own) acknowledge(store, member, channel);

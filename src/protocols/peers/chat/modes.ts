@@ -63,8 +63,9 @@ export function keysOf(
     Uint8Array,
     Uint8Array,
   ];
-  if (mode === 'ratchet')
+  if (mode === 'ratchet') {
     return { terms, receiptKey, cipher: (isInitiator ? initiatorRatchet : responderRatchet)(first, signedPrekey) };
+  }
   return {
     terms,
     receiptKey,

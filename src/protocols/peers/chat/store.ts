@@ -196,8 +196,9 @@ export class ChatStore {
 
   erase(): void {
     const { vault, prefix } = this;
-    for (const handle of [chatsPrefix + this.id, ...vault.list(prefix), ...vault.list(privateHandle(prefix))])
+    for (const handle of [chatsPrefix + this.id, ...vault.list(prefix), ...vault.list(privateHandle(prefix))]) {
       vault.forget(handle);
+    }
     this.#chat = undefined;
     this.observe('chat-erased', {});
     this.effects.push(['changed']);

@@ -101,8 +101,9 @@ function observed(state: State, node: NodeId, kind: string, values: ValueMap): v
   if (kind === 'chat-stored') for (const theft of state.thefts) followLegs(theft, 'arrived', data.from, node, data);
   if (kind !== 'chat-sent') return;
   seat().digests[data.number] = data.digest;
-  for (const theft of state.thefts)
+  for (const theft of state.thefts) {
     for (const to of Object.keys(state.keys)) followLegs(theft, 'written', node, to, data);
+  }
 }
 
 /**

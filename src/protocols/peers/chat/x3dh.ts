@@ -42,8 +42,9 @@ export function initiate(
   theirIdentity: Uint8Array,
   { verifyingKey, serial, signed, signature, oneTime }: Prekeys,
 ): Uint8Array | undefined {
-  if (!verifyStatement(primitives, verifyingKey, prekeyStatement(theirIdentity, serial, signed), signature))
+  if (!verifyStatement(primitives, verifyingKey, prekeyStatement(theirIdentity, serial, signed), signature)) {
     return undefined;
+  }
   return sharedSecret(
     primitives,
     [identity, signed],

@@ -45,8 +45,9 @@ export const loadIdentity = defineAct(
     const { secret, publicKey } = identityOf(vault);
     if (!equalBytes(vault.primitives.publicKey(secret), publicKey)) throw new ActRefused('damagedIdentity');
     // The folder of a test run may have been given to a real node.
-    if (scenarioNode === undefined && 'isDerived' in (vault.get(identityHandle) as object))
+    if (scenarioNode === undefined && 'isDerived' in (vault.get(identityHandle) as object)) {
       throw new ActRefused('scenarioIdentity');
+    }
     return publicKey;
   },
 );

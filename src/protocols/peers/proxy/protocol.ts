@@ -34,8 +34,9 @@ const OptionsSchema = Schema.Struct({
 export type ProxyOptions = typeof OptionsSchema.Type;
 
 function checkOptions(section: ValueMap, { counts }: PrepareInput): ValueMap {
-  if ((counts['proxy'] ?? 0) > 1)
+  if ((counts['proxy'] ?? 0) > 1) {
     throw new SectionRefused('a scenario can have only one proxy: set nodes.proxy to 1', []);
+  }
   for (const client of (section as ProxyOptions).clients) {
     const { role = 'proxy', index = 0 } = parseNodeId(client) ?? {};
     if (role !== 'proxy' && index < (counts[role] ?? 0) && makeNodeId(role, index) === client) continue;

@@ -88,8 +88,9 @@ const allReached: Property<Record<NodeId, Record<string, Micros>>> = property({
     const nodes = inIdOrder(Object.keys(answers));
     for (const from of nodes) {
       const silent = nodes.find((to) => to !== from && (answers[from]![to] ?? -1) < at * 0.75);
-      if (silent !== undefined)
+      if (silent !== undefined) {
         return { ...unmet, because: `${silent} answered no probe of ${from} in the last quarter of the run` };
+      }
     }
     return nodes.length > 1 ? satisfied : { ...unmet, because: 'fewer than two honest peers are alive' };
   },

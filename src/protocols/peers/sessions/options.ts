@@ -120,18 +120,22 @@ function checkOptions(section: ValueMap, { counts }: PrepareInput): ValueMap {
     const twice = contacts.find(
       (contact, index) => contacts.findIndex((other) => other[field] === contact[field]) < index,
     );
-    if (twice !== undefined)
+    if (twice !== undefined) {
       throw new SectionRefused(`two contacts have the ${field} ${twice[field]}: remove one`, ['contacts']);
+    }
   }
-  if (outsiders > peers)
+  if (outsiders > peers) {
     throw new SectionRefused(`is ${outsiders}, but the scenario has only ${peers} peers`, ['outsiders']);
+  }
   const ids = new Set(Array.from({ length: peers }, (_, index) => makeNodeId('peer', index)));
   const odd = dials.find(({ from, to }) => from === to || !ids.has(from) || !ids.has(to));
-  if (odd !== undefined)
+  if (odd !== undefined) {
     throw new SectionRefused(`${odd.from} cannot dial ${odd.to}: name two peers of this scenario`, ['dials']);
+  }
   const blind = dials.find(({ to }) => [...ids].indexOf(to) >= peers - outsiders);
-  if (blind !== undefined)
+  if (blind !== undefined) {
     throw new SectionRefused(`${blind.from} cannot dial ${blind.to}: no peer knows an outsider's key`, ['dials']);
+  }
   return section;
 }
 

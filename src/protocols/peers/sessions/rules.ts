@@ -27,11 +27,12 @@ export const expiryOf = (table: Expiring, name: string): Micros =>
 /** Sets an entry and drops the expired ones. A full table gives up the entry that would expire first. */
 export function withExpiry(table: Expiring, name: string, until: Micros, now: Micros, entriesMax: number): Expiring {
   const kept = table.filter((entry) => entry.until > now && entry.name !== name);
-  if (kept.length >= entriesMax)
+  if (kept.length >= entriesMax) {
     kept.splice(
       kept.reduce((first, entry, at) => (entry.until < kept[first]!.until ? at : first), 0),
       1,
     );
+  }
   return [...kept, { name, until }];
 }
 

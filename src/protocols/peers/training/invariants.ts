@@ -41,12 +41,13 @@ export const onlyAuthorized: Property<Record<string, readonly string[]>> = alway
   'a peer works only for those that its owner authorised',
   ['work-authorized', 'request-served', 'work-begun', 'bundle-accepted'],
   (state, seen) => {
-    if (seen.kind !== 'work-authorized')
+    if (seen.kind !== 'work-authorized') {
       return unless(
         !state[seen.node]?.includes(seen.data.peer),
         seen,
         `served ${seen.data.peer} without authorisation`,
       );
+    }
     state[seen.node] = seen.data.peers;
     return irrelevant;
   },
@@ -95,8 +96,9 @@ export const pausesHold: Property<Record<string, { isStopped: boolean; until: nu
     const { kind, data } = seen;
     const key = `${seen.node} ${data.life}`;
     const { isStopped = false, until = 0 } = state[key] ?? {};
-    if (kind === 'work-begun')
+    if (kind === 'work-begun') {
       return unless(isStopped || data.mono < until, seen, 'began a round while it was stopped or paused');
+    }
     state[key] =
       kind === 'work-paused' ? { isStopped, until: data.until } : { isStopped: data.state === 'stopped', until: 0 };
     return irrelevant;

@@ -65,11 +65,13 @@ export function pieceNames(shardBytes: number): string[] {
 export function excessOf(settings: Settings, shardBytes: number): string | undefined {
   const { parametersMax, operationsMax } = trainingLimits;
   const parameters = parametersOf(settings);
-  if (parameters > parametersMax)
+  if (parameters > parametersMax) {
     return `the model has ${parameters} parameters, and the limit is ${parametersMax}: lower \`hidden\``;
+  }
   const operations =
     3 * forwardOperations(modelOf(settings)) * samplesInBytes(shardBytes, settings.inputs) * settings.epochs;
-  if (operations > operationsMax)
+  if (operations > operationsMax) {
     return `a round takes ${operations} operations, and the limit is ${operationsMax}: lower \`epochs\``;
+  }
   return undefined;
 }

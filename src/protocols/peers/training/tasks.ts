@@ -224,11 +224,13 @@ export const gradientTask = defineTask(
   ({ settings, gradient }, context): { update: BlobRef } => {
     const values = 'blob' in gradient ? parametersOfFile(modelOf(settings), context.read(gradient)) : gradient;
     const parameters = parametersOf(settings);
-    if (values.length !== parameters)
+    if (values.length !== parameters) {
       throw new TaskRefused(`the gradient has ${values.length} numbers, but the model has ${parameters}`);
+    }
     const update = Float32Array.from(values, (value) => -settings.rate * value);
-    if (faultOfDelta(update) !== undefined)
+    if (faultOfDelta(update) !== undefined) {
       throw new TaskRefused(`rate × gradient must be within ±${coordinateMax}: lower \`rate\``);
+    }
     return { update: context.write(bytesOfFloats(update)) };
   },
 );

@@ -151,8 +151,11 @@ export function readPacket(
   for (; length < macAt - 1 - generation; length += 1) signed[length] = bytes[length]!;
   for (let at = macEnd; at < end; at += 1, length += 1) signed[length] = bytes[at]!;
   signed.set(payload, length);
-  if (!primitives.verifyMac('SHA256', key, signed.subarray(0, length + payload.length), bytes.subarray(macAt, macEnd)))
+  if (
+    !primitives.verifyMac('SHA256', key, signed.subarray(0, length + payload.length), bytes.subarray(macAt, macEnd))
+  ) {
     return 'badMac';
+  }
 
   const version = bytes[offsets[0]!]!;
   if (version !== packetDefaults.version) return 'otherVersion';

@@ -196,8 +196,9 @@ function conclude(
     if (input.type === 'computed') {
       finishJob(turn, job.purpose, input.result);
       if (job.purpose.what !== 'cut') return;
-      for (const { from, message } of early)
+      for (const { from, message } of early) {
         if (message.group === session.beginning.group) receive(turn, from, message);
+      }
       early = early.filter(({ message }) => message.group !== session.beginning.group);
     } else if (input.reason === deviceFailed && job.failures < taskFailuresMax) {
       session.jobs = [...session.jobs, { ...job, failures: job.failures + 1 }];

@@ -102,8 +102,9 @@ export function allReduceSettingsOf(
   if (refusal !== undefined) throw new SectionRefused(`${refusal}; add peers or lower byzantine`, ['byzantine']);
   const excess = rule.name === 'mean' ? undefined : excessOf(rule, members, length);
   if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
-  if (slackUs <= 0)
+  if (slackUs <= 0) {
     throw new SectionRefused('no message arrives at once: give slack at least the time of a round trip', ['slack']);
+  }
   return {
     topology,
     rule,

@@ -119,8 +119,9 @@ function scatter(turn: Turn, { pieces, owed }: CutResult): void {
   session.phase = 'reducing';
   session.dueUs = beganUs + (isRing ? plan.ringUs : plan.reducersUs);
   // Each member starts with its successor, so that no reducer gets all offers at once.
-  if (!isRing)
+  if (!isRing) {
     for (const member of [...othersOf(turn).slice(me), ...othersOf(turn).slice(0, me)]) offer(turn, member, member);
+  }
   if (pieces[me] === null) return;
   if (isRing && !usesRing) return collectDirectly(turn, me, null, plan.stepUs);
   changePart(turn, me, {

@@ -83,8 +83,9 @@ function takeSketches(turn: Turn, member: number, sketches: BlobRef): void {
 function takeOffer(turn: Turn, from: number, message: PartOffered): boolean {
   const { collection } = turn.session.parts[message.part]!;
   if (collection === null || collection.awaitsRing) return false;
-  if ([collection.passed ?? noMean, ...collection.offers].some(({ contributors }) => contributors.includes(from)))
+  if ([collection.passed ?? noMean, ...collection.offers].some(({ contributors }) => contributors.includes(from))) {
     return false;
+  }
   const values = fitsPart(turn, from, message) ? message.values : null;
   const offered = { values, weight: isRobust(turn) ? 1 : message.weight, contributors: [from] };
   changePart(turn, message.part, { collection: { ...collection, offers: [...collection.offers, offered] } });
@@ -99,8 +100,9 @@ function flawOf(turn: Turn, from: number, message: PartPassed | PartReduced): st
     parts: { length: size },
   } = turn.session;
   const isDirect = message.kind === 'PartReduced' && !message.relay;
-  if (isDirect ? from !== part : turn.settings.topology !== 'ring')
+  if (isDirect ? from !== part : turn.settings.topology !== 'ring') {
     return 'it comes from a member that does not reduce it';
+  }
   if (new Set(contributors).size < contributors.length || contributors.some((member) => member >= size)) {
     return 'its contributors are not distinct members';
   }
@@ -108,8 +110,9 @@ function flawOf(turn: Turn, from: number, message: PartPassed | PartReduced): st
   if ((values === null) !== (contributors.length === 0) || weight < contributors.length || weight > most) {
     return 'its values, weight and contributors do not fit together';
   }
-  if (message.kind === 'PartReduced')
+  if (message.kind === 'PartReduced') {
     return message.relay && (values === null || part === me) ? 'no ring relays it' : undefined;
+  }
   return contributors.some((member) => hops(part, member, size) >= hops(part, me, size))
     ? 'it names a member further on'
     : undefined;
@@ -146,8 +149,9 @@ const isAwaited = ({ session }: Turn, part: number): boolean =>
 
 function takeResult(turn: Turn, part: number, { values, weight, contributors }: Mean, isDirect: boolean): void {
   const isRingMean = turn.session.usesRing && !isDirect;
-  if (isAwaited(turn, part))
+  if (isAwaited(turn, part)) {
     changePart(turn, part, { result: { values, weight, contributors, isDirect, isRingMean, isPlain: false } });
+  }
 }
 
 export function requestResult(turn: Turn, part: number): void {

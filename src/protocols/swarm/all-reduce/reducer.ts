@@ -28,8 +28,9 @@ function lacking(turn: Turn, { passed, offers }: Pick<Collection, 'passed' | 'of
 export function collectDirectly(turn: Turn, part: number, passed: Mean | null, waitUs: Micros): void {
   const collection = { passed, offers: [], awaitsRing: false, dueUs: turn.nowUs + waitUs };
   changePart(turn, part, { collection });
-  for (const member of lacking(turn, collection))
+  for (const member of lacking(turn, collection)) {
     tell(turn, member, { kind: 'PartRequested', group: turn.session.beginning.group, part });
+  }
 }
 
 /**
@@ -76,10 +77,12 @@ export function finishReduction(
 ): void {
   const { session } = turn;
   const { group } = session.beginning;
-  for (const { index, words } of unfit)
+  for (const { index, words } of unfit) {
     blame(turn, means[index]!.contributors[0]!, 'unfitPart', `part ${part}: ${words}`);
-  if (refusal !== null)
+  }
+  if (refusal !== null) {
     turn.commands.push({ type: 'reject', reason: 'tooFewParts', data: { group, words: `part ${part}: ${refusal}` } });
+  }
   const counted = values === null ? [] : means.filter((_, place) => !unfit.some(({ index }) => index === place));
   const mean = {
     values,
@@ -93,8 +96,9 @@ export function finishReduction(
   session.sharedError = error;
   const relay = isMixed && values !== null;
   if (relay) passOn(turn, { kind: 'PartReduced', group, part, ...mean, relay });
-  for (const member of othersOf(turn))
+  for (const member of othersOf(turn)) {
     if (!relay || session.seen.includes(`ResultRequested ${member}`)) shareWith(turn, member);
+  }
 }
 
 /** Sends the result of this member's part directly, if there is one yet. */

@@ -182,8 +182,9 @@ export function blame(turn: Turn, member: number, reason: string, words: string)
   const { session } = turn;
   const node = nodeAt(turn, member);
   turn.commands.push({ type: 'reject', reason, data: { group: session.beginning.group, from: node, words } });
-  if (!session.invalid.some((offence) => offence.node === node))
+  if (!session.invalid.some((offence) => offence.node === node)) {
     session.invalid = [...session.invalid, { node, reason, words }];
+  }
 }
 
 export function startJob(turn: Turn, purpose: Purpose, name: string, input: Value): void {

@@ -142,8 +142,9 @@ function encoded(
   errorScale: number | null,
   context: TaskContext,
 ): Encoded {
-  for (let index = 0; index < mean.length; index += 1)
+  for (let index = 0; index < mean.length; index += 1) {
     mean[index] = Math.max(-magnitudeMax, Math.min(magnitudeMax, mean[index]!));
+  }
   const bytes = compressPart(method, span, mean, seed);
   if (errorScale === null || !method?.errorFeedback) return { values: context.write(bytes), error: null };
   const error = addTimes(mean.slice(), decompressPart(method, span, bytes), -1).map((value) => value * errorScale);
@@ -152,8 +153,9 @@ function encoded(
 
 function cut({ compression, spans, me, vector, residual, isRobust, seed }: CutInput, context: TaskContext): CutResult {
   const length = lengthOf(spans);
-  if (vector.bytes !== 4 * length)
+  if (vector.bytes !== 4 * length) {
     throw new TaskRefused(`the vector has ${vector.bytes} bytes, but should have ${4 * length}`);
+  }
   let values = floatsOf(vector, context);
   let owed: Float32Array | null = null;
   if (compression?.errorFeedback) {
@@ -303,8 +305,9 @@ function join(input: JoinInput, context: TaskContext): JoinResult {
     else if (hopError !== null) residual.set(floatsOf(hopError, context), span.offset);
     else addTimes(within(residual, span), decompressPart(compression, span, context.read(piece)), -1);
   }
-  if (residual !== null && sharedError !== null)
+  if (residual !== null && sharedError !== null) {
     secondHalf(residual).set(floatsOf(sharedError, context), spans[me]!.offset);
+  }
   // An error that has grown that large could make every later vector unfit.
   const kept = residual?.every((error) => Math.abs(error) < magnitudeMax)
     ? context.write(bytesOfFloats(residual))

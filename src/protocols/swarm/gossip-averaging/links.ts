@@ -68,8 +68,9 @@ function faultOfLengths(
 ): string | undefined {
   const plain = updateBytes({ model });
   if (whole !== null && whole.bytes !== plain) return `its model has ${whole.bytes} bytes, but ${plain} are expected`;
-  if (compression === null)
+  if (compression === null) {
     return whole === null || difference !== null ? 'it sent no whole model, but compression is off' : undefined;
+  }
   const packed = updateBytes({ model, compression });
   return difference === null || difference.bytes === packed
     ? undefined

@@ -88,10 +88,12 @@ function usualMixing(compression: Compression | null): number {
 
 function prepare(options: LearnerOptions<typeof Words.Type>): Pick<GossipOptions, 'rule' | 'mixing' | 'compression'> {
   const { topology, neighbours, compression, seed } = options;
-  if (neighbours !== undefined && topology === 'all')
+  if (neighbours !== undefined && topology === 'all') {
     throw new SectionRefused('has no use with all: leave it out', ['neighbours']);
-  if (neighbours !== undefined && neighbours % 2 === 1)
+  }
+  if (neighbours !== undefined && neighbours % 2 === 1) {
     throw new SectionRefused('must be even: half are on each side', ['neighbours']);
+  }
   const degree = degreeOf(options);
   if (degree > neighboursMax) {
     throw new SectionRefused(`gives each node ${degree} neighbours, and the limit is ${neighboursMax}: take random`, [

@@ -47,8 +47,10 @@ export function shortfallOf({ minGroup, rule }: GroupSizes, count: number): stri
 export function checkGroupSizes(sizes: GroupSizes, peers: number): void {
   const least = leastMembers(sizes);
   if (peers > peersMax) throw new SectionRefused(`has ${peers} peers, and at most ${peersMax} can form groups`, []);
-  if (sizes.maxGroup < least)
+  if (sizes.maxGroup < least) {
     throw new SectionRefused(`is too small: ${shortfallOf(sizes, sizes.maxGroup)}. Raise it`, ['maxGroup']);
-  if (peers < least)
+  }
+  if (peers < least) {
     throw new SectionRefused(`has too few peers for a group (${peers}): ${shortfallOf(sizes, peers)}. Add peers`, []);
+  }
 }

@@ -53,8 +53,9 @@ export function repeatOrMoveOn(turn: Turn, search: Search): void {
 
 /** A redirection leads to an earlier peer that has not been silent, so every chain of them ends. */
 export function followRedirection(turn: Turn, search: Search, leader: NodeId): void {
-  if (!turn.precedes(leader, search.asked) || search.silent.includes(leader))
+  if (!turn.precedes(leader, search.asked) || search.silent.includes(leader)) {
     return turn.reject('groupRedirectionInvalid', search.asked);
+  }
   turn.set({ leader });
   ask(turn, { ...search, asked: leader, repeats: 0 });
 }
@@ -94,8 +95,9 @@ function listed(peers: readonly NodeId[]): string {
 function wordsOf(setup: MatchmakingSetup, search: Search, { reason, step, ready, missing }: GroupRefused): string {
   if (reason === 'behind') return `this peer is behind: take the state for step ${step} from ${listed(ready)}`;
   const count = `${counted(ready.length, 'peer')} ready (${listed(ready)})`;
-  if (reason === 'full')
+  if (reason === 'full') {
     return `${count}, and groups of ${leastMembers(setup)} to ${setup.maxGroup} leave no place for this one`;
+  }
   const absent = [...new Set([...search.silent, ...missing])];
   return `only ${count}, but ${shortfallOf(setup, ready.length)}${absent.length === 0 ? '' : `; nothing came from ${listed(absent)}`}`;
 }

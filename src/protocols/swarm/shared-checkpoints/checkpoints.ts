@@ -59,8 +59,9 @@ export const needsTicks = ({ search, lent, served, held }: Checkpoints): boolean
   held.some(({ isSaved, ticksLeft }) => isSaved && ticksLeft > 0);
 
 function hear(turn: Turn, from: NodeId, message: CheckpointMessage): void {
-  if (!turn.state.peers.includes(from))
+  if (!turn.state.peers.includes(from)) {
     return refuse(turn, 'notAPeer', `${from} sent a ${message.kind}, and is not a peer`);
+  }
   switch (message.kind) {
     case 'CheckpointShareSaved':
       return hearSaved(turn, from, message);
@@ -92,15 +93,18 @@ function take(turn: Turn, input: CheckpointInput): void {
       return tickFetch(turn);
     case 'saved':
     case 'saveFailed':
-      if (input.key === recordPrefix + input.ticket)
+      if (input.key === recordPrefix + input.ticket) {
         finishSave(turn, input.ticket, input.type === 'saved' ? null : input.reason);
+      }
       return;
     case 'computed':
     case 'computeFailed':
-      if (input.task === cutTask.name)
+      if (input.task === cutTask.name) {
         finishCut(turn, input.type === 'computed' ? (input.result as Cut) : input.reason);
-      if (input.task === joinTask.name)
+      }
+      if (input.task === joinTask.name) {
         finishJoin(turn, input.type === 'computed' ? (input.result as Joined) : input.reason);
+      }
   }
 }
 

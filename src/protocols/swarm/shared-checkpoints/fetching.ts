@@ -90,9 +90,9 @@ function choose(turn: Turn): void {
   const complete = candidates.filter(({ offer }) => offer.isComplete);
   const isLast = search.attempt >= options.attempts;
   const [newest] = candidates;
-  if (complete.length === 0 && (haveMostAnswered || isLast))
+  if (complete.length === 0 && (haveMostAnswered || isLast)) {
     findNone(turn, newest?.offer.step ?? 0, signOf(turn.state, newest));
-  else if (isLast) conclude(turn, complete, silent);
+  } else if (isLast) conclude(turn, complete, silent);
   else if (isOver) askForOffers(turn);
 }
 
@@ -171,8 +171,9 @@ function advance(turn: Turn, fields: Partial<Target>): void {
   } else if (awaited.length === 0 && (late.length === 0 || search.ticksLeft === 0)) {
     const other = doubtHolders(turn, id);
     if (other !== undefined) aimAt(turn, other);
-    else
+    else {
       giveUpTarget(turn, `it needs ${needed} of its ${holders} shares, and ${shares.length} came intact and in time`);
+    }
   }
 }
 
@@ -224,8 +225,9 @@ export function hearShare(turn: Turn, from: NodeId, id: string, given: Checkpoin
   const target = turn.state.search?.target;
   if (target?.offer.id !== id || ![...target.awaited, ...target.late].includes(from)) return;
   if (given?.manifest.blob === id) addShare(turn, from, given);
-  else if (given !== null)
+  else if (given !== null) {
     shun(turn, from, 'forgedManifest', `${from} gave another manifest than the one that the holders vouch for`);
+  }
   advance(turn, { awaited: without(target.awaited, from), late: without(target.late, from) });
 }
 

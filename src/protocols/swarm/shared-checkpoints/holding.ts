@@ -108,8 +108,9 @@ export function restore(turn: Turn, records: ValueMap, damaged: readonly string[
 
 function startCut(turn: Turn): void {
   const [input] = turn.state.cuts;
-  if (input !== undefined)
+  if (input !== undefined) {
     turn.commands.push({ type: 'compute', task: cutTask.name, key: `step ${input.step}`, input });
+  }
 }
 
 /** Of a larger group, the first peers in id order are the holders. */
@@ -157,9 +158,9 @@ export function finishCut(turn: Turn, result: Cut | string): void {
   const [input, ...cuts] = turn.state.cuts;
   if (input === undefined) return;
   change(turn, { cuts });
-  if (typeof result === 'string')
+  if (typeof result === 'string') {
     refuse(turn, 'checkpointNotCut', `step ${input.step} gets no share from this peer: ${result}`);
-  else saveShare(turn, input, result);
+  } else saveShare(turn, input, result);
   startCut(turn);
 }
 
@@ -199,8 +200,9 @@ export function tickHolder(turn: Turn): void {
   for (const { id, isSaved, ticksLeft, others, confirmed } of turn.state.held) {
     if (!isSaved || ticksLeft === 0) continue;
     // The first tick may come at once after the announcement.
-    if (ticksLeft < turn.state.options.attempts)
+    if (ticksLeft < turn.state.options.attempts) {
       say(turn, without(others, ...confirmed), { kind: 'CheckpointShareSaved', id, asks: true });
+    }
     update(turn, id, { ticksLeft: ticksLeft - 1 });
   }
   const lent = turn.state.lent.flatMap((one) => (one.ticksLeft > 1 ? [{ ...one, ticksLeft: one.ticksLeft - 1 }] : []));
@@ -235,8 +237,9 @@ export function giveShare(turn: Turn, to: NodeId, id: string): void {
   const found = sharesOf(turn.state).find((one) => one.id === id);
   if (found === undefined) return say(turn, [to], { kind: 'CheckpointShareGone', id });
   const count = (turn.state.served[to] ?? 0) + 1;
-  if (count > servedMax)
+  if (count > servedMax) {
     return refuse(turn, 'tooManyShareRequests', `${to} asked for more than ${servedMax} shares within retryAfter`);
+  }
   change(turn, { served: { ...turn.state.served, [to]: count } });
   say(turn, [to], { kind: 'CheckpointShareGiven', id, manifest: found.manifest, share: found.share });
 }

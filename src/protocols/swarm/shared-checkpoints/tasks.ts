@@ -81,8 +81,9 @@ function cut({ step, state, holders }: CutInput, context: TaskContext): Cut {
 function refusalsOf({ bytes, holders }: Manifest, { from, share }: GivenShare): RefusedShare[] {
   const length = shareBytesOf(bytes, neededOf(holders.length));
   const digest = holders.find(({ node }) => node === from)?.share;
-  if (digest === undefined)
+  if (digest === undefined) {
     return [{ from, reason: 'notAHolder', words: `the manifest does not list ${from} as a holder` }];
+  }
   if (share.bytes !== length) {
     return [
       { from, reason: 'wrongShareLength', words: `the share of ${from} has ${share.bytes} bytes instead of ${length}` },
@@ -99,8 +100,9 @@ function unpack(whole: Uint8Array, headBytes: number, context: TaskContext): Val
   let at = headBytes;
   for (const { blob, bytes } of blobsOf(state)) {
     const written = context.write(whole.slice(at, at + bytes));
-    if (written.blob !== blob || written.bytes !== bytes)
+    if (written.blob !== blob || written.bytes !== bytes) {
       throw new TaskRefused('its shares lack a blob that the state names');
+    }
     at += bytes;
   }
   return state;
@@ -119,8 +121,9 @@ function join(input: JoinInput, context: TaskContext): Joined {
     input.shares.map(({ from, share }) => [holders.findIndex(({ node }) => node === from), context.read(share)]),
   );
   const whole = decodeShares(shares, bytes);
-  if (digestOf(whole, context) !== digest)
+  if (digestOf(whole, context) !== digest) {
     throw new TaskRefused('its shares do not give the state that its manifest names');
+  }
   return { state: unpack(whole, headBytes, context), digest };
 }
 

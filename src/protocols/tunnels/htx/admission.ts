@@ -72,8 +72,9 @@ function spend(vault: ActContext, hash: Uint8Array, hour: number, bucket: number
     if (equalBytes(marks.subarray(at, at + ticketMarkBytes), ticket)) return 'replayedTicket';
     if (unsignedAt(marks, at + ticketMarkBytes, 2) === bucket) ofSource += 1;
   }
-  if (marks.length / markBytes >= (ofSource < fairShare ? ticketsPerShard : ticketsPerShard / 2))
+  if (marks.length / markBytes >= (ofSource < fairShare ? ticketsPerShard : ticketsPerShard / 2)) {
     return 'replayWindowFull';
+  }
   vault.put(handle, { hour, marks: concatBytes(marks, ticket, new Uint8Array(unsigned(bucket, 2))) }, 'memory');
   return null;
 }

@@ -23,8 +23,9 @@ export function joined(chunks: readonly Uint8Array[]): Uint8Array {
 export function pushed(queue: ByteQueue, bytes: Uint8Array): ByteQueue {
   if (bytes.length === 0) return queue;
   let kept = queue.chunks.length;
-  for (let tail = bytes.length; kept > 0 && queue.chunks[kept - 1]!.length <= 2 * tail; kept -= 1)
+  for (let tail = bytes.length; kept > 0 && queue.chunks[kept - 1]!.length <= 2 * tail; kept -= 1) {
     tail += queue.chunks[kept - 1]!.length;
+  }
   return {
     chunks: [...queue.chunks.slice(0, kept), joined([...queue.chunks.slice(kept), bytes])],
     length: queue.length + bytes.length,

@@ -141,7 +141,8 @@ function shakeHands(surroundings: Surroundings, connection: Handshaking, bytes: 
 export function advance(surroundings: Surroundings, connection: Connection, input: Input): Step {
   if (connection.phase === 'open') return advanceOpen(surroundings, connection, input);
   if (input.type === 'receive') return orClosed(() => shakeHands(surroundings, connection, input.bytes));
-  if (input.type === 'close')
+  if (input.type === 'close') {
     return { connection: null, bytes: noBytes, events: [closedBy(input.reason)], refusal: null };
+  }
   return { ...waiting(connection), refusal: 'notOpen' };
 }

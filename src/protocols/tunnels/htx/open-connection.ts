@@ -92,9 +92,9 @@ class Turn {
       if (frame.fin) this.#events.push({ type: 'end', stream: frame.stream });
     } else if (frame.type === 'ping') {
       const isAnswer = frame.bytes.length === pingBytes && frame.bytes[0] === askerOf(this.#connection.isClient);
-      if (isAnswer)
+      if (isAnswer) {
         this.#events.push({ type: 'pong', token: Math.min(unsignedAt(frame.bytes, 1, 7), Number.MAX_SAFE_INTEGER) });
-      else this.#send(frame);
+      } else this.#send(frame);
     } else if (frame.type === 'keyUpdate') {
       this.#events.push({ type: 'keyUpdate', direction: 'received' });
     } else if (frame.type === 'close') {

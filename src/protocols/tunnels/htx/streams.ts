@@ -151,8 +151,9 @@ export class Multiplexer {
       stream.receivedBytes += frame.bytes.length;
       stream.owed += frame.bytes.length;
       this.#state.owed += frame.bytes.length;
-      if (stream.owed > streamWindowBytes || this.#state.owed > connectionWindowBytes)
+      if (stream.owed > streamWindowBytes || this.#state.owed > connectionWindowBytes) {
         throw new Violation('windowOverflow');
+      }
       stream.hasPeerEnded = frame.fin;
       this.#removeIfOver(stream);
     }
@@ -169,8 +170,9 @@ export class Multiplexer {
     };
     repay(0, this.#state, connectionWindowBytes);
     for (const stream of this.#open) if (!stream.hasPeerEnded) repay(stream.id, stream, streamWindowBytes);
-    for (let stream = this.#nextToSend(); stream !== undefined; stream = this.#nextToSend())
+    for (let stream = this.#nextToSend(); stream !== undefined; stream = this.#nextToSend()) {
       frames.push(this.#dataOf(stream));
+    }
     return frames;
   }
 

@@ -76,8 +76,9 @@ export function verifyTicket(
   wallUs: Micros,
 ): { readonly hour: number; readonly proof: Uint8Array } | TicketFault {
   const { min, max } = ticketPadding[profile];
-  if (ticket[0] !== version || ticket.length < ticketBytes + min || ticket.length > ticketBytes + max)
+  if (ticket[0] !== version || ticket.length < ticketBytes + min || ticket.length > ticketBytes + max) {
     return 'malformedTicket';
+  }
   const keyId = keyIdOf(primitives, own.publicKey);
   if (!equalBytes(ticket.subarray(keyIdAt, keyIdAt + keyIdBytes), keyId)) return 'unknownTicketKey';
   const shared = primitives.agree(own.secret, ticket.subarray(1, keyIdAt));

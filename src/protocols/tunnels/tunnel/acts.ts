@@ -75,8 +75,9 @@ export const installKeys = defineAct('tunnel/keys', (given: OwnersKeys, vault): 
     return null;
   }
   const [serverKey, ticketKey] = [fromHex(given.serverKey), fromHex(given.ticketKey)];
-  if ([serverKey, ticketKey].some((key) => vault.primitives.agree(own.secret, key) === undefined))
+  if ([serverKey, ticketKey].some((key) => vault.primitives.agree(own.secret, key) === undefined)) {
     throw new ActRefused('badKey');
+  }
   vault.put(keysHandle, { own, serverKey, ticketKey }, 'memory');
   return null;
 });

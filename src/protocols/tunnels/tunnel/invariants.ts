@@ -53,8 +53,9 @@ const ticketsHold: Property<Record<string, boolean>> = property({
     if (observation.kind === 'tunnel-ticket-made') isSpent[observation.data.ticket] = false;
     if (observation.kind !== 'tunnel-ticket-admitted') return irrelevant;
     const { ticket } = observation.data;
-    if (isSpent[ticket] !== false)
+    if (isSpent[ticket] !== false) {
       return broken(observation, `admitted the ${ticket in isSpent ? 'spent' : 'forged'} ticket ${ticket}`);
+    }
     isSpent[ticket] = true;
     return satisfied;
   },

@@ -145,8 +145,9 @@ export class Stage {
       digest,
       set,
     } = chain.ledger;
-    if (asked.kind === 'CheckpointWanted')
+    if (asked.kind === 'CheckpointWanted') {
       return { kind: 'CheckpointGiven', checkpoint: { chain: chain.id, height, digest, set } };
+    }
     if (asked.kind === 'TransactionSubmitted') {
       const transaction = asked['transaction'] as Transaction;
       const reason = admissionRefusal(chain.ledger, transaction);
@@ -177,8 +178,9 @@ export class Stage {
     for (let next = this.#unanswered.shift(); next !== undefined; next = this.#unanswered.shift()) {
       const [{ to, message }, lie] = [next, this.lies[next.to]];
       const honest = this.answer(message);
-      if (message.kind === 'TransactionSubmitted' && honest === undefined && !lie)
+      if (message.kind === 'TransactionSubmitted' && honest === undefined && !lie) {
         this.pool.push(message['transaction'] as Transaction);
+      }
       const given = lie === undefined ? honest : lie(message, honest);
       if (given === undefined) continue;
       this.client.hear(to, given);

@@ -30,8 +30,9 @@ function inRoundTwo(training: ValueMap): SteppedLiar {
 describe('a curious aggregator', () => {
   it("attacks a worker's plain update of the open round, once", () => {
     const curious = inRoundTwo({});
-    for (const event of [1, 2, 2].map(submission))
+    for (const event of [1, 2, 2].map(submission)) {
       expect(curious.hears(event)).toEqual({ give: [{ copy: 0, event }], say: [] });
+    }
     expect(curious.says(end)).toMatchObject([
       end,
       { input: { test, victims: [{ shard, views: [{ weights, update, isTotal: false }] }] } },

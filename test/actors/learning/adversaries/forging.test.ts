@@ -69,8 +69,9 @@ describe('a forger that reads nobody', () => {
     const liar = asked('sign-flip');
     const other: InputEvent = { type: 'computed', task: 'learning/evaluate', key: 'round-1', result: 1 };
     const failed: InputEvent = { type: 'computeFailed', task: 'learning/train', key: 'round-1', reason: 'no' };
-    for (const event of [other, failed, { type: 'linkUp', peer: 'worker-01' }])
+    for (const event of [other, failed, { type: 'linkUp', peer: 'worker-01' }]) {
       expect(liar.hears(event)).toEqual(given(event));
+    }
     expect(liar.says(submitted(1, lie))).toEqual([submitted(1, lie)]);
   });
 

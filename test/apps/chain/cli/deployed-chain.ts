@@ -72,8 +72,9 @@ export class DeployedChain {
       const said = await this.chain(...words);
       if (said.exitCode === exitCode && passes(said.json)) return said.json;
       if (this.#failure !== undefined) throw new Error(`a node ended by itself:\n${this.#failure}`);
-      if (performance.now() > untilMs)
+      if (performance.now() > untilMs) {
         throw new Error(`${words.join(' ')} never gave the result:\n${said.out}\n${said.words}`);
+      }
     }
   }
 

@@ -132,11 +132,12 @@ it('four deployed validators lose and double nothing, slash no honest one, and t
   expect((await command(['status', network.folder])).exitCode).toBe(0);
   await network.kill(...founders, fifth);
   expectOneHistory(network, [...founders, fifth]);
-  for (const node of [second, third])
+  for (const node of [second, third]) {
     expect(
       network.observed(node).map(({ kind }) => kind),
       node,
     ).toContain('signing-resumed');
+  }
 });
 
 it('a newcomer to an old chain of BLS keys waits for a checkpoint from its owner', async () => {

@@ -88,8 +88,9 @@ it('a proposal is voted on and takes effect', async () => {
     'did you mean minimumFee?',
   );
   const { id } = (await served.chain('propose', 'Fees', 'minimumFee=2', '--from', 'validator-00')).json;
-  for (const voter of ['validator-00', 'validator-01'])
+  for (const voter of ['validator-00', 'validator-01']) {
     await served.chain('vote', id!, 'for', '--from', voter, '--no-wait');
+  }
   expect((await served.chain('proposal')).json).toMatchObject({
     proposals: [{ id, status: 'active', poll: { for: '20000' } }],
   });

@@ -282,8 +282,9 @@ it.each([
   const sharedFiles = (): string[] => globSync('models--*/**', { cwd: join(cache, place) });
   const before = sharedFiles();
   expect(await firstBlock(options({ ...environment, TRANSFORMERS_OFFLINE: '1' }))).toBe(expected);
-  for (behaviour.answer of [status(503), status(401), answer])
+  for (behaviour.answer of [status(503), status(401), answer]) {
     expect(await firstBlock(options(environment))).toBe(expected);
+  }
   expect([store.asked, sharedFiles()]).toEqual([[], before]);
 });
 

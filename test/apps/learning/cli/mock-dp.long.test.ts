@@ -33,8 +33,9 @@ test('a run writes its artifact, and MOCK_DP=1 one of the same schema without an
   expect(JSON.parse(project.read('mock/artifact.json'))).toMatchObject({ private: false, epsilon: null });
   expect(project.read('mock/scenario.resolved.yaml')).toContain('mock: true');
   expect(JSON.parse(project.read('mock/verdict.json')).replay).toContain('--set training.privacy.mock=true');
-  for (const out of ['real', 'mock'])
+  for (const out of ['real', 'mock']) {
     await project.output(`privacy verify ${out}/artifact.json --model ${out}/model.safetensors`);
+  }
   await project.output('run real/scenario.resolved.yaml --no-report --threads 1 --out again', mock);
   expect(project.read('again/artifact.json')).toBe(project.read('real/artifact.json'));
   await project.output('replay real', mock);

@@ -36,8 +36,9 @@ test('the commands of the manual print what it shows', async () => {
   const examples = [...manual.matchAll(/^\$ orrery (.*)\n((?:[^$`].*\n)*)/gmu)];
   expect(examples.length).toBeGreaterThan(4);
   for (const [, line, shown] of examples) {
-    if (line!.includes('backups/'))
+    if (line!.includes('backups/')) {
       cpSync(project.path('nodes/worker-00'), project.path('backups/monday'), { recursive: true });
+    }
     expect(await project.output(line!)).toBe(shown);
   }
 });

@@ -8,8 +8,9 @@ test('the examples of the manual print what it shows', async () => {
   const manual = readFileSync(new URL('../../../../docs/learning/privacy.md', import.meta.url), 'utf8');
   const examples = [...manual.matchAll(/^\$ orrery privacy plan (.*)\n([^`]*)\n```/gmu)];
   expect(examples).toHaveLength(2);
-  for (const [, flags, output] of examples)
+  for (const [, flags, output] of examples) {
     expect(await plan(flags!)).toMatchObject({ exitCode: 0, results: output!.split('\n') });
+  }
 });
 
 // That statement has a noise multiplier of 2 with microbatches, which double the sensitivity.

@@ -53,8 +53,9 @@ it.each([
 ])('%s reaches %s, and is replayed when the data are gone', async (dataset, goal) => {
   const { folder, orrery } = project(dataset, goal);
   const ran = await orrery('run own.yaml --out kept');
-  for (const name of ['photos', 'homes.csv', 'sold.csv', 'x.npy', 'y.npy', 'scans.npz'])
+  for (const name of ['photos', 'homes.csv', 'sold.csv', 'x.npy', 'y.npy', 'scans.npz']) {
     rmSync(join(folder, name), { recursive: true });
+  }
   expect(await orrery('replay kept')).toContain(/[0-9a-f]{8}/u.exec(ran)![0]);
 });
 

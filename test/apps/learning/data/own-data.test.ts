@@ -52,8 +52,9 @@ describe('arrays that NumPy and safetensors wrote', () => {
     ...['names', 'utf8', 'hot', 'signs'].map((label): [string, Words] => [forms, { label }]),
   ])('%s with %j has the same samples', async (dataset, words) => {
     const { train, test } = await whole(dataset, words);
-    for (const part of [train, test])
+    for (const part of [train, test]) {
       expect([valuesOf(part), [...part.labels], part.classes]).toEqual([range(18), y, 3]);
+    }
   });
 
   it('labels keep their numbers where some are missing', async () => {

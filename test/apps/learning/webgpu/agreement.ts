@@ -48,8 +48,9 @@ export async function expectAgreement(
   expect(start.length).toBeLessThan(10_000);
   expect(distance(found.weights, exact.weights)).toBeLessThan(distance(exact.weights, start) / 1_000);
   expect(found.steps).toBe(exact.steps);
-  for (const figure of ['loss', 'lossRms', 'accuracy'] as const)
+  for (const figure of ['loss', 'lossRms', 'accuracy'] as const) {
     expect(found[figure], figure).toBeCloseTo(exact[figure], 4);
+  }
   expect(found.carried?.steps).toBe(exact.carried?.steps);
   for (const [place, moment] of (exact.carried?.moments ?? []).entries()) {
     expect(distance(found.carried!.moments[place]!, moment)).toBeLessThan(1e-5);

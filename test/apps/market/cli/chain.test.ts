@@ -52,8 +52,9 @@ it('shows the members, and a job from its audit to its deletion', async () => {
   market.calls(market.seated(job).map((name) => [name, { type: 'attest', job, lease: 1, finding: 'sound' }]));
   market.call('sponsor', { type: 'approve', job, lease: 1 });
   publish();
-  for (const words of [[], ['sponsor']])
+  for (const words of [[], ['sponsor']]) {
     expect((await served.inWords('market', ...words)).out).toMatch(/settled +16 of 16 +ended in/u);
+  }
 
   for (let blocks = 0; blocks < 8; blocks += 1) publish();
   expect((await served.chain('market', 'sponsor')).json).toMatchObject({ sponsor: { drafted: 1, open: 0 }, jobs: [] });

@@ -10,8 +10,9 @@ function project(files: Readonly<Record<string, string | Uint8Array>> = {}) {
   cpSync(new URL('../../../../examples/contracts', import.meta.url), join(folder, 'examples/contracts'), {
     recursive: true,
   });
-  for (const [name, content] of Object.entries({ 'halt.asm': 'halt', ...files }))
+  for (const [name, content] of Object.entries({ 'halt.asm': 'halt', ...files })) {
     writeFileSync(join(folder, name), content);
+  }
   return { folder, vm: (words: string) => orreryHere(['vm', ...words.split(' ')], { folder }) };
 }
 

@@ -78,8 +78,9 @@ function testFailures(carrier: CarrierName, start: Serve, { looksLike }: Partial
     const served = await start({ limits: { sessionsMax: 2 } });
     const ticket = validTicket();
     const honest = await served.pair({ ticket });
-    for (const bad of [forgedTicket(), ticket])
+    for (const bad of [forgedTicket(), ticket]) {
       await expect(served.dial({ ticket: bad })).rejects.toMatchObject({ reason: 'refused' });
+    }
     const second = await served.pair();
     await expect(served.dial()).rejects.toMatchObject({ reason: 'refused' });
     expect(served.refusals).toEqual(['bad-ticket', 'bad-ticket', 'too-many-sessions']);

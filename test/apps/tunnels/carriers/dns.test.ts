@@ -48,8 +48,9 @@ test.each([
       : encode({ ...packet, questions, additionals: bytesMax === 512 ? [] : packet.additionals });
     // One in eight is lost, and as many are doubled.
     const copies = [0, 2][randomInt(8)] ?? 1;
-    for (let copy = 0; copy < copies; copy++)
+    for (let copy = 0; copy < copies; copy++) {
       setTimeout(() => send(passed, isAnswer ? client : served.port), randomInt(6));
+    }
   });
   const pair = await served.pair({}, addressOf('dns', port));
   expect(await carries(pair, 4_000)).toBe(true);

@@ -42,8 +42,9 @@ test('any writes, shaped in any sizes and cut anywhere, arrive as written; a mis
       const receiver = pipeInto(() => undefined);
       const chunks: Buffer[] = [];
       receiver.on('data', (chunk: Buffer) => chunks.push(chunk));
-      for (let at = 0, index = 0; at < wire.length;)
+      for (let at = 0, index = 0; at < wire.length;) {
         await receiver.receive(wire.subarray(at, (at += cuts[index++ % cuts.length]!)));
+      }
       receiver.lose();
       const outcome = (await closed(receiver))?.message ?? Buffer.concat(chunks).toString('hex');
       expect(outcome).toMatch(

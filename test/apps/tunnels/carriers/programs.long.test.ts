@@ -79,8 +79,9 @@ test('proxies of the environment are not used, and its certificates are left as 
   const trustSettings = (): unknown => [process.env['SSL_CERT_FILE'], process.env['SSL_CERT_DIR']];
   const before = trustSettings();
   const served = await serve('h2');
-  for (const looksLike of ['node', 'chrome'] as const)
+  for (const looksLike of ['node', 'chrome'] as const) {
     expect(await carries(await served.pair({ looksLike }))).toBe(true);
+  }
   expect(heard).not.toHaveBeenCalled();
   expect(trustSettings()).toEqual(before);
 });

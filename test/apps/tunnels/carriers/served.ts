@@ -90,10 +90,11 @@ export async function serve(
 
 /** Resolves with the error that the pipe closed with, or null. */
 export async function closed(pipe: Duplex): Promise<Error | null> {
-  if (!pipe.closed)
+  if (!pipe.closed) {
     await new Promise((resolve) => {
       pipe.once('close', resolve);
     });
+  }
   return pipe.errored;
 }
 

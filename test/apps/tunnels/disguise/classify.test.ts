@@ -45,6 +45,7 @@ test('empty and one-sided sessions have as many features as others, all whole nu
       [-1, 9e9],
     ],
   ];
-  for (const session of sessions)
+  for (const session of sessions) {
     expect(featuresOf(session).filter(Number.isSafeInteger)).toHaveLength(featuresOf(ordinary[0]!).length);
+  }
 });

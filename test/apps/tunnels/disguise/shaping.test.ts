@@ -35,8 +35,9 @@ function converse(carrier: CarrierName, seed: number, waitingBytes: number, orde
     ends[1 - end]!.received!(emission.bytes, clocksMs[1 - end]!);
     return true;
   };
-  for (const isClientFirst of order)
+  for (const isClientFirst of order) {
     expect(emit(isClientFirst ? 0 : 1) || emit(isClientFirst ? 1 : 0), 'both ends wait').toBe(true);
+  }
   return plans;
 }
 

@@ -127,8 +127,9 @@ test('peers who name blobs and keep them back have a node wait for no more than 
     () => new Promise(() => {}),
   );
   for (const peer of ['worker-01', 'worker-02', 'worker-03']) {
-    for (let message = 0; message < 4; message += 1)
+    for (let message = 0; message < 4; message += 1) {
       void hear(peer, { kind: 'UpdateSubmitted', update: blobOf(100_000_000) });
+    }
   }
   await new Promise((resolve) => setImmediate(resolve));
   expect(fetched.length).toBe(5);

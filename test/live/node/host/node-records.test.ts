@@ -80,7 +80,8 @@ test('a disk that has no room for the journal any more ends the node in order, a
     inform: () => {},
     failed,
   });
-  for (let index = 0; index < 64; index += 1)
+  for (let index = 0; index < 64; index += 1) {
     records.save({ type: 'save', key: `log ${index}`, value: null, ticket: `${index}` }, cause);
+  }
   expect(await ended).toBe(full);
 });

@@ -64,8 +64,9 @@ test('every wait ends: by a refusal, a signal, the limit or the end of the node'
   const waiting = Array.from({ length: limits.operationsPerNodeMax }, () => node.operate('ignore', {}));
   expect(await node.operate('echo', {})).toEqual({ declined: 'tooManyOperations' });
   await node.stop();
-  for (const outcome of [waiting.at(-1), node.operate('echo', {})])
+  for (const outcome of [waiting.at(-1), node.operate('echo', {})]) {
     expect(await outcome).toEqual({ declined: 'nodeStopped' });
+  }
 });
 
 /** Each operation raises a counter on the disk. */

@@ -44,8 +44,9 @@ it('a node whose clock was set back is found through each of its bootstraps', as
     ...anywhere(nodes, 'tcp'),
     bootstrap,
   });
-  for (const index of [0, 1])
+  for (const index of [0, 1]) {
     await nodes.start(index, { ...anywhere(nodes, 'tcp'), bootstrap: [], listen: nodes.peers[index]!.addresses });
+  }
   const wallClock = { now: () => Date.now() + 3_600_000, compared: () => {} };
   const before = await nodes.start(2, { ...knowing([...x, ...y]), wallClock });
   const [a, b] = [await nodes.start(3, knowing(x)), await nodes.start(4, knowing(y))];

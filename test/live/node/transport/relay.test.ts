@@ -44,8 +44,9 @@ it('leaves the relay as soon as one of two nodes can be dialed, and loses nothin
     await hidden.until(() => hidden.arrived.length > index);
     if (index % 10 === 0) hidden.send(open.id, index);
   }
-  while (open.transport.relayed.length + hidden.transport.relayed.filter((peer) => peer !== relay.id).length > 0)
+  while (open.transport.relayed.length + hidden.transport.relayed.filter((peer) => peer !== relay.id).length > 0) {
     await sleep(5);
+  }
   await relay.transport.abort();
   open.send(hidden.id, 'directly');
   hidden.send(open.id, 'directly');

@@ -88,7 +88,8 @@ it('leaves names to a proxy, and gives it no local address', async () => {
     log: () => {},
   });
   const connect = vi.spyOn(proxy, 'connect').mockRejectedValue(new Error('there is no proxy'));
-  for (const link of ['localhost:1', '127.0.0.1:1', '10.0.0.1:1', 'any.test:1'])
+  for (const link of ['localhost:1', '127.0.0.1:1', '10.0.0.1:1', 'any.test:1']) {
     await outcomeOf(link, { proxy, metIn: 'loopback' });
+  }
   expect(connect.mock.calls.map(([{ host }]) => host)).toEqual(['any.test']);
 });

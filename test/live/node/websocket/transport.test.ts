@@ -15,10 +15,12 @@ const firstCaller = '127.0.0.1#1';
 describe('before the upgrade', () => {
   it('admits programs and local pages at its path only', async () => {
     const node = await socketNode();
-    for (const origin of ['http://localhost:3000', 'http://127.0.0.1', 'http://[::1]:1'])
+    for (const origin of ['http://localhost:3000', 'http://127.0.0.1', 'http://[::1]:1']) {
       await plainClient(node.url, { origin });
-    for (const origin of ['http://localhost.example', 'null'])
+    }
+    for (const origin of ['http://localhost.example', 'null']) {
       await expect(plainClient(node.url, { origin })).rejects.toThrow('403');
+    }
     await expect(plainClient(`${node.url}x`)).rejects.toThrow('404');
     expect((await fetch(node.url.replace('ws', 'http'))).status).toBe(426);
     expect(node.happened.slice(3)).toEqual([

@@ -78,11 +78,12 @@ export class Oracle {
         doubleVoteSlashBps,
       );
     }
-    for (const account of jailed)
+    for (const account of jailed) {
       this.#slash(
         set.members.find((member) => member.account === account)!,
         downtimeSlashBps,
       );
+    }
     for (const transaction of transactions) {
       add(this.free, transaction.from, -big(transaction.fee));
       this.#moveTokens(transaction.from, transactionId(transaction), transaction.action);
@@ -97,8 +98,9 @@ export class Oracle {
     add(this.free, set.members[leaderOf(set, header.view)]!.account, fees - burned - kept + big(blockReward));
     const isElection = header.height % epochBlocks === 0 && hasCandidate;
     for (const one of this.unbonding) {
-      if (isElection || !set.members.some(({ account }) => account === one.account))
+      if (isElection || !set.members.some(({ account }) => account === one.account)) {
         one.until ??= header.height + unbondingBlocks;
+      }
     }
     this.#endLocks();
   }
@@ -193,8 +195,9 @@ export class Oracle {
       if (hasPassed) this.#motions.get(id)!.at = height + this.parameters.timelockBlocks;
     }
     for (const { changes, at } of this.#motions.values()) {
-      if (at === height)
+      if (at === height) {
         for (const { parameter, value } of changes) this.parameters = { ...this.parameters, [parameter]: value };
+      }
     }
   }
 }

@@ -69,9 +69,10 @@ test('a tree behaves as a Map, and its history leaves no trace', () => {
       for (const batch of batches) {
         const [before, bytes] = [tree, toHex(encode(tree))];
         tree = withChanges(tree, batch);
-        for (const [key, value] of batch)
+        for (const [key, value] of batch) {
           if (value === null) model.delete(key);
           else model.set(key, value);
+        }
         expect(toHex(encode(before))).toBe(bytes);
       }
       expect(keys.map((key) => valueAt(tree, key))).toEqual(keys.map((key) => model.get(key)));

@@ -45,8 +45,9 @@ export function restsAfter({ layers, replicas, first, changes, delaysUs }: Histo
   }
   const states = [...network.servers.values()];
   const served = states.flatMap(({ setup, serving }) => (serving === null ? [] : [{ server: setup.self, ...serving }]));
-  for (const { plan } of states)
+  for (const { plan } of states) {
     expect(planText(plan)).toBe(planText(served.toSorted((a, b) => a.server.localeCompare(b.server))));
+  }
   const room = states.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
   expect(Math.min(...network.holders()) > 0).toBe(room >= states[0]!.setup.costs.memoryBytes[layers]!);
 }

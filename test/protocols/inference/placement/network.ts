@@ -215,8 +215,9 @@ export class Network {
   }
 
   #send(from: NodeId, to: NodeId, honest: PlacementMessage): void {
-    if (!placementMessages.find(({ kind }) => kind === honest.kind)!.accepts(honest))
+    if (!placementMessages.find(({ kind }) => kind === honest.kind)!.accepts(honest)) {
       throw new Error(`invalid: ${JSON.stringify(honest)}`);
+    }
     const message = this.tamper(from, honest);
     if (message === null) return;
     this.sent.push({ from, to, message });
@@ -229,8 +230,9 @@ export class Network {
       setup: { incarnation },
       pieces,
     } = this.servers.get(node)!;
-    if (span?.layers.flat().some(({ blob }) => !(blob in pieces)))
+    if (span?.layers.flat().some(({ blob }) => !(blob in pieces))) {
       throw new Error(`${node} loads weights that it lacks`);
+    }
     const reason = failsToLoad?.(span?.layers.length ?? 1);
     const answer: PlacementInput =
       reason === undefined

@@ -169,8 +169,9 @@ describe('a node that promises memory that it lacks', () => {
 
   it('is doubted if it denies a span and goes on offering it, but not if it has just left that span', () => {
     const network = Network.of(4, [4, 4, 4]).run(second);
-    for (const index of [1, 2])
+    for (const index of [1, 2]) {
       network.watch = noteDenial(network.watch, server(index), { from: 0, to: 4 }, network.now);
+    }
     network.read(2, { memoryBytes: layerMemory });
     expect(
       new Set(

@@ -50,8 +50,9 @@ it('from any plan, also a hostile one, covers unequal layers whenever some order
         const planning = { costs: costsOf(layers), members: memories.map(memberOf), replicas: 3, margin: 0.25 };
         const { plan, potential } = nextPlan(planning, [heard]);
         expect(potential[0] === layers.length).toBe(canCover(planning.costs, memories));
-        for (const one of plan)
+        for (const one of plan) {
           expect(memoryOf(planning.costs, one)).toBeLessThanOrEqual(memories[Number(one.server.slice(-2))]!);
+        }
         expect(nextPlan(planning, [plan, heard]).plan).toEqual(plan);
       },
     ),

@@ -163,11 +163,13 @@ export class Pair {
   }
 
   deliver(message: ReceiptMessage, from = client): void {
-    if (!receiptMessages.find(({ kind }) => kind === message.kind)!.accepts(message))
+    if (!receiptMessages.find(({ kind }) => kind === message.kind)!.accepts(message)) {
       throw new Error(`a malformed ${message.kind}`);
+    }
     if (message.kind === 'ReceiptWanted') this.onServer((step) => earnings.offerReceipt(step, from, message, this.now));
-    if (message.kind === 'ReceiptCountersigned')
+    if (message.kind === 'ReceiptCountersigned') {
       this.onServer((step) => earnings.takeCountersigned(step, from, message));
+    }
     if (message.kind === 'ReceiptSigned') this.onClient((step) => dues.takeSigned(step, server, message));
     if (message.kind === 'WorkUnknown') this.onClient((step) => dues.takeWorkUnknown(step, server, message));
     if (message.kind === 'ReceiptKept') this.onClient((step) => dues.takeKept(step, server, message));

@@ -109,8 +109,9 @@ describe.each([
       { ...good, countersignature: good.signature },
       { ...good, countersignature: flipped(good.countersignature) },
       { ...good, signature: flipped(good.signature) },
-    ])
+    ]) {
       pair.deliver(bad);
+    }
     expect(pair.rejected.splice(0)).toEqual([
       'otherClient',
       'otherModel',

@@ -147,8 +147,9 @@ describe('masks', () => {
 
   test('are put on nothing that is not finite, on no update of another model, and on one update only', () => {
     const { workers, mask } = preparedSum();
-    for (const privacy of [null, dpFedAvg])
+    for (const privacy of [null, dpFedAvg]) {
       expect(() => mask('worker-00', filled(Number.NaN), privacy)).toThrow('not finite');
+    }
     expect(() => mask('worker-00', new Float32Array(3), null)).toThrow('nothing is released');
     expect(() => workers.get('worker-00')!.call(checkSum, { ...basis, model: 'another' })).toThrow(
       'opened for another model',

@@ -71,14 +71,16 @@ describe('records of a checkpoint', () => {
   it('fit a disk even with the longest names', () => {
     const worker = `${'w'.repeat(40)}-000001`;
     const workers = Array.from({ length: 50 }, () => ({ worker, among: 100_000, removed: 'r'.repeat(32) }));
-    for (const record of Object.values(recordsOf({ ...checkpoint, workers }, 1)))
+    for (const record of Object.values(recordsOf({ ...checkpoint, workers }, 1))) {
       expect(encode(record).length).toBeLessThanOrEqual(1_024);
+    }
   });
 
   it('count only together', () => {
     const records = recordsOf(checkpoint, 3);
-    for (const key of Object.keys(records))
+    for (const key of Object.keys(records)) {
       expect(completeCheckpoints(removeKey(records, key), committeeLog), key).toEqual([]);
+    }
     const mixed = {
       ...records,
       ...Object.fromEntries(rowsRecords({ ...checkpoint, index: 12 }, 3, committeeLog).slice(0, 1)),

@@ -125,11 +125,12 @@ describe('Figure 8: an entry of an earlier term is not decided by counting', () 
     // The first question only tells s5 that there is a term 4.
     for (let question = 0; question < 2; question += 1) world.elect(e);
     expect(world.leaders()).toEqual([e]);
-    for (const node of [b, c, d, e])
+    for (const node of [b, c, d, e]) {
       expect(
         world.state(node).log.map(({ term }) => term),
         node,
       ).toEqual([1, 3, 5]);
+    }
     expect(world.state(b).commitIndex).toBe(3);
   });
 

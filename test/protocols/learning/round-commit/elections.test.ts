@@ -47,8 +47,9 @@ describe('before an election', () => {
     const { term } = world.state(a);
     world.timeOut(c);
     for (const other of [a, b]) world.deliver(c, other);
-    for (const other of [a, b])
+    for (const other of [a, b]) {
       expect(world.flying(other, c)).toMatchObject([{ kind: 'PreVoteAnswered', granted: false }]);
+    }
     world.settle();
     expect(world.state(a)).toMatchObject({ standing: 'leader', term });
     world.nowUs += world.options.electionTimeout;

@@ -220,11 +220,12 @@ describe("Figure 7: when the leader comes to power, any of the followers' logs i
     world.elect(a);
     const expected = [...leaderTerms, 8];
     expect(world.leaders()).toEqual([a]);
-    for (const node of [a, b, c])
+    for (const node of [a, b, c]) {
       expect(
         world.state(node).log.map(({ term }) => term),
         node,
       ).toEqual(expected);
+    }
     for (const node of [a, b, c]) expect(world.state(node).commitIndex, node).toBe(11);
   });
 });

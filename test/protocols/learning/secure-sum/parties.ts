@@ -172,10 +172,11 @@ export class Parties {
     for (const client of clients.filter((one) => !gone.has(one))) {
       const given = answer(client);
       if (typeof given === 'string') this.refusals.push(given);
-      else
+      else {
         bodies[client] = this.blobs.put(
           conduct.alterAnswer?.(stage, client, this.bytesOf(given)) ?? this.bytesOf(given),
         );
+      }
     }
     return (this.answers[stage] = bodies);
   }

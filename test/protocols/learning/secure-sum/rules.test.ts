@@ -79,8 +79,9 @@ describe('groups', () => {
       for (const colluder of quorum) {
         const honest = quorum.filter((seat) => seat !== colluder);
         const reached = new Set(honest.slice(0, 1));
-        for (const seat of reached)
+        for (const seat of reached) {
           for (const other of holdersOf(group, seat)) if (honest.includes(other)) reached.add(other);
+        }
         const fewest = Math.min(
           ...group.members.map((_, seat) => holdersOf(group, seat).filter((one) => honest.includes(one)).length),
         );
@@ -136,8 +137,9 @@ it.each([
           .map((shares) => seats.reduce((bits, seat) => (bits << BigInt(words)) | shares[seat]!, 0n)),
       );
     for (const size of [colluders, threshold]) {
-      for (const seats of subsets(count).filter(({ length }) => length === size))
+      for (const seats of subsets(count).filter(({ length }) => length === size)) {
         expect(rankAt(seats, threshold - size)).toBe(size * words);
+      }
     }
   },
 );
@@ -166,8 +168,9 @@ describe('words', () => {
       }),
       { numRuns: 30 },
     );
-    for (const word of [2n ** 53n, -(2n ** 53n), 2n ** 63n])
+    for (const word of [2n ** 53n, -(2n ** 53n), 2n ** 63n]) {
       expect(integersOfWords(BigUint64Array.of(word))).toBeUndefined();
+    }
   });
 
   it('are read from bytes that are not aligned', () => {

@@ -35,8 +35,9 @@ describe.each(protocols)('%s', (protocol) => {
   it('shows the server no vector', () => {
     const parties = new Parties({ protocol }, 4, { length: 64 });
     parties.run();
-    for (const vector of Object.values(parties.answers.mask!))
+    for (const vector of Object.values(parties.answers.mask!)) {
       expect(integersOfWords(wordsOf(parties.bytesOf(vector)))).toBeUndefined();
+    }
   });
 
   it('sums groups apart, and one that falls below its threshold leaves the others', () => {

@@ -58,8 +58,9 @@ describe('the rule of a section', () => {
 
   it('is the mean unless another is named, and every rule that there is can be', () => {
     expect(prepare({})['aggregate']).toEqual({ name: 'mean' });
-    for (const aggregate of aggregationRuleNames)
+    for (const aggregate of aggregationRuleNames) {
       expect(prepare({ aggregate })['aggregate']).toMatchObject({ name: aggregate });
+    }
     expect(() => prepare({ aggregate: 'mode' })).toThrow(/aggregate/u);
   });
 

@@ -19,8 +19,9 @@ type Said = readonly [node: string, kind: string, data: ValueMap];
 function lastOutcome(property: Property<never>, said: readonly Said[]): Outcome {
   const state = property.start();
   let outcome: Outcome | undefined;
-  for (const [index, [node, kind, data]] of said.entries())
+  for (const [index, [node, kind, data]] of said.entries()) {
     outcome = property.observe(state, observed(index, node, kind, data));
+  }
   return outcome!;
 }
 

@@ -118,6 +118,7 @@ test('what cannot be matched is named', () => {
   );
   expect(load(rows, first.marks, { features: 'raw' }).notes).toContain('were standardised, and are now raw');
   expect(load(rows, { 'orrery.dataset': 'mnist' }).notes).toContain('was trained on mnist');
-  for (const marks of [{}, { 'orrery.encoding': '{' }])
+  for (const marks of [{}, { 'orrery.encoding': '{' }]) {
     expect(load(rows, marks).notes).toContain('matched by position');
+  }
 });

@@ -64,8 +64,9 @@ test('a bundle is refused by its heads if it has too many batches, or a list amo
   const fitOf = (parts: Value) => () => run(checkFitTask, { bundle: blobs.put(encode(parts)), state, stepGas });
   const empty = (batches: number): Uint8Array[] => Array.from({ length: 1 + batches }, () => new Uint8Array(0));
   expect(fitOf(empty(bundleBatchesMax))()).toBe('fits');
-  for (const parts of [empty(bundleBatchesMax + 1), [new Uint8Array(1), empty(3)]])
+  for (const parts of [empty(bundleBatchesMax + 1), [new Uint8Array(1), empty(3)]]) {
     expect(fitOf(parts)).toThrow('malformedBundle');
+  }
 });
 
 test('a job whose gas does not pay for reading its tensors does not fit, and its steps are not small', () => {

@@ -124,12 +124,15 @@ export class Programs {
       return [...this.#literal(a, factors()), ...this.#literal(b, factors())];
     }
     const size = shape.reduce((a, b) => a * b, 1);
-    if (name === 'gather')
+    if (name === 'gather') {
       return [...this.#literal(shape), ...this.#literal(this.#shape(), () => this.below(size + 0.1))];
-    if (name === 'slice')
+    }
+    if (name === 'slice') {
       return [...this.#literal(shape), ...pushed(this.pick([0, 0, 1, -1]), this.below((shape[0] ?? 1) + 1))];
-    if (name === 'reshape')
+    }
+    if (name === 'reshape') {
       return [...this.#literal(shape), ...pushed(...[[], [size], [shape[1] ?? 1, shape[0] ?? 1]][Number(word)]!)];
+    }
     if (name === 'fill') return pushed(this.#integers()(), ...this.#shape(Number(word)));
     if (name === 'iota' || name.startsWith('jump')) return pushed(this.below(name === 'iota' ? 20 : 2));
     return [...(name === 'swap' || name === 'over' ? this.#literal([]) : []), ...this.#literal(shape)];

@@ -89,8 +89,9 @@ test('false, missing or surplus products never make a true result wrong, nor a f
 test('an opening without the committed state is unreadable', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(productsAt - 1), (junk, at) => {
-      for (const given of [junk, opening.subarray(0, at), opening.with(at, opening[at]! ^ 1)])
+      for (const given of [junk, opening.subarray(0, at), opening.with(at, opening[at]! ^ 1)]) {
         expect(check(given)).toBe('unreadable');
+      }
     }),
   );
   expect(stateIn(new Uint8Array(openingBytesMax + 1))).toBeUndefined();

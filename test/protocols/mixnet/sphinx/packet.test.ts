@@ -189,8 +189,9 @@ it('LIONESS spreads a changed bit over its whole block, both ways', () => {
       for (const apply of [encryptBlock, decryptBlock]) {
         const [one, other] = [block.slice(), flipped(block, bit)];
         for (const each of [one, other]) apply(primitivesNode, key, each);
-        for (let at = 0; at < 512; at += 8)
+        for (let at = 0; at < 512; at += 8) {
           expect(toHex(one.subarray(at, at + 8))).not.toBe(toHex(other.subarray(at, at + 8)));
+        }
       }
     }),
     { numRuns: 30 },

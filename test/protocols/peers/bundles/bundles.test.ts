@@ -89,8 +89,9 @@ describe('tar', () => {
 
   test('refuses an archive that is cut off', () => {
     const archive = writeTar(files);
-    for (let end = 0; end < archive.length; end += 64)
+    for (let end = 0; end < archive.length; end += 64) {
       expect(() => readTar(archive.subarray(0, end))).toThrow(ActRefused);
+    }
   });
 });
 

@@ -51,8 +51,9 @@ describe.each(chatModes)('mode %s', (mode) => {
     room.flow();
     for (const who of [0, 1]) {
       expect(room.traces(who)).toEqual([]);
-      for (const text of ['whisper', room.chat, room.keys[1 - who]!])
+      for (const text of ['whisper', room.chat, room.keys[1 - who]!]) {
         expect(holds(room.vaults[who]!.entries(), text)).toBe(false);
+      }
     }
     expect(room.refusals).toEqual([]);
   });

@@ -123,8 +123,9 @@ test('a change to any field, and a reflection, are refused without harm', () => 
     { previous: 1 },
     { nonce: random(12) },
   ];
-  for (const change of [...changes, { sealed: random(20) }])
+  for (const change of [...changes, { sealed: random(20) }]) {
     expect(bob.read({ ...message, ...change })).toBeUndefined();
+  }
   expect(alice.read(message)).toBeUndefined();
   expect(bob.read(message)).toBe('text');
 });

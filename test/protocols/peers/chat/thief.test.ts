@@ -23,8 +23,9 @@ function watched(mode: Mode, size = 2) {
     for (const [chat, effect] of reports.flatMap((report) =>
       report.effects.map((each) => [report.chat, each] as const),
     )) {
-      if (effect[0] === 'send')
+      if (effect[0] === 'send') {
         attempts.push(...chatThief.heard(state, primitivesNode, `${who}`, `${effect[1]}`, effect[2]));
+      }
       if (effect[0] !== 'observe') continue;
       const { from, by } = effect[2] as Record<string, number>;
       chatThief.observed(state, `${who}`, effect[1], { ...effect[2], chat, from: `${from}`, by: `${by}` });

@@ -53,8 +53,9 @@ const fieldsOf = (step: HandshakeStep | undefined) => step!.written!.fields;
 function connect(alice: Peer, bob: Peer, settings: Settings = {}): HandshakeStep[] {
   const steps = [alice.initiate({ peerKey: bob.key, ...settings })];
   steps.push(bob.respond(fieldsOf(steps[0])));
-  while (steps.at(-1)!.written !== null)
+  while (steps.at(-1)!.written !== null) {
     steps.push((steps.length % 2 === 0 ? alice : bob).proceed(fieldsOf(steps.at(-1))));
+  }
   return steps;
 }
 
@@ -72,8 +73,9 @@ describe.each(['compatible', 'XX', 'XK', 'IK', 'X'] as const)('%s', (handshake) 
     ]);
     expect(alice.exported('a')).toEqual(bob.exported('a'));
     expect(alice.exported('a')).not.toEqual(bob.exported('b'));
-    for (const { vault } of [alice, bob])
+    for (const { vault } of [alice, bob]) {
       expect(vault.entries().map((entry) => entry.handle)).toEqual(['identity', handle]);
+    }
     alice.forget();
     expect(() => alice.exported('a')).toThrow('noSession');
   });

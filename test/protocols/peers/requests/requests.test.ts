@@ -129,8 +129,9 @@ test('a contact can do nothing before it is authorised, after that is withdrawn,
     'bundle.send': { name: 'a', tar: network.blobs.write(writeTar([])) },
   };
   for (const peer of names.slice(1)) {
-    for (const [name, input] of Object.entries(inputs))
+    for (const [name, input] of Object.entries(inputs)) {
       expect(() => network.ask('ann', name, { ...input, peer })).toThrow('error 1002');
+    }
     expect(network.ask(peer, 'work.status')).toMatchObject({ state: 'started', authorized: [], bundles: [], log: [] });
   }
 });

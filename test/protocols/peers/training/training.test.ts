@@ -159,8 +159,9 @@ test('records of a later format are refused and left as they are', () => {
   disk['training'] = { format: 2 };
   const before = { ...disk };
   network.start('ann');
-  for (const name of ['training.status', 'dataset.distribute'])
+  for (const name of ['training.status', 'dataset.distribute']) {
     expect(() => network.ask('ann', name)).toThrow('upgrade Orrery');
+  }
   network.run(20);
   expect([disk, network.rejected]).toEqual([before, ['laterFormat']]);
 });
@@ -243,8 +244,9 @@ test('mistakes of the owner are declined with their remedy', () => {
   const csv = network.blobs.write(table);
   expect(asking('training.start')).toThrow('training.stop');
   expect(asking('dataset.distribute')).toThrow('training.stop');
-  for (const name of ['training.start', 'model.get', 'gradient.submit'])
+  for (const name of ['training.start', 'model.get', 'gradient.submit']) {
     expect(asking(name, {}, 'bob')).toThrow('dataset.distribute');
+  }
   network.run(1);
   expect(asking('gradient.submit')).toThrow('give either');
   expect(asking('gradient.submit', { gradient: [Number.NaN] })).toThrow('invalid input');

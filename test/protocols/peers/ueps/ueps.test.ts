@@ -134,13 +134,15 @@ describe('the dispatcher', () => {
     [0x30, 'rehab'],
     [0xff, 'custom'],
   ])('routes intent %i to %s', (intent, name) => {
-    for (const threatScore of [0, 50_000])
+    for (const threatScore of [0, 50_000]) {
       expect(dispatch({ intent, threatScore }, handlers)).toEqual({ intent: name, result: name });
+    }
   });
 
   test.each([50_001, 65_535])('drops a threat score of %i before it looks at the intent', (threatScore) => {
-    for (const intent of [0x20, 0x21])
+    for (const intent of [0x20, 0x21]) {
       expect(dispatch({ intent, threatScore }, handlers)).toEqual({ dropped: 'threatScoreExceeded' });
+    }
   });
 
   test('drops an intent that is unknown or has no handler', () => {

@@ -124,8 +124,9 @@ describe('all-reduce under silence', () => {
       network,
     });
     const live = [0, 1, 4, 5];
-    for (const place of live)
+    for (const place of live) {
       expect(outcomes[place]).toMatchObject({ lost: [2, 3], lostLength: 4, silent: [peer(2), peer(3)], weight: 4 });
+    }
     expect(new Set(live.map((place) => reducedOf(outcomes[place]).digest)).size).toBe(1);
     expect(
       sent.filter(
@@ -284,8 +285,9 @@ describe.each(topologies)('bad input in a %s', (topology) => {
     for (const place of [0, 2, 3]) {
       const { mean, lost, invalid } = reducedOf(outcomes[place]);
       expect([lost, invalid.filter(({ node }) => node !== peer(1))]).toEqual([[1], []]);
-      for (const index of [0, 1, 4, 5, 6, 7])
+      for (const index of [0, 1, 4, 5, 6, 7]) {
         expect(floats(mean)[index]).toBeCloseTo(meanAt(trial, [0, 2, 3], index), 5);
+      }
     }
   });
 
@@ -375,8 +377,9 @@ describe('one member', () => {
   it('repeats a task three times if the device fails, and then says so', () => {
     const failure = { type: 'computeFailed', key: cut.key, reason: deviceFailed } as const;
     let step = begun;
-    for (let count = 0; count < 3; count += 1)
+    for (let count = 0; count < 3; count += 1) {
       expect((step = stepAllReduce(step.state, failure, context)).commands).toEqual([cut]);
+    }
     expect(stepAllReduce(step.state, failure, context).outcome).toMatchObject({
       words: 'all-reduce/cut failed: deviceFailed',
     });

@@ -90,8 +90,9 @@ describe('the cross-check', () => {
     const first = runGroup({ ...trial, network });
     expect(first.outcomes[2]).toMatchObject({ corrupt: [0, 1, 2, 3, 4], invalid: [] });
     let after = runGroup({ ...trial, network, after: first });
-    for (const place of honest)
+    for (const place of honest) {
       expect(after.outcomes[place]).toMatchObject({ corrupt: [1], invalid: [{ node: peer(1) }] });
+    }
     const inRing = Array.from({ length: waryGroups + 1 }, () => {
       after = runGroup({ ...trial, after });
       return after.sent.some(({ message }) => message.kind === 'PartPassed' && message.part === 0);
@@ -107,8 +108,9 @@ describe('the cross-check', () => {
       ...ring,
       network: (sent) => (sent.from === 1 && 'relay' in sent.message ? [] : corrupt(sent)),
     });
-    for (const place of honest)
+    for (const place of honest) {
       expect(outcomes[place]).toMatchObject({ corrupt: expect.arrayContaining([0, 3, 4]), invalid: [] });
+    }
   });
 
   it('takes no relayed result once it has left the ring', () => {
@@ -205,8 +207,9 @@ describe('the cross-check', () => {
       vectors: vectorsOf(7, 280, 2, 0.5),
     };
     const { outcomes } = runGroup({ ...trial, network: altering(1, ['PartOffered'], flipped) });
-    for (const place of honest)
+    for (const place of honest) {
       expect(outcomes[place]).toMatchObject({ corrupt: [], digest: reducedOf(outcomes[0]).digest });
+    }
     expect(errorOf(trial, floats(reducedOf(outcomes[0]).mean))).toBeLessThan(1.5);
   });
 
@@ -218,8 +221,9 @@ describe('the cross-check', () => {
         { name: 'top-k', keep: 0.1, errorFeedback: true },
       ] as const) {
         const { outcomes, endedUs } = runGroup({ settings: settingsOf({ ...robust, topology }, 200, method), vectors });
-        for (const outcome of outcomes)
+        for (const outcome of outcomes) {
           expect(outcome).toMatchObject({ corrupt: [], digest: reducedOf(outcomes[0]).digest });
+        }
         expect(Math.max(...endedUs)).toBeLessThan(2_000_000);
       }
     },

@@ -64,8 +64,9 @@ function successorsOf(trial: Trial, members: readonly Member[]): Member[][] {
 /** The order of what a member has seen decides nothing. */
 const keyOf = (members: readonly Member[]): string =>
   JSON.stringify(members, (field, value: unknown) => {
-    if (field === 'seen' || field === 'offers')
+    if (field === 'seen' || field === 'offers') {
       return (value as unknown[]).map((item) => JSON.stringify(item)).toSorted();
+    }
     return field === 'plan' || field === 'beginning' || field === 'piece' ? undefined : value;
   });
 

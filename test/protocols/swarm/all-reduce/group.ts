@@ -140,8 +140,9 @@ export function runGroup(trial: Trial): Ended {
       if (command.type === 'compute') later(place, answerTo(command));
       if (command.type !== 'send') continue;
       const definition = allReduceMessages.find(({ kind }) => kind === command.message.kind)!;
-      if (!definition.accepts(command.message))
+      if (!definition.accepts(command.message)) {
         throw new Error(`its schema refuses ${JSON.stringify(command.message)}`);
+      }
       const one = { from: place, to: Number(command.to.slice(-2)), message: command.message as AllReduceMessage };
       sent.push(one);
       for (const message of network(one)) later(one.to, { type: 'message', from: peer(place), message });
@@ -163,7 +164,8 @@ export const altering =
   (member: number, kinds: readonly string[], alter: (values: number[], sent: Sent) => number[]) =>
   (sent: Sent): AllReduceMessage[] => {
     const { from, message } = sent;
-    if (from !== member || !kinds.includes(message.kind) || !('values' in message) || message.values === null)
+    if (from !== member || !kinds.includes(message.kind) || !('values' in message) || message.values === null) {
       return [message];
+    }
     return [{ ...message, values: put(alter(floats(message.values), sent)) }];
   };

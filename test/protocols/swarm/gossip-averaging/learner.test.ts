@@ -56,10 +56,12 @@ class Ring {
     const { self, round } = learner;
     this.learners.set(self, learner);
     for (const command of commands) {
-      if (command.type === 'send')
+      if (command.type === 'send') {
         this.#queue.push({ from: self, to: command.to, message: command.message as GossipAveragingMessage });
-      if (command.type === 'record')
+      }
+      if (command.type === 'record') {
         this.told.push(`${command.kind} ${String(command.data['words'] ?? command.data['reason'] ?? '')}`);
+      }
       if (command.type === 'save') this.#saved.set(self, { [command.key]: command.value });
       if (command.type !== 'compute') continue;
       const index = Number(self.slice(-2));

@@ -11,8 +11,9 @@ it('without faults no node waits in vain, and every node beats a node that train
   const [together, alone] = [await gossip({}), await gossip({}, { nodes: { 'gossip-learner': 1 } })];
   expect(accuraciesOf(together)).toHaveLength(5);
   expect(worstOf(together)).toBeGreaterThan(worstOf(alone) + 0.01);
-  for (const kind of ['gossip-neighbour-late', 'gossip-skipped', 'gossip-model-refused'])
+  for (const kind of ['gossip-neighbour-late', 'gossip-skipped', 'gossip-model-refused']) {
     expect(dataOf(together, kind)).toEqual([]);
+  }
 });
 
 describe('against a Byzantine neighbour', () => {

@@ -45,8 +45,9 @@ it('a leader that is not ready forms the group of the others', () => {
 it('named candidates skip a dead leader without any wait', () => {
   const network = new Network(3);
   network.isLost = ({ to }) => to === 0;
-  for (const index of [2, 1])
+  for (const index of [2, 1]) {
     network.give(index, { type: 'seek', step: 1, profile: profileOf(index), candidates: [1, 2].map(nameOf) });
+  }
   network.settle();
   expect([network.now, network.groupOf(2)]).toEqual([0, [1, 2]]);
 });

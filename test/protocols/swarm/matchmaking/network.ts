@@ -79,8 +79,9 @@ export class Network {
 
   deliver(): void {
     for (let frame = this.#frames.shift(); frame !== undefined; frame = this.#frames.shift()) {
-      if (!this.isLost(frame))
+      if (!this.isLost(frame)) {
         this.give(frame.to, { type: 'message', from: nameOf(frame.from), message: frame.message });
+      }
     }
   }
 

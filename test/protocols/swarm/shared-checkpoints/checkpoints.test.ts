@@ -339,8 +339,9 @@ describe('a peer that fetches', () => {
           const message = { ...drawn, ...(knowsId ? { id, manifest, request: 1 } : {}) } as CheckpointMessage;
           peers.give([to], { type: 'message', from: idOf(5), message });
         }
-        for (const { early, lent } of peers.states)
+        for (const { early, lent } of peers.states) {
           expect(Object.values(early).flat().length + lent.length).toBeLessThanOrEqual(keptMax);
+        }
         peers.alter = silencing([5]);
         expect(peers.settle().fetched.get(4)).toEqual(taken(peers, 1));
       }),

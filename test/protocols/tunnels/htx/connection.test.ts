@@ -195,12 +195,13 @@ class Model {
     if (kind === 'deliver') this.#deliver(side, size * 4);
     else if (kind === 'wait') this.pair.nowUs += size * 1e6;
     else if (kind === 'ping') own.take({ type: 'ping', token: this.pings[side]!.push(this.pings[side]!.length) - 1 });
-    else if (kind === 'pause' || kind === 'resume')
+    else if (kind === 'pause' || kind === 'resume') {
       own.take({ type: 'pause', stream: stream - 1, isPaused: kind === 'pause' });
-    else this.#write(side, stream, this.#content(size - 1), kind === 'end');
+    } else this.#write(side, stream, this.#content(size - 1), kind === 'end');
     if (!equalBytes(encode(before), encoded)) throw new Error('a state was changed in place');
-    if (updates(own, 'sent') > updates(other, 'received') && updates(other, 'sent') > updates(own, 'received'))
+    if (updates(own, 'sent') > updates(other, 'received') && updates(other, 'sent') > updates(own, 'received')) {
       this.crossings += 1;
+    }
   }
 
   #write(side: number, stream: number, bytes: Uint8Array, fin: boolean): void {
@@ -211,8 +212,9 @@ class Model {
 }
 
 function expectAllDelivered({ pair, sides, written, ended, pings, nonces }: Model): void {
-  for (const side of sides)
+  for (const side of sides) {
     for (let stream = 0; stream <= 8; stream += 1) side.take({ type: 'pause', stream, isPaused: false });
+  }
   pair.settle();
   for (const [index, side] of sides.entries()) {
     const other = sides[1 - index]!;

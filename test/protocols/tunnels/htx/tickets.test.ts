@@ -121,8 +121,9 @@ test('forgeries are refused by reason, and are not remembered', () => {
       concatBytes(Uint8Array.of(1), lowOrderKeys[0]!, ticket.subarray(33)),
     ],
   };
-  for (const [reason, tickets] of Object.entries(forgeries))
+  for (const [reason, tickets] of Object.entries(forgeries)) {
     for (const forged of tickets) expect(admit(forged)).toBe(reason);
+  }
   expect(vault.entries().map(({ handle }) => handle.split('/')[1])).toEqual(['rate']);
   expect(admit(ticket)).toBe(null);
 });
@@ -183,8 +184,9 @@ describe('BN-Ticket', () => {
     const value = ticketHeader(ticket);
     expect([ticket.length, value]).toEqual([120, `v=v1; tok=${Buffer.from(ticket).toString('base64url')}`]);
     expect(parseTicketHeader(`${value}; ctx="a-1"`)).toEqual(ticket);
-    for (const bad of [`${value}=`, value.slice(0, -1), value.replace('v1', 'v2')])
+    for (const bad of [`${value}=`, value.slice(0, -1), value.replace('v1', 'v2')]) {
       expect(parseTicketHeader(bad)).toBeUndefined();
+    }
   });
 });
 

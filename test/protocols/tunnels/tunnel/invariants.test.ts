@@ -105,8 +105,9 @@ describe('a planted bug is found:', () => {
 
   test('a client that begins a new session instead of moving its own', async () => {
     vi.spyOn(Manager.prototype, 'commit').mockImplementation(function (this: Manager) {
-      if (Object.values(this.state.links).some(({ phase }) => phase === 'silent'))
+      if (Object.values(this.state.links).some(({ phase }) => phase === 'silent')) {
         this.endSession(this.state.current!, 'planted');
+      }
       return commit.call(this);
     });
     expect(await findingsOf()).toContain('no session of a tunnel ends');

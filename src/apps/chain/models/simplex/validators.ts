@@ -89,8 +89,9 @@ export class Validators {
     };
     for (const [index, ballot] of ballots.entries()) {
       if (ballot.view > this.#views) break;
-      if (ballot.vote === 'notarize')
+      if (ballot.vote === 'notarize') {
         add('proposal', index, `is proposed ${blockWords(ballot)}`, this.#onProposal(voter, ballot));
+      }
       add('certificate', index, `sees a quorum to ${ballotWords(ballot)}`, this.#onCertificate(voter, ballot));
     }
     if (voter.view <= this.#views) add('itself', -1, 'times out', onTimeout(voter));

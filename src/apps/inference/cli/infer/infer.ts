@@ -71,8 +71,9 @@ export function infer(name: string, text: string, flags: InferFlags, terminal: T
     const stepCount = tokens.length - (end === 'end' ? 0 : 1);
     const speeds = `prompt: ${speed(prompt.length, prompt.length, promptSeconds)}; generated: ${speed(tokens.length, stepCount, seconds)}`;
     terminal.words(`${speeds}; ${endWords[end]}`);
-    if (model.tokenizer.hasChatTemplate && !isChat(flags))
+    if (model.tokenizer.hasChatTemplate && !isChat(flags)) {
       terminal.words('The text was continued; with --chat this model answers it.');
+    }
     return terminal.interrupted.aborted ? exitCodes.interrupted : exitCodes.pass;
   });
 }
@@ -95,8 +96,9 @@ function promptOf({ tokenizer, shape }: LanguageModel, text: string, flags: Infe
   const prompt = isChat(flags)
     ? tokenizer.encodeChat([...system, { role: 'user', content: text }], localNow())
     : tokenizer.encode(text);
-  if (prompt.length === 0)
+  if (prompt.length === 0) {
     throw new CommandRefused('the text is empty, and the model needs at least one token to continue');
+  }
   if (prompt.length < shape.contextTokens) return prompt;
   const sizes = `the prompt has ${grouped(prompt.length)} tokens, and the model's context holds ${grouped(shape.contextTokens)}`;
   throw new CommandRefused(`${sizes}, including the answer: shorten the text`);
@@ -111,8 +113,9 @@ async function readInput({ input, interrupted }: Terminal): Promise<string | und
     for await (const chunk of stream instanceof Readable ? addAbortSignal(interrupted, stream) : stream) {
       chunks.push(Buffer.from(chunk));
       bytes += chunk.length;
-      if (bytes > inputBytesMax)
+      if (bytes > inputBytesMax) {
         throw new CommandRefused(`standard input has more than ${grouped(inputBytesMax)} bytes`);
+      }
     }
   } catch (error) {
     if (interrupted.aborted) return undefined;

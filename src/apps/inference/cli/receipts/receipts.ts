@@ -29,8 +29,9 @@ type Status = ServerStatus | ClientStatus;
 type Failure = { readonly error: string; readonly exitCode: number };
 
 function tokenIn(file: string | undefined, address: string): string {
-  if (file === undefined)
+  if (file === undefined) {
     throw new CommandRefused(`the node at ${address} needs its token: name the file with --token-file`);
+  }
   const read = readToken(file);
   if (read.kind === 'refused') throw new CommandRefused(problemText(read.problem));
   return read.text;

@@ -91,11 +91,13 @@ function clientAt(place: string, namedTokenFile: string | undefined): ClientNode
   const read = readControlAddresses(place);
   if (read.kind === 'refused') throw new CommandRefused(read.words);
   const client = read.nodes.find(({ node }) => node === undefined || parseNodeId(node)?.role === 'inference-client');
-  if (client === undefined)
+  if (client === undefined) {
     throw new CommandRefused(`${place} has no inference-client: add one to the scenario, and deploy it again`);
+  }
   const tokenFile = namedTokenFile ?? client.tokenFile ?? read.tokenFile;
-  if (tokenFile === undefined)
+  if (tokenFile === undefined) {
     throw new CommandRefused(`the node at ${client.address} needs its token: name the file with --token-file`);
+  }
   return new ClientNode(client.address, secretIn(tokenFile));
 }
 

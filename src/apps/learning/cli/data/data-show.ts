@@ -200,8 +200,9 @@ function numberBetween(flag: string, text: string, { minimum, maximum }: { minim
 function partitionOf({ partition, alpha, gamma }: DataShowFlags, workers: number): Partition {
   if (partition === 'column' || partition === 'files') return { name: 'given', workers };
   if (partition === 'dirichlet') return { name: partition, alpha: numberBetween('--alpha', alpha, alphaBounds) };
-  if (partition === 'similarity')
+  if (partition === 'similarity') {
     return { name: partition, gamma: numberBetween('--gamma', gamma, { minimum: 0, maximum: 1 }) };
+  }
   return { name: partition };
 }
 

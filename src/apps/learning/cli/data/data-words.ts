@@ -35,8 +35,9 @@ export function dataWordsOf(
   );
   let folder = dirname(resolve(path));
   const found = [...places].filter(([, place]) => existsSync(place));
-  for (const [, place] of found)
+  for (const [, place] of found) {
     while (relative(folder, dirname(place)).split(sep)[0] === '..') folder = dirname(folder);
+  }
   const inFolder = (place: string): string =>
     relative(folder, place).split(sep).join('/') + (statSync(place).isDirectory() ? '/' : '');
   const paths = new Map(found.map(([one, place]) => [one, inFolder(place)]));

@@ -110,8 +110,9 @@ export async function access(
   let dataProducts;
   try {
     const sealed = worker.enrolled();
-    if (sealed === undefined)
+    if (sealed === undefined) {
       throw new CommandRefused(`the rows in ${folder} are damaged or of a later Orrery: restore records.sqlite`);
+    }
     dataProducts = worker.change((vault) =>
       accountsOf(vault, node, at)
         .filter((one) => one.subject === subject)
@@ -119,8 +120,9 @@ export async function access(
           const { dataProduct, consent: state, hasKey, budget, limit, spent, charges } = account;
           const stored = sealed.rows.find((one) => one.subject === subject && one.dataProduct === dataProduct);
           const bytes = stored && unsealRows(vault, stored);
-          if (bytes === undefined && stored !== undefined && hasKey)
+          if (bytes === undefined && stored !== undefined && hasKey) {
             throw new CommandRefused(`the rows of ${subject} are damaged`);
+          }
           const data = bytes === undefined || bytes.length === 0 ? undefined : decodeDataset(bytes, 'rows');
           const fits =
             data !== undefined &&
@@ -142,8 +144,9 @@ export async function access(
   } finally {
     worker.close();
   }
-  if (dataProducts.length === 0)
+  if (dataProducts.length === 0) {
     throw new CommandRefused(`${folder} holds nothing about ${subject}: see \`orrery privacy spent\``);
+  }
   const [text, { out }] = [JSON.stringify({ subject, worker: node, at, dataProducts }, null, 2), flags];
   if (out === undefined) terminal.result(text);
   else writePrivately(out, `${text}\n`);

@@ -117,8 +117,9 @@ function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
 
 function verifyConsent(found: Found, { model }: VerifyFlags): string[] {
   const { value: consent } = checkedConsent(found);
-  if (model !== undefined)
+  if (model !== undefined) {
     throw new CommandRefused(`${found.where} is a consent, and --model goes with an artifact: leave it out`);
+  }
   const {
     subject,
     purpose,

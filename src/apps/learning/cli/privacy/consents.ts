@@ -16,8 +16,9 @@ export interface ConsentFlags {
 
 export function consent(subjects: readonly string[], flags: ConsentFlags, { terminal }: Surroundings): number {
   const [from, until] = [timeOf('--from', flags.from ?? now()), timeOf('--until', flags.until)];
-  if (until <= from)
+  if (until <= from) {
     throw new CommandRefused(`the consent would end at ${until}, and begins at ${from}: give a later --until`);
+  }
   const terms = {
     dataProduct: nameOf('--data-product', flags.dataProduct),
     purpose: nameOf('--purpose', flags.purpose),

@@ -25,8 +25,9 @@ export const now = (): string => timestampOf(Date.now() * 1_000);
 export function readBytes(file: string, mebibytesMax: number): Uint8Array {
   const found = orRefuse('read', file, () => statSync(file));
   if (!found.isFile()) throw new CommandRefused(`${file} is not a regular file: name one`);
-  if (found.size > mebibytesMax * mebibyte)
+  if (found.size > mebibytesMax * mebibyte) {
     throw new CommandRefused(`${file} is larger than the ${mebibytesMax} MiB that can be read`);
+  }
   return new Uint8Array(orRefuse('read', file, () => readFileSync(file)));
 }
 
@@ -55,8 +56,9 @@ function parsed(where: string, json: string): unknown {
     return error;
   }
   const key = repeatedKey(json);
-  if (key !== undefined)
+  if (key !== undefined) {
     throw new CommandRefused(`${where} has the key ${printableJson(key.slice(0, 40))} twice: get an unchanged copy`);
+  }
   return value;
 }
 

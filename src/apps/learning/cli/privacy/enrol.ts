@@ -87,10 +87,12 @@ function readConsents(path: string, use: Use): Map<string, Consent> {
     } = consent;
     const fault = faultOfConsent(consent, subject, { ...use, at: from > use.at ? from : use.at });
     const uses = `: it covers ${purpose} on ${dataProduct}, and the scenario needs ${use.purpose} on ${use.dataProduct}`;
-    if (fault !== undefined)
+    if (fault !== undefined) {
       refuse(`${where} (${subject}): ${consentFaults[fault]}${fault === 'otherUse' ? uses : ': get a new consent'}`);
-    if ((consents.get(subject) ?? consent).hash !== consent.hash)
+    }
+    if ((consents.get(subject) ?? consent).hash !== consent.hash) {
       refuse(`${where} is a second consent of ${subject}: keep one of them`);
+    }
     consents.set(subject, consent);
   }
   return consents;
@@ -123,8 +125,9 @@ function readRows(
     const [only] = subjects;
     const rows = new Map(Array.from(persons, ([subject, data]) => [subject || only!, encodeDataset(data)]));
     const strangers = [...rows.keys()].filter((subject) => !subjects.has(subject));
-    if (strangers.length > 0)
+    if (strangers.length > 0) {
       refuse(`${name} has rows of ${fewOf(strangers)}, who gave no consent: add the manifests, or remove the rows`);
+    }
     for (const note of notes) say(`${name}: ${note}`);
     return rows;
   } catch (error) {
@@ -163,10 +166,12 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
   );
   const holding = new Set(kept.filter((one) => one.dataProduct === dataProduct).map(({ subject }) => subject));
   const lacking = [...consents.keys()].filter((subject) => !rows.has(subject) && !holding.has(subject));
-  if (lacking.length > 0)
+  if (lacking.length > 0) {
     refuse(`there are no rows of ${fewOf(lacking)}: give them with --rows, or leave those manifests out`);
-  if (kept.length + rows.size > personsMax)
+  }
+  if (kept.length + rows.size > personsMax) {
     refuse(`a worker holds at most ${personsMax} persons: enrol the others at another worker`);
+  }
   for (const consent of consents.values()) {
     try {
       enrolPerson(vault, node, consent, limit);
@@ -185,8 +190,9 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
       isTraining: before.keys.includes(shardKey),
     },
   );
-  if (typeof all === 'string')
+  if (typeof all === 'string') {
     refuse(`the earlier rows were enrolled for another data set (${all}): ${otherDataRemedy}`);
+  }
   if (all.note !== undefined) notes.push(all.note);
   requireSameLayout(vault, all.kept, { ...enrolment, rows: all.added });
   const encodings = new Map(before.encodings);
@@ -254,10 +260,12 @@ export async function enrol(
   const { file, scenario } = training;
   const { consent: terms, privacy, modelProvenance, enrolledWeights } = training.options as unknown as TrainingOptions;
   if (terms === undefined) refuse(`the workers of ${file} train on dealt rows: set training.consent.rows to enrolled`);
-  if (!scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node))
+  if (!scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node)) {
     refuse(`${file} has no ${node}: correct --id`);
-  if (privacy === undefined && flags.epsilon !== undefined)
+  }
+  if (privacy === undefined && flags.epsilon !== undefined) {
     refuse(`${file} has no training.privacy: leave --epsilon out`);
+  }
   const own = flags.epsilon === undefined ? undefined : numberOf('--epsilon', flags.epsilon, [0.001, 1e6]);
   const limit = privacy === undefined ? null : { epsilon: own ?? privacy.epsilon, delta: privacy.delta };
   const use = { purpose: terms.purpose, dataProduct: terms.dataProduct, at: now() };
@@ -280,8 +288,9 @@ export async function enrol(
     terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
     notes.push(...weightWarnings(enrolledWeights, node, rows));
     for (const remark of [...notes, ...remarksOn(accounts, enrolment)]) terminal.words(remark);
-    if (flags.rows !== undefined)
+    if (flags.rows !== undefined) {
       terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);
+    }
   } catch (error) {
     if (error instanceof DatasetRefused) refuse(error.message);
     throw error;

@@ -31,8 +31,9 @@ export interface ModelFlags {
 
 function recordsIn(folder: string): AllRecords {
   const file = join(folder, 'records.sqlite');
-  if (!existsSync(file))
+  if (!existsSync(file)) {
     throw new CommandRefused(`${folder} has no records: name the folder that \`data\` gives in an aggregator's file`);
+  }
   const unlock = lockFolder(folder);
   let store: SqliteRecords | undefined;
   try {
@@ -55,8 +56,9 @@ export async function model(
   try {
     found = recordsIn(folder);
   } catch (error) {
-    if ((error as Error).name === 'NodeFolderInUse')
+    if ((error as Error).name === 'NodeFolderInUse') {
       throw new CommandRefused(`${folder} is in use: stop the aggregator first`);
+    }
     throw error instanceof NodeFolderRefused ? new CommandRefused(error.message) : error;
   }
   const { round, model: newest, carried } = newestModelIn(found.records);

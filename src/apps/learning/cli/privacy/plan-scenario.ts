@@ -24,14 +24,16 @@ export async function planScenario(
   surroundings: Surroundings,
 ): Promise<number> {
   const idle = given.find((flag) => flag !== '--set' && flag !== '--json');
-  if (idle !== undefined)
+  if (idle !== undefined) {
     throw new CommandRefused(`${idle} does not go with a scenario: use --set training.privacy.KEY=VALUE`);
+  }
   const { file, options } = await loadTraining(name, flags.set, 'planned', surroundings);
   if (!hasPrivacy(options)) throw withoutPrivacy(file);
   const { privacy, resumed } = options;
   const { mechanism, epsilon: budget, delta, clip, noiseMultiplier, samplingRate, steps, mock } = privacy;
-  if (mock === true)
+  if (mock === true) {
     throw new CommandRefused(`${file} sets training.privacy.mock, which adds no noise and has no ε: remove it to plan`);
+  }
   const rounds = options.rounds - (resumed?.round ?? 0);
   const holders = mechanism === 'dp-fedavg' && maySharePersons(options) ? [1, 2] : [1];
   const budgets = holders.map((persons) => ({

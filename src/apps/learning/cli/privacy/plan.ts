@@ -26,8 +26,9 @@ const wholeAbove = (value: number): number => Math.ceil(Number(value.toPrecision
 
 function samplingRateOf({ samplingRate, batch }: PlanFlags, samples: number | undefined): number {
   if (samplingRate !== undefined) return numberOf('--sampling-rate', samplingRate, accountingRanges.samplingRate);
-  if (samples !== undefined && batch !== undefined)
+  if (samples !== undefined && batch !== undefined) {
     return numberOf('--batch', batch, [1, samples], 'whole number') / samples;
+  }
   throw new CommandRefused(
     'The plan needs the size of a step. Give --samples and --batch, or --sampling-rate, or a scenario.',
   );
@@ -35,14 +36,16 @@ function samplingRateOf({ samplingRate, batch }: PlanFlags, samples: number | un
 
 function stepsOf({ steps, epochs }: PlanFlags, samplingRate: number): number {
   if (steps !== undefined) return numberOf('--steps', steps, accountingRanges.steps, 'whole number');
-  if (epochs === undefined)
+  if (epochs === undefined) {
     throw new CommandRefused('The plan needs the length of the training. Give --epochs or --steps.');
+  }
   const [count, max] = [
     wholeAbove(numberOf('--epochs', epochs, [1e-9, 1e8]) / samplingRate),
     accountingRanges.steps[1],
   ];
-  if (count > max)
+  if (count > max) {
     throw new CommandRefused(`These epochs take ${count} steps, and the limit is ${max}. Plan larger batches.`);
+  }
   return count;
 }
 

@@ -84,8 +84,9 @@ export function compareWithRecord(artifact: Artifact, file: string, metadata: Me
 /** Refuses a model that records a training without noise. No change of the scenario could mend that. */
 export function refuseUnnoised(file: string, model: Uint8Array): void {
   try {
-    if (readSafetensors(model).metadata[provenanceMarks.privacy] === withoutNoise)
+    if (readSafetensors(model).metadata[provenanceMarks.privacy] === withoutNoise) {
       throw unnoised(`${file} was trained`);
+    }
   } catch (error) {
     if (!(error instanceof SafetensorsRefused)) throw error; // The comparison with the scenario's model reports it.
   }

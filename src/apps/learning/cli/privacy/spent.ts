@@ -125,8 +125,9 @@ export function spent(argument: string, { id, json }: SpentFlags, { terminal }: 
   const folder = namedRun(argument);
   const isRun =
     argument === 'latest' || [runFiles.scenario, runFiles.verdict].some((name) => existsSync(join(folder, name)));
-  if (isRun && id !== undefined)
+  if (isRun && id !== undefined) {
     throw new CommandRefused(`--id goes with the folder of a worker, and ${argument} is a run: leave it out`);
+  }
   const told = isRun ? ofRun(folder) : ofWorker(folder, id);
   for (const line of json === true ? [printableJson(told.json)] : told.lines) terminal.result(line);
   return exitCodes.pass;

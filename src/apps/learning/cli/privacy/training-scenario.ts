@@ -43,8 +43,9 @@ export async function loadTraining(
   const key = Object.keys(scenario.sections).find(
     (one) => registry.sections.get(one)?.schema === trainingSection.schema,
   );
-  if (key === undefined)
+  if (key === undefined) {
     throw new CommandRefused(`${file} has no training: name a scenario with workers and aggregators`);
+  }
   const problems = use === 'deployed' ? deploymentProblems(loaded) : [];
   if (problems.length > 0) throw refused(problems);
   const data = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment));

@@ -58,8 +58,9 @@ async function deleteIn(subject: string, folder: string, say: (line: string) => 
     });
     say(`${folder}: ${hadKey ? `the key of ${subject} is destroyed` : `it has no key of ${subject}`}.`);
     const before = worker.enrolled();
-    if (before === undefined)
+    if (before === undefined) {
       throw new CommandRefused(`the rows in ${folder} are damaged or of a later Orrery, and stay as they are`);
+    }
     const kept = before.rows.filter((one) => one.subject !== subject);
     const hadRows = kept.length < before.rows.length;
     // Also when the rows are gone, since an earlier attempt may have ended before it compacted the file.
@@ -89,12 +90,14 @@ export async function deleteEverywhere(
       failed.push(folder);
     }
   }
-  if (isKnown)
+  if (isKnown) {
     terminal.result(
       `${learnedWords} Nothing is deleted from them, nor from copies of the vault that were not named here.`,
     );
-  if (failed.length > 0)
+  }
+  if (failed.length > 0) {
     throw new CommandRefused(`the deletion is not complete: mend ${failed.join(', ')}, and repeat the command`);
+  }
   if (!isKnown) throw new CommandRefused(`no folder knows ${subject}, so nothing was deleted: ${listingWords}`);
   terminal.result(`The pseudonym ${subject} stays in the vault, with the revoked consent and the budget.`);
   return exitCodes.pass;

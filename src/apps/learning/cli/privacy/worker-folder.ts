@@ -67,8 +67,9 @@ function journaledId(folder: string): unknown {
   const lives = countLives(folder);
   if (lives === 0) return undefined;
   // The loop closes the file when it is left.
-  for (const entry of readJournal(journalPath(folder, lives - 1)))
+  for (const entry of readJournal(journalPath(folder, lives - 1))) {
     return (entry as { readonly node?: unknown } | null)?.node;
+  }
   return undefined;
 }
 
@@ -84,12 +85,14 @@ export function workerOf(folder: string, given: string | undefined): NodeId {
   const known = [journaled, configuredIdOf(folder)].find(
     (id): id is string => typeof id === 'string' && parseNodeId(id) !== undefined,
   );
-  if (given !== undefined && given !== (known ?? given))
+  if (given !== undefined && given !== (known ?? given)) {
     throw new CommandRefused(`${folder} is the folder of ${known}: correct --id`);
+  }
   const id = given ?? known ?? basename(resolve(folder));
   if (parseNodeId(id)?.role === 'worker') return id;
-  if (known !== undefined)
+  if (known !== undefined) {
     throw new CommandRefused(`${folder} is the folder of ${known}, and only workers hold personal data`);
+  }
   const remedy =
     'give --id with the id under which this worker runs, because its budgets are valid only under that one';
   throw new CommandRefused(`${printableJson(id.slice(0, 60))} is not the id of a worker: ${remedy}`);
@@ -126,8 +129,9 @@ function inVault<Result>(
   );
   vault.load(entries);
   const event = vault.run({ type: 'vault', ticket: null, calls: [act.call({})] });
-  if (event.type === 'vaultRefused')
+  if (event.type === 'vaultRefused') {
     throw new CommandRefused(`${folder} is unchanged, because ${refusals[event.reason] ?? event.reason}`);
+  }
   return result as Result;
 }
 

@@ -220,8 +220,9 @@ export class Committee {
     const possible: Action[] = [];
     if (this.left(state, 'crashes') > 0) {
       const { pending } = this.seatAt(state, member);
-      for (let kept = this.#keepsDisk ? 0 : -1; kept <= pending.length; kept += 1)
+      for (let kept = this.#keepsDisk ? 0 : -1; kept <= pending.length; kept += 1) {
         possible.push({ what: 'crash', member, kept });
+      }
     }
     // A partition adds no behaviour for datagrams: any of them may be lost anyway.
     if (this.#isStream && this.left(state, 'cuts') > 0) possible.push({ what: 'cut', member });
@@ -290,8 +291,9 @@ export class Committee {
       const at = this.channelAt(member, to);
       after[at] = parts.appended(after[at]!, message);
     }
-    if (reaction.recorded >= 0)
+    if (reaction.recorded >= 0) {
       after[this.width - 2] = parts.memories.observed(after[this.width - 2]!, reaction.recorded);
+    }
   }
 
   #spend(after: number[], name: Spent): void {

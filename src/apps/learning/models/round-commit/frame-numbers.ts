@@ -35,8 +35,9 @@ export function steppedBackTo({ standing, followers }: RoundCommitState): readon
 
 /** A message that was just sent, in this form; `heard` is the message that it may be an answer to. */
 export function withPlainNumber(message: RoundCommitMessage, heard: RoundCommitMessage | null): RoundCommitMessage {
-  if (message.kind === 'EntriesAppended' || message.kind === 'CheckpointSent')
+  if (message.kind === 'EntriesAppended' || message.kind === 'CheckpointSent') {
     return { ...message, sequence: currentNumber };
+  }
   if (message.kind !== 'EntriesAnswered') return message;
   // The leader looks at the numbers of refusals only.
   if (message.accepted) return { ...message, sequence: currentNumber };

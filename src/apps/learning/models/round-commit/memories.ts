@@ -115,8 +115,9 @@ function judged(memory: Memory, observation: Observation): Memory {
   for (const [index, promise] of promises.entries()) {
     if (!promise.watches.includes(observation.kind)) continue;
     const { applies, holds, because } = promise.observe(remembered[index]!, observation);
-    if (applies && !holds)
+    if (applies && !holds) {
       return { remembered, broken: { promise: promise.name, because: because ?? 'it does not hold' } };
+    }
   }
   return { remembered, broken: null };
 }

@@ -125,8 +125,9 @@ export class MemberSymmetry {
       if (Array.isArray(one)) return one.map(ordered);
       const fields = Object.entries(one as ValueMap).map(([key, field]): [string, Value] => {
         if (key === 'crashVector') return [key, oldNumberOf.map((old) => (field as readonly Value[])[old]!)];
-        if (key === 'followers')
+        if (key === 'followers') {
           return [key, [...(field as { node: NodeId }[])].sort((a, b) => compareNodeIds(a.node, b.node))];
+        }
         return [key, ordered(field)];
       });
       return Object.fromEntries(fields);

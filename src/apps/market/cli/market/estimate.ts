@@ -151,8 +151,9 @@ export async function estimate(scenario: string, flags: EstimateFlags, surroundi
   const contract = contractOf(flags, job);
   const plan = planOf(flags, contract.stepGas, job, parameters);
   const found = estimateOf(plan, parameters);
-  if (typeof found === 'string')
+  if (typeof found === 'string') {
     throw new CommandRefused(`the ledger would refuse this job: ${refusalWords(found, plan, parameters)}`);
+  }
   const { steps, stepGas, reward, waitBlocks, speed } = plan;
   const warnings = warningsOf(
     found,

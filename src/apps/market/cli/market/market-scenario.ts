@@ -52,8 +52,9 @@ export async function loadMarket(
   for (const note of loaded.notes) terminal.words(note);
   const { sections } = loaded.scenario;
   const parameters = sections['ledger'] === undefined ? undefined : ledgerOptionsOf(sections).market;
-  if (parameters === undefined)
+  if (parameters === undefined) {
     throw new CommandRefused(`${file} has no market: give it validators and \`ledger: { market: {} }\``);
+  }
   return { loaded, parameters };
 }
 

@@ -21,8 +21,9 @@ export const digestOf = (bytes: Uint8Array): string => createHash('sha256').upda
 
 export function readBytes(file: string): Uint8Array {
   const bytes = new Uint8Array(readHead(file, fileBytesMax + 1));
-  if (bytes.length > fileBytesMax)
+  if (bytes.length > fileBytesMax) {
     throw new CommandRefused(`${file} is larger than ${fileBytesMax} bytes: name a program or tensors`);
+  }
   return bytes;
 }
 
@@ -43,20 +44,23 @@ export interface Loaded {
 
 function programOf(file: string, code: Uint8Array): Program {
   const program = decodeProgram(code);
-  if ('trap' in program)
+  if ('trap' in program) {
     throw new CommandRefused(`${file} is refused as bytecode: ${program.message}; assemble its source again`);
+  }
   return program;
 }
 
 export function loadProgram(file: string): Loaded {
   const bytes = readBytes(file);
   if (isBytecode(bytes)) return { code: bytes, program: programOf(file, bytes) };
-  if (isTensorFile(bytes))
+  if (isTensorFile(bytes)) {
     throw new CommandRefused(`${file} holds tensors, not a program: pass it as --input @${file}`);
+  }
   if (isCheckpointFile(bytes)) {
     const checkpoint = decodeCheckpoint(bytes);
-    if (checkpoint !== undefined)
+    if (checkpoint !== undefined) {
       return { code: checkpoint.code, program: programOf(file, checkpoint.code), checkpoint };
+    }
     throw new CommandRefused(
       `${file} is a damaged checkpoint, or not of version ${bytecodeVersion}: run its program from the start`,
     );

@@ -61,8 +61,9 @@ function trapLine(
   const instruction = program[at];
   // The code and the inputs are paid for before the first instruction, and the outputs after the last.
   const isBefore = steps === 0 && (trap === 'outOfGas' || trap === 'stackOverflow');
-  if (instruction === undefined || isBefore)
+  if (instruction === undefined || isBefore) {
     return `${file}: at the ${isBefore ? 'start' : 'end'} of the run: ${trapMeanings[trap]}`;
+  }
   const place = places === undefined ? '' : `:${places[at]!.line}:${places[at]!.column}`;
   const advice =
     trap === 'outOfGas' ? '; raise --gas' : trap === 'stackUnderflow' ? '; --input gives the first values' : '';
@@ -115,8 +116,9 @@ export function run(file: string, flags: RunFlags, terminal: Terminal): number {
     checkpoint === undefined ? execute(code, inputs, gas, hooks) : resume(checkpoint, gas, hooks),
   );
   if (outcome?.kind === 'trapped') terminal.words(trapLine(outcome, file, loaded));
-  if (flags.checkpoint !== undefined && last === undefined)
+  if (flags.checkpoint !== undefined && last === undefined) {
     terminal.words('The run reached no checkpoint, so none is written.');
+  }
   if (flags.checkpoint !== undefined && last !== undefined) {
     replaceFile('checkpoint', flags.checkpoint, encodeCheckpoint(last));
     terminal.words(

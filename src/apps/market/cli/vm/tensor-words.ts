@@ -40,25 +40,29 @@ function tensorIn(text: string, name: string): Tensor {
   (shape.length === 2 ? list.flat() : list).forEach((value, index) => {
     if (Array.isArray(value)) refuse('has lists where numbers belong: a tensor has at most two dimensions');
     if (typeof value !== 'number') refuse(`has no number as value ${index + 1}: write an integer without quotes`);
-    if (!Number.isInteger(value))
+    if (!Number.isInteger(value)) {
       refuse(`has no integer as value ${index + 1}: write fixed-point numbers times their power of two`);
+    }
     values[index] = Number(value);
-    if (values[index] !== value)
+    if (values[index] !== value) {
       refuse(`has ${Number(value)} as value ${index + 1}: ${type.name} is from ${type.low} to ${type.high}`);
+    }
   });
   return { shape, values };
 }
 
 /** The tensors of one `--input`. A file has one tensor as text, or a list of them as bytes. */
 export function inputsIn(word: string): Tensor[] {
-  if (!word.startsWith('@'))
+  if (!word.startsWith('@')) {
     return [tensorIn(word, `--input "${printable(word.slice(0, 40))}${word.length > 40 ? '…' : ''}"`)];
+  }
   const file = word.slice(1);
   const bytes = readBytes(file);
   if (!isTensorFile(bytes)) return [tensorIn(textOf(file, bytes), file)];
   const tensors = decodeTensors(bytes);
-  if (tensors === undefined)
+  if (tensors === undefined) {
     throw new CommandRefused(`${file} is a damaged list of tensors, or of a later version: get an unchanged copy`);
+  }
   return tensors;
 }
 

@@ -14,8 +14,9 @@ export function assembleFile(
   terminal: Terminal,
 ): number {
   const { code, program, places } = loadProgram(file);
-  if (places === undefined)
+  if (places === undefined) {
     throw new CommandRefused(`${file} is no source text: \`orrery vm disassemble ${shellWord(file)}\` prints that`);
+  }
   const out = flags.out ?? `${file.slice(0, file.length - extname(file).length)}.ovm`;
   replaceFile('bytecode', out, code);
   const fields = {

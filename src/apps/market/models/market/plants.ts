@@ -90,8 +90,9 @@ export const lifeCyclePlants = {
     slash(account, charge, amount, job, winner = null) {
       books.slash(account, charge, amount, job, winner);
       const { stake, locked } = books.member(account);
-      if (charge === 'fraud' && winner !== null && isLess(locked, stake))
+      if (charge === 'fraud' && winner !== null && isLess(locked, stake)) {
         books.slash(account, charge, least(amount, stake), job);
+      }
     },
   })),
 } satisfies Record<string, MarketRules>;

@@ -164,8 +164,9 @@ export function actionsOf({ steps, locks, namesCandidates }: Bounds, { peers, le
     if (search === null && step < steps) actions.push({ what: 'is ready', peer });
     for (const [from, [message]] of inbox.entries()) {
       if (message === undefined) continue;
-      if (!(locks && awaitsAnswer && message.kind === 'GroupAsked'))
+      if (!(locks && awaitsAnswer && message.kind === 'GroupAsked')) {
         actions.push({ what: 'gets', peer, from, kind: message.kind });
+      }
       if (left.losses > 0) actions.push({ what: 'misses', peer, from, kind: message.kind });
     }
     if (closeAt !== null && left.waits > 0) actions.push({ what: 'ends its wait', peer });

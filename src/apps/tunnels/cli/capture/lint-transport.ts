@@ -32,8 +32,9 @@ function exceptedIds({ except = [] }: LintFlags): Set<string> {
     .filter((id) => id !== '');
   const known = rules.map(({ id }) => id);
   const unknown = ids.find((id) => !known.includes(id));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw new CommandRefused(`there is no rule "${unknown}": name some of ${known.join(', ')}`);
+  }
   return new Set(ids);
 }
 
@@ -41,8 +42,9 @@ async function readReferences(file: string | undefined, terminal: Terminal): Pro
   const hellos: ClientHello[] = [];
   if (file === undefined) return hellos;
   await readHellos(file, terminal, (hello) => hellos.length < referencesMax && hellos.push(hello));
-  if (hellos.length === 0)
+  if (hellos.length === 0) {
     throw new CommandRefused(`${file} holds no client hello: capture an ordinary client while it connects`);
+  }
   return hellos;
 }
 

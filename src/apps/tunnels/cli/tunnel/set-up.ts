@@ -42,8 +42,9 @@ export function init(folder: string, flags: InitFlags, terminal: Terminal): Prom
     if (shaping === undefined) throw new CommandRefused(`--shaping: expected one of ${shapings.join(', ')}`);
     if (!target?.port) throw new CommandRefused('--target: expected PORT or HOST:PORT, such as 22 or 127.0.0.1:8000');
     const [port, portMax] = [Number(flags.port), 65_536 - carriers.length];
-    if (!Number.isInteger(port) || port < 1 || port > portMax)
+    if (!Number.isInteger(port) || port < 1 || port > portMax) {
       throw new CommandRefused(`--port: expected a number from 1 to ${portMax}`);
+    }
     await initTunnel(folder, { target, listen, carriers, shaping, port, host: hostOf(flags.host) });
     warnOfCarriers(carriers, terminal);
     terminal.words('Both folders hold secret keys. Move each to its machine, and run:');
@@ -57,8 +58,9 @@ export function init(folder: string, flags: InitFlags, terminal: Terminal): Prom
 
 export function add(name: string, flags: AddClientFlags, terminal: Terminal): Promise<number> {
   return reporting({}, terminal, async () => {
-    if (!namePattern.test(name))
+    if (!namePattern.test(name)) {
       throw new CommandRefused('the name of a client has at most 64 letters, digits, dots and dashes');
+    }
     const folder = flags.out ?? join(dirname(fileAt(flags.server)), '..', name);
     await addClient(flags.server, folder, {
       name,

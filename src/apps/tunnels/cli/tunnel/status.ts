@@ -88,8 +88,9 @@ function linesOf(view: View): string[] {
 function absenceWords(path: string): string {
   const isEnd = (folder: string): boolean => existsSync(fileAt(folder));
   const ends = isEnd(path) ? [] : ['client', 'server'].map((end) => join(path, end)).filter(isEnd);
-  if (ends.length === 0)
+  if (ends.length === 0) {
     return `nothing is running in ${shellWord(path)}: start it with "orrery tunnel connect" or "orrery tunnel serve"`;
+  }
   return `${shellWord(path)} is not one end of a tunnel: name ${ends.map((end) => shellWord(end)).join(' or ')}`;
 }
 

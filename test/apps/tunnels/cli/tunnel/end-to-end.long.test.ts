@@ -128,8 +128,9 @@ it('goes on beside a captive portal, forged tickets and an unlisted client, and 
   const next = await tunnel.run<ServerView>('serve', 'server');
   await next.until(({ sessions }) => sessions.length === 2);
   await client.until(({ active }) => active !== null && client.output().includes('The session has ended'));
-  for (const at of [port, endpointOf(late.first.listen)!.port])
+  for (const at of [port, endpointOf(late.first.listen)!.port]) {
     expect(await text(await ask(at))).toBe('from the target');
+  }
   expect((await orreryHere(['tunnel', 'status', 'client'], { folder })).stdout).toMatch(
     /^ {2}h2 +h2:\S+ +(?:active|silent) /mu,
   );
