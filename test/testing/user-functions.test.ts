@@ -1,6 +1,7 @@
 /** Each function of a user, spoilt in each way, gives the right result or a message with its name. */
 import { expect, test } from 'vitest';
 import { capturePrinted } from '../support/printed.ts';
+import { training } from './training-sites.ts';
 import * as programs from './user-sites.ts';
 import type { Program, UserFunction } from './user-sites.ts';
 
@@ -66,7 +67,7 @@ const rows: readonly Row[] = [
   ['a section, a measure, an adversary and a fault', programs.additions, /^pass 1$/u],
   ['an act', programs.acts, /^pass 1$/u],
   ['helpers for tests', programs.testHelpers, /^not-linearizable$/u],
-  ['a model, a strategy and a rule', programs.training, /^pass 0\.\d+ $/u],
+  ['a model, a strategy and a rule', training, /^pass 0\.\d+ $/u],
 ];
 
 test.each(rows)('%s', async (title, program, result) => {

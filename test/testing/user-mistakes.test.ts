@@ -6,7 +6,8 @@ import { actorModel } from '../../src/checker/actors/actor-model.ts';
 import { nodesOf } from '../../src/checker/actors/system.ts';
 import { fc } from '../../src/testing/fast-check.ts';
 import { capturePrinted } from '../support/printed.ts';
-import { checked, simulated, training, wire, type Untyped } from './user-sites.ts';
+import { training } from './training-sites.ts';
+import { checked, simulated, wire, type Untyped } from './user-sites.ts';
 
 const counting = (parts: object): object => ({
   init: () => [{ n: 0 }],

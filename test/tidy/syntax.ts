@@ -241,12 +241,6 @@ function collectFunction(node: SyntaxNode, parent: SyntaxNode | undefined, facts
   facts.functions.push({ name, line, lineCount: lineOf(node.end) - line + 1 });
 }
 
-function calleeName(call: SyntaxNode): string {
-  const callee = call['callee'];
-  if (!isNode(callee)) return '';
-  return nameOf(callee) ?? nameOf(callee['object']) ?? '';
-}
-
 /** Whether an expression begins with `describe`, as `describe.each(rows)(…)` does. */
 function isDescribe(node: SyntaxNode): boolean {
   const inner = (node['callee'] ?? node['object']) as SyntaxNode | undefined;

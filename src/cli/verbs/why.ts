@@ -55,13 +55,8 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   const { systems, replayFolder } = await engine();
   const path = namedRun(run);
   const dataFolder = dataFoldersOf(terminal.environment);
-  const found = await findSubject({
-    path,
-    overrides: flags.set,
-    systems,
-    dataFolder,
-    ...(flags.seed === undefined ? {} : { seed: flags.seed }),
-  });
+  const seed = flags.seed === undefined ? {} : { seed: flags.seed };
+  const found = await findSubject({ path, overrides: flags.set, systems, dataFolder, ...seed });
   if (found.kind === 'refused') {
     for (const message of found.messages.slice(0, 20)) terminal.words(message);
     return finish({ why: 'invalid' }, exitCodes.invalid);

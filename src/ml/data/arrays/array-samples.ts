@@ -77,10 +77,8 @@ export function arraySamples(
     ...outputs,
     classes: outputs.outputs.length,
     readRow: (row, into) => {
-      const {
-        part: { inputs, offsets },
-        index,
-      } = rows[row]!;
+      const { part, index } = rows[row]!;
+      const { inputs, offsets } = part;
       const begin = index * inputs.strides[0]!;
       for (let feature = 0; feature < offsets.length; feature += 1) {
         into[feature] = inputs.numberAt(begin + offsets[feature]!);
