@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { runScenario } from '../../src/testing/testing.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { type Program, type UserFunction } from './user-sites.ts';
+import type { Program, UserFunction } from './user-sites.ts';
 
 /** A training with the user's model, strategy and rule. Its files take their functions from a global variable. */
 export const training: Program = async (site) => {

@@ -1,5 +1,4 @@
 /** Small programs that between them have every function that a user gives to Orrery. */
-import { join } from 'node:path';
 import * as fc from 'fast-check';
 import {
   act,
