@@ -13,6 +13,7 @@ const scripts = [
   'test/run.ts',
   'test/support/seed.ts',
   'test/support/own-package.ts',
+  'test/support/entry-sources.ts',
   'tools/reference/threat-table.ts',
   ...globSync(['test/tiers/!(*.test).ts', 'src/platform/code-cache/*'], { cwd: repositoryRoot }),
 ];
@@ -53,14 +54,14 @@ function runTests(...options: string[]): { status: number | null; output: string
 const half = 'export function half(x: number): number {\n  return x / 2;\n}\n';
 const importVitest = "import { expect, test } from 'vitest';\n";
 const testHalf = `${importVitest}import { half } from '../../src/kernel/half.ts';
-test('halves as told', () => { expect(half(4)).toBe(2); });\n`;
-const testOther = `${importVitest}test('is', () => { expect(1).toBe(1); });\n`;
+test('halves as told', () => expect(half(4)).toBe(2));\n`;
+const testOther = `${importVitest}test('is', () => expect(1).toBe(1));\n`;
 
 test('all is well: quiet about what passes, the count last, code 0; and long tests run with --long alone', () => {
   write('src/kernel/half.ts', half);
   write('test/kernel/half.test.ts', testHalf);
   write('test/other.test.ts', testOther);
-  write('test/years.long.test.ts', `${importVitest}test('is', () => { expect(1).toBe(2); });\n`);
+  write('test/years.long.test.ts', `${importVitest}test('is', () => expect(1).toBe(2));\n`);
   const { status, output, lastLine } = runTests();
   expect({ status, lastLine }).toEqual({ status: 0, lastLine: '2 passed, 0 failed' });
   expect(output).not.toContain('halves as told');
@@ -77,9 +78,10 @@ test('type errors, failing tests, files that cannot be loaded and pure code that
     "test.skipIf(Date.now() > 0).each([1, 2])('sees %i (needs a telescope)', (n) => { expect(n).toBe(0); });";
   write('test/skipped.test.ts', `${importVitest}${waits}\n${needs}\n`);
   const { status, output, lastLine } = runTests('--all');
-  expect({ status, lastLine }).toEqual({ status: 1, lastLine: '1 passed, 4 failed' });
+  expect({ status, lastLine }).toEqual({ status: 1, lastLine: '1 passed, 5 failed' });
   expect(output).toContain("Type 'number' is not assignable to type 'string'");
   expect(output).toContain('FAILED type check');
+  expect(output).toContain('FAILED format (npm run format)');
   expect(output).toMatch(/^FAILED test\/bad\.test\.ts > sees one: expected 1 to be 2 .*ORRERY_TEST_SEED=77\)$/mu);
   expect(output).toContain('FAILED test/broken.test.ts: cannot be loaded');
   expect(output).toMatch(/Coverage for lines \(0%\) does not meet global threshold \(95%\)/u);
