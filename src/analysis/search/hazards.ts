@@ -185,7 +185,6 @@ function addTies({ role, row, fields }: Change, hazards: Hazard[]): void {
   }
 }
 
-/** No majority has the items that a node counts as settled, or another node has other items in the same places. */
 /** The rows that hold another value in a field that names one, such as the block of a certificate. */
 function rivalsOf({ role, row }: Row, field: Field): number[] {
   const { sort, number, raw } = role.at(field, row);
@@ -193,6 +192,7 @@ function rivalsOf({ role, row }: Row, field: Field): number[] {
   return role.rows.filter((other) => role.at(field, other).sort === 'name' && role.at(field, other).number !== number);
 }
 
+/** Nodes that are at the same decision name different values. */
 function addSplits(change: Change, hazards: Hazard[]): void {
   const { role, row, fields } = change;
   for (const field of fields) {
@@ -218,6 +218,7 @@ function addLeads(change: Change, hazards: Hazard[]): void {
   }
 }
 
+/** No majority has the items that a node counts as settled, or another node has other items in the same places. */
 function addDisputes(change: Change, field: Field, hazards: Hazard[]): void {
   const { role, row } = change;
   const own = role.at(field, row);

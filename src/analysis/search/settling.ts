@@ -38,7 +38,6 @@ export function settle(parts: MoverParts, keepers: readonly NodeId[]): void {
   }
   const cutting = kinds.filter((kind) => stopsNodes(kind) || kind.name === 'partition');
   if (cutting.length === 0) return;
-  // In the default order of kinds, the last is the partition.
   const kind =
     (choices.chance(0.6) ? cutting.find(({ name }) => name === 'partition') : undefined) ?? choices.pick(cutting);
   strike(parts, { kind, victim, atUs: schedule.soonUs + 1, forUs }, origin);
