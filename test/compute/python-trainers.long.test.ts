@@ -114,12 +114,12 @@ test('answers in the forms of Flower are refused with the form that is needed', 
     `from orrery_trainer import serve
 def train(w, job):
     wrong = [(w, 36, {}), (w, {"train_loss": 1}), (w, 0.5), (w, {"loss": 1, "accuracy": 85})]
-    return wrong[job.round - 1] if job.worker == "worker-01" else (w, {"loss": 1, "f1": 1})
+    return wrong[job.round - 1] if job.worker == "worker-01" else (w, {"loss": 1, "f1": "high"})
 serve(lambda job: {"w": [0]}, train, lambda w, job: {"loss": 1, "accuracy": 1})`,
   );
   const { stderr } = await project.run();
   expect(stderr).toMatch(
-    /counts the samples itself.*returned the keys \['train_loss'\].*returned float.*accuracy 85, .*percentage/su,
+    /a count goes among the metrics.*returned the keys \['train_loss'\].*returned float.*accuracy 85, .*percentage/su,
   );
   expect(project.read('run/answers/output.log')).toContain("train returned ['f1'], which Orrery does not record");
 });

@@ -22,16 +22,18 @@ def split(vector, tensors, complex_names=()):
 class Job:
     """The data and settings of one call.
 
-    Always: `shape` of a sample, its size `inputs`, `classes` (the outputs), `predict`, `vocabulary`, `seed`, `random`.
-    In training and evaluation: `x`, `y`.
-    In training: `worker`, `round`, `epochs`, `batch`, `rate`, `momentum`, `optimizer`, `weight_decay`, `proximal`, `correction`.
+    Always: `config`, `seed`, `random`.
+    Where Orrery reads the data: `shape` of a sample, its size `inputs`, `classes` (the outputs), `predict`, `vocabulary`.
+    In training and evaluation: `x` and `y`, or the path `site` of the trainer's own data; at a worker, `worker` and `round`.
+    In training: `epochs`, `batch`, `rate`, `momentum`, `optimizer`, `weight_decay`, `proximal`, `correction`.
     """
 
     def __init__(self, head, arrays, untrained=(), complex_names=()):
         self._head, self._arrays, self._untrained = head, arrays, untrained
         data = head["data"]
-        self.shape, self.inputs = tuple(data["shape"]), math.prod(data["shape"])
-        self.classes, self.predict, self.vocabulary = data["classes"], data["predict"], data.get("vocabulary")
+        self.shape, self.inputs = (tuple(data["shape"]), math.prod(data["shape"])) if "shape" in data else (None, None)
+        self.classes, self.predict, self.vocabulary = data.get("classes"), data.get("predict"), data.get("vocabulary")
+        self.site, self.config = head.get("site"), dict(head.get("config") or {})
         self.worker, self.round = head.get("worker"), head.get("round")
         self.epochs, self.batch = head.get("epochs", 1), head.get("batch", 256)
         self.rate, self.momentum = head.get("rate"), head.get("momentum")
@@ -65,6 +67,8 @@ class Job:
 
     def batches(self):
         """Yields (x, y) for all epochs, shuffled by seed, worker and round."""
+        if self.y is None:
+            raise ValueError("job.batches() has no samples: this trainer reads its own, from job.site")
         for _ in range(self.epochs):
             order = self.random.permutation(len(self.y))
             for first in range(0, len(order), self.batch):

@@ -57,6 +57,11 @@ def _single_samples_allowed(torch, model):
         yield
 
 
+def _need_samples(job, function):
+    if job.x is None:
+        raise ValueError(f"Orrery has read no samples: give serve_torch a function {function}(model, job) that reads job.site")
+
+
 class _Trainer:
     def __init__(self, torch, make_model, loss, device, kinds):
         self.torch, self.make_model, self.loss, self.device = torch, make_model, loss, device
@@ -79,10 +84,12 @@ class _Trainer:
         self.model.zero_grad()
         if self.device != "cpu":
             torch.manual_seed(job.seed)
-        job.x, job.y = (torch.from_numpy(array).to(self.device) for array in (job.x, job.y))
+        if job.x is not None:
+            job.x, job.y = (torch.from_numpy(array).to(self.device) for array in (job.x, job.y))
         return self.model
 
     def train(self, model, job):
+        _need_samples(job, "train")
         optim, settings = self.torch.optim, {"lr": job.rate, "weight_decay": job.weight_decay}
         if job.optimizer == "sgd":
             settings["momentum"] = job.momentum
@@ -100,6 +107,7 @@ class _Trainer:
         return self._metrics(seen, job)
 
     def evaluate(self, model, job):
+        _need_samples(job, "evaluate")
         scored = ((self._forward(model, x), y) for x, y in zip(job.x.split(job.batch), job.y.split(job.batch)))
         return self._metrics([(outputs, y, self._losses(outputs, y, job)) for outputs, y in scored], job)
 

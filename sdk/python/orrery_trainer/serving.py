@@ -3,7 +3,6 @@ import math
 import os
 import sys
 import traceback
-import warnings
 import weakref
 from collections.abc import Mapping
 
@@ -11,11 +10,11 @@ import numpy as np
 
 from .channel import open_channel
 from .job import Job, split
+from .metrics import reported
 from .seeding import seed_all
 
 DTYPES = {"float32": "<f4", "int32": "<i4"}
 KINDS = ("trained", "frozen", "statistic", "variance", "counter")
-METRICS = {"loss": "loss", "accuracy": "accuracy", "loss_rms": "lossRms", "steps": "steps"}
 
 
 def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), kinds=None, operations=None):
@@ -25,6 +24,7 @@ def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), kinds=None
     train(weights, job) -> weights, {"loss": ...}, optionally with "accuracy", "loss_rms" and "steps"
     evaluate(weights, job) -> {"loss": ..., "accuracy": ...}
 
+    Metrics may hold the count "samples" and numbers of your own, such as "auc". A loss that is not measured is None.
     `normalisation` names the tensors that FedBN leaves with each worker, and `fixed` those that no optimiser moves.
     `kinds` says more of such a tensor, by its name: "frozen", "statistic", "variance" or "counter".
     `operations` counts the floating-point operations of one sample's forward pass, from which virtual time follows.
@@ -44,7 +44,7 @@ class Server:
         self._built_for, self._untrained, self._complex = None, set(), set()
 
     def answer(self, head, arrays):
-        origin = {"seed": head.get("seed"), "data": head["data"]}
+        origin = {"seed": head.get("seed"), "data": head["data"], "config": head.get("config")}
         if head["call"] == "initialize":
             return _described(*self._initialize(origin), self._operations)
         if origin != self._built_for:
@@ -53,7 +53,7 @@ class Server:
         seed_all(job.seed)
         weights = split(arrays["weights"], head["tensors"], self._complex)
         if head["call"] == "evaluate":
-            return _metrics(self._evaluate(weights, job), "evaluate"), []
+            return reported(self._evaluate(weights, job), "evaluate"), []
         return _trained(self._train(weights, job), head["tensors"], job)
 
     def _initialize(self, origin):
@@ -142,7 +142,7 @@ def _described(weights, marks, operations):
 
 def _trained(result, tensors, job):
     if not isinstance(result, tuple) or len(result) != 2:
-        raise TypeError('train must return a pair: weights by name, {"loss": ...}; Orrery counts the samples itself')
+        raise TypeError('train must return a pair: weights by name, {"loss": ...}; a count goes among the metrics, as "samples"')
     weights = {name: _real(array) for name, array in _dict(result[0], "train must return weights").items()}
     shapes = {tensor["name"]: tuple(tensor["shape"]) for tensor in tensors}
     if set(weights) != set(shapes):
@@ -151,25 +151,7 @@ def _trained(result, tensors, job):
         if np.shape(weights[name]) != shape:
             raise ValueError(f"train returned {name} in the shape {np.shape(weights[name])}, and the model has {shape}")
     steps = {"steps": job.steps} if job.steps else {}
-    return {**steps, **_metrics(result[1], "train"), "applied": sorted(job.applied)}, [_floats(weights[name]) for name in shapes]
-
-
-def _metrics(given, function):
-    needed = ("loss", "accuracy") if function == "evaluate" else ("loss",)
-    if not isinstance(given, Mapping) or any(name not in given for name in needed):
-        found = f"the keys {list(given)}" if isinstance(given, Mapping) else type(given).__name__
-        form = ", ".join(f'"{name}": ...' for name in needed)
-        raise TypeError(f"{function} must return its metrics as {{{form}}}, and returned {found}")
-    if others := [name for name in given if name not in METRICS]:
-        warnings.warn(f"{function} returned {others}, which Orrery does not record")
-    metrics = {key: float(given[name]) for name, key in METRICS.items() if name in given}
-    for name, value in metrics.items():
-        if not math.isfinite(value):
-            raise ValueError(f"{function} returned the {name} {value}; if training diverged, lower the learning rate")
-    if not 0 <= metrics.get("accuracy", 0) <= 1:
-        remedy = "divide a percentage by 100, or a count by len(job.y)" if metrics["accuracy"] > 1 else "return 0 for a negative score"
-        raise ValueError(f"{function} returned the accuracy {metrics['accuracy']:g}, which must be from 0 to 1: {remedy}")
-    return metrics
+    return {**steps, **reported(result[1], "train"), "applied": sorted(job.applied)}, [_floats(weights[name]) for name in shapes]
 
 
 def _is_own(path):

@@ -113,10 +113,17 @@ export const FileModel = Schema.Struct({
 });
 export type FileModel = typeof FileModel.Type;
 
+/** A user's settings, which every request to a trainer carries. */
+export const TrainerConfig = Schema.Record(
+  Schema.String,
+  Schema.Union([Schema.String.check(Schema.isMaxLength(4_096)), Schema.Finite, Schema.Boolean]),
+).check(Schema.isMaxProperties(256));
+
 /** A model that a trainer process computes. `trainer` identifies that trainer. */
 export const ProcessModel = Schema.Struct({
   name: Schema.Literal('process'),
   trainer: Schema.optionalKey(Schema.String),
+  config: Schema.optionalKey(TrainerConfig),
   ...listed,
 });
 export type ProcessModel = typeof ProcessModel.Type;

@@ -13,22 +13,28 @@ import { floatsOfBytes } from '../floats.ts';
 import { sizeOf } from '../models/layers.ts';
 import { parameterCount, ProcessModel, tensorsOf } from '../models/models.ts';
 import { faultOfTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
-import type { Evaluation } from './evaluation.ts';
+import { Reported, reportOf, type TrainerReport } from './trainer-reports.ts';
 import { limitStatistics, type TrainingOptions, type TrainingResult } from './training.ts';
 
-const Share = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 }));
+/** Samples that Orrery has read, or the path of a file or folder that the trainer reads itself. */
+export type TrainerData = Dataset | { readonly site?: string };
+
+const hasSamples = (data: TrainerData): data is Dataset => 'labels' in data;
+
 const Initialized = Schema.Struct({ tensors: ProcessModel.fields.tensors, operations: ProcessModel.fields.operations });
-const Evaluated = Schema.Struct({ loss: Schema.Finite, accuracy: Share });
 const Trained = Schema.Struct({
-  loss: Schema.Finite,
-  accuracy: Schema.optionalKey(Share),
+  ...Reported.fields,
   lossRms: Schema.optionalKey(Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0))),
   steps: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
   applied: Schema.optionalKey(Schema.Array(Schema.String)),
 });
 
-export const initializeRequest = (data: Dataset, seed: number): ProgramRequest => ({
-  head: { call: 'initialize', seed, data: aboutData(data) },
+export const initializeRequest = (
+  data: TrainerData,
+  seed: number,
+  config?: ProcessModel['config'],
+): ProgramRequest => ({
+  head: { call: 'initialize', seed, ...aboutData(data), ...(config && { config }) },
   body: [],
 });
 
@@ -38,12 +44,13 @@ export const initializeRequest = (data: Dataset, seed: number): ProgramRequest =
  */
 export function initializedModel(
   reply: ProgramReply,
-  data: Dataset,
+  data: TrainerData,
   earlier?: ReadonlySet<string>,
 ): { readonly model: ProcessModel; readonly weights: Float32Array } {
   const who = 'the trainer';
   const described = checked(Initialized, reply, who);
-  const whole: ProcessModel = { name: 'process', ...described, inputs: featuresPerSample(data), classes: data.classes };
+  const [inputs, classes] = hasSamples(data) ? [featuresPerSample(data), data.classes] : [1, 1];
+  const whole: ProcessModel = { name: 'process', ...described, inputs, classes };
   const names = new Set(whole.tensors.map(({ name }) => name));
   if (names.size < whole.tensors.length) throw new TaskRefused(`${who} gave two tensors the same name`);
   const model = {
@@ -67,9 +74,9 @@ export function initializedModel(
 export function trainByProcess(
   model: ProcessModel,
   weights: Float32Array,
-  data: Dataset,
+  data: TrainerData,
   options: TrainingOptions,
-): TrainingResult {
+): TrainingResult & TrainerReport {
   const {
     seed,
     worker,
@@ -89,7 +96,11 @@ export function trainByProcess(
     () => requestOf(head, model, data, { weights, ...(correction === undefined ? {} : { correction }) }),
     who,
   );
-  const { loss, accuracy = 0, lossRms = Math.abs(loss), steps, applied = [] } = checked(Trained, reply, who);
+  const said = checked(Trained, reply, who);
+  const report = reportOf(said);
+  const samples = samplesOf(report, data, who);
+  if (samples === 0) throw new TaskRefused(`${who} trained on 0 samples`);
+  const { lossRms = Math.abs(report.loss), steps = epochs * Math.ceil(samples / batch), applied = [] } = said;
   const terms = [...(proximal === 0 ? [] : ['proximal']), ...(correction === undefined ? [] : ['correction'])];
   const ignored = terms.find((term) => !applied.includes(term));
   if (ignored !== undefined) {
@@ -110,23 +121,28 @@ export function trainByProcess(
   }
   const trained = untrained.length > 0 ? given.slice() : given;
   limitStatistics(untrained, weights, trained);
-  return { weights: trained, loss, accuracy, lossRms, steps: steps ?? epochs * Math.ceil(data.labels.length / batch) };
+  return { ...report, weights: trained, lossRms, steps };
 }
 
 /** A new process builds its model from the training's `seed`. */
 export function evaluateByProcess(
   model: ProcessModel,
   weights: Float32Array,
-  data: Dataset,
+  data: TrainerData,
   seed?: number,
-): Evaluation {
-  const who = 'the trainer, asked to evaluate,';
-  const head = { call: 'evaluate', ...(seed !== undefined && { seed }) };
-  return checked(
-    Evaluated,
-    ask(() => requestOf(head, model, data, { weights }), who),
-    who,
-  );
+  place?: { readonly worker: string; readonly round: number },
+): TrainerReport {
+  const who = `the trainer${place ? ` of ${place.worker}` : ''}, asked to evaluate,`;
+  const head = { call: 'evaluate', ...(seed !== undefined && { seed }), ...place };
+  const reply = ask(() => requestOf(head, model, data, { weights }), who);
+  const report = reportOf(checked(Reported, reply, who));
+  return hasSamples(data) ? report : { ...report, samples: samplesOf(report, data, who) };
+}
+
+function samplesOf({ samples }: TrainerReport, data: TrainerData, who: string): number {
+  if (samples !== undefined) return samples;
+  if (hasSamples(data)) return data.labels.length;
+  throw new TaskRefused(`${who} reads its own data and gave no count: return "samples" among its metrics`);
 }
 
 function ask(request: () => ProgramRequest, who: string): ProgramReply {
@@ -138,14 +154,11 @@ function ask(request: () => ProgramRequest, who: string): ProgramReply {
 const shapeOf = ({ channels, height, width }: Dataset): number[] =>
   channels * height === 1 ? [width] : [channels, height, width];
 
-function aboutData(data: Dataset): ValueMap {
+function aboutData(data: TrainerData): ValueMap {
+  if (!hasSamples(data)) return { data: {}, ...(data.site !== undefined && { site: data.site }) };
   const tokens = 'vocabulary' in data && data.vocabulary !== undefined ? { vocabulary: data.vocabulary } : {};
-  return {
-    shape: shapeOf(data),
-    classes: data.classes,
-    predict: data.targets === undefined ? 'classes' : 'numbers',
-    ...tokens,
-  };
+  const predict = data.targets === undefined ? 'classes' : 'numbers';
+  return { data: { shape: shapeOf(data), classes: data.classes, predict, ...tokens } };
 }
 
 /** Samples as the built-in models see them. */
@@ -157,15 +170,9 @@ function featuresOf(data: Dataset): Float32Array {
   return features;
 }
 
-function requestOf(
-  head: ValueMap,
-  model: ProcessModel,
-  data: Dataset,
-  vectors: Readonly<Record<string, Float32Array>>,
-): ProgramRequest {
+function arraysOf(data: Dataset): { name: string; shape: number[]; values: Float32Array | Int32Array }[] {
   const { labels, targets, classes } = data;
-  const arrays = [
-    ...Object.entries(vectors).map(([name, values]) => ({ name, shape: [values.length], values })),
+  return [
     { name: 'x', shape: [labels.length, ...shapeOf(data)], values: featuresOf(data) },
     {
       name: 'y',
@@ -173,10 +180,23 @@ function requestOf(
       values: targets ?? new Int32Array(labels),
     },
   ];
+}
+
+function requestOf(
+  head: ValueMap,
+  model: ProcessModel,
+  data: TrainerData,
+  vectors: Readonly<Record<string, Float32Array>>,
+): ProgramRequest {
+  const arrays = [
+    ...Object.entries(vectors).map(([name, values]) => ({ name, shape: [values.length], values })),
+    ...(hasSamples(data) ? arraysOf(data) : []),
+  ];
   return {
     head: {
       ...head,
-      data: aboutData(data),
+      ...aboutData(data),
+      ...(model.config && { config: model.config }),
       tensors: tensorsOf(model).map(({ name, shape }) => ({ name, shape })),
       arrays: arrays.map(({ name, shape, values }) => ({
         name,

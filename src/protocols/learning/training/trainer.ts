@@ -6,12 +6,11 @@ import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
 import { parseReply, programFileName } from '../../../kernel/programs.ts';
 import { TaskRefused } from '../../../kernel/tasks.ts';
-import type { Dataset } from '../../../ml/data/dataset.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
-import { ProcessModel } from '../../../ml/models/models.ts';
+import { ProcessModel, TrainerConfig } from '../../../ml/models/models.ts';
 import { headerOf, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { isUndeclared } from '../../../ml/models/tensor-kinds.ts';
-import { initializedModel, initializeRequest } from '../../../ml/training/trainer-calls.ts';
+import { initializedModel, initializeRequest, type TrainerData } from '../../../ml/training/trainer-calls.ts';
 import { SectionRefused, type PrepareInput, type ProgramDefinition } from '../../define.ts';
 import { DurationUs } from '../../quantities.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
@@ -30,6 +29,9 @@ export const trainerWords = {
   trainer: Schema.optionalKey(Command).annotateKey({
     description: 'A shell command that trains and evaluates its own model, run in the folder of the scenario.',
   }),
+  trainerConfig: Schema.optionalKey(TrainerConfig).annotateKey({
+    description: 'Texts, numbers and booleans by name, which the trainer gets with every call.',
+  }),
   trainerTimeout: Schema.optionalKey(DurationUs).annotateKey({
     description: 'The real time that one call of the trainer may take; 120s where it is left out.',
   }),
@@ -38,7 +40,7 @@ export const trainerWords = {
   }),
 } as const;
 
-type Origin = { readonly start: string; readonly resume?: string };
+type Origin = { readonly start: string; readonly resume?: string; readonly trainerConfig?: typeof TrainerConfig.Type };
 
 type TrainerWords = Schema.Struct<typeof trainerWords>['Type'] &
   Parameters<typeof loadParts>[0] & {
@@ -72,7 +74,7 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
       if (trainerTimeout < 1_000 || trainerTimeout > timeoutUsMax) {
         throw new SectionRefused('expected 1ms to 24h', ['trainerTimeout']);
       }
-      return initializeRequest(loadParts(words, input).train, seed);
+      return initializeRequest(loadParts(words, input).train, seed, words.trainerConfig);
     },
   };
 }
@@ -99,7 +101,7 @@ function resumedModelFile(resume: string, files: PrepareInput['files']): Uint8Ar
 /** The model and first weights of the trainer's first reply. Throws `SectionRefused`. */
 export function modelOfTrainer(
   { files }: PrepareInput,
-  data: Dataset,
+  data: TrainerData,
   origin?: Origin,
 ): ReturnType<typeof initializedModel> {
   const bytes = files.get(programFileName);
@@ -107,11 +109,13 @@ export function modelOfTrainer(
     throw new SectionRefused('no process can be started here: run the scenario with `orrery run`', ['trainer']);
   }
   try {
-    return initializedModel(
+    const first = initializedModel(
       present(parseReply(bytes), 'the first reply of the trainer'),
       data,
       origin && earlierTensors(origin, files),
     );
+    const config = origin?.trainerConfig;
+    return config === undefined ? first : { ...first, model: { ...first.model, config } };
   } catch (error) {
     if (error instanceof TaskRefused) throw new SectionRefused(error.message, ['trainer']);
     throw error;

@@ -1,0 +1,44 @@
+/** What a trainer may say about a training or an evaluation, beside its weights. */
+import * as Schema from 'effect/Schema';
+
+const ownMetricsMax = 32;
+const metricName = /^(?!__proto__$)[\w@./+-][\w@./+ -]{0,63}$/u;
+
+/** A trainer's own measures by name, such as an AUC. */
+export const OwnMetrics = Schema.Record(Schema.String, Schema.Finite).check(
+  Schema.makeFilter((metrics) => {
+    const names = Object.keys(metrics);
+    if (names.length > ownMetricsMax) return `expected at most ${ownMetricsMax} metrics`;
+    return names.every((name) => metricName.test(name)) || 'a name has 1 to 64 letters, digits, spaces or _@./+-';
+  }),
+);
+
+/** The keys that both replies have. A null is a measure that the trainer does not take. */
+export const Reported = Schema.Struct({
+  loss: Schema.NullOr(Schema.Finite),
+  accuracy: Schema.optionalKey(Schema.NullOr(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })))),
+  samples: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))),
+  metrics: Schema.optionalKey(OwnMetrics),
+});
+
+export type TrainerReport = {
+  readonly loss: number;
+  readonly accuracy: number;
+  /** The trainer's own count. No bound has been applied to it. */
+  readonly samples?: number;
+  readonly metrics?: typeof OwnMetrics.Type;
+  /** The measures that the trainer did not take. They are 0 here. */
+  readonly unmeasured?: readonly ('loss' | 'accuracy')[];
+};
+
+export function reportOf(reply: typeof Reported.Type): TrainerReport {
+  const { loss, accuracy, samples, metrics } = reply;
+  const unmeasured = (['loss', 'accuracy'] as const).filter((name) => typeof reply[name] !== 'number');
+  return {
+    loss: loss ?? 0,
+    accuracy: accuracy ?? 0,
+    ...(samples !== undefined && { samples }),
+    ...(metrics !== undefined && { metrics }),
+    ...(unmeasured.length > 0 && { unmeasured }),
+  };
+}
