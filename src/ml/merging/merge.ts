@@ -5,6 +5,9 @@
  * in binary64, so a sum has one value in every order and grouping; one division at the end gives the
  * mean weighted by samples. The limits below keep every sum under 2^53: 2^6 (coordinate) · 2^30
  * (scale) · 2^17 (samples) = 2^53.
+ *
+ * Sites have more samples. Their coordinates count as round(delta · 2^30 · samples / samplesUnit), which leaves room
+ * for 2^17 units. Each update then moves the mean by at most samplesUnit / 2^31 / all samples from its true value.
  */
 import { assert } from '../../kernel/assert.ts';
 
@@ -45,12 +48,23 @@ export interface PartialSum {
   /** Σ round(delta · 2^30) · samples, for each coordinate; every element is an integer. */
   readonly sums: Float64Array;
   readonly samples: number;
+  /** A power of two by which the sums are divided, where there may be more samples than `mergedSamplesMax`. */
+  readonly samplesUnit?: number | undefined;
 }
 
-function addedSamples(a: number, b: number): number {
-  if (a + b >= mergedSamplesMax) {
-    throw new UpdateRefused(`${a + b} samples in one merge are not below ${mergedSamplesMax}`);
-  }
+/** With this unit, the samples of a merge are still a safe integer. */
+export const samplesUnitMax = 34_359_738_368; // 2^35
+
+/** The least unit with which a merge can weigh so many samples. */
+export function samplesUnitFor(samples: number): number {
+  let unit = 1;
+  while (unit < samplesUnitMax && unit * mergedSamplesMax <= samples) unit *= 2;
+  return unit;
+}
+
+function addedSamples(a: number, b: number, samplesUnit: number = 1): number {
+  const limit = mergedSamplesMax * samplesUnit;
+  if (a + b >= limit) throw new UpdateRefused(`${a + b} samples in one merge are not below ${limit}`);
   return a + b;
 }
 
@@ -62,7 +76,7 @@ export interface WeightedUpdate {
 }
 
 /** The sum of some updates of `dimensions` coordinates. Throws `UpdateRefused`, naming the worker. */
-export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number): PartialSum {
+export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number, samplesUnit?: number): PartialSum {
   const all = [...updates];
   let samples = 0;
   for (const update of all) {
@@ -73,9 +87,13 @@ export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number
     if (!Number.isSafeInteger(update.samples) || update.samples < 1) {
       throw new UpdateRefused(`update of ${update.worker}: its samples are ${update.samples}, not an integer from 1`);
     }
-    samples = addedSamples(samples, update.samples);
+    samples = addedSamples(samples, update.samples, samplesUnit);
   }
   const sums = new Float64Array(dimensions);
+  if (samplesUnit !== undefined) {
+    for (const update of all) addScaled(sums, update, (scale * update.samples) / samplesUnit);
+    return { sums, samples, samplesUnit };
+  }
   for (let begin = 0; begin < dimensions; begin += stripLength) {
     const end = Math.min(begin + stripLength, dimensions);
     for (let first = 0; first < all.length; first += 4) {
@@ -83,6 +101,16 @@ export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number
     }
   }
   return { sums, samples };
+}
+
+/** sums += round(delta · factor). Throws `UpdateRefused`. */
+function addScaled(sums: Float64Array, { worker, delta }: WeightedUpdate, factor: number): void {
+  for (let index = 0; index < sums.length; index += 1) {
+    const coordinate = delta[index]!;
+    if (!(Math.abs(coordinate) < coordinateMax)) refuseCoordinate(worker, index, coordinate);
+    // Adding 1/2 is inexact from 2^52, where the product is an integer already; it is then off by 1 at most.
+    sums[index] = sums[index]! + Math.floor(coordinate * factor + 0.5);
+  }
 }
 
 /**
@@ -149,8 +177,10 @@ export function requireMergeable({ worker, delta }: Pick<WeightedUpdate, 'worker
  * Whether updates of that many samples could have this sum. Sums that pass, and whose samples stay below
  * the limit together, add up exactly; so a sum from another node is checked with this first.
  */
-export function isReachable({ sums, samples }: PartialSum): boolean {
-  const reach = coordinateMax * scale * samples; // At most 2^53 − 2^36.
+export function isReachable({ sums, samples, samplesUnit }: PartialSum): boolean {
+  const whole = coordinateMax * scale * samples;
+  // The reach is below 2^53. With a unit, rounding may take a sum to the limit itself.
+  const reach = samplesUnit === undefined ? whole : whole / samplesUnit + 1;
   for (let index = 0; index < sums.length; index += 1) {
     const sum = sums[index]!;
     if (!(sum > -reach && sum < reach)) return false;
@@ -165,10 +195,10 @@ export const addSums = (a: PartialSum, b: PartialSum): PartialSum => addInPlace(
 export function addInPlace(total: PartialSum, part: PartialSum): PartialSum {
   const { sums } = total;
   assert(sums.length === part.sums.length, `sums of ${sums.length} and ${part.sums.length} coordinates do not add`);
-  const samples = addedSamples(total.samples, part.samples);
+  const samples = addedSamples(total.samples, part.samples, part.samplesUnit);
   const isExact = addExactly(sums, part.sums);
   assert(isExact, 'every sum of a merge is below 2^53');
-  return { sums, samples };
+  return { ...part, sums, samples };
 }
 
 /** into += others; false as soon as a sum may be inexact. */
@@ -182,19 +212,19 @@ function addExactly(into: Float64Array, others: Float64Array): boolean {
 }
 
 /** weights + sum / (2^30 · samples): the mean update, applied. The sum must hold at least one update. */
-export function applySum(weights: Float32Array, { sums, samples }: PartialSum): Float32Array {
+export function applySum(weights: Float32Array, { sums, samples, samplesUnit = 1 }: PartialSum): Float32Array {
   assert(samples > 0, 'a merge holds at least one update');
   assert(sums.length === weights.length, `${sums.length} sums do not fit ${weights.length} weights`);
-  const divisor = scale * samples; // Below 2^47, so exact.
+  const divisor = (scale * samples) / samplesUnit; // Exact, because scale and unit are powers of two.
   const merged = new Float32Array(weights.length);
   for (let index = 0; index < merged.length; index += 1) merged[index] = weights[index]! + sums[index]! / divisor;
   return merged;
 }
 
 /** The mean update of a sum of at least one update. */
-export function meanOf({ sums, samples }: PartialSum): Float64Array {
+export function meanOf({ sums, samples, samplesUnit = 1 }: PartialSum): Float64Array {
   assert(samples > 0, 'a merge holds at least one update');
-  return sums.map((sum) => sum / (scale * samples));
+  return sums.map((sum) => sum / ((scale * samples) / samplesUnit));
 }
 
 /** The largest float32 that a merge accepts. */

@@ -29,26 +29,31 @@ function requireFinite(delta: Float32Array): void {
 }
 
 /** An update weighted by its samples. Throws `UpdateRefused`. */
-export function encodeWeighted(delta: Float32Array, samples: number): Float64Array {
+export function encodeWeighted(delta: Float32Array, samples: number, samplesUnit?: number): Float64Array {
   const contribution = new Float64Array(contributionLength(delta.length));
-  contribution.set(sumUpdates([{ worker: 'this worker', samples, delta }], delta.length).sums);
+  contribution.set(sumUpdates([{ worker: 'this worker', samples, delta }], delta.length, samplesUnit).sums);
   contribution[delta.length] = samples;
   return contribution;
 }
 
-const partialSumOf = (total: Float64Array): PartialSum => ({ sums: total.subarray(0, -1), samples: total.at(-1) ?? 0 });
+const partialSumOf = (total: Float64Array, samplesUnit: number | undefined): PartialSum => ({
+  sums: total.subarray(0, -1),
+  samples: total.at(-1) ?? 0,
+  ...(samplesUnit !== undefined && { samplesUnit }),
+});
 
 /** Whether honest workers can have made this total. */
-export function isWeightedTotal(total: Float64Array): boolean {
-  const sum = partialSumOf(total);
-  return sum.samples >= 1 && sum.samples < mergedSamplesMax && isReachable(sum);
+export function isWeightedTotal(total: Float64Array, samplesUnit?: number): boolean {
+  const sum = partialSumOf(total, samplesUnit);
+  return sum.samples >= 1 && sum.samples < mergedSamplesMax * (samplesUnit ?? 1) && isReachable(sum);
 }
 
 /** Throws `UpdateRefused`. */
-export function decodeWeighted(total: Float64Array): PartialSum {
-  if (isWeightedTotal(total)) return partialSumOf(total);
+export function decodeWeighted(total: Float64Array, samplesUnit?: number): PartialSum {
+  if (isWeightedTotal(total, samplesUnit)) return partialSumOf(total, samplesUnit);
+  const samplesMax = mergedSamplesMax * (samplesUnit ?? 1) - 1;
   throw new UpdateRefused(
-    `the unmasked total is no sum of updates within ±${coordinateMax} over 1 to ${mergedSamplesMax - 1} samples`,
+    `the unmasked total is no sum of updates within ±${coordinateMax} over 1 to ${samplesMax} samples`,
   );
 }
 

@@ -112,13 +112,14 @@ function inspectUpdates(updates: readonly WeightedUpdate[]): { fit: WeightedUpda
 function sumOfFit(
   updates: WeightedUpdate[],
   dimensions: number,
+  samplesUnit: number | undefined,
 ): ReturnType<typeof inspectUpdates> & { sum: PartialSum } {
   try {
-    return { fit: updates, refused: [], sum: sumUpdates(updates, dimensions) };
+    return { fit: updates, refused: [], sum: sumUpdates(updates, dimensions, samplesUnit) };
   } catch (error) {
     if (!(error instanceof UpdateRefused)) throw error;
     const { fit, refused } = inspectUpdates(updates);
-    return { fit, refused, sum: sumUpdates(fit, dimensions) };
+    return { fit, refused, sum: sumUpdates(fit, dimensions, samplesUnit) };
   }
 }
 
@@ -188,7 +189,7 @@ export const mergeTask = defineLearningTask({
       samples,
       delta: readUpdate(input, update, `update of ${worker}`, context),
     }));
-    if (rule.name === 'mean') return applyMean(input, sumUpdates(updates, lengthOf(input)), context);
+    if (rule.name === 'mean') return applyMean(input, sumUpdates(updates, lengthOf(input), input.samplesUnit), context);
     return applyRule(rule, input, updates, context);
   },
 });
@@ -206,7 +207,7 @@ export const sumUpdatesTask = defineLearningTask({
   },
   run(input, context) {
     const { read, unreadable } = readSome(input, context);
-    const { fit, refused: unfit, sum } = sumOfFit(read, lengthOf(input));
+    const { fit, refused: unfit, sum } = sumOfFit(read, lengthOf(input), input.samplesUnit);
     const refused = [...unreadable, ...unfit];
     const counted = fit.map(({ worker }) => worker);
     if (fit.length === 0) return { sum: null, samples: 0, fingerprint: 0, counted, refused };
@@ -240,7 +241,10 @@ export const mergeSumsTask = defineLearningTask({
     const room = new Float64Array(lengthOf(input));
     let total: PartialSum = { sums: new Float64Array(room.length), samples: 0 };
     for (const { member, sum, samples } of input.parts) {
-      total = addInPlace(total, readSum(flat(input), sum, samples, `sum of ${member}`, context, room));
+      total = addInPlace(
+        total,
+        readSum(flat(input), sum, samples, `sum of ${member}`, context, room, input.samplesUnit),
+      );
     }
     return {
       ...applyMean(input, total, context),
@@ -257,7 +261,7 @@ export const applySumTask = defineLearningTask({
   input: ApplySumInput,
   work: (input) => lengthOf(input) * (operations.pack + operations.fingerprint) + workOfStep(input),
   run(input, context) {
-    const sum = readSum(flat(input), input.total, input.samples, 'total', context);
+    const sum = readSum(flat(input), input.total, input.samples, 'total', context, undefined, input.samplesUnit);
     return {
       ...applyMean(input, sum, context),
       fingerprint: fingerprintOf(sum.sums, input.seed, input.round),

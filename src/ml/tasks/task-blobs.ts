@@ -46,8 +46,10 @@ export function readSum(
   what: string,
   context: TaskContext,
   room?: Float64Array,
+  samplesUnit?: number,
 ): PartialSum {
-  const sum = unpacked(context.read(ref), parameterCount(model), what, room);
+  const packed = unpacked(context.read(ref), parameterCount(model), what, room);
+  const sum = samplesUnit === undefined ? packed : { sums: packed.sums, samples, samplesUnit };
   if (sum.samples !== samples) throw new TaskRefused(`${what}: it is of ${sum.samples} samples, not of ${samples}`);
   if (!isReachable(sum)) throw new TaskRefused(`${what}: no updates of ${samples} samples add up to it`);
   return sum;
@@ -72,9 +74,9 @@ function unpacked(bytes: Uint8Array, dimensions: number, what: string, room?: Fl
   }
 }
 
-/** Packs a sum and writes it as a blob. */
+/** Packs a sum and writes it as a blob. The samples of a sum with a unit do not fit there, and travel beside it. */
 export function writeSum(sum: PartialSum, context: TaskContext): BlobRef {
-  const bytes = packSum(sum);
+  const bytes = packSum(sum.samplesUnit === undefined ? sum : { sums: sum.sums, samples: 1 });
   if (bytes.length > limits.blobBytesMax) {
     throw new TaskRefused(`a sum of ${bytes.length} bytes is larger than a blob of ${limits.blobBytesMax} bytes`);
   }

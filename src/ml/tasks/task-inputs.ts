@@ -9,7 +9,7 @@ import * as Exit from 'effect/Exit';
 import * as Schema from 'effect/Schema';
 import { limits } from '../../kernel/limits.ts';
 import { Compression } from '../compression/compression.ts';
-import { mergedSamplesMax } from '../merging/merge.ts';
+import { samplesUnitMax } from '../merging/merge.ts';
 import { Model } from '../models/models.ts';
 import { AggregationRule } from '../rules/aggregation-rule.ts';
 import { Strategy } from '../strategies/strategy.ts';
@@ -24,8 +24,8 @@ export const Blob = Schema.Struct({
 });
 export const Seed = integer(0, Number.MAX_SAFE_INTEGER);
 export const Round = integer(0, Number.MAX_SAFE_INTEGER);
-/** The weight of an update or of a sum of updates, in samples. */
-const Samples = integer(1, mergedSamplesMax - 1);
+/** The weight of an update or of a sum of updates, in samples. A merge refuses more than it can weigh. */
+const Samples = integer(1, Number.MAX_SAFE_INTEGER);
 
 /** `learning/first-weights`: gives `{ weights }`, those of `start` where it is given. */
 export const FirstWeightsInput = Schema.Struct({
@@ -78,6 +78,8 @@ export const TrainInput = Schema.Struct({
 const serverFields = {
   strategy: Schema.optionalKey(Strategy),
   serverRate: Schema.optionalKey(Schema.Finite),
+  /** See `PartialSum`. */
+  samplesUnit: Schema.optionalKey(integer(1, samplesUnitMax)),
   /** Null before the first step. */
   state: Schema.optionalKey(Schema.NullOr(Blob)),
 } as const;
@@ -118,6 +120,7 @@ export const UpdatesInput = Schema.Struct({
   round: Round,
   updates: Updates,
   strategy: serverFields.strategy,
+  samplesUnit: serverFields.samplesUnit,
   compression: MergeInput.fields.compression,
 });
 

@@ -1,8 +1,3 @@
-/**
- * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
- * answers the leader's requests for the secure sum. The vault decides all that concerns secrets
- * (protocols/learning/private-training/worker-acts).
- */
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
@@ -27,6 +22,12 @@ import {
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
+/**
+ * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
+ * answers the leader's requests for the secure sum. The vault decides all that concerns secrets
+ * (protocols/learning/private-training/worker-acts).
+ */
+import { unitField } from '../../../protocols/learning/training/site-options.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import {
   act,
@@ -199,7 +200,7 @@ export const mask = act<WorkerContext, WorkerEvent>(({ context }) => {
   const { model, privacy = null } = context.options;
   const unreleased = privacy?.mechanism === 'dp-fedavg' ? unreleasedRangesOf(model) : [];
   const masking = { ...basis, update, samples, privacy, ...(unreleased.length > 0 && { unreleased }) };
-  return { commands: [vault('mask', maskUpdate.call(masking))] };
+  return { commands: [vault('mask', maskUpdate.call({ ...masking, ...unitField(context.options) }))] };
 });
 
 /** The worker sends these same bytes to every aggregator that asks in this round. */

@@ -54,11 +54,16 @@ export const beginUnmasking = defineAct(
   ): Progress => openUnmasking(options, transcript, masked, vault) as Progress,
 );
 
-type Closing = Options & { readonly serving: Serving; readonly answers: Bodies; readonly isWeighted: boolean };
+type Closing = Options & {
+  readonly serving: Serving;
+  readonly answers: Bodies;
+  readonly isWeighted: boolean;
+  readonly samplesUnit?: number;
+};
 
 export const finishStep = defineAct(
   'privacy/finish-step',
-  ({ options, serving, answers, isWeighted }: Closing, vault): Progress => {
+  ({ options, serving, answers, isWeighted, samplesUnit }: Closing, vault): Progress => {
     const result = closeStep(options, serving, answers, vault);
     if (result.kind === 'prepared') {
       const rows = inIdOrder(result.clients).map((worker) => ({ worker }));
@@ -68,7 +73,7 @@ export const finishStep = defineAct(
     if (result.kind !== 'unmasked') return result;
     const totals = result.totals.flatMap(({ survivors, total }) => {
       const integers = integersOfWords(total);
-      if (integers === undefined || (isWeighted && !isWeightedTotal(integers))) return [];
+      if (integers === undefined || (isWeighted && !isWeightedTotal(integers, samplesUnit))) return [];
       return [{ survivors, total: vault.blobs.write(new Uint8Array(integers.buffer)) }];
     });
     return { ...result, totals, spoilt: result.totals.length - totals.length };

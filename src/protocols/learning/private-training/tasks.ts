@@ -114,7 +114,7 @@ function readTotal(
   const integers = new Float64Array(new Uint8Array(context.read(total)).buffer);
   if (!integers.every(Number.isSafeInteger)) throw new TaskRefused('a total holds numbers that are no integers');
   const { clipping } = input;
-  if (clipping === undefined) return { sum: decodeWeighted(integers), unclipped: null };
+  if (clipping === undefined) return { sum: decodeWeighted(integers, input.samplesUnit), unclipped: null };
   // The unreleased coordinates hold only noise.
   return decodeClipped(clearRanges(integers, unreleasedRangesOf(input.model)), clipping, clipping.expected);
 }

@@ -289,6 +289,7 @@ function noisyContribution(
 type Masking = Basis & {
   readonly update: BlobRef;
   readonly samples: number;
+  readonly samplesUnit?: number;
   readonly privacy: PrivacyOptions | null;
   /** Under DP-FedAvg: coordinates that count as 0, and so take nothing of the clipping norm. */
   readonly unreleased?: readonly Range[];
@@ -309,7 +310,7 @@ export const maskUpdate = defineAct('privacy/mask-update', (input: Masking, vaul
           group.threshold - group.colluders,
           vault,
         )
-      : encodeWeighted(delta, samples),
+      : encodeWeighted(delta, samples, input.samplesUnit),
   );
   return maskVector(vault, round, wordsOfIntegers(contribution));
 });

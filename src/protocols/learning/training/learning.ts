@@ -1,9 +1,3 @@
-/**
- * Scenario options for the data, their partition, the model and its initial weights.
- *
- * Preparing loads the dataset, writes both of its parts as blobs and fixes the shape of the model. Files are named by
- * their paths under the scenario's folder or a data folder (docs/learning/data.md), never outside of them.
- */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
@@ -20,6 +14,13 @@ import { withDefault } from '../../quantities.ts';
 import { dataFiles, prepareData, type DataOptions } from './data.ts';
 import { modelFor, ModelWord } from './model.ts';
 import { withMisfit } from './provenance.ts';
+/**
+ * Scenario options for the data, their partition, the model and its initial weights.
+ *
+ * Preparing loads the dataset, writes both of its parts as blobs and fixes the shape of the model. Files are named by
+ * their paths under the scenario's folder or a data folder (docs/learning/data.md), never outside of them.
+ */
+import type { SiteOptions } from './site-options.ts';
 import { modelOfTrainer } from './trainer.ts';
 
 export { partitionAdvice, tableAdvice } from '../../data-sets/words.ts';
@@ -59,7 +60,7 @@ const LearningWords = Schema.Struct({ ...learningWords, seed: Schema.Int, moment
 type LearningWords = typeof LearningWords.Type;
 
 /** What a prepared section has in place of these options. */
-export interface LearningOptions extends DataOptions {
+export interface LearningOptions extends DataOptions, SiteOptions {
   readonly model: Model;
   readonly rate: number;
   /** The weights to start from; null where they are drawn. */

@@ -1,9 +1,3 @@
-/**
- * Scenario options for optimisation at workers and server, and the task inputs derived from them.
- *
- * A user's strategy imports `defineStrategy` from here. Without any of these options a training is FedAvg, and its
- * tasks get no strategy.
- */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { limits } from '../../../kernel/limits.ts';
@@ -22,6 +16,13 @@ import { optimizerNames } from '../../../ml/training/optimizer.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { Share } from '../../quantities.ts';
 import type { LearningOptions } from './learning.ts';
+/**
+ * Scenario options for optimisation at workers and server, and the task inputs derived from them.
+ *
+ * A user's strategy imports `defineStrategy` from here. Without any of these options a training is FedAvg, and its
+ * tasks get no strategy.
+ */
+import { unitField, type SiteOptions } from './site-options.ts';
 
 export {
   defineStrategy,
@@ -257,16 +258,18 @@ export const keepsWorkerState = ({ strategy }: StrategyOptions): boolean =>
   strategy !== undefined && strategy.personal.length + (definitionOf(strategy).workerState?.length ?? 0) > 0;
 
 /** The strategy's input fields for tasks that sum or inspect updates. */
-export function updateFields({ strategy }: StrategyOptions): StrategyOptions {
-  return strategy === undefined ? {} : { strategy };
+export function updateFields(options: StrategyOptions & SiteOptions): StrategyOptions {
+  const { strategy } = options;
+  return { ...(strategy && { strategy }), ...unitField(options) };
 }
 
-interface ServerOptions extends StrategyOptions, Pick<StrategyWords, 'serverRate' | 'serverRateSchedule'> {
+interface ServerOptions extends StrategyOptions, SiteOptions, Pick<StrategyWords, 'serverRate' | 'serverRateSchedule'> {
   readonly rounds: number;
   readonly aggregate: AggregationRule;
 }
 
 type MergeFields = StrategyOptions & {
+  readonly samplesUnit?: number;
   readonly round?: number;
   readonly serverRate?: number;
   readonly state?: BlobRef | null;
@@ -275,6 +278,7 @@ type MergeFields = StrategyOptions & {
 /** The strategy's input fields for tasks that compute a round's model; `state` is that of the previous round. */
 export function mergeFields(options: ServerOptions, round: number, state: BlobRef | null): MergeFields {
   const { strategy, serverRate = 1, serverRateSchedule, rounds } = options;
-  if (strategy === undefined) return readsRound(options.aggregate) ? { round } : {};
-  return { strategy, round, state, serverRate: serverRate * factorOf(serverRateSchedule, round, rounds) };
+  const unit = unitField(options);
+  if (strategy === undefined) return readsRound(options.aggregate) ? { round, ...unit } : unit;
+  return { strategy, round, state, ...unit, serverRate: serverRate * factorOf(serverRateSchedule, round, rounds) };
 }

@@ -1,0 +1,48 @@
+/** What the roles of a training know when each site keeps its data (`dataset: sites`, docs/learning/data.md). */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { OwnFormat } from '../../../ml/data/own-options.ts';
+
+/** What holds for all sites. */
+export type Sites = {
+  /** Null where the trainer reads the data. */
+  readonly format: OwnFormat | null;
+  /** The share of a site's samples that is kept for evaluation. */
+  readonly heldOut: number;
+  /** The largest count that one site may report. */
+  readonly samplesMax: number;
+  /** See `PartialSum`. */
+  readonly samplesUnit: number;
+};
+
+/** A site's own data as encoded data sets. No record and no message may name these blobs. */
+export type SiteData = {
+  /** Null where the trainer reads the data; `test` also where nothing is held out. */
+  readonly train: BlobRef | null;
+  readonly test: BlobRef | null;
+  readonly samples: number;
+  readonly testSamples: number;
+};
+
+/** Why a site's data do not fit the scenario. It quotes nothing of them, so other nodes may hear it. */
+export type SiteRefusal = { readonly refused: string };
+
+export type SiteOptions = {
+  readonly sites?: Sites;
+  /** Only in the configuration of that site's worker. */
+  readonly site?: SiteData | SiteRefusal;
+};
+
+const unread: SiteData = { train: null, test: null, samples: 0, testSamples: 0 };
+
+/** The data of a worker's site. There are none where the trainer reads them, or where they were refused. */
+export const siteDataOf = ({ site = unread }: SiteOptions): SiteData => ('refused' in site ? unread : site);
+
+/** The field that tasks and acts need to weigh the updates of sites. */
+export const unitField = ({ sites }: SiteOptions): { readonly samplesUnit?: number } =>
+  sites === undefined ? {} : { samplesUnit: sites.samplesUnit };
+
+/** Why a site's count is refused; undefined for a valid one. It does not repeat the count, which masks would hide. */
+export function faultOfCount(samples: number, { samplesMax }: Pick<Sites, 'samplesMax'>): string | undefined {
+  if (samples > samplesMax) return `its count of samples is above the ${samplesMax} of training.sites.samplesMax`;
+  return Number.isInteger(samples) && samples >= 1 ? undefined : 'its count of samples is not a whole number from 1';
+}
