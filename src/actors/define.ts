@@ -49,8 +49,8 @@ export type IssuedCommand =
   | AnswerCommand
   | DeclineCommand;
 
-/** Only roles with a vault, an owner or `sensesDevice` get these, so others may raise events of the same names. */
-type VaultRoleEvent = 'vaultDone' | 'vaultRefused' | 'openFailed' | 'operation' | 'deviceRead';
+/** Only roles that ask for them get these, so others may raise events of the same names. */
+type VaultRoleEvent = 'vaultDone' | 'vaultRefused' | 'openFailed' | 'operation' | 'deviceRead' | 'rosterChanged';
 
 /** The events of a role: its messages by kind, host events, and events that it raises itself. */
 export type RoleEvent<Messages extends Message = Message, Raised extends { type: string } = never> =

@@ -26,6 +26,8 @@ export interface RoleDefinition {
   readonly knows: readonly string[];
   /** Roles whose public keys are in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */
   readonly knowsKeysOf?: readonly string[];
+  /** Whether it gets the event `rosterChanged`. Its configuration names only the nodes that the network began with. */
+  readonly followsRoster?: boolean;
   readonly tasks: readonly TaskDefinition[];
   /** What its `vault` commands may call. A role without `acts` and `ciphers` has no vault. */
   readonly acts?: readonly AnyAct[];

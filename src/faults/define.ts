@@ -174,6 +174,9 @@ export interface NodeFaults {
 export interface MemberFaults {
   join(node: NodeId, fault: string): boolean;
   leave(node: NodeId, restartAfterUs: Micros | undefined): boolean;
+  /** A join, and a leave for good, that also change the roster. */
+  enrol(node: NodeId, fault: string): boolean;
+  remove(node: NodeId): boolean;
   upgrade(node: NodeId, version: string, downUs: Micros): boolean;
   isAbsent(node: NodeId): boolean;
 }

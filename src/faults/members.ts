@@ -4,7 +4,8 @@
  * The simulator and the fault injector of live runs share these rules, and differ only in how they start and stop a
  * node. An absent node has yet to join, is leaving, or has left. No restart starts it.
  */
-import type { NodeId } from '../kernel/ids.ts';
+import type { RosterState } from '../kernel/contract.ts';
+import { inIdOrder, type NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { MemberFaults } from './define.ts';
 import { selectionsOf } from './effects.ts';
@@ -21,6 +22,8 @@ export interface MemberWorld {
   stop(node: NodeId): void;
   /** A node that is down has left: its pending start is void. */
   dismiss(node: NodeId): void;
+  /** The running nodes are to hear of `Members.rosterOf`. */
+  rosterChanged?(): void;
 }
 
 export type SavedMembers = {
@@ -28,6 +31,8 @@ export type SavedMembers = {
   readonly leaving: readonly (readonly [NodeId, Micros | null])[];
   readonly joined: readonly string[];
   readonly versions: readonly (readonly [NodeId, string])[];
+  readonly enrolled?: readonly NodeId[];
+  readonly removed?: readonly NodeId[];
 };
 
 const isJoin = ({ effect }: Fault): boolean => effect.kind === 'join' && isMemberKind('join');
@@ -55,6 +60,12 @@ export function lateNodes(faults: readonly Fault[]): NodeId[] {
   return [...first].filter(([, fault]) => isJoin(fault)).map(([node]) => node);
 }
 
+export const changesRoster = ({ effect }: Pick<Fault, 'effect'>): boolean => 'changesRoster' in effect;
+
+/** The nodes that the first roster lacks. No configuration names or counts them. */
+export const newcomersOf = (faults: readonly Fault[]): Set<NodeId> =>
+  new Set(faults.filter(isJoin).filter(changesRoster).flatMap(namedBy));
+
 /** The nodes that these joins and leaves may have made absent when another fault begins. */
 export function mayBeAbsentAt(fault: Fault, changes: readonly Fault[]): Set<NodeId> {
   const mayBeAway = (change: Fault): boolean =>
@@ -72,10 +83,15 @@ export class Members implements MemberFaults {
   /** The joins that have happened, as `FAULT NODE`. */
   #joined = new Set<string>();
   #versions = new Map<NodeId, string>();
+  /** Undefined if no fault changes the roster. */
+  readonly #newcomers: ReadonlySet<NodeId> | undefined;
+  #enrolled = new Set<NodeId>();
+  #removed = new Set<NodeId>();
 
   constructor(faults: readonly Fault[], world: MemberWorld) {
     this.#world = world;
-    this.#absent = new Set(lateNodes(faults));
+    this.#newcomers = faults.some(changesRoster) ? newcomersOf(faults) : undefined;
+    this.#absent = new Set([...lateNodes(faults), ...(this.#newcomers ?? [])]);
     for (const fault of faults.filter(isJoin)) {
       for (const node of namedBy(fault)) this.#joins.set(node, [...(this.#joins.get(node) ?? []), fault.id]);
     }
@@ -87,7 +103,7 @@ export class Members implements MemberFaults {
 
   /** Whether an absent node has a join ahead of it. */
   willJoin(node: NodeId): boolean {
-    if (!this.#absent.has(node)) return false;
+    if (!this.#absent.has(node) || this.#removed.has(node)) return false;
     if (typeof this.#leaving.get(node) === 'number') return true;
     return this.#joins.get(node)?.some((fault) => !this.#joined.has(`${fault} ${node}`)) === true;
   }
@@ -99,10 +115,41 @@ export class Members implements MemberFaults {
 
   join(node: NodeId, fault: string): boolean {
     this.#joined.add(`${fault} ${node}`);
-    if (!this.#absent.has(node)) return false;
+    if (!this.#absent.has(node) || !this.#isInRoster(node)) return false;
     if (this.#leaving.has(node)) this.#leaving.set(node, 1);
     else this.#admit(node, 1);
     return true;
+  }
+
+  enrol(node: NodeId, fault: string): boolean {
+    if (!this.#removed.has(node) && !this.#enrolled.has(node)) {
+      this.#enrolled.add(node);
+      this.#world.rosterChanged?.();
+    }
+    return this.join(node, fault);
+  }
+
+  remove(node: NodeId): boolean {
+    if (this.#removed.has(node)) return false;
+    this.#removed.add(node);
+    this.leave(node, undefined);
+    this.#world.rosterChanged?.();
+    return true;
+  }
+
+  #isInRoster(node: NodeId): boolean {
+    if (this.#removed.has(node)) return false;
+    return this.#newcomers?.has(node) !== true || this.#enrolled.has(node);
+  }
+
+  /** The roster of a world with these nodes; undefined if no fault changes it. */
+  rosterOf(all: Iterable<NodeId>): RosterState | undefined {
+    if (this.#newcomers === undefined) return undefined;
+    return {
+      version: 1 + this.#enrolled.size + this.#removed.size,
+      nodes: inIdOrder(all).filter((node) => this.#isInRoster(node)),
+      removed: inIdOrder(this.#removed),
+    };
   }
 
   #admit(node: NodeId, delayUs: Micros): void {
@@ -147,12 +194,13 @@ export class Members implements MemberFaults {
 
   /** Undefined where there is nothing to remember. */
   save(): SavedMembers | undefined {
-    if (this.#absent.size + this.#joined.size + this.#versions.size === 0) return undefined;
+    if (this.#absent.size + this.#joined.size + this.#versions.size + this.#removed.size === 0) return undefined;
     return {
       absent: [...this.#absent],
       leaving: [...this.#leaving],
       joined: [...this.#joined],
       versions: [...this.#versions],
+      ...(this.#newcomers && { enrolled: [...this.#enrolled], removed: [...this.#removed] }),
     };
   }
 
@@ -161,5 +209,7 @@ export class Members implements MemberFaults {
     this.#leaving = new Map(saved?.leaving);
     this.#joined = new Set(saved?.joined);
     this.#versions = new Map(saved?.versions);
+    this.#enrolled = new Set(saved?.enrolled);
+    this.#removed = new Set(saved?.removed);
   }
 }

@@ -8,6 +8,8 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { DeclaredKey, Word } from './frames.ts';
 
 export interface NodeSpecification {
+  /** For a role that `followsRoster`: the keys of all nodes of the scenario, also of those that join later. */
+  readonly publicKeyOf?: (node: NodeId) => Uint8Array;
   readonly id: NodeId;
   readonly role: RoleDefinition;
   readonly config: ValueMap;

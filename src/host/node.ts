@@ -73,6 +73,7 @@ export class HostedNode implements ChartPosition {
   readonly role: RoleDefinition;
   readonly config: ValueMap;
   readonly wrapping: Wrapping | undefined;
+  readonly publicKeyOf: NodeSpecification['publicKeyOf'];
   readonly timers = new TimerTable();
   readonly #actor: Actor;
   /** Undefined unless it is `plain`. */
@@ -100,6 +101,7 @@ export class HostedNode implements ChartPosition {
     this.role = specification.role;
     this.config = specification.config;
     this.wrapping = specification.wrapping;
+    this.publicKeyOf = specification.publicKeyOf;
     this.#actor = actorOf(this.role, this.wrapping);
     this.#steps = this.honest && !pure && ports.vault === undefined ? RoleSteps.of(this.role) : undefined;
     this.#ports = ports;

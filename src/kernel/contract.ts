@@ -41,11 +41,28 @@ export type HostEvent =
   | { readonly type: 'sendRefused'; readonly to: NodeId; readonly kind: string; readonly reason: string }
   /** For a role that `sensesDevice`: after `restored`, and then whenever the reading changes. */
   | { readonly type: 'deviceRead'; readonly device: DeviceReading }
+  | RosterChanged
   | VaultEvent
   /** A sealed message was refused. `peer` and `session` are what its frame claimed. */
   | { readonly type: 'openFailed'; readonly peer: NodeId; readonly session: string; readonly reason: string }
   /** A request of the node's owner, which the actor ends with `answer` or `decline`. */
   | { readonly type: 'operation'; readonly id: string; readonly name: string; readonly input: ValueMap };
+
+/** Who belongs to a network. Both lists are in id order, and a removed id is never used again. */
+export type RosterState = {
+  readonly version: number;
+  readonly nodes: readonly NodeId[];
+  readonly removed: readonly NodeId[];
+};
+
+/**
+ * For a role that `followsRoster`, in a network whose roster can change: after `restored`, and then at each change.
+ * Nodes get it at different times, and may skip versions. `publicKeys` has the roles of `knowsKeysOf`.
+ */
+export type RosterChanged = RosterState & {
+  readonly type: 'rosterChanged';
+  readonly publicKeys: { readonly [node: NodeId]: string };
+};
 
 /** One input of the fold. `start` opens an incarnation; timers carry the chart's own event type. */
 export interface Input extends Stamp {

@@ -97,6 +97,10 @@ export function faultWords(roleNames: readonly string[]) {
       optional(Schema.Boolean),
       'Marks a fault that chaos drew or shrinking kept. Such a fault need not hit.',
     ),
+    roster: described(
+      optional(Schema.Boolean),
+      'Beside `join`: the first roster lacks the nodes. Beside `leave`: they are removed from the roster.',
+    ),
     ...Object.fromEntries(faultKinds().map((kind) => [kind.name, optional(kind.schema(selectors))])),
   });
 }
@@ -113,6 +117,7 @@ export interface FaultWords {
   readonly at?: AtWords;
   readonly for?: Micros;
   readonly drawn?: boolean;
+  readonly roster?: boolean;
   readonly [kind: string]: unknown;
 }
 export type AtWords = typeof At.Type;

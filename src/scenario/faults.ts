@@ -81,6 +81,7 @@ function resolveFault(
   const lasting = {
     ...(words.for === undefined ? {} : { forUs: words.for }),
     ...(kind.lasts === 'restart' && typeof words.restart === 'number' ? { restartAfterUs: words.restart } : {}),
+    ...(words.roster === true && isMemberKind(kind.name) && { changesRoster: true }),
   };
   if (words.at === undefined && kind.fromStart !== true) {
     context.report(path, 'has no "at": expected a moment such as 12s or round 5');
@@ -109,7 +110,7 @@ function kindOf(words: FaultWords, path: KeyPath, context: ResolveContext): AnyF
   return undefined;
 }
 
-/** `for` and `restart` stand only where they mean something. */
+/** `for`, `restart` and `roster` stand only where they mean something. */
 function checkCompanions(
   words: FaultWords,
   { name, lasts }: AnyFaultKind,
@@ -127,6 +128,11 @@ function checkCompanions(
   }
   if (lasts === 'restart' && words.restart !== undefined && typeof words.restart !== 'number') {
     context.report([...path, 'restart'], `with ${name}, restart must be a duration such as 2s`);
+  }
+  const mayChangeRoster = isMemberKind(name) && name !== 'upgrade' && words.restart === undefined;
+  // A user's own kind of fault may have the name `roster`.
+  if (words.roster === true && !mayChangeRoster && (name as string) !== 'roster') {
+    context.report([...path, 'roster'], 'applies only to a join, and to a leave without restart');
   }
 }
 

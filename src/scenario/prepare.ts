@@ -6,6 +6,7 @@
  */
 import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
+import { newcomersOf } from '../faults/members.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { present } from '../kernel/assert.ts';
 import { blobsAttachedTo } from '../kernel/attached-blobs.ts';
@@ -75,18 +76,24 @@ export function digestOfFile(bytes: Uint8Array, sha256: Sha256): string {
   return digest;
 }
 
-/** How many nodes each role has, and their ids. */
-function membersOf({ nodes }: ResolvedScenario): {
+type IdsByRole = Record<string, readonly NodeId[]>;
+
+/** The ids of each role: `all`, and those of the first roster with their `counts`. */
+function membersOf({ nodes, faults }: ResolvedScenario): {
   counts: Record<string, number>;
-  ids: Record<string, readonly NodeId[]>;
+  ids: IdsByRole;
+  all: IdsByRole;
 } {
+  const newcomers = newcomersOf(faults);
   const counts: Record<string, number> = {};
-  const ids: Record<string, readonly NodeId[]> = {};
+  const ids: IdsByRole = {};
+  const all: IdsByRole = {};
   for (const [role, indices] of Object.entries(nodes)) {
-    counts[role] = indices.length;
-    ids[role] = indices.map((index) => makeNodeId(role, index));
+    all[role] = indices.map((index) => makeNodeId(role, index));
+    ids[role] = all[role].filter((id) => !newcomers.has(id));
+    counts[role] = ids[role].length;
   }
-  return { counts, ids };
+  return { counts, ids, all };
 }
 
 /** The sections as actors see them: this is what takes time, since it draws data sets. Their blobs land in `blobs`. */
@@ -96,7 +103,7 @@ export function prepareSections(
   { files, gunzip }: Pick<Supplies, 'files' | 'gunzip'>,
   blobs: Pick<BlobStore, 'put'>,
 ): Record<string, ValueMap> {
-  const counts = Object.fromEntries(Object.entries(scenario.nodes).map(([role, { length }]) => [role, length]));
+  const { counts } = membersOf(scenario);
   const sections: Record<string, ValueMap> = {};
   const module = (path: string): OwnModule => registry.modules.get(path) ?? withoutModules(path);
   for (const [key, section] of Object.entries(scenario.sections)) {
@@ -115,13 +122,14 @@ export function specificationsOf(
   sections: Readonly<Record<string, ValueMap>>,
   supplies: Pick<Supplies, 'publicKeyOf' | 'honestRole'>,
 ): NodeSpecification[] {
-  const { counts, ids } = membersOf(scenario);
+  const { counts, ids, all } = membersOf(scenario);
   const draws: DrawsVersion = scenario.draws ?? 1;
   const running = (role: RoleDefinition, nodes: readonly NodeId[]): NodeSpecification[] => {
     const config = configurationOf(role, sections, counts, ids);
     if (role.knowsKeysOf !== undefined) config['publicKeys'] = keysOf(role.knowsKeysOf, ids, supplies.publicKeyOf);
     const honest = supplies.honestRole?.(role) ?? role;
     const own = registry.own.has(role.name) || role.versionFile !== undefined ? { isOwn: true } : {};
+    if (role.followsRoster === true) Object.assign(own, { publicKeyOf: supplies.publicKeyOf });
     const wrappings = wrappingsOf(role.name, scenario, nodes, registry);
     return nodes.map((id) => {
       const wrapping = wrappings.get(id);
@@ -129,7 +137,7 @@ export function specificationsOf(
       return { id, role: withActsOf(wrapping, role), config, draws, wrapping, ...own };
     });
   };
-  return Object.entries(ids).flatMap(([name, nodes]) => {
+  return Object.entries(all).flatMap(([name, nodes]) => {
     const [first, ...later] = versionsOf(registry, name).map((role) => running(role, nodes));
     const specifications = present(first, `the role "${name}"`);
     if (later.length === 0) return specifications;

@@ -124,6 +124,7 @@ function faultWordsOf({ id, trigger, effect, drawn }: Fault, { progress }: Regis
     ...(forUs === undefined ? {} : { for: forUs }),
     [effect.kind]: faultKindOf(effect).write(effect),
     ...(restartAfterUs === undefined ? {} : { restart: restartAfterUs }),
+    ...('changesRoster' in effect && { roster: true }),
     ...(drawn ? { drawn } : {}),
   };
 }

@@ -9,6 +9,7 @@ import type { FaultWorld } from '../faults/fault-engine.ts';
 import type { DiskFault, Fault, RestoreFault } from '../faults/faults.ts';
 import { Members, type SavedMembers } from '../faults/members.ts';
 import { hearsOfLeaving } from '../host/actor.ts';
+import { rosterEventFor } from '../host/roster-event.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { ComputeCommand, SaveCommand } from '../kernel/contract.ts';
 import { drawUniform, purposes, type DrawKey } from '../kernel/draws.ts';
@@ -51,6 +52,9 @@ export interface LifecycleParts {
 /** How often the world looks whether a leaving node has completed its saves. */
 const leavingCheckUs = 1_000;
 
+/** A node hears of a new roster within this time. */
+const rosterDelayUsMax = 500_000;
+
 export class Lifecycle {
   readonly #members: Members;
   readonly #parts: LifecycleParts;
@@ -73,6 +77,7 @@ export class Lifecycle {
       },
       stop: (id) => this.#beginLeaving(get(id)),
       dismiss: (id) => this.#dismiss(get(id)),
+      rosterChanged: () => this.#spreadRoster(),
     });
   }
 
@@ -141,7 +146,26 @@ export class Lifecycle {
     );
     if (devices !== undefined) devices.tell(node);
     else if (playback?.follows(node) !== true) tellDevice(this.#parts, node);
+    if (node.hosted.role.followsRoster === true) this.tellRoster(node, chance.ofNode(id, incarnation, 'roster', 0));
     intake.leaveIfFinished(node);
+  }
+
+  #spreadRoster(): void {
+    const { nodes, timeline, chance } = this.#parts;
+    const { version } = this.#members.rosterOf([])!;
+    for (const { id, up, hosted } of nodes.values()) {
+      if (!up || hosted.role.followsRoster !== true) continue;
+      const key = chance.ofNode(id, hosted.incarnation, 'roster', version);
+      const delayUs = 1 + Math.floor(drawUniform(key, purposes.latency) * rosterDelayUsMax);
+      timeline.push(timeline.now + delayUs, key, { kind: 'roster', node: id });
+    }
+  }
+
+  /** Gives a node the newest roster, if faults change it. */
+  tellRoster(node: SimNode, key: DrawKey): void {
+    const roster = this.#members.rosterOf(this.#parts.nodes.keys());
+    const event = roster && rosterEventFor(node.hosted.role, roster, node.hosted.publicKeyOf!);
+    if (event !== undefined) this.#parts.intake.inform(node, event, key);
   }
 
   /** A node has reached a final state: it closes its connections gracefully and is gone. */

@@ -190,6 +190,7 @@ export type SimEvent =
       readonly cutSince: number;
     }
   | { readonly kind: 'leaving'; readonly node: NodeId; readonly incarnation: number; readonly since: Micros }
+  | { readonly kind: 'roster'; readonly node: NodeId }
   | { readonly kind: 'faultBegin'; readonly fault: string }
   | { readonly kind: 'faultEnd'; readonly fault: string }
   | { readonly kind: 'attacker'; readonly fault: string }

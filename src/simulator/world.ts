@@ -352,6 +352,8 @@ export class SimWorld {
         return this.#start(event);
       case 'leaving':
         return this.#lifecycle.leaving(event);
+      case 'roster':
+        return this.#lifecycle.tellRoster(this.#node(event.node), key);
       case 'connect':
         return this.#network.connect(event);
       case 'viewDown':

@@ -28,6 +28,7 @@ export const hostEvents = [
   'openFailed',
   'operation',
   'deviceRead',
+  'rosterChanged',
 ] as const;
 
 /** `session` is that under which the message was sealed. `signed` is the frame of a signed kind, with its signature. */

@@ -129,6 +129,7 @@ export function role<
     ...(parts.recovery && { recovery: parts.recovery }),
     ...(parts.immutable === true && { immutable: true }),
     ...(parts.on?.deviceRead && { sensesDevice: () => true }),
+    ...(parts.on?.rosterChanged && { followsRoster: true }),
   });
 }
 

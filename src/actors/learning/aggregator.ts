@@ -22,6 +22,7 @@ export const aggregator = defineRole({
   knows: ['bootstrap', 'aggregator'],
   recovery: raftRecovery,
   knowsKeysOf: ['worker'],
+  followsRoster: true,
   tasks: aggregatorTasks,
   records: {
     'leakage-measured': 'a curious aggregator scored membership inference and gradient inversion on what it saw',

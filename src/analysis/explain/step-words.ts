@@ -104,6 +104,8 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
       );
     case 'deviceRead':
       return short(`read its device: ${bareText(event['device'])}`);
+    case 'rosterChanged':
+      return `got version ${String(event['version'])} of the roster`;
     case 'vaultDone':
       return short(`the vault answered ${bareText(event['ticket'])}`);
     case 'vaultRefused':

@@ -12,6 +12,7 @@ import { selectorWordsOf } from '../selector-words.ts';
 export interface JoinEffect {
   readonly kind: 'join';
   readonly who: Selection;
+  readonly changesRoster?: true;
 }
 
 export const join = defineFault({
@@ -26,12 +27,14 @@ export const join = defineFault({
   write: ({ who }: JoinEffect) => selectorWordsOf(who),
   concerns: ['who'],
   lasts: 'none',
-  strike: (_effect, node, nodes, fault) => nodes.members?.join(node, fault) === true,
+  strike: ({ changesRoster }, node, { members }, fault) =>
+    (changesRoster ? members?.enrol(node, fault) : members?.join(node, fault)) === true,
 });
 
 export interface LeaveEffect {
   readonly kind: 'leave';
   readonly who: Selection;
+  readonly changesRoster?: true;
   readonly restartAfterUs?: Micros;
 }
 
@@ -45,7 +48,8 @@ export const leave = defineFault({
   write: ({ who }: LeaveEffect) => selectorWordsOf(who),
   concerns: ['who'],
   lasts: 'restart',
-  strike: ({ restartAfterUs }, node, nodes) => nodes.members?.leave(node, restartAfterUs) === true,
+  strike: ({ restartAfterUs, changesRoster }, node, { members }) =>
+    (changesRoster ? members?.remove(node) : members?.leave(node, restartAfterUs)) === true,
   endsLives: true,
   weaker: {
     plainer: ({ restartAfterUs, ...forGood }, mayStayDead) =>

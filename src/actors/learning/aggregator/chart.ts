@@ -263,6 +263,7 @@ export function aggregatorChart() {
       ServingDeclined: { actions: 'takeDecline' },
       SumAnswered: { actions: 'noteLateAnswer' },
       SumDeclined: { actions: 'noteLateAnswer' },
+      rosterChanged: { actions: 'followRoster' },
       linkDown: { actions: 'noteLostLink' },
       sendRefused: { actions: 'noteLostLink' },
       saved: { guard: 'isCommitteeSave', actions: 'takeSave' },

@@ -133,6 +133,9 @@ export interface AggregatorContext extends WithPresence {
   readonly committee: CommitteeOptions;
   readonly publicKeys: { readonly [node: NodeId]: string };
   readonly declaredWorkers: number;
+  /** Where the roster can change, `declaredWorkers` follows it, and this is the scenario's number. */
+  readonly foundingWorkers?: number;
+  readonly removedWorkers?: readonly NodeId[];
   readonly agreement: RoundCommitState;
   /** The committed state, as far as this member has applied it. */
   readonly ledger: CheckpointState;

@@ -32,6 +32,7 @@ import {
 import type { AggregatorContext, AggregatorEvent } from './context.ts';
 import { noteLostLink } from './dividing.ts';
 import { giveUpdates, takeUpdates } from './exchanging.ts';
+import { followRoster } from './following-roster.ts';
 import {
   admitApplicants,
   enoughApplied,
@@ -240,6 +241,7 @@ const actions = {
   takeStranded,
   takeProbeAnswer,
   takeDecline,
+  followRoster,
 };
 
 /** Names of everything that the chart refers to: its guards, delays and actions. */

@@ -16,6 +16,7 @@ import { settle } from './agreement.ts';
 import { isLarge, patch, step, type AggregatorContext, type Draft } from './context.ts';
 import { cutShares, openNextRound, redivide } from './dividing.ts';
 import { fetchAgain, heldUpdates } from './exchanging.ts';
+import { dropRemovedWorkers } from './following-roster.ts';
 import { admitLate } from './joining.ts';
 import { watchMembers } from './leadership.ts';
 import { readCheckpoint, readCohort, readParts, writeCheckpoint } from './listing.ts';
@@ -77,6 +78,7 @@ export const lookAround = step((draft) => {
   redivide(draft, before);
   openNextRound(draft);
   askAgainForRemovals(draft);
+  dropRemovedWorkers(draft);
   cutShares(draft);
   readCohort(draft);
   skipDecided(draft);

@@ -14,6 +14,7 @@ import type { Frame } from '../../../host/frames.ts';
 import { HostedNode, type NodeSpecification } from '../../../host/node.ts';
 import type { Operation, OperationOutcome } from '../../../host/operations.ts';
 import type { HostPorts, SignerPort } from '../../../host/ports.ts';
+import { rosterEventFor } from '../../../host/roster-event.ts';
 import type { TaskRunner } from '../../../host/task-runner.ts';
 import { placeOfThrown, wordsOfThrown } from '../../../host/thrown-words.ts';
 import { installTripwires, withRunClock } from '../../../host/tripwires.ts';
@@ -21,7 +22,7 @@ import { InvariantViolation, assert } from '../../../kernel/assert.ts';
 import type { BlobStore, Sha256 } from '../../../kernel/blobs.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
-import type { Stamp } from '../../../kernel/contract.ts';
+import type { RosterState, Stamp } from '../../../kernel/contract.ts';
 import type { Dice, DrawKey } from '../../../kernel/draws.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { TaskDefinition } from '../../../kernel/tasks.ts';
@@ -101,6 +102,7 @@ export class LiveNode {
   /** The origin of the current input. */
   #origin: Origin = { at: 0, cause: null, frame: undefined };
   #transport: Transport | undefined;
+  #roster: RosterState | undefined;
   #ended = false;
   #wasKilled = false;
   /** Settles when the node's graceful shutdown is complete. */
@@ -273,7 +275,14 @@ export class LiveNode {
     report({ kind: 'started', incarnation: folder.lives - 1, addresses: this.#transport.addresses });
     void this.#mailbox.put({ kind: 'start' });
     this.#inform(restored, null);
+    this.#tellRoster();
     void this.#device?.watch();
+  }
+
+  #tellRoster(): void {
+    if (this.#roster === undefined || this.#transport === undefined) return;
+    const event = rosterEventFor(this.#hosted.role, this.#roster, this.#hosted.publicKeyOf!);
+    if (event !== undefined) this.#inform(event, null);
   }
 
   #stamp(now: Micros): Stamp {
@@ -375,6 +384,9 @@ export class LiveNode {
         return this.#mailbox.resume();
       case 'leave':
         return void this.leave();
+      case 'roster':
+        this.#roster = order.roster;
+        return this.#tellRoster();
       case 'operate':
         return this.#takeCall(order.operation);
       case 'carryOn':

@@ -8,6 +8,7 @@ import type { ComputeFault, DiskFault } from '../../../faults/faults.ts';
 import type { FrameRule, NamedFrame } from '../../../faults/rules.ts';
 import type { Operation, OperationOutcome } from '../../../host/operations.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { RosterState } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Placement } from '../../../kernel/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -34,6 +35,7 @@ export type NodeOrder =
   | { readonly kind: 'pause' }
   | { readonly kind: 'resume' }
   | { readonly kind: 'leave' }
+  | { readonly kind: 'roster'; readonly roster: RosterState }
   | { readonly kind: 'operate'; readonly operation: Operation }
   /** The fault injector has handled the observation with this number, and the node stays alive. */
   | { readonly kind: 'carryOn'; readonly number: number };

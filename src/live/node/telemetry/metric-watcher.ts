@@ -14,7 +14,15 @@ const answers: Readonly<Record<string, MetricName>> = {
 };
 
 /** Host events by name; every other input that is not a message is a timer, and its name is defined by a chart. */
-const hostEvents = new Set(['restored', 'linkUp', 'linkDown', 'sendRefused', 'deviceRead', ...Object.keys(answers)]);
+const hostEvents = new Set([
+  'restored',
+  'linkUp',
+  'linkDown',
+  'sendRefused',
+  'deviceRead',
+  'rosterChanged',
+  ...Object.keys(answers),
+]);
 
 export class MetricWatcher implements NodeWatcher {
   readonly #metrics: Metrics;

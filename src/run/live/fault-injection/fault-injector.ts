@@ -113,6 +113,7 @@ export class FaultInjector {
       kill: (id, restartAfterUs) => void this.#kill(id, 'kill', restartAfterUs),
       stop: (id) => this.#beginLeaving(id),
       dismiss: (id) => this.#dismiss(id),
+      rosterChanged: () => nodes.forEach((id) => this.#tellRoster(id)),
     });
     this.#engine = new FaultEngine(this.#faultWorld(), faults, root);
     this.#standing = new StandingFaults(this.#engine, faults, nodes, (node, order) => {
@@ -209,6 +210,11 @@ export class FaultInjector {
     }
   }
 
+  #tellRoster(id: NodeId): void {
+    const roster = this.#members.rosterOf(this.#nodes.keys());
+    if (roster !== undefined && this.#isUp(id)) this.#options.launcher.order(id, { kind: 'roster', roster });
+  }
+
   /** Handles a report from a node. */
   readonly hear = (id: NodeId, report: NodeReport): void => {
     const node = this.#node(id);
@@ -216,6 +222,7 @@ export class FaultInjector {
       case 'started':
         node.status = 'up';
         node.incarnation = report.incarnation;
+        this.#tellRoster(id);
         return this.#standing.renew(id);
       case 'states':
         node.states = report.states;

@@ -1,0 +1,44 @@
+/**
+ * What an aggregator does when the roster changes.
+ *
+ * A new worker asks to join like any late one, so only its key is needed. A removed one is cut off and cannot say that
+ * it leaves, so the committee says so in its place. Quorums count the workers of the ledger, and follow by themselves.
+ */
+import type { RosterChanged } from '../../../kernel/contract.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
+import { rowOf } from '../roster.ts';
+import { patch, step, type Draft } from './context.ts';
+import { askForRemoval } from './removing.ts';
+
+const isWorker = (node: NodeId): boolean => parseNodeId(node)?.role === 'worker';
+
+export const followRoster = step((draft, event) => {
+  if (event.type !== 'rosterChanged') return;
+  followWorkers(draft, event);
+});
+
+function followWorkers(draft: Draft, { nodes, removed, publicKeys }: RosterChanged): void {
+  const { declaredWorkers, foundingWorkers = declaredWorkers } = draft.context;
+  const removedWorkers = removed.filter(isWorker);
+  // A founder that has yet to redeem its invitation is awaited, although the roster lacks it.
+  const expected = Math.max(1, nodes.filter(isWorker).length, foundingWorkers - removedWorkers.length);
+  // The number of founders has decided the version of the protocol.
+  const keepsVersion = listsAreBlobs(expected) === listsAreBlobs(foundingWorkers);
+  patch(draft, {
+    publicKeys,
+    foundingWorkers,
+    removedWorkers,
+    declaredWorkers: keepsVersion ? expected : declaredWorkers,
+  });
+  dropRemovedWorkers(draft);
+}
+
+/** The periodic check repeats this, because a worker may be admitted, or handed to this member, after its removal. */
+export function dropRemovedWorkers(draft: Draft): void {
+  for (const worker of draft.context.removedWorkers ?? []) {
+    const { ledger, workers } = draft.context;
+    if (takesPart(ledger, worker) && rowOf(workers, worker)?.leaving === null) askForRemoval(draft, worker, 'left', []);
+  }
+}

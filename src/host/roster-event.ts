@@ -1,0 +1,17 @@
+/** Makes the event by which an actor learns who belongs to its network. All worlds use it. */
+import type { RoleDefinition } from '../actors/define.ts';
+import { toHex } from '../kernel/bytes.ts';
+import type { RosterChanged, RosterState } from '../kernel/contract.ts';
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
+
+/** Undefined for a role that does not follow the roster. */
+export function rosterEventFor(
+  { followsRoster, knowsKeysOf = [] }: RoleDefinition,
+  { version, nodes, removed }: RosterState,
+  publicKeyOf: (node: NodeId) => Uint8Array,
+): RosterChanged | undefined {
+  if (followsRoster !== true) return undefined;
+  const withKeys = nodes.filter((node) => knowsKeysOf.includes(parseNodeId(node)!.role));
+  const publicKeys = Object.fromEntries(withKeys.map((node) => [node, toHex(publicKeyOf(node))]));
+  return { type: 'rosterChanged', version, nodes, removed, publicKeys };
+}
