@@ -22,3 +22,14 @@ it('a stored manifest names the blobs that its model is packed into', () => {
     endTokens: [2],
   });
 });
+
+it('a manifest of version 2 keeps the norms of heads and the blocks without rotation', () => {
+  const blobs = new BlobStore(sha256Node);
+  const file = readFileSync(new URL('stored/small-2.manifest', import.meta.url));
+  const { manifest } = readManifestFile(file, (bytes) => blobs.put(bytes));
+  const shape = { ...smallShape, normalisesHeads: true, unrotatedLayers: [2] };
+  const layers = [0, 1, 2, 3, 4].map((layer) =>
+    randomLayer(shape, 'int8', layer, layer).map((piece) => blobs.put(piece)),
+  );
+  expect(spanWeights(manifest, 0, 5)).toEqual({ shape, precision: 'int8', from: 0, layers });
+});

@@ -38,7 +38,7 @@ export async function logitsOf(
   const piecesOf = await model.weights(precision);
   let activations = new Embedding(shape, precision, piecesOf(0)).embed(tokens, 0);
   for (let layer = 1; layer <= shape.blocks; layer += 1) {
-    const block = new Block(shape, precision, piecesOf(layer));
+    const block = new Block(shape, precision, piecesOf(layer), layer);
     activations = block.forward([{ cache: block.newCache(), activations }])[0]!;
   }
   const rows = tokens.map((_, at) => activations.subarray(at * shape.width, (at + 1) * shape.width));

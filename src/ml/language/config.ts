@@ -1,6 +1,6 @@
 /**
- * Reads config.json as `transformers` does, with the defaults of its classes GPT2Config, LlamaConfig, MistralConfig and
- * Qwen2Config. A key that would change the arithmetic in a way that the kernels lack is refused by name.
+ * Reads config.json as `transformers` does, with the defaults of its classes, such as LlamaConfig. A key that would
+ * change the arithmetic in a way that the kernels lack is refused by name.
  */
 import * as Schema from 'effect/Schema';
 import { pow } from '../../kernel/arithmetic.ts';
@@ -59,6 +59,9 @@ const Llama = Schema.Struct({
   rope_theta: maybe(Positive),
   rope_scaling: maybe(Rope),
   rope_parameters: maybe(Rope),
+  layer_types: maybe(Schema.Array(Schema.String)),
+  no_rope_layers: maybe(Schema.Array(Schema.Literals([0, 1, false, true]))),
+  no_rope_layer_interval: maybe(Count),
 });
 type Llama = typeof Llama.Type;
 
@@ -67,6 +70,8 @@ const architectures: ReadonlyMap<string, string> = new Map([
   ['llama', 'LlamaForCausalLM'],
   ['mistral', 'MistralForCausalLM'],
   ['qwen2', 'Qwen2ForCausalLM'],
+  ['qwen3', 'Qwen3ForCausalLM'],
+  ['smollm3', 'SmolLM3ForCausalLM'],
 ]);
 
 /** Throws `LanguageModelRefused`. */
@@ -135,6 +140,8 @@ function gpt2Config(json: JsonObject): ModelConfig {
 const defaults: Readonly<Record<string, Partial<Llama>>> = {
   mistral: { num_key_value_heads: 8, max_position_embeddings: 131_072, sliding_window: 4_096 },
   qwen2: { num_key_value_heads: 32, max_position_embeddings: 32_768, sliding_window: 4_096 },
+  qwen3: { num_key_value_heads: 32, max_position_embeddings: 32_768, sliding_window: 4_096, head_dim: 128 },
+  smollm3: { num_key_value_heads: 4, max_position_embeddings: 32_768, rope_theta: 2e6, tie_word_embeddings: true },
 };
 
 function llamaConfig(type: string, json: JsonObject): ModelConfig {
@@ -142,7 +149,7 @@ function llamaConfig(type: string, json: JsonObject): ModelConfig {
   const keys = { ...defaults[type], ...decodeJson(file, Llama, json) };
   const headWidth = keys.head_dim ?? keys.hidden_size / keys.num_attention_heads;
   // Attention in a sliding window equals full attention as long as the text fits into the window.
-  const slides = type === 'mistral' || (type === 'qwen2' && keys.use_sliding_window === true);
+  const slides = hasSlidingWindow(type, keys);
   const contextTokens = keys.max_position_embeddings ?? 2_048;
   const shape: TransformerShape = {
     family: 'llama',
@@ -157,10 +164,35 @@ function llamaConfig(type: string, json: JsonObject): ModelConfig {
     normEpsilon: keys.rms_norm_eps ?? 1e-6,
     rotaryFrequencies: rotaryFrequencies(keys, headWidth),
     isHeadTied: keys.tie_word_embeddings ?? false,
+    ...(type === 'qwen3' && { normalisesHeads: true }),
+    ...(type === 'smollm3' && { unrotatedLayers: unrotatedLayersOf(keys) }),
   };
-  if (type !== 'llama') return { shape, biased: type === 'qwen2' ? ['query', 'key', 'value'] : [] };
+  return { shape, biased: biasedMatrices(type, keys) };
+}
+
+function hasSlidingWindow(type: string, keys: Llama): boolean {
+  if (type === 'llama') return false;
+  if (type === 'smollm3' && keys.layer_types?.includes('sliding_attention') === true) return true;
+  return type === 'mistral' || keys.use_sliding_window === true;
+}
+
+function biasedMatrices(type: string, keys: Llama): MatrixName[] {
+  if (type === 'mistral') return [];
+  if (type === 'qwen2') return ['query', 'key', 'value'];
   const inAttention: MatrixName[] = keys.attention_bias === true ? ['query', 'key', 'value', 'output'] : [];
-  return { shape, biased: keys.mlp_bias === true ? [...inAttention, 'gate', 'up', 'down'] : inAttention };
+  return keys.mlp_bias === true && type !== 'qwen3' ? [...inAttention, 'gate', 'up', 'down'] : inAttention;
+}
+
+/** `shapeProblem` refuses a model long before it has this many blocks. */
+const listedBlocksMax = 4_096;
+
+/** Despite its name, `no_rope_layers` has a 1 for each block that does rotate. */
+function unrotatedLayersOf(keys: Llama): number[] {
+  const { num_hidden_layers: blocks, no_rope_layers: rotates } = keys;
+  const layers = Array.from({ length: Math.min(blocks, listedBlocksMax) }, (_, block) => block + 1);
+  if (!rotates) return layers.filter((layer) => layer % (keys.no_rope_layer_interval ?? 4) === 0);
+  if (rotates.length < blocks) refuse(`${file}: no_rope_layers has ${rotates.length} entries for ${blocks} layers`);
+  return layers.filter((layer) => !rotates[layer - 1]);
 }
 
 /** `shapeProblem` refuses heads long before they have this many frequencies. */

@@ -53,6 +53,8 @@ const llamaNames: Names = {
   query: 'self_attn.q_proj',
   key: 'self_attn.k_proj',
   value: 'self_attn.v_proj',
+  queryNorm: 'self_attn.q_norm',
+  keyNorm: 'self_attn.k_norm',
   output: 'self_attn.o_proj',
   feedForwardNorm: 'post_attention_layernorm',
   gate: 'mlp.gate_proj',

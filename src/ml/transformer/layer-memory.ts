@@ -177,6 +177,16 @@ export class LayerMemory {
     );
   }
 
+  /** Normalises the heads of one token in place. They lie side by side without padding, so each takes a call. */
+  normaliseHeads(name: NormName, x: number, heads: number): void {
+    const { headWidth, normEpsilon } = this.#shape;
+    const { address } = this.#placed(name);
+    for (let head = 0; head < heads; head += 1) {
+      const at = x + 4 * head * headWidth;
+      this.kernels.normalise(at, headWidth, 4 * padded(headWidth), 1, address, normEpsilon, false, at);
+    }
+  }
+
   /** Multiplies the tokens at `x` by matrices that have the same columns, each into its own address. */
   multiply(x: number, tokens: number, ...outputs: readonly (readonly [MatrixName, number])[]): void {
     for (const [at, [name, y]] of outputs.entries()) {

@@ -92,13 +92,15 @@ export class Block {
   readonly #memory: LayerMemory;
   readonly #at: Readonly<Record<Room, number>>;
   readonly #pool: PagePool;
+  readonly #rotates: boolean;
 
-  constructor(shape: TransformerShape, precision: Precision, pieces: readonly Uint8Array[]) {
-    const memory = new LayerMemory(shape, precision, 1, pieces, blockTokensMax);
+  constructor(shape: TransformerShape, precision: Precision, pieces: readonly Uint8Array[], layer = 1) {
+    const memory = new LayerMemory(shape, precision, layer, pieces, blockTokensMax);
     const lines = (width: number): number => memory.allocate(4 * padded(width) * blockTokensMax);
     const { width, hiddenWidth, headWidth, heads, keyValueHeads, contextTokens } = shape;
     this.#shape = shape;
     this.#memory = memory;
+    this.#rotates = shape.family === 'llama' && shape.unrotatedLayers?.includes(layer) !== true;
     this.#at = {
       stream: lines(width),
       narrow: lines(width),
@@ -198,7 +200,11 @@ export class Block {
     const { heads, keyValueHeads, headWidth } = shape;
     const [wide, narrow] = [4 * index * padded(heads * headWidth), 4 * index * padded(keyValueHeads * headWidth)];
     const position = cache.advance();
-    if (shape.family === 'llama') {
+    if (shape.normalisesHeads === true) {
+      this.#memory.normaliseHeads('queryNorm', at.queries + wide, heads);
+      this.#memory.normaliseHeads('keyNorm', at.keys + narrow, keyValueHeads);
+    }
+    if (this.#rotates) {
       floats.set(turnsAt(shape.rotaryFrequencies, position), at.turns / 4);
       kernels.rotate(at.queries + wide, heads, headWidth, at.turns);
       kernels.rotate(at.keys + narrow, keyValueHeads, headWidth, at.turns);

@@ -87,6 +87,7 @@ export class LoadedLayers {
       shape,
       precision,
       layers[at]!.map((ref) => context.read(ref)),
+      from + at,
     );
     const loaded = { id: (this.loads += 1), layer, bytes: bytesOf(layers[at]!) };
     this.#byKey.set(key, loaded);

@@ -34,7 +34,9 @@ export function modelFile(parts: ModelParts, sha256: Sha256, attachesWeights = t
       return piece;
     }),
   );
-  const file = encode({ format, version: 1, shape, precision, layers, endTokens, tokenizer });
+  // A reader of version 1 would overlook these keys, and compute other numbers.
+  const version = shape.normalisesHeads === undefined && shape.unrotatedLayers === undefined ? 1 : 2;
+  const file = encode({ format, version, shape, precision, layers, endTokens, tokenizer });
   attachBlobs(file, [...blobs.values()]);
   return file;
 }
@@ -47,7 +49,7 @@ const Tokenizer = Schema.Struct({
 });
 const Content = Schema.Struct({
   format: Schema.Literal(format),
-  version: Schema.Literal(1),
+  version: Schema.Literals([1, 2]),
   shape: Schema.Struct({
     family: Schema.Literals(['gpt2', 'llama']),
     blocks: Int,
@@ -61,6 +63,8 @@ const Content = Schema.Struct({
     normEpsilon: Finite,
     rotaryFrequencies: Schema.Array(Finite),
     isHeadTied: Schema.Boolean,
+    normalisesHeads: Schema.optionalKey(Schema.Boolean),
+    unrotatedLayers: Schema.optionalKey(Schema.Array(Int)),
   }),
   precision: Schema.Literals(precisions),
   layers: Schema.Array(
@@ -70,7 +74,7 @@ const Content = Schema.Struct({
   tokenizer: Tokenizer,
 });
 
-const Later = Schema.Struct({ format: Schema.Literal(format), version: Int.check(Schema.isGreaterThan(1)) });
+const Later = Schema.Struct({ format: Schema.Literal(format), version: Int.check(Schema.isGreaterThan(2)) });
 
 /** The content of the tokenizer's blob. */
 export const TokenizerBlob = Schema.Struct({ files: Tokenizer, vocabulary: Int });
@@ -86,7 +90,7 @@ const parsed = new WeakMap<Uint8Array, Parsed>();
 function parse(file: Uint8Array): Parsed {
   const content: unknown = decode(file);
   if (Schema.is(Later)(content)) {
-    throw new ModelRefused(`it has format ${content.version}, and this version of Orrery reads format 1`);
+    throw new ModelRefused(`it has format ${content.version}, and this version of Orrery reads formats 1 and 2`);
   }
   if (!Schema.is(Content)(content)) throw new ModelRefused('it is damaged, or no manifest of a model');
   const { shape, precision, layers, endTokens, tokenizer } = content;

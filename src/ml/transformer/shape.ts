@@ -29,6 +29,10 @@ export type TransformerShape = {
   readonly rotaryFrequencies: readonly number[];
   /** Whether the head uses the embedding's table. */
   readonly isHeadTied: boolean;
+  /** Whether each head's query and key pass an RMSNorm before they are rotated, as in Qwen3. */
+  readonly normalisesHeads?: boolean;
+  /** The layers whose blocks rotate nothing, as in SmolLM3. */
+  readonly unrotatedLayers?: readonly number[];
 };
 
 /** The largest blob of weights. */
@@ -58,7 +62,7 @@ export type MatrixName =
   | 'gate'
   | 'up'
   | 'down';
-export type NormName = 'attentionNorm' | 'feedForwardNorm' | 'finalNorm';
+export type NormName = 'attentionNorm' | 'feedForwardNorm' | 'finalNorm' | 'queryNorm' | 'keyNorm';
 
 /** A matrix has a row for each output, and a bias. A norm has a weight and a bias. */
 export type Part =
@@ -79,7 +83,7 @@ export function sectionsOf(shape: TransformerShape, precision: Precision, layer:
     columns,
     precision: kept,
   });
-  const norm = (name: NormName): Part => ({ name, rows: width, columns: null });
+  const norm = (name: NormName, rows = width): Part => ({ name, rows, columns: null });
   const table = (name: MatrixName): Part[] => [
     matrix(name, shape.vocabulary, width, precision === 'ternary' ? 'int8' : precision),
   ];
@@ -93,6 +97,7 @@ export function sectionsOf(shape: TransformerShape, precision: Precision, layer:
       matrix('query', queryWidth, width),
       matrix('key', keyWidth, width),
       matrix('value', keyWidth, width),
+      ...(shape.normalisesHeads === true ? [norm('queryNorm', headWidth), norm('keyNorm', headWidth)] : []),
       matrix('output', width, queryWidth),
       norm('feedForwardNorm'),
       ...(family === 'llama' ? [matrix('gate', hiddenWidth, width)] : []),

@@ -23,7 +23,10 @@ export class Transformer {
   constructor(shape: TransformerShape, precision: Precision, piecesOf: (layer: number) => readonly Uint8Array[]) {
     this.shape = shape;
     this.#embedding = new Embedding(shape, precision, piecesOf(0));
-    this.#blocks = Array.from({ length: shape.blocks }, (_, at) => new Block(shape, precision, piecesOf(at + 1)));
+    this.#blocks = Array.from(
+      { length: shape.blocks },
+      (_, at) => new Block(shape, precision, piecesOf(at + 1), at + 1),
+    );
     this.#head = new Head(shape, precision, piecesOf(shape.blocks + 1));
   }
 

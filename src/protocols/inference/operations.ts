@@ -21,6 +21,8 @@ const shape = Schema.Struct({
   normEpsilon: Schema.Finite,
   rotaryFrequencies: Schema.Array(Schema.Finite),
   isHeadTied: Schema.Boolean,
+  normalisesHeads: Schema.optionalKey(Schema.Boolean),
+  unrotatedLayers: Schema.optionalKey(Schema.Array(CountSchema)),
 });
 
 /** Reading needs the owner's token too (`changes`), because the tokens are private. */

@@ -84,7 +84,7 @@ const changed = (fields: ValueMap): Uint8Array => encode({ ...(decode(manifest) 
 
 it.each([
   ['it is damaged', manifest.subarray(0, 999)],
-  ['it has format 2, and this version of Orrery reads format 1', changed({ version: 2 })],
+  ['it has format 3, and this version of Orrery reads formats 1 and 2', changed({ version: 3 })],
   ['its weights do not fit its shape', changed({ precision: 'int8' })],
 ])('refuses a manifest because %s', async (words, file) => {
   expect(await load(project(file), fetcher)).toContain(`own.manifest: ${words}`);

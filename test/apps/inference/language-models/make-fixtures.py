@@ -23,6 +23,7 @@ CHAT = [{"role": "user", "content": "Hello!"}, {"role": "assistant", "content": 
 GPT2 = dict(model_type="gpt2", n_layer=2, n_embd=16, n_head=2, n_positions=32, vocab_size=32)
 LLAMA = dict(model_type="llama", num_hidden_layers=2, hidden_size=16, intermediate_size=24, num_attention_heads=2, vocab_size=32)
 LLAMA3 = dict(rope_type="llama3", factor=8.0, low_freq_factor=1.0, high_freq_factor=4.0, original_max_position_embeddings=64)
+SMOLLM3 = dict(LLAMA, model_type="smollm3", num_key_value_heads=1, pad_token_id=None)
 # Each config.json is written as it stands here, so that the defaults and the former spellings are tested.
 VARIANTS = {
     "gpt2": (torch.float32, GPT2),
@@ -34,6 +35,10 @@ VARIANTS = {
     "llama3-parameters": (torch.bfloat16, dict(LLAMA, rope_parameters=dict(LLAMA3, rope_theta=200.0))),
     "mistral": (torch.bfloat16, dict(LLAMA, model_type="mistral", num_key_value_heads=1, sliding_window=24)),
     "qwen2": (torch.bfloat16, dict(LLAMA, model_type="qwen2", num_key_value_heads=1, sliding_window=4, tie_word_embeddings=True)),
+    "qwen3": (torch.bfloat16, dict(LLAMA, model_type="qwen3", num_hidden_layers=1, num_key_value_heads=1, tie_word_embeddings=True)),
+    "qwen3-biases": (torch.bfloat16, dict(LLAMA, model_type="qwen3", num_attention_heads=4, num_key_value_heads=2, head_dim=12, attention_bias=True)),
+    "smollm3": (torch.bfloat16, dict(SMOLLM3, num_hidden_layers=5)),
+    "smollm3-listed": (torch.bfloat16, dict(SMOLLM3, no_rope_layers=[0, 1], mlp_bias=True, rope_theta=50.0, tie_word_embeddings=False)),
 }
 
 

@@ -97,7 +97,7 @@ const zeros = new Float32Array(table.values.length);
 
 it.each<[string, string, Changes]>([
   [
-    'the architecture "mamba" is not supported; these are: gpt2, llama, mistral, qwen2',
+    'the architecture "mamba" is not supported; these are: gpt2, llama, mistral, qwen2, qwen3, smollm3',
     'tiny',
     config({ model_type: 'mamba' }),
   ],
@@ -107,6 +107,8 @@ it.each<[string, string, Changes]>([
     config({ architectures: ['LlamaForSequenceClassification'] }),
   ],
   ['has a quantization_config', 'tiny', config({ quantization_config: { bits: 4 } })],
+  ['no_rope_layers has 1 entries for 5 layers', 'smollm3', config({ no_rope_layers: [1] })],
+  ['its blocks is 1000000000', 'smollm3', config({ num_hidden_layers: 1e9 })],
   ['has an auto_map', 'tiny', config({ auto_map: { AutoModel: 'own.Model' } })],
   ['hidden_act is "gelu"', 'tiny', config({ hidden_act: 'gelu' })],
   ['partial_rotary_factor is 0.5', 'tiny', config({ rope_parameters: { partial_rotary_factor: 0.5 } })],
