@@ -1,3 +1,6 @@
+import { compareText } from '../../kernel/ids.ts';
+import { classesMax, DatasetRefused, type NamedFile } from './dataset.ts';
+import type { Gunzip } from './datasets.ts';
 /**
  * Tables from CSV files as spreadsheets, pandas, R and the archives of data sets write them.
  *
@@ -12,7 +15,7 @@
  *   below the table are skipped. Columns without names are called `1`, `2` ….
  * - label: `training.label`; else the column `label`, `labels`, `class` or `target`, in any letter case; else the last
  *   column, if it is the only one of texts.
- * - classes: 2 to 256. Equal numbers (1, 01, 1.0) are one, and texts that look alike (Unicode NFC, spaces); nearly
+ * - classes: 2 to 65,535. Equal numbers (1, 01, 1.0) are one, and texts that look alike (Unicode NFC, spaces); nearly
  *   equal ones (`<=50K.`) are pointed out.
  * - numbers: `1234.5`, `1,234.5`, `1.234,5`, `1 234,5`, `1'234.5`, `$12`, `50%`, `(12)`, `1.2e3`; one decimal mark
  *   holds for the whole file, and a column of the other one is refused.
@@ -25,9 +28,7 @@
  * - totals: a row that begins or ends with a word such as `Total` or `Subtotal`, and holds the sums of the rows above
  *   it, is left out and reported.
  */
-import { compareText } from '../../kernel/ids.ts';
-import { classesMax, DatasetRefused, type NamedFile } from './dataset.ts';
-import type { Gunzip } from './datasets.ts';
+import { areHardlyClasses, byteClassesMax, labelsOf, type LabelArray } from './labels.ts';
 import { notesOnNegativeLabels } from './negative-labels.ts';
 import type { OwnOptions } from './own-options.ts';
 import { fewOf, type DataFile, type OwnSamples } from './own-samples.ts';
@@ -192,7 +193,7 @@ function keptRows(table: ReadTable, { features }: Columns, { missing, predict }:
 interface Classes {
   readonly names: readonly string[];
   readonly counts: readonly number[];
-  readonly labels: Uint8Array;
+  readonly labels: LabelArray;
 }
 
 /**
@@ -212,15 +213,15 @@ function classesOf(cells: TableCells, { label }: Layout, rows: Uint32Array): Cla
       counts.size === 0 ? 'no row has all values' : `every label is ${quoted(texts[[...counts.keys()][0]! - 1]!)}`;
     throw new DatasetRefused(cells.name, `${found}; at least 2 classes are needed`);
   }
-  if (counts.size > classesMax || counts.has(otherText)) {
+  if (areHardlyClasses(counts.size, rows.length) || counts.has(otherText)) {
     const many = counts.has(otherText) ? `more than ${texts.length}` : String(counts.size);
+    const limit = counts.has(otherText)
+      ? `at most ${classesMax} are possible`
+      : `${rows.length} rows are too few for them`;
     const hint = texts.every((text) => !Number.isNaN(Number(text)))
       ? ': a measured quantity needs training.predict: numbers'
       : '';
-    throw new DatasetRefused(
-      cells.name,
-      `there are ${many} different labels in column ${column}; at most ${classesMax} are possible${hint}`,
-    );
+    throw new DatasetRefused(cells.name, `there are ${many} different labels in column ${column}; ${limit}${hint}`);
   }
   const isWhole = [...counts.keys()].every((code) => /^-?\d{1,15}$/u.test(texts[code - 1]!));
   const byName = (a: number, b: number): number =>
@@ -230,7 +231,7 @@ function classesOf(cells: TableCells, { label }: Layout, rows: Uint32Array): Cla
   return {
     names: codes.map((code) => texts[code - 1]!),
     counts: codes.map((code) => counts.get(code)!),
-    labels: Uint8Array.from(rows, (row) => classOf.get(cells.texts[label]!.at(row))!),
+    labels: labelsOf(codes.length, rows, (row) => classOf.get(cells.texts[label]!.at(row))!),
   };
 }
 
@@ -289,7 +290,8 @@ function notesOf(
   notes.push(...notesOnNegativeLabels(classes.names));
   const single = classes.names.filter((_, index) => classes.counts[index] === 1);
   const areNumbers = classes.names.every((name) => !Number.isNaN(Number(name)));
-  if (areNumbers && single.length > amountClassesMin && 2 * single.length > classes.names.length) {
+  const areMostlySingle = single.length > amountClassesMin && 2 * single.length > classes.names.length;
+  if (areNumbers && (areMostlySingle || classes.names.length > byteClassesMax)) {
     notes.push(
       `${quoted(columns[label]!)} holds ${classes.names.length} different numbers, and each is a class of its own: ` +
         'training.predict: numbers learns amounts, and training.label names another column.',

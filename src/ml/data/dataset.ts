@@ -1,3 +1,6 @@
+import { assert } from '../../kernel/assert.ts';
+import { concatBytes } from '../../kernel/bytes.ts';
+import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 /**
  * Labelled samples in two binary layouts: the encoding of datasets, shards and test sets.
  *
@@ -10,11 +13,9 @@
  *
  * Flags extend the layouts. 1: f32 targets follow. 2: a u32 owner for each sample follows, after any targets.
  * 4: the values of version 2 are token ids, and the first four of its eight bytes are the u32 vocabulary size.
- * 8: 32 bytes of salt come last.
+ * 8: 32 bytes of salt come last. Above 256 classes, a label is a u16.
  */
-import { assert } from '../../kernel/assert.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
-import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
+import { bytesOfLabels, bytesPerLabel, labelsOfBytes, newLabels, type LabelArray } from './labels.ts';
 
 interface LabelledSamples {
   readonly channels: number;
@@ -23,7 +24,7 @@ interface LabelledSamples {
   /** The outputs of a model: the classes, or with `targets` the numbers to predict for each sample. */
   readonly classes: number;
   /** Class of each sample, from 0; all 0 with `targets`. */
-  readonly labels: Uint8Array;
+  readonly labels: LabelArray;
   /** Finite numbers to predict, samples × classes. */
   readonly targets?: Float32Array;
   /** The client index of each sample; only in a training set whose partition is `given`. */
@@ -106,7 +107,7 @@ export const sampleSideMax = 4_096;
 /** Maximum number of samples in a dataset. */
 export const samplesMax = 10_000_000;
 /** Maximum number of classes, or of targets per sample. */
-export const classesMax = 256;
+export const classesMax = 65_535;
 /** Token ids are kept as float32, which holds every whole number below this. */
 export const vocabularyMax = 16_777_216;
 
@@ -124,14 +125,15 @@ export function samplesInBytes(bytes: number, features: number): number {
 }
 
 /** The size of the labels in bytes, padded to a multiple of four. */
-const paddedLabels = (samples: number): number => Math.ceil(samples / 4) * 4;
+const paddedLabels = (bytes: number): number => Math.ceil(bytes / 4) * 4;
 
 export function encodeDataset(dataset: Dataset): Uint8Array {
   const { labels, targets, owners } = dataset;
   const vocabulary = 'values' in dataset ? dataset.vocabulary : undefined;
   const values = 'values' in dataset ? dataset.values : dataset.pixels;
   assert(values.length === labels.length * featuresPerSample(dataset), 'a dataset has one label for each sample');
-  const valuesAt = datasetHeaderBytes + ('values' in dataset ? paddedLabels(labels.length) : labels.length);
+  const labelBytes = bytesOfLabels(dataset.classes, labels);
+  const valuesAt = datasetHeaderBytes + ('values' in dataset ? paddedLabels(labelBytes.length) : labelBytes.length);
   assert(
     targets === undefined || targets.length === labels.length * dataset.classes,
     'a dataset has targets for each sample',
@@ -148,7 +150,7 @@ export function encodeDataset(dataset: Dataset): Uint8Array {
   view.setUint32(12, dataset.channels, true);
   view.setUint32(16, dataset.height, true);
   view.setUint32(20, dataset.width, true);
-  bytes.set(labels, datasetHeaderBytes);
+  bytes.set(labelBytes, datasetHeaderBytes);
   if ('values' in dataset) {
     view.setUint32(24, vocabulary ?? 0, true);
     bytes.set(bytesOfFloats(dataset.values), valuesAt);
@@ -213,12 +215,13 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
     if (condition) throw new DatasetRefused(name, reason);
   };
   const { view, version, has, classes, samples, channels, height, width } = decodeHeader(bytes, refuseIf);
-  const valuesAt = datasetHeaderBytes + (version === pixelLayout ? samples : paddedLabels(samples));
+  const labelBytes = samples * bytesPerLabel(classes);
+  const valuesAt = datasetHeaderBytes + (version === pixelLayout ? labelBytes : paddedLabels(labelBytes));
   const targetsAt = valuesAt + samples * channels * height * width * (version === pixelLayout ? 1 : 4);
   const ownersAt = targetsAt + (has(flags.targets) ? 4 * samples * classes : 0);
   const expectedBytes = ownersAt + (has(flags.owners) ? 4 * samples : 0) + (has(flags.salt) ? saltBytes : 0);
   refuseIf(bytes.length !== expectedBytes, `the header promises ${expectedBytes} bytes, there are ${bytes.length}`);
-  const labels = bytes.subarray(datasetHeaderBytes, datasetHeaderBytes + samples);
+  const labels = labelsOfBytes(classes, bytes.subarray(datasetHeaderBytes, datasetHeaderBytes + labelBytes));
   const wrong = labels.findIndex((label) => label >= classes);
   refuseIf(wrong >= 0, `sample ${wrong} has label ${labels[wrong]}, but there are ${classes} classes`);
   const targets = has(flags.targets) ? finiteFloats(bytes.subarray(targetsAt, ownersAt), 'target', name) : undefined;
@@ -235,7 +238,7 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   }
   const unused = [
     bytes.subarray(has(flags.tokens) ? 28 : 24, datasetHeaderBytes),
-    bytes.subarray(datasetHeaderBytes + samples, valuesAt),
+    bytes.subarray(datasetHeaderBytes + labelBytes, valuesAt),
   ];
   refuseIf(
     unused.some((part) => part.some((byte) => byte !== 0)),
@@ -271,7 +274,7 @@ function finiteFloats(bytes: Uint8Array, what: string, name: string): Float32Arr
 /** The given samples of a dataset, in the given order, as a dataset of their own, which has no owners. */
 export function selectSamples<Kind extends Dataset>(dataset: Kind, indices: ArrayLike<number>): Kind {
   const size = featuresPerSample(dataset);
-  const labels = new Uint8Array(indices.length);
+  const labels = newLabels(dataset.classes, indices.length);
   const from = 'values' in dataset ? dataset.values : dataset.pixels;
   const values = 'values' in dataset ? new Float32Array(indices.length * size) : new Uint8Array(indices.length * size);
   const { owners: _owners, ...common } = dataset;
@@ -297,7 +300,8 @@ export function joinDatasets(parts: readonly Dataset[], name: string): Dataset {
   const layouts = new Set(parts.map((part) => encodeDataset(selectSamples(part, [])).join()));
   if (layouts.size !== 1) throw new DatasetRefused(name, 'its parts differ in shape, classes or scale');
   const { owners: _owners, ...first } = parts[0]!;
-  const labels = concatBytes(...parts.map((part) => part.labels));
+  const labelBytes = concatBytes(...parts.map((part) => bytesOfLabels(first.classes, part.labels)));
+  const labels = labelsOfBytes(first.classes, labelBytes);
   const values = concatBytes(...parts.map((part) => ('values' in part ? bytesOfFloats(part.values) : part.pixels)));
   const targets = first.targets && floatsOfBytes(concatBytes(...parts.map((part) => bytesOfFloats(part.targets!))));
   return {

@@ -1,8 +1,3 @@
-/**
- * The format-independent samples of a user's data set, and their split into a training and a test set.
- *
- * All scaling statistics are computed from the training samples only.
- */
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import {
@@ -16,6 +11,12 @@ import {
   type NamedFile,
   type Scale,
 } from './dataset.ts';
+/**
+ * The format-independent samples of a user's data set, and their split into a training and a test set.
+ *
+ * All scaling statistics are computed from the training samples only.
+ */
+import { bytesPerLabel, labelsOf } from './labels.ts';
 import type { OwnOptions } from './own-options.ts';
 import { stratified, type Split } from './splits.ts';
 import { checkedSplit, scaledRows, statisticsOf, type LabelledTable } from './standardised-features.ts';
@@ -90,7 +91,7 @@ export function splitOwnSamples(samples: OwnSamples, options: OwnOptions, seed: 
   const part = (which: keyof Split): Dataset => ({
     ...shape,
     classes,
-    labels: Uint8Array.from(split[which], (row) => labels[row]!),
+    labels: labelsOf(classes, split[which], (row) => labels[row]!),
     ...features[which],
     ...(outputs && { targets: scaledRows(outputs, split[which], targets) }),
   });
@@ -144,7 +145,7 @@ function refuseTooLarge(
       `a sample of ${sides} has a side above ${sampleSideMax}: reshape it, or take fewer features`,
     );
   }
-  const labelAndOwner = 5;
+  const labelAndOwner = bytesPerLabel(classes) + 4;
   const each =
     channels * height * width * (kind === 'pixels' ? 1 : 4) +
     (readTargets === undefined ? 0 : 4 * classes) +

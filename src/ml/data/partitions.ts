@@ -1,3 +1,10 @@
+import * as Schema from 'effect/Schema';
+import { assert } from '../../kernel/assert.ts';
+import { childKey, drawWord, purposes, seedKey, type DrawKey } from '../../kernel/draws.ts';
+import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { permutation, streamOf } from '../streams.ts';
+import { DatasetRefused, type Labels } from './dataset.ts';
+import { ownersByDirichlet } from './dirichlet-partition.ts';
 /**
  * Partitions: by which rule training samples are divided among workers.
  *
@@ -14,13 +21,7 @@
  *
  * `given` is not a rule: the data name the client of each sample, and a sample never moves to another worker.
  */
-import * as Schema from 'effect/Schema';
-import { assert } from '../../kernel/assert.ts';
-import { childKey, drawWord, purposes, seedKey, type DrawKey } from '../../kernel/draws.ts';
-import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { permutation, streamOf } from '../streams.ts';
-import { DatasetRefused, type Labels } from './dataset.ts';
-import { ownersByDirichlet } from './dirichlet-partition.ts';
+import type { LabelArray } from './labels.ts';
 import { ownersByHash, rankWords } from './sharding.ts';
 
 /** Bounds of the `dirichlet` concentration: below them one worker gets all of a class; above them shares are equal. */
@@ -135,7 +136,7 @@ function ownersBySimilarity(seed: number, workers: readonly NodeId[], data: Labe
 }
 
 /** Sorts samples by label, then by random rank, so that the order within a label is not that of the file. */
-function sortedByLabel(samples: Uint32Array, labels: Uint8Array, ranks: Uint32Array): Uint32Array {
+function sortedByLabel(samples: Uint32Array, labels: LabelArray, ranks: Uint32Array): Uint32Array {
   return samples.slice().sort((a, b) => labels[a]! - labels[b]! || ranks[a]! - ranks[b]! || a - b);
 }
 

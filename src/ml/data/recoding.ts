@@ -1,6 +1,7 @@
-/** Converts a data set from one encoding to another. `whyUnmatched` must have found no reason against it. */
 import { DatasetRefused, type Dataset, type DatasetSplit, type Scale } from './dataset.ts';
 import { inputsOf, isSame, placedColumns, type Encoding, type Scaling } from './encoding.ts';
+/** Converts a data set from one encoding to another. `whyUnmatched` must have found no reason against it. */
+import { labelsOf } from './labels.ts';
 
 /** Where a value comes from: that of `slot`, or one minus it. Null stands for a category that no row has. */
 type Source = { readonly slot: number; readonly isInverted?: boolean } | null;
@@ -60,14 +61,20 @@ function converted(
   throw new DatasetRefused('the data', "their numbers are too large for the model's scaling: give them in its units");
 }
 
+/** The index of each name in a list, or −1. */
+function placesIn(list: readonly string[], names: readonly string[]): number[] {
+  const places = new Map(list.map((name, place) => [name, place]));
+  return names.map((name) => places.get(name) ?? -1);
+}
+
 /** Throws `DatasetRefused`. */
 export function recoded(data: Dataset, from: Encoding, to: Encoding): Dataset {
   if (isSame(from, to)) return data;
-  const classOf = from.outputs.map((name) => to.outputs.indexOf(name));
-  const targetSources = to.outputs.map((name) => ({ slot: from.outputs.indexOf(name) }));
+  const classOf = placesIn(to.outputs, from.outputs);
+  const targetSources = placesIn(from.outputs, to.outputs).map((slot) => ({ slot }));
   const outputs =
     data.targets === undefined
-      ? { classes: to.outputs.length, labels: data.labels.map((label) => classOf[label]!) }
+      ? { classes: to.outputs.length, labels: labelsOf(to.outputs.length, data.labels, (label) => classOf[label]!) }
       : { targets: converted(data.targets, data.classes, targetSources, from.targets, to.targets) };
   if ('pixels' in data) {
     const {

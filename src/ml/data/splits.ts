@@ -1,6 +1,7 @@
-/** Splits of data that come as one set: a fifth is for testing. */
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { permutation, streamOf } from '../streams.ts';
+/** Splits of data that come as one set: a fifth is for testing. */
+import type { LabelArray } from './labels.ts';
 
 /** Indices of both parts, ascending. */
 export interface Split {
@@ -20,7 +21,7 @@ export function everyFifth(samples: number): Split {
  * A seeded, stratified split: a fifth of each class, rounded, is for testing, regardless of the order of the samples. A
  * class of two samples or more is in both parts; one of a single sample is for training.
  */
-export function stratified(labels: Uint8Array, classes: number, seed: number): Split {
+export function stratified(labels: LabelArray, classes: number, seed: number): Split {
   const key = childKey(seedKey(seed, 0), 'split by class');
   const isForTesting = new Uint8Array(labels.length);
   const members = Array.from({ length: classes }, (): number[] => []);

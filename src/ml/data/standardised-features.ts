@@ -1,10 +1,11 @@
+import { DatasetRefused, type DatasetSplit, type NumberDataset, type Scale } from './dataset.ts';
 /**
  * Tables of numbers as datasets: split, then each feature brought to mean 0 and deviation 1.
  *
  * Mean and (population) deviation are those of the training rows, so that nothing of the test set is
  * known in training. A feature that never changes in training is 0 in both sets.
  */
-import { DatasetRefused, type DatasetSplit, type NumberDataset, type Scale } from './dataset.ts';
+import { labelsOf, type LabelArray } from './labels.ts';
 import type { Split } from './splits.ts';
 
 /** A table as it was read. */
@@ -14,7 +15,7 @@ export interface LabelledTable {
   /** The shape of a row's features; a plain row is 1 × 1 × features. */
   readonly shape: { readonly channels: number; readonly height: number; readonly width: number };
   readonly classes: number;
-  readonly labels: Uint8Array;
+  readonly labels: LabelArray;
   /** Writes the features of a row, finite numbers, to the beginning of an array. */
   readonly readRow: (row: number, into: Float64Array) => void;
   /** A feature's name for messages. */
@@ -27,7 +28,7 @@ const rowsMin = 5;
 /** Splits a table and standardises it. Throws `DatasetRefused`. */
 export function standardisedSplit(
   table: LabelledTable,
-  split: (labels: Uint8Array) => Split,
+  split: (labels: LabelArray) => Split,
 ): DatasetSplit<NumberDataset> {
   const { shape, classes, labels } = table;
   const { train, test } = checkedSplit(table, split);
@@ -35,14 +36,14 @@ export function standardisedSplit(
   const part = (rows: readonly number[]): NumberDataset => ({
     ...shape,
     classes,
-    labels: Uint8Array.from(rows, (index) => labels[index]!),
+    labels: labelsOf(classes, rows, (index) => labels[index]!),
     values: scaledRows(table, rows, scale),
   });
   return { train: part(train), test: part(test), scales: { features: scale, targets: undefined } };
 }
 
 /** A split that leaves something to test with. Throws `DatasetRefused`. */
-export function checkedSplit({ name, labels }: LabelledTable, split: (labels: Uint8Array) => Split): Split {
+export function checkedSplit({ name, labels }: LabelledTable, split: (labels: LabelArray) => Split): Split {
   if (labels.length < rowsMin) {
     throw new DatasetRefused(
       name,

@@ -7,7 +7,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { compareText } from '../../kernel/ids.ts';
-import type { Dataset } from '../data/dataset.ts';
+import { classesMax, type Dataset } from '../data/dataset.ts';
 import {
   convolutionProducts,
   filterCounts,
@@ -27,14 +27,14 @@ export const MlpModel = Schema.Struct({
   name: Schema.Literal('mlp'),
   inputs: size(1_000_000),
   hidden: size(10_000),
-  classes: size(256),
+  classes: size(classesMax),
 });
 
 /** Softmax regression: no hidden layer, so its decision boundaries are hyperplanes. */
 export const SoftmaxModel = Schema.Struct({
   name: Schema.Literal('softmax'),
   inputs: size(1_000_000),
-  classes: size(256),
+  classes: size(classesMax),
 });
 
 /** Two small convolutions and a dense layer, as convolution-shape.ts describes them. */
@@ -43,7 +43,7 @@ export const CnnModel = Schema.Struct({
   channels: size(16),
   height: imageSide,
   width: imageSide,
-  classes: size(256),
+  classes: size(classesMax),
 });
 
 /** The surrogate: a quadratic model that replaces training when only the protocol is under test. */
@@ -53,7 +53,7 @@ export const QuadraticModel = Schema.Struct({ name: Schema.Literal('bowl'), dime
 const Fitted = Schema.Struct({
   shape: Schema.Array(size(1_000_000)).check(Schema.isMinLength(1), Schema.isMaxLength(3)),
   inputs: size(1_000_000),
-  classes: size(256),
+  classes: size(classesMax),
   vocabulary: Schema.optionalKey(size(100_000_000)),
 });
 
@@ -99,7 +99,7 @@ export type ListedTensor = typeof ListedTensor.Type;
 const listed = {
   tensors: Schema.Array(ListedTensor).check(Schema.isMinLength(1), Schema.isMaxLength(4_096)),
   inputs: size(1_000_000),
-  classes: size(256),
+  classes: size(classesMax),
   /** Floating-point operations of one sample's forward pass; two per parameter by default. */
   operations: Schema.optionalKey(size(Number.MAX_SAFE_INTEGER)),
 } as const;

@@ -471,7 +471,7 @@ describe('what is wrong is said with file and line', () => {
     expect(() => parse(`${header},label\n`)).toThrow(/^own\.csv:1: \d+ columns of features are more than 4096$/u);
     const rows = Array.from({ length: 300 }, (_, index) => `1,n${index}`).join('\n');
     expect(() => parse(`x,label\n${rows}`)).toThrow(
-      'own.csv: there are 300 different labels in column "label"; at most 256 are possible',
+      'own.csv: there are 300 different labels in column "label"; 300 rows are too few for them',
     );
   });
 

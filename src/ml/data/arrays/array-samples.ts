@@ -1,10 +1,11 @@
-/**
- * The samples of NumPy and safetensors files: their shape, their classes or targets, and which of them are complete.
- */
 import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { classesMax, DatasetRefused, samplesMax } from '../dataset.ts';
 import type { DatasetInput } from '../datasets.ts';
+/**
+ * The samples of NumPy and safetensors files: their shape, their classes or targets, and which of them are complete.
+ */
+import { areHardlyClasses, byteClassesMax, labelsOf } from '../labels.ts';
 import { notesOnNegativeLabels } from '../negative-labels.ts';
 import type { OwnOptions } from '../own-options.ts';
 import { fewOf, type DataFile, type OwnSamples } from '../own-samples.ts';
@@ -248,7 +249,10 @@ function classOf({ part: { outputs, labels }, index }: Row): string {
   );
 }
 
-/** Integer labels from 0 to 255 are used as class indices, as in PyTorch; other labels are numbered in sorted order. */
+/**
+ * Integer labels from 0 are used as class indices, as in PyTorch. Other labels are numbered in sorted order, and so are
+ * a few large ones, such as years.
+ */
 function classesOf(first: Part, rows: readonly Row[]): Outputs {
   const ofRows = rows.map(classOf);
   const found = [...new Set(ofRows)];
@@ -259,22 +263,34 @@ function classesOf(first: Part, rows: readonly Row[]): Outputs {
       `2 to ${classesMax} different labels are possible, and it has ${found.length}${hint}`,
     );
   }
+  if (areHardlyClasses(found.length, rows.length)) {
+    const problem = `${rows.length} samples are too few for ${found.length} different labels`;
+    throw new DatasetRefused(first.labels[0]!.place, `${problem}; ${regressionHint}`);
+  }
+  const isWide = Math.max(found.length, first.outputs.length) > byteClassesMax;
+  const indicesMax = isWide ? classesMax : byteClassesMax;
   const areWhole = found.every((name) => /^(?:0|-?[1-9]\d*)$/u.test(name));
   found.sort((a, b) => (areWhole ? Number(a) - Number(b) : 0) || compareText(a, b));
   const count = Math.max(Number(found.at(-1)) + 1, first.outputs.length);
   const outputs =
-    areWhole && Number(found[0]) >= 0 && count <= classesMax
+    areWhole && Number(found[0]) >= 0 && count <= indicesMax
       ? Array.from({ length: count }, (_, at) => String(at))
       : found;
   const places = new Map(outputs.map((name, place) => [name, place]));
-  const empty = outputs.filter((name) => !found.includes(name));
+  const used = new Set(found);
+  const empty = outputs.filter((name) => !used.has(name));
   const notes =
     empty.length === 0 ? [] : [`Labels are the numbers of classes from 0, and these have no sample: ${fewOf(empty)}.`];
   notes.push(...notesOnNegativeLabels(outputs));
-  if (areWhole && count > classesMax) {
+  if (areWhole && count > indicesMax) {
     notes.push(
-      `The label ${found.at(-1)} is above ${classesMax - 1}, so classes are numbered in the order of the labels.`,
+      `The label ${found.at(-1)} is above ${indicesMax - 1}, so classes are numbered in the order of the labels.`,
     );
   }
-  return { outputs, labels: Uint8Array.from(ofRows, (name) => places.get(name)!), readTargets: undefined, notes };
+  return {
+    outputs,
+    labels: labelsOf(outputs.length, ofRows, (name) => places.get(name)!),
+    readTargets: undefined,
+    notes,
+  };
 }

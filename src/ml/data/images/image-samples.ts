@@ -1,3 +1,6 @@
+import { compareText } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { classesMax, datasetHeaderBytes, DatasetRefused } from '../dataset.ts';
 /**
  * The samples of images in folders by class. Classes are numbered in the order of their names, as by torchvision's
  * ImageFolder.
@@ -9,9 +12,7 @@
  * bits, with a note. Transparent pixels are composited on white, and the orientation in EXIF or XMP data is applied.
  * Other files are skipped and listed; hidden files are skipped silently. Links are followed.
  */
-import { compareText } from '../../../kernel/ids.ts';
-import { limits } from '../../../kernel/limits.ts';
-import { classesMax, datasetHeaderBytes, DatasetRefused } from '../dataset.ts';
+import { labelsOf } from '../labels.ts';
 import type { ImageSize, OwnOptions } from '../own-options.ts';
 import { fewOf, type OwnSamples } from '../own-samples.ts';
 import { levelsOf, writeChannels } from './pixel-planes.ts';
@@ -46,6 +47,7 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
   const isTestByClient = byClient && test?.entries.some((entry) => known.has(foldersOf(entry)[1] ?? '')) === true;
   const images = test === undefined ? trained : [...trained, ...imagesIn(test, isTestByClient, options, notes)];
   const outputs = [...new Set(images.map(({ label }) => label))].sort(compareText);
+  const classOf = new Map(outputs.map((label, index) => [label, index]));
   if (outputs.length < 2 || outputs.length > classesMax) {
     throw new DatasetRefused(
       train.path,
@@ -79,7 +81,7 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
     shape: { channels, height, width },
     classes: outputs.length,
     outputs,
-    labels: Uint8Array.from(images, ({ label }) => outputs.indexOf(label)),
+    labels: labelsOf(outputs.length, images, ({ label }) => classOf.get(label)!),
     readRow: (row, into) => {
       const image = images[row]!;
       writeChannels(levelsOf(image.planes, image.bits, bits), height * width, channels, into);

@@ -5,12 +5,12 @@
  * column, or missing. Line numbers continue across the files of a table; `placeOf` maps one to a file and a line in it.
  */
 import { limits } from '../../../kernel/limits.ts';
-import { DatasetRefused } from '../dataset.ts';
+import { classesMax, DatasetRefused } from '../dataset.ts';
 import { isBlank, type Row, type Separator } from './rows.ts';
 import { ColumnSums, namesTotal } from './totals.ts';
 import { categoryText, isMissing, visibleText, writtenNumber, type Decimal } from './values.ts';
 
-/** Maximum number of distinct strings tracked per column; a column with more is useless as a feature or label. */
+/** Maximum number of distinct strings tracked per column; a column with more is useless as a feature. */
 export const textsMax = 1_000;
 /** Maximum number of cells: as many float32 values as fit in a blob of 256 MiB. */
 const cellsMax = 64 * 1024 * 1024;
@@ -120,15 +120,24 @@ export class TableCells {
   readonly #files: BegunFile[] = [];
   #lastLine = 0;
   readonly #client: number | undefined;
+  readonly #label: number | undefined;
   readonly #isText: readonly boolean[];
   readonly #blocks: Float64Array[] = [];
   readonly #rowsPerBlock: number;
   #lines = new Uint32Array(1_024);
 
   /**
-   * `isText` marks the columns that are read as strings even if they look numeric. The column `client` names clients.
+   * `isText` marks the columns that are read as strings even if they look numeric. The column `client` names clients,
+   * and `label` classes.
    */
-  constructor(name: string, columns: readonly string[], isText: readonly boolean[], client: number | undefined) {
+  constructor(
+    name: string,
+    columns: readonly string[],
+    isText: readonly boolean[],
+    client: number | undefined,
+    label?: number,
+  ) {
+    this.#label = label;
     this.name = name;
     this.columns = columns;
     this.#client = client;
@@ -203,7 +212,7 @@ export class TableCells {
    * NaN.
    */
   #addOdd(cell: string, column: number, line: number, decimal: Decimal): number {
-    const texts = (this.texts[column] ??= new ColumnTexts(column === this.#client ? limits.nodesMax : textsMax));
+    const texts = (this.texts[column] ??= new ColumnTexts(this.#textsMaxOf(column)));
     const isText = this.#isText[column] === true;
     const value = isText || texts.knows(cell) ? Number.NaN : writtenNumber(cell, decimal);
     if (!Number.isNaN(value)) {
@@ -234,6 +243,11 @@ export class TableCells {
     const fix =
       separator === 'comma' && fields.length > length && fields.some(isSplitNumber) ? `: ${splitNumberFix}` : '';
     throw new DatasetRefused(this.placeOf(line), `${fields.length} fields, but the table has ${length} columns${fix}`);
+  }
+
+  #textsMaxOf(column: number): number {
+    if (column === this.#label) return classesMax;
+    return column === this.#client ? limits.nodesMax : textsMax;
   }
 
   #remark(line: number): void {

@@ -66,6 +66,7 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
     layout.columns,
     layout.columns.map((_, column) => texts.includes(column)),
     client,
+    layout.label,
   );
   const decimals: Decimal[] = [];
   const [lacking, surplus] = [new Map<number, string>(), new Set<string>()];

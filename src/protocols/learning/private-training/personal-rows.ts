@@ -1,9 +1,3 @@
-/**
- * Reads the rows of persons from a CSV file into the layout of a scenario's data set.
- *
- * Columns, categories, classes and scaling all come from that public data set, so no person's rows change how another's
- * are encoded.
- */
 import { present } from '../../../kernel/assert.ts';
 import {
   DatasetRefused,
@@ -14,6 +8,13 @@ import {
   type NamedFile,
 } from '../../../ml/data/dataset.ts';
 import { findDataset, type Gunzip } from '../../../ml/data/datasets.ts';
+/**
+ * Reads the rows of persons from a CSV file into the layout of a scenario's data set.
+ *
+ * Columns, categories, classes and scaling all come from that public data set, so no person's rows change how another's
+ * are encoded.
+ */
+import { labelsOf } from '../../../ml/data/labels.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { scaledRows } from '../../../ml/data/standardised-features.ts';
 import { columnNamed, layoutOf, type Layout } from '../../../ml/data/table/layout.ts';
@@ -161,7 +162,7 @@ function encodedFeatures(
 type ReadRow = { readonly outputs: readonly number[]; readonly features: Float64Array };
 
 function datasetOf(name: string, rows: readonly ReadRow[], { empty, scales }: RowForm): Dataset {
-  const labels = Uint8Array.from(rows, ({ outputs }) => (empty.targets ? 0 : outputs[0]!));
+  const labels = labelsOf(empty.classes, rows, ({ outputs }) => (empty.targets ? 0 : outputs[0]!));
   const scaled = (part: keyof ReadRow, scale: NonNullable<RowForm['scales']>['features']): Float32Array =>
     scaledRows(
       {

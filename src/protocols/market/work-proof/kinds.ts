@@ -1,7 +1,8 @@
-/** The built-in kinds of job: their contracts, batches and first states. */
 import { assert } from '../../../kernel/assert.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { featuresPerSample, type Dataset, type PixelDataset } from '../../../ml/data/dataset.ts';
+/** The built-in kinds of job: their contracts, batches and first states. */
+import { byteClassesMax } from '../../../ml/data/labels.ts';
 import { between, permutation, streamOf, type Stream } from '../../../ml/streams.ts';
 import { rememberedByIdentity, rememberedByText } from '../../remembered.ts';
 import { assembled } from '../vm/assembler.ts';
@@ -107,6 +108,7 @@ function network(kind: JobKind, options: JobOptions, stream: Stream): Made {
   }
   const [features, batch] = [featuresPerSample(data), Math.min(wanted, data.labels.length)];
   demandWithin('the number of features', features, networkLimits.features);
+  demandWithin('the number of classes', data.classes, byteClassesMax);
   demandWithin('batch', batch, networkLimits.batch);
   demandWithin('hidden', hidden, networkLimits.hidden);
   if (!(rate > 0 && rate <= networkLimits.rate)) {

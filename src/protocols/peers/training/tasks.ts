@@ -1,4 +1,3 @@
-/** The tasks of training between peers. They combine those of src/ml. */
 import { ActRefused } from '../../../crypto/acts.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
@@ -13,6 +12,8 @@ import {
   type DatasetSplit,
 } from '../../../ml/data/dataset.ts';
 import { drawDigits } from '../../../ml/data/digits.ts';
+/** The tasks of training between peers. They combine those of src/ml. */
+import { byteClassesMax } from '../../../ml/data/labels.ts';
 import { splitOwnSamples } from '../../../ml/data/own-samples.ts';
 import { ownersByHash } from '../../../ml/data/sharding.ts';
 import type { TableOptions } from '../../../ml/data/table/reading.ts';
@@ -93,6 +94,9 @@ function load(
   const bytes = context.read(csv);
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) throw new TaskRefused('csv: the file is compressed; unpack it first');
   const table = parseCsv({ name: 'csv', bytes }, options, (packed) => packed);
+  if (table.classes > byteClassesMax) {
+    throw new TaskRefused(`csv: there are ${table.classes} different labels; peers train on at most ${byteClassesMax}`);
+  }
   const split = splitOwnSamples(table, {}, seed);
   const { means = [], deviations = [] } = split.scales?.features ?? {};
   const description = {

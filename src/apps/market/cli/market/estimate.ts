@@ -2,7 +2,7 @@
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import type { Unsigned } from '../../../../kernel/integers.ts';
 import { counted, grouped } from '../../../../kernel/plain-words.ts';
-import { classesMax } from '../../../../ml/data/dataset.ts';
+import { byteClassesMax } from '../../../../ml/data/labels.ts';
 import { isLess } from '../../../../protocols/chain/ledger/amounts.ts';
 import { ledgerOptionsOf } from '../../../../protocols/chain/ledger/options.ts';
 import { stepsMax } from '../../../../protocols/market/calls.ts';
@@ -56,7 +56,7 @@ function contractOf(flags: EstimateFlags, job: ScenarioJob | undefined): Contrac
   const kind = flags.kind ?? job?.workload.kind ?? usual.kind;
   const [shape, known] = [job?.shape ?? jobDefaults, job?.data ?? { ...usual, rows: Infinity }];
   const features = countOr(flags.features, '--features', known.features, 1, networkLimits.features);
-  const classes = countOr(flags.classes, '--classes', known.classes, 2, classesMax);
+  const classes = countOr(flags.classes, '--classes', known.classes, 2, byteClassesMax);
   const hidden = countOr(flags.hidden, '--hidden', shape.hidden, 1, networkLimits.hidden);
   const batch = countOr(flags.batch, '--batch', Math.min(shape.batch, known.rows), 1, networkLimits.batch);
   const [labels, values] = [new Uint8Array(batch), new Float32Array(batch * features)];
