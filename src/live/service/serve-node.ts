@@ -1,5 +1,4 @@
 /** Runs a live node with its log, its metrics, its control server and, where a collector is configured, its traces. */
-import type { ControlServer } from '../node/control/control-server.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
 import { NodeView } from '../node/telemetry/node-view.ts';
 import type { SpanExporter } from '../node/telemetry/span-exporter.ts';
@@ -8,30 +7,32 @@ import { ClockWatch } from './clock-watch.ts';
 import { JournalLimit } from './journal-limit.ts';
 import type { LoadedNode } from './load-node.ts';
 import { LogWatcher } from './log-watcher.ts';
-import type { NodeConfiguration } from './node-configuration.ts';
-import type { NodeLog } from './node-log.ts';
-import { controlRefusalOf } from './node-refused.ts';
-import { NodeService, type Embedding, type NodeEnd } from './node-service.ts';
+import { NodeControl, type NodeControlOptions } from './node-control.ts';
+import { NodeService, type NodeEnd } from './node-service.ts';
 import { openProvenance } from './provenance-keeper.ts';
 import { ReachWatch } from './reach-watch.ts';
 import type { TraceSettings } from './trace-settings.ts';
-import type { WatchedParts } from './watched-node.ts';
 import { workOf } from './work.ts';
 
-export interface ServeNodeOptions {
-  readonly configuration: NodeConfiguration;
+export interface ServeNodeOptions extends NodeControlOptions {
   readonly loaded: LoadedNode;
-  readonly log: NodeLog;
-  /** The token of the control server. */
-  readonly token: string | undefined;
   readonly traces: TraceSettings | undefined;
   /** Triggers a graceful shutdown. */
   readonly signal: AbortSignal;
-  readonly embedding?: Embedding;
 }
 
 /** Runs a node until it has ended. Throws `NodeRefused` for errors that the user can fix. */
 export async function serveNode(options: ServeNodeOptions): Promise<NodeEnd> {
+  const control = new NodeControl(options);
+  try {
+    return await serveScenario(options, control);
+  } finally {
+    await control.close();
+  }
+}
+
+/** Runs the node in one scenario. */
+async function serveScenario(options: ServeNodeOptions, control: Pick<NodeControl, 'show'>): Promise<NodeEnd> {
   const { configuration, log, traces, signal, embedding } = options;
   const { loaded, keeper } = await openProvenance(options.loaded, configuration.data, log);
   const {
@@ -71,11 +72,9 @@ export async function serveNode(options: ServeNodeOptions): Promise<NodeEnd> {
   const closing: (() => Promise<void>)[] = [() => service.close()];
   if (exporter !== undefined) closing.push(exporter.close);
   try {
-    const server = await controlOf(options, { service, view, work, progress, clock, reach }, watchers);
-    if (server !== undefined) {
-      closing.push(server.close);
-      embedding?.served(server.address);
-    }
+    const shown = { loaded: options.loaded, folder: configuration.data, service, view, work, progress, clock, reach };
+    const metrics = await control.show(shown);
+    if (metrics !== undefined) watchers.push(metrics);
     return await service.serve(signal);
   } finally {
     await Promise.all(closing.map((close) => close()));
@@ -94,35 +93,6 @@ async function exporterOf(settings: TraceSettings, { specification, run, code }:
   const service = { 'service.name': 'orrery-node', 'service.version': code, 'service.instance.id': id };
   const resource = { ...service, 'orrery.role': role.name, 'orrery.run': run, ...settings.resource };
   return openSpanExporter({ ...settings, resource });
-}
-
-async function controlOf(
-  { configuration: { control, data, httpLimits }, loaded, log, token }: ServeNodeOptions,
-  shown: Omit<WatchedParts, 'loaded' | 'folder'>,
-  watchers: NodeWatcher[],
-): Promise<ControlServer | undefined> {
-  if (control === undefined) return undefined;
-  const [{ serveControl }, { watchMetrics }] = await Promise.all([
-    import('../node/control/control-server.ts'),
-    import('./watched-node.ts'),
-  ]);
-  const { node, watcher, countRefusal, close } = watchMetrics({ ...shown, loaded, folder: data });
-  watchers.push(watcher);
-  const { operations: definitions } = loaded.specification.role;
-  const operations = definitions && {
-    definitions,
-    takesLarge: loaded.specification.isOwn === true,
-    operate: shown.service.operate.bind(shown.service),
-  };
-  try {
-    const gating = { settings: httpLimits, count: countRefusal, log: (line: string) => log.say('warn', line) };
-    const server = await serveControl(node, { ...control, token, work: shown.work, operations, gating });
-    log.say('info', `status, health and metrics at ${server.address}`);
-    return { address: server.address, close: () => server.close().finally(close) };
-  } catch (error) {
-    close();
-    throw controlRefusalOf(error, control) ?? error;
-  }
 }
 
 // Combines several watchers of one node into one.

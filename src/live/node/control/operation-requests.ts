@@ -23,10 +23,13 @@ import { unauthorizedMessage } from './control-handler.ts';
 import { BodyRoom, roomDeadline, smallBodyBytesMax } from './large-bodies.ts';
 import { OperationRouter, type Guarding, type ReadingRoute } from './operation-router.ts';
 
+/** The node's process gives a message when it declines. An actor gives only a word. */
+type ServedOutcome = OperationOutcome | { readonly declined: string; readonly message: string };
+
 export interface ServedOperations {
   readonly definitions: OperationDefinitions;
   /** `signal` ends the wait, and not the operation. */
-  readonly operate: (name: string, input: ValueMap, signal: AbortSignal) => Promise<OperationOutcome>;
+  readonly operate: (name: string, input: ValueMap, signal: AbortSignal) => Promise<ServedOutcome>;
   /** How long a request waits for the actor; by default ten seconds. */
   readonly timeoutMs?: number;
   /** Set for a user's role. The built-in roles need no large inputs, and some of them serve strangers. */
@@ -95,6 +98,7 @@ function routesOf(served: ServedOperations): [path: string, ReadingRoute][] {
         const judged = 'input' in read ? judgeInput(definitions, name, read.input) : read;
         if ('declined' in judged) return declinedInput(judged, !hasToken && bytesMax > bodyBytesMax);
         const outcome = await operate(name, judged.input, AbortSignal.timeout(timeoutMs));
+        if ('message' in outcome) return reply(409, outcome);
         if ('declined' in outcome) return declinedReply(outcome.declined, timeoutMs);
         return resultReply(definition, outcome.result, replies, gone);
       });
