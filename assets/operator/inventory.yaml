@@ -44,15 +44,23 @@ entries:
     deletion: Remove the file. The node makes it again from the scenario's data set.
   - kind: file
     names: [model.safetensors, model.safetensors.unfinished]
-    roles: [aggregator, parameter-server, swarm-peer, gossip-learner]
+    roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, client]
     holds: The trained model
     personal: derived
     purpose: It is the result of the training.
     retention: Until the operator removes it.
     deletion: Remove the file. What it learned from one person cannot be removed.
   - kind: file
+    names: [metrics.json*, artifact.json*]
+    roles: [worker, client]
+    holds: The pooled metrics and the privacy statement of a finished model
+    personal: derived
+    purpose: They describe the model that a site received.
+    retention: Until the operator removes them.
+    deletion: Remove the files.
+  - kind: file
     names: [best-model.safetensors*, earlier-models/*]
-    roles: [aggregator, parameter-server, swarm-peer, gossip-learner]
+    roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, client]
     holds: The model of the best round, and the models of earlier trainings
     personal: derived
     purpose: They are results of trainings.

@@ -187,6 +187,8 @@ export interface WorkState {
   readonly phase: 'unknown' | 'running' | 'finished' | 'stopped';
   readonly round: number | null;
   readonly quality: number | null;
+  /** Further figures of the result by name, where the work has any. */
+  readonly metrics?: Readonly<Record<string, number>>;
 }
 
 /** Roles that a deployment treats specially, by name. */

@@ -1,3 +1,4 @@
+import { namedValuesIn } from '../protocols/named-measures.ts';
 /**
  * The final measures of a run. They are read from its observations, because a run in a page's memory has no
  * measures.csv.
@@ -25,7 +26,9 @@ export async function measuresOf(run: ShownRun): Promise<RunMeasures> {
     }
     const [kind, data] = Array.isArray(value) ? value : [];
     if (typeof kind !== 'string' || !isMap(data) || byzantine.has(node)) continue;
-    for (const { name, field } of byKind.get(kind) ?? []) {
+    for (const measure of byKind.get(kind) ?? []) {
+      for (const [named, figure] of namedValuesIn(measure, data)) latest.set(named.name, figure);
+      const { name, field } = measure;
       const measured = numberIn(data, field);
       if (measured !== undefined) latest.set(name, Number.isFinite(measured) ? measured : null);
     }

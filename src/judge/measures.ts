@@ -33,6 +33,8 @@ export interface MeasureSource {
   readonly name: string;
   readonly kind: string;
   readonly field: string;
+  readonly entry?: string;
+  readonly namedBeside?: string;
   readonly roundField?: string;
   readonly scorer?: Scorer;
 }
@@ -158,7 +160,8 @@ function observeValue(
   measure: MeasureSource,
   bound: MeasureBound,
 ): Outcome {
-  const value = numberOf(observation.data[measure.field]);
+  const field = observation.data[measure.field];
+  const value = numberOf(measure.entry === undefined ? field : (field as ValueMap | undefined)?.[measure.entry]);
   if (typeof value !== 'number') return irrelevant;
   const round = roundOf(observation, measure);
   if (isTooLate(observation.at, round, bound)) return bound.kind === 'eventually' ? expired(state) : irrelevant;

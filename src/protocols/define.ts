@@ -20,7 +20,9 @@ import { digitsOf } from '../kernel/rich-values.ts';
 import { hashOfText } from '../kernel/short-hash.ts';
 import { acceptanceOf } from './acceptance.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
+import type { DeliveryDefinition } from './delivery.ts';
 import type { IdleKeys } from './idle-keys.ts';
+import type { DefaultsInput } from './section-defaults.ts';
 import type { Thief } from './thief.ts';
 
 const messageKindPattern = /^[A-Z][A-Za-z0-9]*$/u;
@@ -202,6 +204,10 @@ export interface Measure {
   /** The observation kind that carries it, and the field of its data. */
   readonly kind: string;
   readonly field: string;
+  /** Where that field is a map: the key of the number in it. */
+  readonly entry?: string;
+  /** Another field of that observation: a map of further numbers, each of which is the measure `FIELD.KEY`. */
+  readonly namedBeside?: string;
   /** The field that counts rounds, where `within: 20 rounds` makes sense. */
   readonly roundField?: string;
   /** Which value a run's progress and summary show, where nodes report their own; the latest by default. */
@@ -227,6 +233,8 @@ export interface SectionDefinition {
   readonly about: string;
   /** Decodes the section and fills in defaults for missing keys. */
   readonly schema: Schema.Codec<unknown, unknown>;
+  /** Adds the defaults that depend on other keys to the decoded section. A run's own file states them. */
+  readonly withDefaults?: (section: ValueMap, input: DefaultsInput) => ValueMap;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
   readonly files?: (section: ValueMap) => readonly string[];
   /**
@@ -387,6 +395,9 @@ export interface RunOutcome {
   readonly modelFile?: (section: ValueMap, model: Uint8Array) => Uint8Array;
   /** Whether an observation of that kind reports the best model so far, which live nodes then keep. */
   readonly isBest?: (data: ValueMap) => boolean;
+  /** A kind with the same fields, which reports a model again where it is evaluated after its round. */
+  readonly evaluatedKind?: string;
+  readonly delivery?: DeliveryDefinition;
   /** What a run's folder gets as artifact.json, beside the model. */
   readonly artifact?: ArtifactDefinition;
   /** How a run's folder gets checkpoints, from which another run can continue. */

@@ -14,6 +14,7 @@ import type {
   RunArtifact,
   RunWithModel,
 } from '../protocols/define.ts';
+import { namedValuesIn } from '../protocols/named-measures.ts';
 import { vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
@@ -102,7 +103,9 @@ export class OutcomeWatch {
     }
     if (!honest || !this.#kinds.has(kind)) return;
     if (kind === this.#artifact?.kind) this.#counts.set(node, (this.#counts.get(node) ?? 0) + 1);
-    for (const { name, field, summary } of this.#measures.get(kind) ?? []) {
+    for (const measure of this.#measures.get(kind) ?? []) {
+      for (const [named, value] of namedValuesIn(measure, data)) this.#latest[named.name] = value;
+      const { name, field, summary } = measure;
       const value = numberOf(data[field]);
       if (typeof value === 'number') {
         this.#latest[name] = summary === 'largest' ? Math.max(this.#latest[name] ?? value, value) : value;

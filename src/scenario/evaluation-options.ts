@@ -10,6 +10,7 @@ import { measuredProperty, measureProperty, scoredProperty } from '../judge/meas
 import type { DeclaredFault } from '../judge/tally.ts';
 import { present } from '../kernel/assert.ts';
 import type { Property } from '../kernel/properties.ts';
+import { findMeasure } from '../protocols/named-measures.ts';
 import { propertyOfPhrase } from './expectations.ts';
 import { linearizablePropertyOf } from './linearizable.ts';
 import { ownProperty } from './own-parts.ts';
@@ -94,7 +95,10 @@ function judged(expectation: Expectation, vocabulary: Registry): JudgedExpectati
     );
     return { property, breaks: expectation.kind === 'breaks' };
   }
-  const measure = present(vocabulary.measures.get(expectation.measure), `the measure "${expectation.measure}"`);
+  const measure = present(
+    findMeasure(vocabulary.measures, expectation.measure),
+    `the measure "${expectation.measure}"`,
+  );
   const { scorer } = measure;
   return {
     property: scorer ? scoredProperty(measure, scorer, expectation) : measureProperty(measure, expectation),

@@ -9,6 +9,7 @@ import { measureWords } from '../judge/measures.ts';
 import { assert } from '../kernel/assert.ts';
 import { satisfied, type Property, type PropertyKind } from '../kernel/properties.ts';
 import { dimensions, readQuantity, writeQuantity } from '../kernel/units.ts';
+import { findMeasure } from '../protocols/named-measures.ts';
 import { described } from '../protocols/quantities.ts';
 import { linearizablePhrase, linearizablePropertyOf } from './linearizable.ts';
 import type { KeyPath } from './problems.ts';
@@ -18,6 +19,7 @@ import type { Comparison, Expectation } from './resolved.ts';
 
 const boundForm = 'a comparison such as ">= 0.90" or "< 5%"';
 const boundPattern = /^(>=|<=|==|!=|>|<) ?(-?\d+(?:\.\d+)?(?:e[+-]?\d+)?) ?(%?)$/u;
+const namedForm = 'A number that the run reports under a name of its own, as in { auc: ">= 0.8" }.';
 const withinForm = 'a bound such as 20 rounds or 30s';
 const timeUnit = Object.keys(dimensions.duration.units).join('|');
 const withinPattern = new RegExp(String.raw`^(?:(\d+) rounds?|(\d+(?:\.\d+)? ?(?:${timeUnit})))$`, 'u');
@@ -61,7 +63,11 @@ export function expectationWords(registry: Registry) {
   const measures = Object.fromEntries(
     [...registry.measures.values()].map(({ name, about }) => [name, bound.annotate({ description: about })]),
   );
-  const Measured = Schema.Struct({ ...measures, within }).annotate({
+  const bounds = Schema.optionalKey(Schema.Record(Schema.String, textOfForm(boundForm, boundPattern)));
+  const named = [...registry.measures.values()].flatMap(({ namedBeside }) =>
+    namedBeside === undefined ? [] : [[namedBeside, described(bounds, namedForm)] as const],
+  );
+  const Measured = Schema.Struct({ ...Object.fromEntries(named), ...measures, within }).annotate({
     title: 'measure',
     identifier: 'BoundedMeasure',
   });
@@ -76,7 +82,8 @@ export function expectationWords(registry: Registry) {
   });
 }
 
-type MeasureWords = Readonly<Record<string, string>>;
+type Bounds = Readonly<Record<string, string>>;
+type MeasureWords = Readonly<Record<string, string | Bounds>>;
 export type ExpectationWords = Readonly<Partial<Record<PropertyKind | 'breaks', string | MeasureWords>>>;
 
 /**
@@ -130,7 +137,7 @@ function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveCont
   const [kind, promised] = entry;
   if (typeof promised !== 'string') {
     assert(kind !== 'breaks', 'the schema lets only a phrase break');
-    return resolveMeasure(kind, promised, [...path, kind], context);
+    return resolveMeasure(kind, flattened(promised), [...path, kind], context);
   }
   const phrase = canonicalName(context.vocabulary, promised);
   const property = propertyOfPhrase(context.vocabulary, phrase, kind);
@@ -146,19 +153,22 @@ function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveCont
   return [{ kind, phrase }];
 }
 
-function resolveMeasure(
-  kind: PropertyKind,
-  words: MeasureWords,
-  path: KeyPath,
-  context: ResolveContext,
-): Expectation[] {
+/** Makes `metrics.auc` of `metrics: { auc }`. */
+const flattened = (words: MeasureWords): Bounds =>
+  Object.fromEntries(
+    Object.entries(words).flatMap(([name, bound]) =>
+      typeof bound === 'string' ? [[name, bound]] : Object.entries(bound).map(([key, one]) => [`${name}.${key}`, one]),
+    ),
+  );
+
+function resolveMeasure(kind: PropertyKind, words: Bounds, path: KeyPath, context: ResolveContext): Expectation[] {
   const names = Object.keys(words).filter((name) => name !== 'within');
   const [name] = names;
   if (name === undefined || names.length > 1) {
     context.report(path, `expected exactly one measure: ${[...context.vocabulary.measures.keys()].join(', ')}`);
     return [];
   }
-  const measure = context.vocabulary.measures.get(name);
+  const measure = findMeasure(context.vocabulary.measures, name);
   if (measure === undefined) {
     reportUnknown(context, [...path, name], 'measure', name, context.vocabulary.measures.keys());
     return [];
@@ -173,7 +183,8 @@ function resolveMeasure(
   }
   const countsRounds = measure.roundField !== undefined;
   const span = within === undefined ? {} : resolveWithin(within, countsRounds, [...path, 'within'], context);
-  return [{ kind, measure: name, comparison: match[1] as Comparison, bound, ...span }];
+  const named = measure.entry !== undefined && { entry: measure.entry };
+  return [{ kind, measure: name, ...named, comparison: match[1] as Comparison, bound, ...span }];
 }
 
 function resolveWithin(
@@ -196,8 +207,11 @@ function resolveWithin(
 /** The words of an expectation. */
 export function expectationWordsOf(expectation: Expectation): ExpectationWords {
   if ('phrase' in expectation) return { [expectation.kind]: expectation.phrase };
-  const { kind, measure, comparison, bound, withinRounds, withinUs } = expectation;
+  const { kind, measure, entry, comparison, bound, withinRounds, withinUs } = expectation;
   const rounds = withinRounds === undefined ? {} : { within: `${withinRounds} rounds` };
   const span = withinUs === undefined ? {} : { within: writeQuantity(withinUs, dimensions.duration) };
-  return { [kind]: { [measure]: `${comparison} ${bound}`, ...rounds, ...span } };
+  const text = `${comparison} ${bound}`;
+  const bounded =
+    entry === undefined ? { [measure]: text } : { [measure.slice(0, -entry.length - 1)]: { [entry]: text } };
+  return { [kind]: { ...bounded, ...rounds, ...span } };
 }

@@ -143,6 +143,7 @@ class Resolver {
     const sections = this.#sections(words, vocabulary);
     const virtualTimeMaxUs = this.#virtualTime(words);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words, vocabulary) };
+    this.#addDefaults(sections, environment.network.bandwidthBitsPerSecond);
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const context: ResolveContext = {
       nodes: new Map(present.map((role) => [role, nodes[role]!.map((index) => makeNodeId(role, index))])),
@@ -349,6 +350,13 @@ class Resolver {
     );
     if (keys.length === 0 || fitting === undefined || others.length > 0) return undefined;
     return keys.length === 1 ? `${fitting.key}.${keys[0]}` : fitting.key;
+  }
+
+  #addDefaults(sections: Record<string, ValueMap>, bandwidthBitsPerSecond: number): void {
+    const input = { isWritten: (path: KeyPath) => nodeAt(this.#root, path) !== undefined, bandwidthBitsPerSecond };
+    for (const [key, section] of Object.entries(sections)) {
+      sections[key] = this.#registry.sections.get(key)!.withDefaults?.(section, input) ?? section;
+    }
   }
 
   /** The sections of the roles in use; a section that no role reads is a problem. */

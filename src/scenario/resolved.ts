@@ -21,6 +21,8 @@ export type Expectation =
   | {
       readonly kind: PropertyKind;
       readonly measure: string;
+      /** Of a named measure: the last part of its name. */
+      readonly entry?: string;
       readonly comparison: Comparison;
       readonly bound: number;
       readonly withinRounds?: number;

@@ -10,6 +10,7 @@ import { generatorsOf, type CallPlan } from '../../faults/calls/plan.ts';
 import type { Selection } from '../../faults/faults.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { readTitle } from '../../kernel/modules.ts';
+import { findMeasure } from '../../protocols/named-measures.ts';
 import { propertyOfPhrase } from '../../scenario/expectations.ts';
 import { modelFilesOf } from '../../scenario/linearizable.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
@@ -86,7 +87,7 @@ function keysKept<Item>(
 
 function isSpoken(expectation: Expectation, vocabulary: Registry): boolean {
   if ('phrase' in expectation) return propertyOfPhrase(vocabulary, expectation.phrase, expectation.kind) !== undefined;
-  return vocabulary.measures.has(expectation.measure);
+  return findMeasure(vocabulary.measures, expectation.measure) !== undefined;
 }
 
 /** The option `sides` names nodes too. */

@@ -15,7 +15,8 @@ export function keepingBestModel(
   if (outcome === undefined) return other === undefined ? {} : { watcher: other };
   const wrote: NodeWatcher['wrote'] = (entry) => {
     other?.wrote(entry);
-    if (entry.entry !== 'observed' || entry.kind !== outcome.kind || outcome.isBest?.(entry.data) !== true) return;
+    if (entry.entry !== 'observed' || (entry.kind !== outcome.kind && entry.kind !== outcome.evaluatedKind)) return;
+    if (outcome.isBest?.(entry.data) !== true) return;
     const weights = incarnation()?.blobs.named(String(entry.data[outcome.modelField]));
     if (weights === undefined) return;
     saveBestModel(incarnation()!.folder.records, Number(entry.data[outcome.roundField]), weights).catch(

@@ -8,11 +8,14 @@ import { createFile, replaceThrough } from '../../platform/whole-file.ts';
 import type { RunOutcome } from '../../protocols/define.ts';
 import type { NodeProvenance } from '../../protocols/provenance.ts';
 import type { JournalEntry } from '../node/host/journal-entry.ts';
+import { writeDelivered } from './delivered-model.ts';
 import type { LiveNetwork } from './live-network.ts';
 import type { NodeLog } from './node-log.ts';
 
 export interface ModelKeeperParts {
-  readonly role: Pick<RoleDefinition, 'protocols' | 'confidential'>;
+  readonly role: Pick<RoleDefinition, 'protocols' | 'confidential'> & { readonly name?: string };
+  /** The name of the training, for the artifact of a model that the node receives. */
+  readonly job?: string;
   readonly sections: LiveNetwork['sections'];
   readonly folder: string;
   readonly log: Pick<NodeLog, 'say'>;
@@ -29,6 +32,7 @@ export class ModelKeeper {
   readonly #parts: ModelKeeperParts;
   readonly #outcome: RunOutcome | undefined;
   readonly #section: ValueMap;
+  readonly #isReceiver: boolean;
   /** The bytes are held, because the node may free the blob before its life ends. */
   #latest: Reported | undefined;
   #best: Reported | undefined;
@@ -41,6 +45,7 @@ export class ModelKeeper {
     this.#parts = parts;
     this.#outcome = protocol?.outcome;
     this.#section = sections[protocol?.section?.key ?? ''] ?? {};
+    this.#isReceiver = this.#outcome?.delivery?.isFor(role.name ?? '', this.#section) === true;
   }
 
   /** The best model is written at once, so that a kill does not lose it. */
@@ -50,8 +55,10 @@ export class ModelKeeper {
   };
 
   readonly wrote = (entry: JournalEntry): void => {
+    if (this.#isReceiver) return this.#receive(entry);
     if (entry.entry === 'life') this.#begin();
-    if (entry.entry !== 'observed' || entry.kind !== this.#outcome?.kind) return;
+    if (entry.entry !== 'observed' || this.#outcome === undefined) return;
+    if (entry.kind !== this.#outcome.kind && entry.kind !== this.#outcome.evaluatedKind) return;
     const [round, blob] = [entry.data[this.#outcome.roundField], entry.data[this.#outcome.modelField]];
     if (typeof round !== 'number' || typeof blob !== 'string' || round < (this.#latest?.round ?? 0)) return;
     this.#parts.provenance?.advance(round, blob);
@@ -70,12 +77,35 @@ export class ModelKeeper {
     this.#latest = undefined;
   }
 
+  #fileOf(blob: string, weights: Uint8Array): Uint8Array | undefined {
+    const { provenance } = this.#parts;
+    return provenance ? provenance.modelFile(blob, weights) : this.#outcome!.modelFile!(this.#section, weights);
+  }
+
+  /** A finished model is written at once, before the node acknowledges it. */
+  #receive(entry: JournalEntry): void {
+    const outcome = this.#outcome!;
+    if (entry.entry !== 'observed' || entry.kind !== outcome.delivery!.kind) return;
+    const { folder, log, named, job = 'training' } = this.#parts;
+    const fileOf = (blob: string): Uint8Array | undefined => {
+      const weights = named(blob);
+      return weights && this.#fileOf(blob, weights);
+    };
+    try {
+      const file = writeDelivered(folder, { outcome, section: this.#section, job, data: entry.data, fileOf });
+      log.say('info', `the finished model is in ${file}`);
+    } catch (error) {
+      const remedy = 'Mend that and restart the node, which then receives it again';
+      log.say('error', `the finished model was not written to ${folder}: ${(error as Error).message}. ${remedy}`);
+    }
+  }
+
   #write(name: string, { round, blob, weights }: Reported): void {
-    const { folder, log, provenance } = this.#parts;
+    const { folder, log } = this.#parts;
     const file = join(folder, name);
     const warn = (why: string): void =>
       log.say('warn', `the model of round ${round} was not written to ${file}: ${why}`);
-    const bytes = provenance ? provenance.modelFile(blob, weights) : this.#outcome!.modelFile!(this.#section, weights);
+    const bytes = this.#fileOf(blob, weights);
     if (bytes === undefined) return warn("it is not the scenario's model");
     try {
       replaceThrough(`${file}.unfinished`, file, (draft) => {

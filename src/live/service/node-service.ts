@@ -99,6 +99,7 @@ export class NodeService {
       log,
     } = parts;
     this.models = new ModelKeeper({
+      job: parts.loaded.network.scenario.name,
       role,
       sections,
       folder,

@@ -8,6 +8,7 @@ import type { SeenObservation } from '../../actors/system.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { literal, Output } from '../../platform/output.ts';
 import type { Measure } from '../../protocols/define.ts';
+import { namedValuesIn } from '../../protocols/named-measures.ts';
 import { binsOf, roundIn } from '../run-tables/node-metrics.ts';
 import { numberIn, seconds } from '../run-tables/reading.ts';
 import { ProtobufWriter } from './protobuf.ts';
@@ -26,7 +27,7 @@ export function* tensorboardEvents({
   observations,
 }: RunNumbers): Generator<Uint8Array, void, undefined> {
   const file = new EventFile(about.beginUnixUs);
-  const lastSteps = new Map<Measure, number>();
+  const lastSteps = new Map<string, number>();
   const sources = metrics.map((source) => ({
     ...source.definition,
     source,
@@ -36,7 +37,11 @@ export function* tensorboardEvents({
   for (const observation of observations) {
     const { at, node, kind, data } = observation;
     if (!about.byzantine.has(node)) {
-      for (const measure of about.measures) addMeasure(file, measure, observation, lastSteps);
+      for (const measure of about.measures) {
+        if (measure.kind !== kind) continue;
+        addMeasure(file, [measure, numberIn(data, measure.field)], observation, lastSteps);
+        for (const named of namedValuesIn(measure, data)) addMeasure(file, named, observation, lastSteps);
+      }
     }
     for (const { noun, roundField, fields, ends } of sources.filter((one) => one.kind === kind)) {
       const round = roundIn(data, roundField);
@@ -63,16 +68,15 @@ export function* tensorboardEvents({
  */
 function addMeasure(
   file: EventFile,
-  measure: Measure,
-  { at, kind, data }: SeenObservation,
-  lastSteps: Map<Measure, number>,
+  [measure, value]: readonly [Measure, number | undefined],
+  { at, data }: SeenObservation,
+  lastSteps: Map<string, number>,
 ): void {
-  const value = kind === measure.kind ? numberIn(data, measure.field) : undefined;
   if (value === undefined) return;
-  const last = lastSteps.get(measure) ?? -1;
+  const last = lastSteps.get(measure.name) ?? -1;
   const step = measure.roundField === undefined ? last + 1 : roundIn(data, measure.roundField);
   if (step === undefined || step <= last) return;
-  lastSteps.set(measure, step);
+  lastSteps.set(measure.name, step);
   file.scalar(at, step, measure.name, value);
 }
 

@@ -4,6 +4,7 @@ import { limits } from '../../kernel/limits.ts';
 import type { Scorer } from '../../kernel/properties.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
 import type { Measure } from '../../protocols/define.ts';
+import { namedMeasuresMax, namedValuesIn } from '../../protocols/named-measures.ts';
 import { numberIn, seconds, type RunReader } from './reading.ts';
 
 /** A measure with its recorded values. */
@@ -17,6 +18,7 @@ export class Measures implements RunReader {
   readonly #byzantine: ReadonlySet<string>;
   readonly #rows = new Map<Measure, Record<string, Cell>[]>();
   readonly #byKind = new Map<string, Measure[]>();
+  readonly #named = new Map<string, Record<string, Cell>[]>();
   readonly #kept = new Map<Scorer, SeenObservation[]>();
 
   /** Observations of Byzantine nodes go only to scorers. */
@@ -36,11 +38,23 @@ export class Measures implements RunReader {
     }
     if (this.#byzantine.has(node)) return;
     for (const measure of this.#byKind.get(kind) ?? []) {
+      const round = measure.roundField === undefined ? undefined : numberIn(data, measure.roundField);
+      for (const [named, value] of namedValuesIn(measure, data)) {
+        this.#rowsOfNamed(named).push({ round: round ?? null, time_s: seconds(at), node, value });
+      }
       const value = numberIn(data, measure.field);
       if (value === undefined || !Number.isFinite(value)) continue;
-      const round = measure.roundField === undefined ? undefined : numberIn(data, measure.roundField);
       this.#rows.get(measure)!.push({ round: round ?? null, time_s: seconds(at), node, value });
     }
+  }
+
+  #rowsOfNamed(measure: Measure): Record<string, Cell>[] {
+    const rows = this.#named.get(measure.name) ?? [];
+    if (rows.length === 0 && this.#named.size < namedMeasuresMax) {
+      this.#named.set(measure.name, rows);
+      this.#rows.set(measure, rows);
+    }
+    return rows;
   }
 
   /** Columns: measure, value, unit, meaning. Final measures are left to the tables of their systems. */

@@ -3,12 +3,15 @@
  *
  * The columns are round, at (µs), node, and one for each measure. Values of one round share a line as long as they are
  * consecutive; a cell that is already taken, or another round, begins a new line, so that nothing is averaged or thrown
- * away and only one line is ever held.
+ * away and only one line is ever held. The columns of named measures come last, and are added when the run ends.
  */
+import { readFileSync } from 'node:fs';
 import type { MeasureSource } from '../../judge/measures.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import { numberOf } from '../../kernel/rich-values.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
+import { replaceFile } from '../../platform/whole-file.ts';
+import { namedMeasuresMax, namedValuesIn } from '../../protocols/named-measures.ts';
 import type { PartOfFile } from './progress-file.ts';
 
 interface Row {
@@ -22,6 +25,10 @@ export class MeasuresTable {
   readonly #file: BatchFile;
   readonly #columns: number;
   readonly #columnsByKind = new Map<string, { readonly measure: MeasureSource; readonly column: number }[]>();
+  /** The columns of named measures, and their cells by line. */
+  readonly #namedColumns = new Map<string, number>();
+  readonly #namedCells = new Map<number, Row['cells']>();
+  #lines = 1;
   #row: Row | undefined;
 
   constructor(path: string, measures: readonly MeasureSource[]) {
@@ -41,10 +48,31 @@ export class MeasuresTable {
     if (columns === undefined || !observation.honest) return;
     for (const { measure, column } of columns) {
       const value = numberOf(observation.data[measure.field]);
-      if (typeof value !== 'number') continue;
-      const round = measure.roundField === undefined ? undefined : observation.data[measure.roundField];
-      this.#place(observation, column, value, typeof round === 'number' ? round : undefined);
+      const counted = measure.roundField === undefined ? undefined : observation.data[measure.roundField];
+      const round = typeof counted === 'number' ? counted : undefined;
+      if (typeof value === 'number') this.#place(observation, column, value, round);
+      for (const [{ name }, named] of namedValuesIn(measure, observation.data)) {
+        const added = this.#namedColumn(name);
+        if (added !== undefined) this.#place(observation, added, named, round);
+      }
     }
+  }
+
+  #namedColumn(name: string): number | undefined {
+    const known = this.#namedColumns;
+    if (!known.has(name) && known.size < namedMeasuresMax) known.set(name, this.#columns + known.size);
+    return known.get(name);
+  }
+
+  #addNamedColumns(): void {
+    const names = [...this.#namedColumns.keys()];
+    const lines = readFileSync(this.#file.path, 'utf8').split('\n').slice(0, -1);
+    const widened = lines.map((line, at) => {
+      const cells = names.map((name, column) => (at === 0 ? quoted(name) : (this.#namedCells.get(at)?.[column] ?? '')));
+      return `${line},${cells.join(',')}\n`;
+    });
+    replaceFile(this.#file.path, widened.join(''));
+    this.#namedColumns.clear();
   }
 
   #place(observation: Observation, column: number, value: number, round: number | undefined): void {
@@ -62,18 +90,23 @@ export class MeasuresTable {
   }
 
   #writeRow(): void {
-    this.#file.appendText(lineOf(this.#row));
+    if (this.#row === undefined) return;
+    const named = this.#row.cells.slice(this.#columns);
+    if (named.length > 0) this.#namedCells.set(this.#lines, named);
+    this.#lines += 1;
+    this.#file.appendText(lineOf(this.#row, this.#columns));
     this.#row = undefined;
   }
 
   /** The part of the file that is readable so far, with the unfinished row. */
   soFar(): PartOfFile {
-    return { bytes: this.#file.flush(), ending: Buffer.from(lineOf(this.#row)) };
+    return { bytes: this.#file.flush(), ending: Buffer.from(lineOf(this.#row, this.#columns)) };
   }
 
   close(): void {
     this.#writeRow();
     this.#file.close();
+    if (this.#namedColumns.size > 0) this.#addNamedColumns();
   }
 
   abandon(): void {
@@ -81,9 +114,9 @@ export class MeasuresTable {
   }
 }
 
-function lineOf(row: Row | undefined): string {
+function lineOf(row: Row | undefined, columns: number): string {
   if (row === undefined) return '';
-  const cells = [row.round, row.at, [...row.nodes].join(' '), ...row.cells];
+  const cells = [row.round, row.at, [...row.nodes].join(' '), ...row.cells.slice(0, columns)];
   return `${cells.map((cell) => quoted(String(cell ?? ''))).join(',')}\n`;
 }
 

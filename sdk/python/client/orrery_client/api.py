@@ -62,7 +62,12 @@ class Peers(TypedDict):
     peers: List[PeersPeersItem]
 
 
-class Training(TypedDict):
+class _Training(TypedDict, total=False):
+    #: Further figures of the result, by name.
+    metrics: Dict[str, float]
+
+
+class Training(_Training):
     #: As far as this node has heard.
     phase: Literal["unknown", "running", "finished", "stopped"]
     round: Optional[int]

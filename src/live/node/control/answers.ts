@@ -99,11 +99,19 @@ export const workSchema = ({ name, quality }: WorkDefinition) =>
   Schema.Struct({
     ...workFields,
     [quality.name]: nullable(Schema.Finite).annotate(about(quality.about)),
+    metrics: Schema.optionalKey(
+      Schema.Record(Schema.String, Schema.Finite).annotate(about('Further figures of the result, by name.')),
+    ),
   }).annotate({ identifier: capitalized(name) });
 
 /** Converts the state of the work to its API response. */
 export const workAnswer = ({ quality }: WorkDefinition, state: WorkState) =>
-  ({ phase: state.phase, round: state.round, [quality.name]: state.quality }) as never;
+  ({
+    phase: state.phase,
+    round: state.round,
+    [quality.name]: state.quality,
+    ...(state.metrics && { metrics: state.metrics }),
+  }) as never;
 
 /** What the server needs from its node. Each answer is made at once, from memory. */
 export interface ControlledNode {

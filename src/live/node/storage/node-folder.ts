@@ -27,6 +27,8 @@ export const nodeFileNames: readonly string[] = [
   'control.json*',
   'vault.with-*',
   'best-model.safetensors*',
+  'metrics.json*',
+  'artifact.json*',
   'earlier-models',
   'restore.unfinished',
 ];

@@ -38,6 +38,7 @@ export const learnerMeasures: readonly Measure[] = [
     bounds: { min: 0 },
     kind: 'round-evaluated',
     field: 'loss',
+    namedBeside: 'metrics',
     roundField: 'round',
   },
 ];

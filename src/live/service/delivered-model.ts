@@ -1,0 +1,67 @@
+/** Writes a finished model that a live node has received into its folder, with its metrics and its artifact. */
+import { hash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ValueMap } from '../../kernel/codec.ts';
+import { publishDraft, replaceThrough, writing } from '../../platform/whole-file.ts';
+import type { RunOutcome } from '../../protocols/define.ts';
+
+export interface DeliveredModel {
+  readonly outcome: RunOutcome;
+  readonly section: ValueMap;
+  /** The name of the training. */
+  readonly job: string;
+  /** The data of the observation that reported the model. */
+  readonly data: ValueMap;
+  readonly fileOf: (blob: string) => Uint8Array | undefined;
+}
+
+const jsonOf = (document: object): Uint8Array => Buffer.from(`${JSON.stringify(document, null, 2)}\n`);
+
+const holds = (path: string, content: Uint8Array): boolean => existsSync(path) && readFileSync(path).equals(content);
+
+/** Moves a file of another training, or of the user, out of the way. */
+function setAside(folder: string, name: string): void {
+  const path = join(folder, name);
+  const digest = hash('sha256', readFileSync(path));
+  mkdirSync(join(folder, 'earlier-models'), { recursive: true });
+  publishDraft(path, join(folder, 'earlier-models', `${digest.slice(0, 12)}-${name}`));
+}
+
+/** Leaves this content under a name, or no file if there is no content. */
+function put(folder: string, name: string, content: Uint8Array | undefined): void {
+  const path = join(folder, name);
+  if (content !== undefined && holds(path, content)) return;
+  if (existsSync(path)) setAside(folder, name);
+  if (content !== undefined) replaceThrough(`${path}.unfinished`, path, writing(content, { flush: true }));
+}
+
+function artifactOf({ outcome, section, job, data }: DeliveredModel, model: Uint8Array): Uint8Array | undefined {
+  if (outcome.artifact?.isWanted(section) !== true) return undefined;
+  const { document } = outcome.artifact.make(section, {
+    job,
+    modelDigest: hash('sha256', model),
+    round: Number(data[outcome.roundField]),
+    mostOfOneNode: 0,
+    isSimulated: false,
+    atUs: Date.now() * 1_000,
+  });
+  return jsonOf(document);
+}
+
+/** The model comes last, so whoever sees it finds the other files too. Returns its path. Throws the system's errors. */
+export function writeDelivered(folder: string, delivered: DeliveredModel): string {
+  const { outcome, data, fileOf } = delivered;
+  const { bestField, metrics } = outcome.delivery!;
+  const model = fileOf(String(data[outcome.modelField]));
+  if (model === undefined) throw new Error("it is not the scenario's model");
+  const path = join(folder, 'model.safetensors');
+  const best = data[bestField];
+  // A restarted node receives its model again, and the artifact keeps its first date.
+  const hasArtifact = existsSync(join(folder, 'artifact.json')) && holds(path, model);
+  if (!hasArtifact) put(folder, 'artifact.json', artifactOf(delivered, model));
+  put(folder, 'metrics.json', jsonOf(metrics(data)));
+  put(folder, 'best-model.safetensors', typeof best === 'string' ? fileOf(best) : undefined);
+  put(folder, 'model.safetensors', model);
+  return path;
+}

@@ -1,0 +1,13 @@
+/** How a protocol hands its finished model to nodes that did not make it. Live nodes write it into their folders. */
+import type { ValueMap } from '../kernel/codec.ts';
+
+export interface DeliveryDefinition {
+  /** The observation kind with which a node reports the model. It has the outcome's `roundField` and `modelField`. */
+  readonly kind: string;
+  /** Holds the name of the best model's blob, where there is one. */
+  readonly bestField: string;
+  /** Whether the nodes of a role receive the model. `section` is the protocol's prepared section. */
+  readonly isFor: (role: string, section: ValueMap) => boolean;
+  /** The content of metrics.json, from the data of that observation. */
+  readonly metrics: (data: ValueMap) => object;
+}

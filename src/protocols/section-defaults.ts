@@ -1,0 +1,7 @@
+/** What a section may consult for defaults that depend on other keys. */
+export interface DefaultsInput {
+  /** Whether the file, or a `--set`, has this key. The path begins at the top of the scenario. */
+  readonly isWritten: (path: readonly string[]) => boolean;
+  /** That of the scenario's simulated network. */
+  readonly bandwidthBitsPerSecond: number;
+}
