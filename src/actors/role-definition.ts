@@ -2,7 +2,7 @@
 import type * as Schema from 'effect/Schema';
 import type { AnyStateMachine } from 'xstate';
 import type { AnyAct, SessionCipher } from '../crypto/acts.ts';
-import type { ValueMap } from '../kernel/codec.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { RecoveryRule } from '../kernel/recovery.ts';
@@ -46,6 +46,8 @@ export interface RoleDefinition {
   readonly sensesDevice?: (config: ValueMap) => boolean;
   /** Why a node of this configuration cannot work with so much memory, or null. `orrery node` then refuses to start. */
   readonly whyUnfit?: (config: ValueMap, self: NodeId, memoryBytes: number | null) => string | null;
+  /** Why the limits of a deployed node's owner, or those in its vault, forbid this configuration; else null. */
+  readonly whyUnwilling?: (config: ValueMap, vault: { get(handle: string): Value | undefined }) => string | null;
   /**
    * Whether its steps show who talks to whom. A deployed node then keeps no journal, and logs observations only at the
    * level `debug`.

@@ -189,8 +189,8 @@ export const refusals: readonly Refusal[] = [
   {
     one: named('dp-sgd'),
     other: named('a trainer process'),
-    reason: 'a trainer process draws its own batches',
-    remedy: 'take `dp-fedavg`',
+    reason: 'this trainer draws its own batches and adds no noise',
+    remedy: 'take `serve_torch` with Opacus, or `dp-fedavg`',
   },
   {
     one: named('consent'),

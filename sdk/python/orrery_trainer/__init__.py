@@ -3,13 +3,14 @@
 Under Orrery, importing this package moves the protocol off standard input and output, so that any code may print.
 """
 from . import channel  # First, before any library can print.
+from .base import base_digest
 from .job import Job
 from .pytorch import serve_torch
 from .seeding import seed_imports
 from .serving import serve
 from .torch_state import load_weights, weights_of
 
-__all__ = ["Job", "load_weights", "serve", "serve_torch", "weights_of"]
+__all__ = ["Job", "base_digest", "load_weights", "serve", "serve_torch", "weights_of"]
 
 if channel.is_under_orrery:
     seed_imports()

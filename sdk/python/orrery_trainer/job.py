@@ -19,6 +19,19 @@ def split(vector, tensors, complex_names=()):
     return named
 
 
+def count_of(arrays):
+    counts = sorted({len(array) for array in arrays})
+    if len(counts) > 1 or counts == [0]:
+        raise ValueError(f"job.batches needs arrays of one length above 0, and got the lengths {counts}")
+    return counts[0]
+
+
+def rows_of(arrays, chosen):
+    """One array gives its rows, and several give a tuple. A list or a data set gives a list."""
+    rows = tuple(array[chosen] if hasattr(array, "dtype") else [array[at] for at in chosen.tolist()] for array in arrays)
+    return rows if len(rows) > 1 else rows[0]
+
+
 class Job:
     """The data and settings of one call.
 
@@ -47,6 +60,9 @@ class Job:
         if self.y is not None and self.predict == "classes":
             self.y = self.y.astype(np.int64)
         self.steps = 0
+        self._privacy = head.get("privacy")
+        # Further keys of the reply.
+        self.stated = {}
         # The terms of the strategy that were read. Orrery refuses a training that has left one out.
         self.applied = set()
         self._start = split(arrays["weights"].copy(), head["tensors"], complex_names) if head.get("proximal") else None
@@ -65,16 +81,19 @@ class Job:
         self.applied.add("correction")
         return self._correction
 
-    def batches(self):
-        """Yields (x, y) for all epochs, shuffled by seed, worker and round."""
-        if self.y is None:
-            raise ValueError("job.batches() has no samples: this trainer reads its own, from job.site")
+    def batches(self, *arrays):
+        """Yields the batches of all epochs, shuffled by seed, worker and round: (x, y), or the rows of your own arrays."""
+        arrays = self._samples(arrays)
         for _ in range(self.epochs):
-            order = self.random.permutation(len(self.y))
+            order = self.random.permutation(count_of(arrays))
             for first in range(0, len(order), self.batch):
-                chosen = order[first:first + self.batch]
                 self.steps += 1
-                yield self.x[chosen], self.y[chosen]
+                yield rows_of(arrays, order[first:first + self.batch])
+
+    def _samples(self, arrays):
+        if not arrays and self.y is None:
+            raise ValueError("job.batches() has no samples: read your own from job.site, and call job.batches(x, y)")
+        return arrays or (self.x, self.y)
 
     def step(self, weights, gradients):
         """Moves `weights` in place by the scenario's optimiser, as torch.optim defines it, with the terms of its strategy."""

@@ -2,28 +2,30 @@
 import contextlib
 import math
 
+from .base import described
 from .serving import Server, answer_requests
 from .torch_state import TorchState
 
 
-def serve_torch(make_model, *, loss=None, train=None, evaluate=None, device="cpu", kinds=None, operations=None):
+def serve_torch(make_model, *, loss=None, train=None, evaluate=None, device="cpu", kinds=None, base=None, operations=None):
     """Serves the module that `make_model(job)` returns.
 
     loss(outputs, y) -> the mean loss of a batch; by default cross-entropy for classes and squared error for numbers
     train(model, job) -> {"loss": ...} replaces the training loop; `job.x`, `job.y` and `job.batches()` give tensors
     evaluate(model, job) -> {"loss": ..., "accuracy": ...} replaces the evaluation
     kinds: by the name of a tensor, "frozen", "statistic", "variance", "counter", or "local" for one that is not federated
+    base: a name for the frozen parameters, which then stay in this process
     """
     import torch  # Only here, so that NumPy trainers need no PyTorch.
 
     if isinstance(make_model, torch.nn.Module):
         raise TypeError("serve_torch takes a function that makes the model, so that its weights are seeded: lambda job: Net()")
-    trainer = _Trainer(torch, make_model, loss, device, kinds or {})
+    trainer = _Trainer(torch, make_model, loss, device, kinds or {}, base)
 
     def trained(weights, job):
         model = trainer.load(weights, job).train()
         with _single_samples_allowed(torch, model):
-            metrics = (train or trainer.train)(model, job)
+            metrics = trainer.train_privately(train, model, job) if job._privacy else (train or trainer.train)(model, job)
         return trainer.state.trained_weights(weights), metrics
 
     def evaluated(weights, job):
@@ -63,9 +65,10 @@ def _need_samples(job, function):
 
 
 class _Trainer:
-    def __init__(self, torch, make_model, loss, device, kinds):
+    def __init__(self, torch, make_model, loss, device, kinds, base):
         self.torch, self.make_model, self.loss, self.device = torch, make_model, loss, device
         self.kinds, self.model, self.state, self.dtype = kinds, None, None, None
+        self.base, self._example_gradients = base, None
 
     def build(self, job):
         self.torch.manual_seed(job.seed)
@@ -73,7 +76,15 @@ class _Trainer:
         if not isinstance(model, self.torch.nn.Module):
             raise TypeError(f"make_model must return a torch.nn.Module, and returned {type(model).__name__}")
         self.model = model.to(self.device)
-        self.state = TorchState(self.model, self.kinds)
+        self.state = TorchState(self.model, self.kinds, self.base is not None)
+        self._example_gradients = None
+        if self.base is not None:
+            job.stated["base"] = described(self.base, self.state.base)
+        if job._privacy:
+            from . import private_sgd
+
+            private_sgd.refuse_unfit(self.model)
+            job.stated["privacy"] = {"mechanism": "dp-sgd"}
         dtypes = {parameter.dtype for parameter in self.model.parameters() if parameter.is_floating_point()}
         self.dtype = dtypes.pop() if len(dtypes) == 1 else self.torch.float32
         return self.state.first_weights(), self.state.marks
@@ -88,12 +99,34 @@ class _Trainer:
             job.x, job.y = (torch.from_numpy(array).to(self.device) for array in (job.x, job.y))
         return self.model
 
-    def train(self, model, job):
-        _need_samples(job, "train")
+    def _optimizer(self, model, job):
         optim, settings = self.torch.optim, {"lr": job.rate, "weight_decay": job.weight_decay}
         if job.optimizer == "sgd":
             settings["momentum"] = job.momentum
-        optimizer = {"sgd": optim.SGD, "adam": optim.Adam, "adamw": optim.AdamW}[job.optimizer](model.parameters(), **settings)
+        return {"sgd": optim.SGD, "adam": optim.Adam, "adamw": optim.AdamW}[job.optimizer](model.parameters(), **settings)
+
+    def train_privately(self, own_loop, model, job):
+        from . import private_sgd
+
+        private_sgd.refuse_unfit(model)
+        if own_loop is not None:
+            return private_sgd.train_in_own_loop(own_loop, model, job, self.state.base)
+        _need_samples(job, "train")
+
+        def loss_sum(net, x, y):
+            outputs = self._forward(net, x)
+            if self.loss is None:
+                return self._losses(outputs, y, job).sum()
+            # A user's loss may weigh an example by the others of its batch.
+            return sum(self._losses(*example, job).sum() for example in zip(outputs.split(1), y.split(1)))
+
+        self._example_gradients = self._example_gradients or private_sgd.choose_gradients(model, self._forward, job)
+        optimizer = self._optimizer(model, job)
+        return private_sgd.train_in_batches(self._example_gradients, loss_sum, optimizer, model, job, self.state.base)
+
+    def train(self, model, job):
+        _need_samples(job, "train")
+        optimizer = self._optimizer(model, job)
         before_last_epoch, seen = (job.epochs - 1) * math.ceil(len(job.y) / job.batch), []
         for x, y in job.batches():
             optimizer.zero_grad()

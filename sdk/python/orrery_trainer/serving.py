@@ -8,6 +8,7 @@ from collections.abc import Mapping
 
 import numpy as np
 
+from .base import with_array_base
 from .channel import open_channel
 from .job import Job, split
 from .metrics import reported
@@ -17,7 +18,7 @@ DTYPES = {"float32": "<f4", "int32": "<i4"}
 KINDS = ("trained", "frozen", "statistic", "variance", "counter")
 
 
-def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), kinds=None, operations=None):
+def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), kinds=None, base=None, operations=None):
     """Serves until Orrery ends. Weights are a dict of arrays by name. An exception fails the one call.
 
     initialize(job) -> weights
@@ -27,13 +28,15 @@ def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), kinds=None
     Metrics may hold the count "samples" and numbers of your own, such as "auc". A loss that is not measured is None.
     `normalisation` names the tensors that FedBN leaves with each worker, and `fixed` those that no optimiser moves.
     `kinds` says more of such a tensor, by its name: "frozen", "statistic", "variance" or "counter".
+    `base` gives the frozen tensors a name, and keeps them in this process.
     `operations` counts the floating-point operations of one sample's forward pass, from which virtual time follows.
     """
     def build(job):
         weights = _dict(initialize(job), "initialize must return weights")
         return weights, _marks(weights, normalisation, fixed, kinds or {})
 
-    answer_requests(Server(build, train, evaluate, operations))
+    functions = (build, train, evaluate) if base is None else with_array_base(base, build, train, evaluate)
+    answer_requests(Server(*functions, operations))
 
 
 class Server:
@@ -42,31 +45,36 @@ class Server:
     def __init__(self, build, train, evaluate, operations):
         self._build, self._train, self._evaluate, self._operations = build, train, evaluate, operations
         self._built_for, self._untrained, self._complex = None, set(), set()
+        self._base = {}
 
     def answer(self, head, arrays):
         origin = {"seed": head.get("seed"), "data": head["data"], "config": head.get("config")}
         if head["call"] == "initialize":
-            return _described(*self._initialize(origin), self._operations)
+            weights, marks, stated = self._initialize(origin, head.get("privacy"))
+            reply, body = _described(weights, marks, self._operations)
+            return {**reply, **stated}, body
         if origin != self._built_for:
             self._initialize(origin)
         job = Job(head, arrays, self._untrained, self._complex)
         seed_all(job.seed)
         weights = split(arrays["weights"], head["tensors"], self._complex)
         if head["call"] == "evaluate":
-            return reported(self._evaluate(weights, job), "evaluate"), []
-        return _trained(self._train(weights, job), head["tensors"], job)
+            return {**reported(self._evaluate(weights, job), "evaluate"), **self._base}, []
+        reply, body = _trained(self._train(weights, job), head["tensors"], job)
+        return {**reply, **self._base, **job.stated}, body
 
-    def _initialize(self, origin):
-        job = Job(origin, {})
+    def _initialize(self, origin, privacy=None):
+        job = Job({**origin, "privacy": privacy}, {})
         seed_all(job.seed)
         weights, marks = self._build(job)
         for name, own in marks.items():
             if own.get("kind", "trained") not in KINDS:
                 raise ValueError(f"the kind of {name} is {own['kind']!r}, and must be one of {', '.join(KINDS)}")
         self._built_for = origin
+        self._base = {"base": job.stated["base"]} if "base" in job.stated else {}
         self._untrained = {name for name in weights if not marks[name]["trainable"]}
         self._complex = {name for name, array in weights.items() if np.iscomplexobj(array)}
-        return {name: _real(array) for name, array in weights.items()}, marks
+        return {name: _real(array) for name, array in weights.items()}, marks, job.stated
 
 
 def answer_requests(server):

@@ -4,6 +4,8 @@ import warnings
 
 import numpy as np
 
+from .base import base_tensors
+
 EXACT_INTEGER_MAX = 2 ** 24
 
 
@@ -67,14 +69,18 @@ def _kind(module, attribute, tensor):
 class TorchState:
     """Moves weights into a module and out of it. Nothing that one call leaves in its tensors reaches the next."""
 
-    def __init__(self, model, kinds):
+    def __init__(self, model, kinds, has_base=False):
         model.train()
         self._model = model
         state = model.state_dict(keep_vars=True)
         if unknown := sorted(set(kinds) - set(state)):
             raise ValueError(f"kinds names {unknown}, and the model has {sorted(state)}")
+        persistent = {id(value) for value in state.values()}
+        self.base = base_tensors(model, kinds) if has_base else {}
+        self._base_versions = {name: tensor.requires_grad_(False)._version for name, tensor in self.base.items()}
         modules = dict(model.named_modules(remove_duplicate=False))
         declared = {id(state[name]): kind for name, kind in kinds.items()}  # Tied tensors have several names.
+        state = {name: value for name, value in state.items() if name not in self.base}
         self.marks, sources = {}, {}
         for name, tensor in state.items():
             if declared.get(id(tensor)) == "local" or not _can_travel(name, tensor):
@@ -92,7 +98,6 @@ class TorchState:
                 marks["optional"] = True
         may_be_local = (name for name in state if name not in self.marks or "optional" in self.marks[name])
         self._first = {name: copy.deepcopy(state[name]) for name in may_be_local}
-        persistent = {id(value) for value in state.values()}
         self._transient = {name: buffer.clone() for name, buffer in model.named_buffers() if id(buffer) not in persistent}
 
     def first_weights(self):
@@ -101,15 +106,20 @@ class TorchState:
 
     def load(self, weights):
         state = self._model.state_dict()
+        if unknown := [name for name in weights if name not in self.marks]:
+            raise ValueError(f"the training has the tensors {unknown[:5]}, which this model lacks or keeps in its base")
         given = {name: tensor_like(state[name], weights[self.marks[name].get("sameAs", name)]) for name in weights}
         local = {name: copy.deepcopy(value) for name, value in self._first.items() if name not in given}
-        self._model.load_state_dict({**local, **given})
+        self._model.load_state_dict({**local, **given}, strict=not self.base)
         for name, buffer in self._model.named_buffers():
             # A buffer that has grown is a cache, whose size the module remembers.
             if name in self._transient and buffer.shape == self._transient[name].shape:
                 buffer.data = self._transient[name].clone()
 
     def trained_weights(self, given):
+        for name, tensor in self.base.items():
+            if tensor.requires_grad or tensor._version != self._base_versions[name]:
+                raise ValueError(f"train changed {name}, which is part of the base: leave it trainable in make_model")
         state = self._model.state_dict()
         return {name: self._trained(name, state[name], array) for name, array in given.items()}
 

@@ -1,3 +1,4 @@
+import type { ValueMap } from '../../kernel/codec.ts';
 /**
  * The worker: it takes a share of the data, trains on it, and submits what it learned.
  *
@@ -5,7 +6,7 @@
  * Whichever aggregator opens a round for it serves it from then on.
  */
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
-import { isPrivate } from '../../protocols/learning/private-training/options.ts';
+import { isAtSites, isPrivate } from '../../protocols/learning/private-training/options.ts';
 import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';
 import { workerRecovery } from '../../protocols/learning/private-training/recovery.ts';
 import { workerActs } from '../../protocols/learning/private-training/worker-acts.ts';
@@ -16,6 +17,7 @@ import { presencePoints, presenceRegion } from './presence.ts';
 import { workerTasks } from './tasks.ts';
 import { firstContext, workerSection, type WorkerContext, type WorkerEvent } from './worker/context.ts';
 import { workerSetup } from './worker/setup.ts';
+import { whySiteDeclines } from './worker/site-limit.ts';
 
 const raiseHeld = raise<WorkerContext, WorkerEvent>(() => ({ type: 'ShardHeld' }));
 const raiseLeaving = raise<WorkerContext, WorkerEvent>(() => ({ type: 'Leaving' }));
@@ -267,7 +269,8 @@ export const worker = defineRole({
   ticks: true,
   tasks: workerTasks,
   acts: workerActs,
-  needsVault: isPrivate,
+  needsVault: (config) => isPrivate(config) || isAtSites((config['training'] ?? {}) as ValueMap),
+  whyUnwilling: whySiteDeclines,
   sensesDevice: (config) => trainingOptionsOf(config).selection?.devices !== undefined,
   section: workerSection,
   buggifyPoints: {

@@ -52,6 +52,8 @@ export interface NodeConfiguration {
   readonly journalMax: number;
   /** Without it the node trains on the WebAssembly kernels. */
   readonly accelerator?: 'webgpu';
+  /** The privacy limit of a site's owner, for all trainings together. */
+  readonly epsilonMax?: number | 'off';
   /** Without it the scenario's `devices` say whether the link is metered. */
   readonly link?: { readonly isMetered: boolean; readonly allowanceBytes: number | null };
   /**
@@ -160,6 +162,7 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
     journal: words.journal ?? 'write',
     journalMax: words.journalMax ?? journalBytesDefault,
     ...(words.accelerator === 'webgpu' && { accelerator: words.accelerator }),
+    ...(words.epsilonMax !== undefined && { epsilonMax: words.epsilonMax }),
     ...(metered !== undefined && {
       link: { isMetered: metered !== 'off', allowanceBytes: typeof metered === 'number' ? metered : null },
     }),

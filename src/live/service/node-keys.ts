@@ -55,6 +55,11 @@ export const nodeKeys = {
     about: '"webgpu" trains on a graphics device, with results that are not bit-exact',
     default: 'off',
   },
+  epsilonMax: {
+    form: 'number',
+    about: 'the ε that all trainings together may spend at a site, at δ = 0.00001, or "off"',
+    default: 'that of its first training with privacy',
+  },
   metered: {
     form: 'text',
     about: 'whether the link is metered: "on", "off", or an allowance such as 2 GiB',

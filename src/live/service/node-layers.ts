@@ -111,7 +111,11 @@ const isList = (form: NodeKey['form']): boolean => form === 'addresses' || form 
 
 function entryOf(value: string | readonly string[], form: NodeKey['form'], at: Position): SourceEntry {
   const scalar = (text: string): SourceNode => {
-    return { kind: 'scalar', at, value: form === 'number' && /^\d{1,16}$/u.test(text) ? Number(text) : text };
+    return {
+      kind: 'scalar',
+      at,
+      value: form === 'number' && /^\d{1,16}(?:\.\d{1,16})?$/u.test(text) ? Number(text) : text,
+    };
   };
   if (typeof value === 'string') return { keyAt: at, node: scalar(value) };
   return { keyAt: at, node: { kind: 'list', at, items: value.map(scalar) } };

@@ -50,6 +50,12 @@ const fields = {
   journal: optional(Schema.Literals(['write', 'fsync', 'off'])),
   journalMax: optional(SizeBytes.check(Schema.isGreaterThanOrEqualTo(65_536, { expected: 'at least 64 KiB' }))),
   accelerator: optional(Schema.Literals(['webgpu', 'off'])),
+  epsilonMax: optional(
+    Schema.Union([
+      Schema.Finite.check(Schema.isBetween({ minimum: 0.001, maximum: 1_000_000 })),
+      Schema.Literal('off'),
+    ]),
+  ),
   metered: optional(Schema.Union([Schema.Literals(['on', 'off']), SizeBytes])),
   start: optional(Schema.Literals(['now', 'stay', 'demand'])),
   control: optional(

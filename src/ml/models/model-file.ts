@@ -10,10 +10,12 @@
  * - `orrery.encoding`: of your own data, as JSON: `columns` with their categories, `outputs`, and the `means` and
  *   `deviations` of `features` and `targets`. The model sees (value − mean) / deviation, or 0 where the deviation is 0.
  * - `orrery.privacy`: of federated rounds: `none`, or the settings on which an artifact rests.
- * - `orrery.personal`: present if the model has learned from enrolled rows.
+ * - `orrery.personal`: present if the model has learned from enrolled rows or the data of sites.
+ * - `orrery.base`, `orrery.base.sha256`: the frozen tensors that the model needs, and the file lacks.
  */
 import { present } from '../../kernel/assert.ts';
 import { floatsOfBytes } from '../floats.ts';
+import { baseMarks, baseWords, type Base } from './base.ts';
 import { parameterCount, tensorsOf, type Model } from './models.ts';
 import { quotedName, readSafetensors, SafetensorsRefused } from './safetensors-reader.ts';
 import { writeSafetensors, type Metadata } from './safetensors.ts';
@@ -24,6 +26,8 @@ const modelFormat = 1;
 /** `format` is what Python's libraries look for, `orrery` is our own mark. Files of the first versions have neither. */
 export const modelFileMarks: Metadata = { format: 'pt', orrery: String(modelFormat) };
 
+const baseOf = (model: Model): Base | undefined => ('base' in model ? model.base : undefined);
+
 /** The file of a parameter blob; PyTorch loads it as a state dictionary. */
 export function modelFileOf(model: Model, blob: Uint8Array, metadata: Metadata = modelFileMarks): Uint8Array {
   const parameters = floatsOfBytes(blob);
@@ -32,7 +36,17 @@ export function modelFileOf(model: Model, blob: Uint8Array, metadata: Metadata =
     shape,
     values: parameters.subarray(offset, offset + length),
   }));
-  return writeSafetensors(tensors, metadata);
+  const base = baseOf(model);
+  const needs = base && { [baseMarks.name]: base.name, [baseMarks.sha256]: base.sha256 };
+  return writeSafetensors(tensors, { ...metadata, ...needs });
+}
+
+function requireSameBase(model: Model, metadata: Metadata): void {
+  const { [baseMarks.name]: name = '', [baseMarks.sha256]: sha256 } = metadata;
+  if (sha256 === undefined || sha256 === baseOf(model)?.sha256) return;
+  throw new SafetensorsRefused(
+    `it needs ${baseWords({ name, sha256 })}, and the model has ${baseWords(baseOf(model))}`,
+  );
 }
 
 /** The parameter vector of a model's file. Throws `SafetensorsRefused` for a file of another model. */
@@ -42,6 +56,7 @@ export function parametersOfFile(model: Model, file: Uint8Array): Float32Array {
   if (format > modelFormat) {
     throw new SafetensorsRefused(`it has format ${format} of Orrery, and this version reads format ${modelFormat}`);
   }
+  requireSameBase(model, metadata);
   const found = new Map(tensors.map((tensor) => [tensor.name, tensor]));
   requireSameNames(
     [...found.keys()],

@@ -8,6 +8,7 @@
 import * as Schema from 'effect/Schema';
 import { compareText } from '../../kernel/ids.ts';
 import { classesMax, type Dataset } from '../data/dataset.ts';
+import { Base } from './base.ts';
 import {
   convolutionProducts,
   filterCounts,
@@ -108,6 +109,8 @@ const listed = {
 export const FileModel = Schema.Struct({
   name: Schema.Literal('file'),
   module: Schema.String,
+  /** Each node makes the base from `seed`, and compares it by `checksum`. */
+  base: Schema.optionalKey(Schema.Struct({ ...Base.fields, seed: Schema.Int, checksum: Schema.Int })),
   tensors: listed.tensors,
   ...Fitted.fields,
 });
@@ -124,6 +127,7 @@ export const ProcessModel = Schema.Struct({
   name: Schema.Literal('process'),
   trainer: Schema.optionalKey(Schema.String),
   config: Schema.optionalKey(TrainerConfig),
+  base: Schema.optionalKey(Base),
   ...listed,
 });
 export type ProcessModel = typeof ProcessModel.Type;

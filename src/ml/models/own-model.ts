@@ -5,12 +5,17 @@
  * the function.
  */
 import * as Schema from 'effect/Schema';
+import type { Sha256 } from '../../kernel/blobs.ts';
+import { toHex } from '../../kernel/bytes.ts';
+import { encode } from '../../kernel/codec.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { moduleOf, pathOfModule } from '../../kernel/modules.ts';
 import { grouped, printable, truncated } from '../../kernel/plain-words.ts';
 import { normalisedPixels, type Dataset } from '../data/dataset.ts';
+import { bytesOfFloats } from '../floats.ts';
 import { streamOf } from '../streams.ts';
 import type { BatchLoss, Objective } from '../training/objective.ts';
+import { Base, baseWords } from './base.ts';
 import { parametersMax, sizeOf } from './layers.ts';
 import { ModelRefused } from './model-refused.ts';
 import { FileModel, ListedTensor, parameterCount, TensorKind, tensorsOf } from './models.ts';
@@ -65,6 +70,8 @@ export interface Gradients<Name extends string = string> extends Prediction {
 
 /** Three pure functions. `random` gives seeded uniforms in [0, 1). */
 export interface Trainable<Name extends string = string> {
+  /** A name for the frozen tensors. With it, each node makes them by `firstWeights`, and they never travel. */
+  readonly base?: string;
   firstWeights(data: DataShape, random: () => number): Readonly<Record<Name, FirstTensor>>;
   gradients(weights: Weights<Name>, batch: Batch, random: () => number): Gradients<NoInfer<Name>>;
   evaluate(weights: Weights<Name>, batch: Batch): Prediction;
@@ -114,9 +121,17 @@ const dataShapeOf = ({ shape, inputs, classes, vocabulary }: Source): DataShape 
   vocabulary,
 });
 
-function call<Name extends keyof Trainable>(model: Source, name: Name, ...given: Parameters<Trainable[Name]>): Fields {
-  const exported = moduleOf(model.module);
-  const owner = fieldsOf(exported['default'] ?? exported);
+function trainableOf({ module }: Source): Fields {
+  const exported = moduleOf(module);
+  return fieldsOf(exported['default'] ?? exported);
+}
+
+function call<Name extends Exclude<keyof Trainable, 'base'>>(
+  model: Source,
+  name: Name,
+  ...given: Parameters<Trainable[Name]>
+): Fields {
+  const owner = trainableOf(model);
   const own = owner[name];
   if (typeof own !== 'function') {
     refuseFile(
@@ -156,6 +171,58 @@ function numbersOf(model: Source, value: unknown, length: number, what: string):
 
 function firstTensors(model: Source, seed: number): Fields {
   return call(model, 'firstWeights', dataShapeOf(model), streamOf(childKey(seedKey(seed, 0), 'first-weights')));
+}
+
+function makeBase(source: Source, seed: number): Weights {
+  const frozen = Object.entries(firstTensors(source, seed)).flatMap(([name, given]) => {
+    const { kind, shape, values } = given as FirstTensor;
+    if (kind !== 'frozen') return [];
+    const numbers = numbersOf(source, values, sizeOf(shape), `firstWeights: the values of "${name}"`);
+    return [[name, Float32Array.from(numbers)] as const];
+  });
+  return Object.fromEntries(frozen);
+}
+
+/** FNV-1a, which shows a base that differs by accident. */
+function checksumOf(weights: Weights): number {
+  let checksum = 0x811c_9dc5;
+  for (const values of Object.values(weights)) {
+    for (const byte of bytesOfFloats(values)) checksum = Math.imul(checksum ^ byte, 0x0100_0193);
+  }
+  return checksum;
+}
+
+/** The last base that this thread made, and the description from which it follows. */
+let lastBase: { readonly key: string; readonly weights: Weights } | undefined;
+
+/** The frozen tensors that are not among a model's weights. The user's code may get only copies of them. */
+function baseWeightsOf(model: FileModel): Weights {
+  const { base, module } = model;
+  if (base === undefined) return {};
+  const key = JSON.stringify([module, base]);
+  if (lastBase?.key === key) return lastBase.weights;
+  const weights = makeBase(model, base.seed);
+  if (checksumOf(weights) !== base.checksum) {
+    refuseFile(model, `firstWeights gives other frozen tensors here than those of ${baseWords(base)}`);
+  }
+  lastBase = { key, weights };
+  return weights;
+}
+
+/** Takes the frozen tensors out of a model whose file names a `base`. */
+export function withBase(model: FileModel, seed: number, sha256: Sha256): FileModel {
+  const { base: name } = trainableOf(model);
+  if (name === undefined) return model;
+  if (!Schema.is(Base.fields.name)(name)) refuseFile(model, 'base must be a name of 1 to 200 characters');
+  const tensors = model.tensors.filter(({ kind }) => kind !== 'frozen');
+  if (tensors.length === 0 || tensors.length === model.tensors.length) {
+    refuseFile(model, 'a model with a base needs tensors of the kind frozen, and others');
+  }
+  const weights = makeBase(model, seed);
+  const frozen = tensorsOf(model).filter(({ kind }) => kind === 'frozen');
+  const digests = frozen.map((tensor) => [tensor.name, tensor.shape, sha256(bytesOfFloats(weights[tensor.name]!))]);
+  const base = { name, sha256: toHex(sha256(encode(digests))), seed, checksum: checksumOf(weights) };
+  return { ...model, tensors, base };
 }
 
 /** Calls the file's `firstWeights` to find the model's tensors for these data. */
@@ -252,6 +319,8 @@ export function ownObjective(model: FileModel, data: Dataset): Objective {
     evaluate: tensors,
     gradients: tensors.filter(({ trainable, kind }) => trainable !== false || kind === 'frozen'),
   };
+  const base = Object.entries(baseWeightsOf(model));
+  const lent = Object.fromEntries(base.map(([name, values]) => [name, values.slice()]));
   const named = (weights: Float32Array): Weights =>
     Object.fromEntries(tensors.map(({ name, offset, length }) => [name, weights.subarray(offset, offset + length)]));
   const callWith = (
@@ -261,10 +330,12 @@ export function ownObjective(model: FileModel, data: Dataset): Objective {
     ...random: [] | [() => number]
   ): Fields => {
     const before = weights.slice();
-    const answer = call(model, name, named(weights), batch, ...random);
-    const changed = guarded[name].find((tensor) => differ(before, weights, tensor));
+    const answer = call(model, name, { ...lent, ...named(weights) }, batch, ...random);
+    const changed =
+      guarded[name].find((tensor) => differ(before, weights, tensor))?.name ??
+      base.find(([key, values]) => differ(values, lent[key]!, { offset: 0, length: values.length }))?.[0];
     if (changed !== undefined) {
-      refuseFile(model, `${name} changes the weights "${changed.name}"; only the optimiser may move them`);
+      refuseFile(model, `${name} changes the weights "${changed}"; only the optimiser may move them`);
     }
     return answer;
   };

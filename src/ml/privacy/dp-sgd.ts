@@ -33,9 +33,6 @@ export interface DpSgdOptions {
 
 /** Why DP-SGD cannot train this model, as a sentence with a remedy; undefined if it can. */
 export function whyNotPrivate(model: Model): string | undefined {
-  if (model.name === 'process') {
-    return 'a trainer process draws its own batches, so its sampling is not that of the accountant; use layers or a model file';
-  }
   if (model.name === 'layers' && layersOf(model).some(({ kind }) => kind === 'batchnorm')) {
     return 'batchnorm mixes the examples of a batch, and its running statistics get no noise; use layernorm or groupnorm';
   }

@@ -36,7 +36,7 @@ interface LearningTask<Input extends { readonly model: Model }> {
 }
 
 /** The tasks that run the model, and so may be delegated to a trainer process. */
-const tasksOfTrainers: ReadonlySet<string> = new Set(['train', 'evaluate']);
+const tasksOfTrainers: ReadonlySet<string> = new Set(['train', 'train-privately', 'evaluate']);
 
 /** What a schema found wrong, on one line. */
 function wordsOf(error: Schema.SchemaError): string {

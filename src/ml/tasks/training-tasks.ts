@@ -20,7 +20,7 @@ import { defineLearningTask } from './task-definition.ts';
 import { EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
 
 /** Estimates a dataset's sample count from its encoded length; the quadratic model has a fixed count. */
-function samplesOf(model: Model, ref: BlobRef | null): number {
+export function samplesOf(model: Model, ref: BlobRef | null): number {
   return model.name === 'bowl' ? quadraticSamplesPerWorker : samplesInBytes(ref?.bytes ?? 0, inputsOf(model));
 }
 

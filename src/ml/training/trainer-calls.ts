@@ -14,6 +14,7 @@ import { sizeOf } from '../models/layers.ts';
 import { parameterCount, ProcessModel, tensorsOf } from '../models/models.ts';
 import { faultOfTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { Reported, reportOf, type TrainerReport } from './trainer-reports.ts';
+import { requireBase, requireNoise } from './trainer-statements.ts';
 import { limitStatistics, type TrainingOptions, type TrainingResult } from './training.ts';
 
 /** Samples that Orrery has read, or the path of a file or folder that the trainer reads itself. */
@@ -21,7 +22,11 @@ export type TrainerData = Dataset | { readonly site?: string };
 
 const hasSamples = (data: TrainerData): data is Dataset => 'labels' in data;
 
-const Initialized = Schema.Struct({ tensors: ProcessModel.fields.tensors, operations: ProcessModel.fields.operations });
+const Initialized = Schema.Struct({
+  tensors: ProcessModel.fields.tensors,
+  operations: ProcessModel.fields.operations,
+  base: ProcessModel.fields.base,
+});
 const Trained = Schema.Struct({
   ...Reported.fields,
   lossRms: Schema.optionalKey(Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0))),
@@ -89,13 +94,20 @@ export function trainByProcess(
     weightDecay = 0,
     proximal = 0,
     correction,
+    privacy,
   } = options;
   const head = { call: 'train', seed, worker, round, epochs, batch, rate, momentum, optimizer, weightDecay, proximal };
   const who = `the trainer of ${worker} in round ${round}`;
   const reply = ask(
-    () => requestOf(head, model, data, { weights, ...(correction === undefined ? {} : { correction }) }),
+    () =>
+      requestOf({ ...head, ...(privacy && { privacy }) }, model, data, {
+        weights,
+        ...(correction === undefined ? {} : { correction }),
+      }),
     who,
   );
+  requireBase(reply, model.base, who);
+  if (privacy !== undefined) requireNoise(reply, privacy, who);
   const said = checked(Trained, reply, who);
   const report = reportOf(said);
   const samples = samplesOf(report, data, who);
@@ -135,6 +147,7 @@ export function evaluateByProcess(
   const who = `the trainer${place ? ` of ${place.worker}` : ''}, asked to evaluate,`;
   const head = { call: 'evaluate', ...(seed !== undefined && { seed }), ...place };
   const reply = ask(() => requestOf(head, model, data, { weights }), who);
+  requireBase(reply, model.base, who);
   const report = reportOf(checked(Reported, reply, who));
   return hasSamples(data) ? report : { ...report, samples: samplesOf(report, data, who) };
 }

@@ -19,6 +19,7 @@ import { passOver, type PassResult } from './evaluation.ts';
 import { KernelDescent } from './kernel-descent.ts';
 import type { BatchLoss, LoadedModel } from './objective.ts';
 import { isPlainSgd, optimizerOf, type OptimizerOptions, type OptimizerState } from './optimizer.ts';
+import type { TrainerPrivacy } from './trainer-statements.ts';
 
 export interface TrainingOptions extends DescentOptions, OptimizerOptions {
   readonly seed: number;
@@ -26,6 +27,8 @@ export interface TrainingOptions extends DescentOptions, OptimizerOptions {
   readonly round: number;
   /** Passes over the shard. */
   readonly epochs: number;
+  /** For a trainer process, which then trains by DP-SGD. */
+  readonly privacy?: TrainerPrivacy;
 }
 
 /** Loss and accuracy are those of the last epoch's samples, each measured before its own step. */

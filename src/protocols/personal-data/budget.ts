@@ -14,7 +14,9 @@ const within = ([minimum, maximum]: readonly [number, number]): Schema.Finite =>
 export const Epsilon = within([0.001, 1_000_000]);
 export const Delta = within(accountingRanges.delta);
 
-const Charge = Schema.Struct({
+export const Limit = Schema.Struct({ epsilon: Epsilon, delta: Delta });
+
+export const Charge = Schema.Struct({
   samplingRate: within(accountingRanges.samplingRate),
   noiseMultiplier: within(accountingRanges.noiseMultiplier),
   steps: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: accountingRanges.steps[1] })),
@@ -23,7 +25,7 @@ const Charge = Schema.Struct({
 const Budget = Schema.Struct({
   /** The worker, the data product and the person. A record that is found under other names is foreign. */
   owner: Schema.String,
-  limit: Schema.Struct({ epsilon: Epsilon, delta: Delta }),
+  limit: Limit,
   /** One for each pair of sampling rate and noise multiplier. */
   charges: Schema.Array(Charge),
   checksum: Schema.Uint8Array,

@@ -265,11 +265,11 @@ describe('training', () => {
   });
 });
 
-test('trainer processes and running statistics are refused with a remedy', () => {
+test('running statistics are refused with a remedy', () => {
   const tensors = [{ name: 'weight', shape: [3] }];
   const normalising = layered('dense 4, batchnorm, dense 3');
   expect([softmax, mlp, cnn, layers, dropping, bowl, file].filter(whyNotPrivate)).toEqual([]);
-  expect(whyNotPrivate({ name: 'process', tensors, inputs: 324, classes: 3 })).toMatch(/own batches.*; use /u);
+  expect(whyNotPrivate({ name: 'process', tensors, inputs: 324, classes: 3 })).toBeUndefined();
   expect(whyNotPrivate(normalising)).toMatch(/use layernorm or groupnorm/u);
   expect(whyNotPrivate({ ...file, tensors: [{ name: 'mean', shape: [3], kind: 'statistic' }] })).toMatch(
     /statistics, such as "mean"/u,

@@ -2,6 +2,7 @@
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { choose } from '../../../kernel/draws.ts';
+import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
 import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
@@ -173,7 +174,7 @@ export const takeServer = act<WorkerContext, WorkerEvent>(({ event }) =>
 );
 
 export const train = act<WorkerContext, WorkerEvent>(({ context, event }) =>
-  isPrivate(context)
+  isPrivate(context) || isAtSites(context.options)
     ? trainPrivately(context, event)
     : { commands: [compute(trainTask, `round-${context.round}`, trainingInput(context))] },
 );
@@ -196,7 +197,7 @@ export const recordFailure = act<WorkerContext, WorkerEvent>(({ context, event }
 export const giveUpRound = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computeFailed' && event.type !== 'vaultRefused') return {};
   const told = tellFailure(
-    isPrivate(context)
+    isPrivate(context) || event.type === 'vaultRefused'
       ? { ...context, opened: null, failure: wordsOf(failureWords(event)) }
       : { ...context, failure: wordsOf(event.reason) },
   );

@@ -9,7 +9,7 @@ import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { SectionDefinition } from '../../../protocols/define.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
-import type { Basis, OpenedShard } from '../../../protocols/learning/private-training/worker-acts.ts';
+import type { Basis, ChargedSite, OpenedShard } from '../../../protocols/learning/private-training/worker-acts.ts';
 import type { SecureSumMessage } from '../../../protocols/learning/secure-sum/messages.ts';
 import { onlyWithinRounds } from '../../../protocols/learning/training/idle-keys.ts';
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
@@ -58,7 +58,20 @@ export type TrainedRound = {
   readonly toEvaluate: readonly { readonly name: string; readonly weights: BlobRef; readonly test: BlobRef | null }[];
 };
 
-export interface WorkerContext extends WithPresence {
+/** What the host of a deployed worker adds to its configuration, and no scenario can set. */
+export type HostSettings = {
+  /** The number of the training, in a network that has several. */
+  readonly trainingNumber?: number;
+  /** The node key of that name. */
+  readonly epsilonMax?: number | 'off';
+};
+
+export function hostSettingsOf(config: ValueMap): HostSettings {
+  const { trainingRun, epsilonMax } = config as HostSettings & { readonly trainingRun?: { readonly number: number } };
+  return { ...(trainingRun && { trainingNumber: trainingRun.number }), ...(epsilonMax && { epsilonMax }) };
+}
+
+export interface WorkerContext extends WithPresence, HostSettings {
   readonly options: TrainingOptions;
   /** The round after whose update it leaves; null when it stays. */
   readonly leaveAfterRound: number | null;
@@ -85,7 +98,7 @@ export interface WorkerContext extends WithPresence {
   /** The sealed rows that its owner enrolled. */
   readonly enrolled?: BlobRef;
   /** What its vault opened for a round, until the training ends. */
-  readonly opened?: { readonly round: number; readonly rows: OpenedShard | null } | null;
+  readonly opened?: { readonly round: number; readonly rows: OpenedShard | ChargedSite | null } | null;
   /** Its update of that round, once it is computed. */
   readonly update: BlobRef | null;
   readonly samples: number;
@@ -137,6 +150,7 @@ export function firstContext(input: StartInput): WorkerContext {
     answered: 0,
     heartbeats: 0,
     ...(kept && { kept }),
+    ...hostSettingsOf(input.config),
   };
 }
 
@@ -155,9 +169,9 @@ export const workerSection: SectionDefinition = {
   idleKeys: [onlyWithinRounds('leaveAfterRound')],
 };
 
-/** Whether the worker asks its vault before it trains. `privacy` implies `consent`. */
+/** Whether the worker protects its update. A site asks its vault before it trains even if it does not. */
 export const isPrivate = ({ options }: WorkerContext): boolean =>
-  (options.consent ?? options.secureAggregation) !== undefined;
+  (options.consent ?? options.privacy ?? options.secureAggregation) !== undefined;
 
 export const basisOf = ({ round, weights, broadcast }: WorkerContext): Basis => ({
   round,

@@ -1,3 +1,8 @@
+/**
+ * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
+ * answers the leader's requests for the secure sum. The vault decides all that concerns secrets
+ * (protocols/learning/private-training/worker-acts).
+ */
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
@@ -5,15 +10,19 @@ import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
+import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
 import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
 import {
   applyWithdrawals,
+  chargeSite,
   checkRows,
+  checkSite,
   checkSum,
   maskUpdate,
   openShard,
   refusalWords,
   sealShard,
+  type ChargedSite,
   type Holding,
   type OpenedShard,
   type Terms,
@@ -22,11 +31,6 @@ import {
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
-/**
- * A worker in a private training: it keeps its rows sealed, asks its vault before each training, masks its update, and
- * answers the leader's requests for the secure sum. The vault decides all that concerns secrets
- * (protocols/learning/private-training/worker-acts).
- */
 import { unitField } from '../../../protocols/learning/training/site-options.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import {
@@ -49,6 +53,7 @@ import {
   type WorkerContext,
   type WorkerEvent,
 } from './context.ts';
+import { siteUseOf } from './site-limit.ts';
 import { trainingInput, trainTask } from './training.ts';
 
 type Asked = Place & { readonly from: NodeId };
@@ -117,24 +122,29 @@ export const saveSealed = act<WorkerContext, WorkerEvent>(({ context, event }) =
 
 // Training.
 
+const sumChecks = (context: WorkerContext): VaultCall[] =>
+  context.options.secureAggregation === undefined ? [] : [checkSum.call(basisOf(context))];
+
 /** The vault goes first, unless the round's rows are open already and only the device failed. */
 export function trainPrivately(context: WorkerContext, event: WorkerEvent): Effects<WorkerContext> {
   const { round, opened, options } = context;
   if (opened?.round === round) return { commands: [trainingOf(context)] };
-  if (options.consent === undefined) return { commands: [vault('open', checkSum.call(basisOf(context)))] };
+  if (options.consent === undefined) {
+    const charges = isAtSites(options) ? [chargeSite.call(siteUseOf(context))] : [];
+    return { commands: [vault('open', ...sumChecks(context), ...charges)] };
+  }
   // A command of its own, because a refusal to open the rows must not undo a revocation.
   return { commands: [vault('withdraw', applyWithdrawals.call({ ...rowsOf(context, stampOf(event).at), round }))] };
 }
 
 export const openRows = act<WorkerContext, WorkerEvent>(({ context, event }) => {
-  const { round, options } = context;
+  const { round } = context;
   const { revoked, deleted } = resultOf<Withdrawn>(event);
-  const checks = options.secureAggregation === undefined ? [] : [checkSum.call(basisOf(context))];
   return {
     commands: [
       ...(revoked.length === 0 ? [] : [observe('consent-revoked', { round, persons: revoked })]),
       ...(deleted.length === 0 ? [] : [observe('rows-deleted', { round, persons: deleted })]),
-      vault('open', ...checks, openShard.call(rowsOf(context, stampOf(event).at))),
+      vault('open', ...sumChecks(context), openShard.call(rowsOf(context, stampOf(event).at))),
     ],
   };
 });
@@ -146,14 +156,15 @@ function trainingOf(context: WorkerContext): IssuedCommand {
     options: { privacy },
   } = context;
   const [key, rows] = [`round-${round}`, opened?.rows];
-  const input = rows ? { ...trainingInput(context), shard: rows.shard } : trainingInput(context);
+  const unsealed = rows && 'shard' in rows ? rows : undefined;
+  const input = { ...trainingInput(context), ...(unsealed && { shard: unsealed.shard }) };
   if (!rows || privacy?.mechanism !== 'dp-sgd') return compute(trainTask, key, input);
   const { clip, samplingRate, steps } = privacy;
-  const { rowsOfPersons, entropy } = rows;
+  const persons = unsealed && { rowsOfPersons: unsealed.rowsOfPersons };
   const noiseMultiplier = privacy.mock === true ? 0 : privacy.noiseMultiplier;
   return compute(trainPrivatelyTask.name, key, {
     ...input,
-    privacy: { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons, entropy },
+    privacy: { clip, noiseMultiplier, samplingRate, steps, ...persons, entropy: rows.entropy },
   });
 }
 
@@ -162,13 +173,12 @@ export const trainOnOpened = act<WorkerContext, WorkerEvent>(({ context, event }
     round,
     options: { privacy },
   } = context;
-  const rows = resultOf<OpenedShard | null>(event);
+  const rows = resultOf<OpenedShard | ChargedSite | null>(event);
   const next = { ...context, opened: { round, rows } };
   const commands: IssuedCommand[] = [];
   if (rows !== null) {
-    commands.push(
-      observe('rows-opened', { round, persons: rows.persons, isCharged: privacy !== undefined && !privacy.mock }),
-    );
+    const persons = 'persons' in rows ? rows.persons : [];
+    commands.push(observe('rows-opened', { round, persons, isCharged: privacy !== undefined && !privacy.mock }));
   }
   if (privacy !== undefined && typeof rows?.epsilon === 'number') {
     commands.push(observe('budget-charged', { round, epsilon: rows.epsilon, budget: privacy.epsilon }));
@@ -183,12 +193,12 @@ export const noteRefusal = act<WorkerContext, WorkerEvent>(({ context: { round }
 );
 
 /**
- * Why there is no update, as the aggregators are told it. A plain task's details may quote the data, so they stay in
- * the worker's log.
+ * Why there is no update, as the aggregators are told it. The details of a plain task or a trainer may quote the data,
+ * so they stay in the worker's log.
  */
 export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed' | 'vaultRefused' }>): string {
   if (event.type === 'vaultRefused') return refusalWords(event.reason);
-  return event.task === trainPrivatelyTask.name
+  return event.task === trainPrivatelyTask.name && !event.reason.startsWith('the trainer')
     ? event.reason
     : `${event.reason.split(':', 1)[0]}, so nothing is released`;
 }
@@ -200,7 +210,8 @@ export const mask = act<WorkerContext, WorkerEvent>(({ context }) => {
   const { model, privacy = null } = context.options;
   const unreleased = privacy?.mechanism === 'dp-fedavg' ? unreleasedRangesOf(model) : [];
   const masking = { ...basis, update, samples, privacy, ...(unreleased.length > 0 && { unreleased }) };
-  return { commands: [vault('mask', maskUpdate.call({ ...masking, ...unitField(context.options) }))] };
+  const alone = typeof context.epsilonMax === 'number' && { addsWholeNoise: true };
+  return { commands: [vault('mask', maskUpdate.call({ ...masking, ...alone, ...unitField(context.options) }))] };
 });
 
 /** The worker sends these same bytes to every aggregator that asks in this round. */
@@ -225,12 +236,14 @@ export const askVaultForAnswer = act<WorkerContext, WorkerEvent>(({ context, eve
     return { commands: [reject('foreignSum', { from })] };
   }
   const { round, attempt, step } = request;
+  const training = context.trainingNumber !== undefined && { training: context.trainingNumber };
   const calls: VaultCall[] = [
-    answerRequest.call({ options: secureAggregation, self, length: maskedLengthOf(options), request }),
+    answerRequest.call({ options: secureAggregation, self, length: maskedLengthOf(options), request, ...training }),
   ];
   if (step === 'keys' && (consent?.rows === 'enrolled' || held?.sealed !== undefined)) {
     calls.unshift(checkRows.call(rowsOf(context, event.at)));
   }
+  if (step === 'keys' && isAtSites(options)) calls.unshift(checkSite.call(siteUseOf(context)));
   return { commands: [vault({ from, round, attempt, step }, ...calls)] };
 });
 

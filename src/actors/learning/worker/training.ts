@@ -128,8 +128,8 @@ export const takeEvaluation = act<WorkerContext, WorkerEvent>(({ context, event 
  * worker that masks sends none after a restart.
  */
 export function hasStateToSave({ context }: WorkerArguments): boolean {
-  const [{ kept, numerics }, { consent, secureAggregation }] = [trainedOf(context), context.options];
-  return kept !== null || ((consent !== undefined || numerics !== undefined) && secureAggregation === undefined);
+  const [{ kept, numerics }, { consent, privacy, secureAggregation }] = [trainedOf(context), context.options];
+  return kept !== null || ((consent ?? privacy ?? numerics) !== undefined && secureAggregation === undefined);
 }
 
 /** The disk may still be answering the save of an earlier round. */

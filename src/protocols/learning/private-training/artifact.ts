@@ -90,9 +90,26 @@ export function privateTermsOf(options: PrivateTraining): PrivateTerms {
   return terms;
 }
 
-function commonAssumptions({ origin, hasDataset }: PrivateTerms): string[] {
+/** Assumptions that also change how ε is printed. The frozen schema has no fields for them. */
+const caveats = {
+  row: "a person has one row at one site: the unit is a row, or an example of the site's trainer",
+  trainer: "each worker's trainer sampled, clipped and added the noise, and Orrery checked only its confirmation",
+} as const;
+
+const siteAssumptions = [
+  caveats.row,
+  'only this training counts: others on the same rows add to its ε, and after one without noise the total has no ' +
+    'bound (`orrery privacy spent` shows it at each site)',
+  'it is public how many rows a site has: ε compares a true row with one that contributes nothing',
+  "the scenario's columns, classes and scaling are public, and so is whether a site's data fit them",
+];
+
+function commonAssumptions({ origin, hasDataset, isAtSites, trustsTrainer }: PrivateTerms): string[] {
   return [
-    'it is public who is enrolled: ε compares the true rows with rows that contribute nothing',
+    ...(trustsTrainer ? [caveats.trainer, "in a trainer, an example's gradient depends on no other example"] : []),
+    ...(isAtSites
+      ? siteAssumptions
+      : ['it is public who is enrolled: ε compares the true rows with rows that contribute nothing']),
     'no worker refuses a round for numbers that are not finite, which an aggregator can provoke by a crafted model',
     ...(hasDataset ? ["the scenario's data set, which gives the scaling and the test set, is public"] : []),
     ...(origin.firstWeights === 'drawn' ? [] : ['the first weights were given, and owe nothing to the protected rows']),
@@ -157,13 +174,14 @@ export interface FinishedTraining {
   readonly atUs: number;
 }
 
-function whyNotPrivate({ privacy, isEnrolled, origin }: PrivateTerms, isSimulated: boolean): string[] {
+function whyNotPrivate({ privacy, isEnrolled, isAtSites, origin }: PrivateTerms, isSimulated: boolean): string[] {
+  const rows = isAtSites ? 'private rows' : 'enrolled rows';
   return [
     privacy.mock === true && 'privacy.mock (MOCK_DP=1) adds no noise',
     isSimulated && "a simulated run's noise follows from its seed",
-    !isEnrolled && 'the rows were dealt from a data set that every node holds',
+    !isEnrolled && !isAtSites && 'the rows were dealt from a data set that every node holds',
     origin.earlierRounds > 0 && `the earlier run's ${counted(origin.earlierRounds, 'round')} cannot be accounted for`,
-    origin.isPersonal && 'the first weights are of an earlier training on enrolled rows, which is not accounted for',
+    origin.isPersonal && `the first weights are of an earlier training on ${rows}, which is not accounted for`,
   ].filter((reason) => reason !== false);
 }
 
@@ -230,15 +248,17 @@ const observers = {
   outsider: 'an outsider, if that learns neither who takes part nor how many',
 } as const;
 
-export function guaranteeWords({ observer, unit, epsilon }: Guarantee, delta: number): string {
-  const whose = unit === 'person' ? 'a person' : "a worker's whole data";
+export function guaranteeWords({ observer, unit, epsilon, assumes }: Guarantee, delta: number): string {
+  const person = assumes.includes(caveats.row) ? 'one row in this training' : 'a person';
+  const whose = unit === 'person' ? person : "a worker's whole data";
   return `${boundWords(epsilon)} at δ = ${delta} for ${whose}, against ${observers[observer]}`;
 }
 
 /** The guarantees, and why they do not hold, a line each. */
 export function artifactLines({ guarantees, delta, notPrivateBecause }: Artifact): string[] {
   const verdict = notPrivateBecause.length === 0 ? [] : [`Not private: ${printable(notPrivateBecause.join('; '))}.`];
-  return [...guarantees.map((guarantee) => guaranteeWords(guarantee, delta)), ...verdict];
+  const source = guarantees[0]?.assumes.includes(caveats.trainer) ? ['The trainer added the noise.'] : [];
+  return [...guarantees.map((guarantee) => guaranteeWords(guarantee, delta)), ...source, ...verdict];
 }
 
 /** A line each. One that only a later guarantee needs names it. */

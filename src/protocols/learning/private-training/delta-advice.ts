@@ -4,7 +4,7 @@ import { ownName } from '../../../ml/data/own-options.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { loadParts } from '../training/data.ts';
-import type { ConsentOptions, PrivacyOptions } from './options.ts';
+import { isAtSites, type ConsentOptions, type PrivacyOptions } from './options.ts';
 
 type Words = Parameters<typeof loadParts>[0] & {
   readonly privacy?: Pick<PrivacyOptions, 'mechanism' | 'delta'>;
@@ -34,6 +34,10 @@ export function deltaAdvice(words: Words, workers: number): string[] {
   const { delta, mechanism } = words.privacy;
   const ofWorkers = mechanism === 'dp-fedavg' ? largeDelta(delta, workers, 'worker') : [];
   if (ofWorkers.length > 0) return ofWorkers;
+  if (isAtSites(words)) {
+    const found = `training.privacy.delta ${delta} is too large if the sites have ${Math.ceil(1 / delta)} or more rows`;
+    return delta > enrolledDeltaMax ? [`${found}. Choose it well below 1 / rows of all sites.`] : [];
+  }
   if (words.consent?.rows === 'enrolled') {
     const found = `training.privacy.delta ${delta} is too large if ${Math.ceil(1 / delta)} or more persons are enrolled`;
     return delta > enrolledDeltaMax ? [`${found}. Choose it well below 1 / persons of all workers.`] : [];
@@ -45,6 +49,7 @@ export function deltaAdvice(words: Words, workers: number): string[] {
 
 /** What follows from the number of dealt rows. */
 export function notesOnDelta(words: Words, input: Pick<PrepareInput, 'files' | 'gunzip'>): string[] {
+  if (isAtSites(words)) return [];
   const { privacy, consent, model, dataset } = words;
   const rowsPerPerson = rowsPerPersonOf(words);
   if (privacy === undefined || rowsPerPerson === undefined || consent?.rows === 'enrolled' || model === 'bowl') {

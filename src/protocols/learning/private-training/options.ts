@@ -35,7 +35,10 @@ const PrivacyWords = Schema.Struct({
     Schema.Literals(['dp-sgd', 'dp-fedavg']),
     'Noise in each step of a worker, or in the secure sum of each round.',
   ),
-  epsilon: described(Epsilon, 'The budget of each person. A worker releases nothing that would exceed it.'),
+  epsilon: described(
+    Epsilon,
+    'The budget of each person, or of a site in this training. A worker releases nothing that would exceed it.',
+  ),
   delta: described(withDefault(Delta, 1e-5), 'δ of the guarantee; keep it well below 1 / persons.'),
   clip: described(
     withDefault(number(clipRange.minimum, clipRange.maximum), 1),
@@ -47,7 +50,7 @@ const PrivacyWords = Schema.Struct({
   ),
   samplingRate: optional(
     Share,
-    'Poisson sampling. dp-sgd: of persons in a step, by default batch / persons. dp-fedavg: of workers.',
+    'Poisson sampling. dp-sgd: of persons in a step, by default batch / persons, or 10% at sites. dp-fedavg: of workers.',
   ),
   adaptiveClip: optional(
     switchable(
@@ -132,6 +135,14 @@ export function isPrivate(config: ValueMap): boolean {
   return (secureAggregation ?? privacy ?? consent) !== undefined;
 }
 
+type Source = { readonly dataset?: string };
+
+/** Sites enrol no persons. Each row is protected by itself, and the site has one budget (site-budget.ts). */
+export const isAtSites = ({ dataset }: Source): boolean => dataset === 'sites';
+
+/** A scenario does not know the sizes of sites, so `batch` cannot give the rate. */
+const siteSamplingRate = 0.1;
+
 export const sumsSecurely = ({ secureAggregation, privacy }: PrivateWords): boolean =>
   secureAggregation !== undefined || privacy?.mechanism === 'dp-fedavg';
 
@@ -151,19 +162,20 @@ export function chargeOf(
  * Whether a worker may hold more than one person. Under dp-fedavg each of them then pays more than the worker as a
  * whole.
  */
-export const maySharePersons = ({ consent }: Pick<PrivateOptions, 'consent'>): boolean =>
-  consent?.rows === 'enrolled' || consent?.rowsPerPerson !== undefined;
+export const maySharePersons = (options: Source & { readonly consent?: ConsentOptions | undefined }): boolean =>
+  isAtSites(options) || options.consent?.rows === 'enrolled' || options.consent?.rowsPerPerson !== undefined;
 
 /** The other keys of the section. */
-type Words = PrivateWords & {
-  readonly rounds: number;
-  readonly batch: number;
-  readonly localEpochs: number;
-  readonly selection?: Omit<SelectionOptions, 'availability'> & { readonly availability?: string };
-  readonly clientMetrics?: boolean;
-  readonly clientTest?: number;
-  readonly trustedWorker?: string;
-};
+type Words = PrivateWords &
+  Source & {
+    readonly rounds: number;
+    readonly batch: number;
+    readonly localEpochs: number;
+    readonly selection?: Omit<SelectionOptions, 'availability'> & { readonly availability?: string };
+    readonly clientMetrics?: boolean;
+    readonly clientTest?: number;
+    readonly trustedWorker?: string;
+  };
 
 interface Training {
   readonly model: Model;
@@ -191,7 +203,11 @@ function refuseLeaks({ selection, clientMetrics, clientTest }: Words, promise: s
   );
 }
 
-function prepareConsent(words: Words, { workers, rowsPerWorker }: Training): ConsentOptions {
+function prepareConsent(words: Words, { workers, rowsPerWorker }: Training): ConsentOptions | undefined {
+  if (isAtSites(words)) {
+    if (words.consent === undefined) return undefined;
+    refuse("a site's owner decides which rows are in its file, and enrols none: remove this key", 'consent');
+  }
   const consent = words.consent ?? Schema.decodeUnknownSync(ConsentWords)({});
   if (consent.rows === 'enrolled') {
     const idle = (['rowsPerPerson', 'retention', 'withdrawals'] as const).find((key) => key in consent);
@@ -235,7 +251,7 @@ function roundsOfWorker({ rounds }: Words, share: number): number {
 function samplingOf(
   words: Words,
   { model, rowsPerWorker }: Training,
-  consent: ConsentOptions,
+  consent: ConsentOptions | undefined,
 ): Omit<Charge, 'noiseMultiplier'> {
   const { mechanism, samplingRate, adaptiveClip } = words.privacy!;
   if (samplingRate !== undefined && samplingRate < 1e-6) {
@@ -255,19 +271,29 @@ function samplingOf(
   }
   const unfit = whyNotPrivate(model);
   if (unfit !== undefined) refuse(unfit, 'privacy', 'mechanism');
-  if (samplingRate === undefined && consent.rows === 'enrolled') {
+  if (model.name === 'process' && (consent?.rowsPerPerson ?? 1) > 1) {
+    refuse("a trainer's dp-sgd protects single rows: remove this key, or use dp-fedavg", 'consent', 'rowsPerPerson');
+  }
+  if (samplingRate === undefined && consent?.rows === 'enrolled') {
     refuse('only a worker knows how many persons it has, so batch gives no sampling rate: set samplingRate', 'privacy');
   }
-  const rate = samplingRate ?? Math.min(1, words.batch / Math.ceil(rowsPerWorker / consent.rowsPerPerson!));
+  const persons = consent && Math.ceil(rowsPerWorker / consent.rowsPerPerson!);
+  const rate = samplingRate ?? (persons === undefined ? siteSamplingRate : Math.min(1, words.batch / persons));
   return { samplingRate: rate, steps: Math.max(1, Math.round(words.localEpochs / rate)) };
 }
 
-function preparePrivacy(words: Words, training: Training, consent: ConsentOptions, perRound: number): PrivacyOptions {
+function preparePrivacy(
+  words: Words,
+  training: Training,
+  consent: ConsentOptions | undefined,
+  perRound: number,
+): PrivacyOptions {
   refuseLeaks(words, 'privacy');
   const given = words.privacy!;
   const { mechanism, epsilon, delta } = given;
   const sampling = samplingOf(words, training, consent);
-  const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, maySharePersons({ consent }) ? 2 : 1);
+  const sharesPersons = maySharePersons({ ...words, consent });
+  const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, sharesPersons ? 2 : 1);
   const steps = unit.steps * roundsOfWorker(words, perRound / training.workers);
   if (steps > accountingRanges.steps[1]) {
     refuse(`${steps} steps are too many to account for: raise samplingRate`, 'privacy');
@@ -293,7 +319,7 @@ function preparePrivacy(words: Words, training: Training, consent: ConsentOption
   if (training.vectors > 1) {
     refuse('dp-fedavg clips one vector, and this strategy sends two: take another one', 'strategy');
   }
-  if (training.keepsState && maySharePersons({ consent })) {
+  if (training.keepsState && sharesPersons) {
     const why = "what a worker keeps has no noise, and would carry a person's rows past their budget and consent";
     refuse(
       `${why}: use dp-sgd, or no personal layers and a strategy without state at the workers`,
@@ -354,7 +380,7 @@ export function preparePrivate(
   const consent = (words.consent ?? words.privacy) && prepareConsent(words, training);
   return {
     ...(consent && { consent }),
-    ...(consent && words.privacy && { privacy: preparePrivacy(words, training, consent, perRound) }),
+    ...(words.privacy && { privacy: preparePrivacy(words, training, consent, perRound) }),
     ...(sumsSecurely(words) && {
       secureAggregation: prepareSums(words, training, perRound),
       ...(words.selection === undefined && { selection: { by: 'random', fraction: 1 } }),
@@ -363,10 +389,11 @@ export function preparePrivate(
 }
 
 /** Why these keys are unsafe on a real network. */
-export function whyUndeployable({ privacy, consent }: PrivateWords): string | undefined {
+export function whyUndeployable(words: PrivateWords & Source): string | undefined {
+  const { privacy, consent } = words;
   if (privacy?.mock === true) return 'privacy.mock (MOCK_DP=1) adds no noise, and is only for development: remove it';
-  if ((privacy ?? consent) === undefined || consent?.rows === 'enrolled') return undefined;
-  return 'every node holds the rows that are dealt, and their consents are made up: set consent.rows to enrolled';
+  if ((privacy ?? consent) === undefined || consent?.rows === 'enrolled' || isAtSites(words)) return undefined;
+  return 'every node holds the rows that are dealt, and their consents are made up: set consent.rows to enrolled, or dataset to sites';
 }
 
 export function privateAdvice({ privacy }: PrivateWords): readonly string[] {

@@ -6,20 +6,24 @@ import * as Schema from 'effect/Schema';
 import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
+import { toHex } from '../../../kernel/bytes.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
 import { addSums, mergeableMean, type PartialSum, type WeightedUpdate } from '../../../ml/merging/merge.ts';
 import { forwardOperations, parameterCount } from '../../../ml/models/models.ts';
-import { clearRanges, unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
+import { clearRanges, unreleasedRangesOf, untrainedTensorsOf } from '../../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { contributionLength, decodeClipped, decodeWeighted } from '../../../ml/privacy/contribution.ts';
 import { trainPrivately } from '../../../ml/privacy/dp-sgd.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
-import { beginTraining, finishTraining } from '../../../ml/tasks/local-training.ts';
+import { beginTraining, finishTraining, type BegunTraining } from '../../../ml/tasks/local-training.ts';
 import { applyMean, applyRule, lengthOf } from '../../../ml/tasks/merging-tasks.ts';
 import { workOfRule } from '../../../ml/tasks/rule-merging.ts';
 import { defineLearningTask } from '../../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, TrainInput } from '../../../ml/tasks/task-inputs.ts';
+import { samplesOf } from '../../../ml/tasks/training-tasks.ts';
+import { trainLocally } from '../../../ml/training/local-training.ts';
+import type { TrainingResult } from '../../../ml/training/training.ts';
 import { clientsMax, type SecureSumOptions } from '../secure-sum/options.ts';
 import { addMasked } from '../secure-sum/server.ts';
 import { wordBytes } from '../secure-sum/words.ts';
@@ -32,36 +36,69 @@ const Clip = number(clipRange.minimum, clipRange.maximum);
 /** Drawing one integer of noise takes as long as this many floating-point operations of a kernel. */
 const operationsOfNoise = 500;
 
+const PrivateTrainInput = Schema.Struct({
+  ...TrainInput.fields,
+  privacy: Schema.Struct({
+    clip: Clip,
+    noiseMultiplier: number(0, 1_000),
+    samplingRate: number(0, 1),
+    steps: integer(1, 100_000_000),
+    /** Left out where each row is protected by itself. */
+    rowsOfPersons: Schema.optionalKey(Schema.Array(integer(1, 10_000_000))),
+    entropy: Blob,
+  }),
+});
+
+type PrivateTrainInput = typeof PrivateTrainInput.Type;
+
+const sumOf = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0);
+
+function trainInKernels({ model, privacy }: PrivateTrainInput, begun: BegunTraining, seed: Uint8Array): TrainingResult {
+  const { rowsOfPersons = Array<number>(begun.samples).fill(1) } = privacy;
+  if (begun.data !== null && sumOf(rowsOfPersons) !== begun.data.labels.length) {
+    throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
+  }
+  const entropy = entropyOf(primitivesPure, seed);
+  return trainPrivately(model, begun.weights, begun.data, begun.options, { ...privacy, rowsOfPersons, entropy });
+}
+
+/** Whatever else the trainer reports has no noise, and is dropped. Its count is public. */
+function trainInProcess({ model, privacy }: PrivateTrainInput, begun: BegunTraining, seed: Uint8Array): TrainingResult {
+  const { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons = [] } = privacy;
+  if (rowsOfPersons.some((rows) => rows > 1)) {
+    throw new TaskRefused("a trainer's DP-SGD protects single rows, and a person has several: use dp-fedavg");
+  }
+  const wanted = { mechanism: 'dp-sgd', clip, noiseMultiplier, samplingRate, steps, secret: toHex(seed) } as const;
+  const trained = trainLocally(model, begun.weights, begun.data, { ...begun.options, privacy: wanted });
+  const weights = trained.weights.slice();
+  for (const { offset, length } of untrainedTensorsOf(model)) {
+    weights.set(begun.weights.subarray(offset, offset + length), offset);
+  }
+  return {
+    weights,
+    loss: 0,
+    lossRms: 0,
+    accuracy: 0,
+    steps,
+    ...('samples' in trained && { samples: trained.samples }),
+  };
+}
+
 /** `learning/train` by DP-SGD. `entropy` names a seed from the vault, so that the journal holds only its hash. */
 export const trainPrivatelyTask = defineLearningTask({
   name: 'train-privately',
   version: 1,
-  input: Schema.Struct({
-    ...TrainInput.fields,
-    privacy: Schema.Struct({
-      clip: Clip,
-      noiseMultiplier: number(0, 1_000),
-      samplingRate: number(0, 1),
-      steps: integer(1, 100_000_000),
-      rowsOfPersons: Schema.Array(integer(1, 10_000_000)),
-      entropy: Blob,
-    }),
-  }),
-  work({ model, privacy: { steps, samplingRate, rowsOfPersons } }) {
-    const rows = samplingRate * rowsOfPersons.reduce((sum, count) => sum + count, 0);
+  input: PrivateTrainInput,
+  work({ model, shard, privacy: { steps, samplingRate, rowsOfPersons } }) {
+    const rows = samplingRate * (rowsOfPersons === undefined ? samplesOf(model, shard) : sumOf(rowsOfPersons));
     return Math.ceil(steps * (4 * forwardOperations(model) * rows + operationsOfNoise * parameterCount(model)));
   },
   run(input, context) {
-    const { privacy } = input;
+    const { model, privacy } = input;
     const begun = beginTraining(input, context);
-    const rows = privacy.rowsOfPersons.reduce((sum, count) => sum + count, 0);
     if (privacy.entropy.bytes !== keyBytes) throw new TaskRefused(`entropy: a seed has ${keyBytes} bytes`);
-    if (rows !== (begun.data?.labels.length ?? rows)) {
-      throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
-    }
-    const entropy = entropyOf(primitivesPure, context.read(privacy.entropy));
-    const trained = trainPrivately(input.model, begun.weights, begun.data, begun.options, { ...privacy, entropy });
-    return finishTraining(input, begun, trained, context);
+    const train = model.name === 'process' ? trainInProcess : trainInKernels;
+    return finishTraining(input, begun, train(input, begun, context.read(privacy.entropy)), context);
   },
 });
 

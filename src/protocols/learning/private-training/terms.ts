@@ -7,7 +7,7 @@ import { CountSchema, DigestSchema } from '../../define.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
 import type { TrainingOptions } from '../training/options.ts';
 import { provenanceMarks, trainedModelFile } from '../training/provenance.ts';
-import { maySharePersons } from './options.ts';
+import { isAtSites, maySharePersons } from './options.ts';
 
 const within = ([minimum, maximum]: readonly [number, number]): Schema.Finite =>
   Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
@@ -28,7 +28,7 @@ const Origin = Schema.Struct({
   firstWeights: Schema.Literals(['drawn', 'given', 'resumed']),
   seedDigest: DigestSchema,
   earlierRounds: CountSchema,
-  /** Whether the first weights have learned from enrolled rows. */
+  /** Whether the first weights have learned from enrolled rows or the data of sites. */
   isPersonal: Schema.Boolean,
 });
 
@@ -38,6 +38,9 @@ const Terms = Schema.Struct({
   sharesPersons: Schema.Boolean,
   hasDataset: Schema.Boolean,
   origin: Origin,
+  isAtSites: Schema.optionalKey(Schema.Boolean),
+  /** Whether a trainer process adds the noise. */
+  trustsTrainer: Schema.optionalKey(Schema.Boolean),
 });
 
 /** Null stands for a time in which an earlier Orrery trained, which recorded no terms. */
@@ -69,6 +72,8 @@ export function termsOf(options: TrainingOptions): Terms {
       earlierRounds: resumed?.round ?? 0,
       isPersonal: modelProvenance?.startsPersonal === true,
     },
+    ...(isAtSites(options) && { isAtSites: true }),
+    ...(options.privacy?.mechanism === 'dp-sgd' && options.model.name === 'process' && { trustsTrainer: true }),
   };
 }
 
@@ -102,6 +107,8 @@ export function weakestOf(all: readonly PrivateTerms[]): PrivateTerms {
       mock: all.some(({ privacy }) => privacy.mock),
     },
     isEnrolled: all.every(({ isEnrolled }) => isEnrolled),
+    ...(first.isAtSites && { isAtSites: all.every((terms) => terms.isAtSites) }),
+    ...(all.some(({ trustsTrainer }) => trustsTrainer) && { trustsTrainer: true }),
     origin: (all.find(({ origin }) => origin.isPersonal || origin.earlierRounds > 0) ?? first).origin,
   };
 }

@@ -2,6 +2,8 @@
 import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
+import { equalBytes } from '../../../kernel/bytes.ts';
+import { encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import {
@@ -45,10 +47,12 @@ import { wordsOfIntegers } from '../secure-sum/words.ts';
 import { quorumOf } from '../training/rules.ts';
 import { entropyOf } from './entropy.ts';
 import { chargeOf, type ConsentOptions, type PrivacyOptions } from './options.ts';
+import { chargedSiteAccount, siteAccountHandle, siteAccountIn, siteRefusals, type SiteUse } from './site-budget.ts';
 
 const refusals: Readonly<Record<string, string>> = {
   ...sumRefusals,
   ...exclusions,
+  ...siteRefusals,
   noRows: 'no rows are enrolled at this worker (a simulated run needs `rows: dealt`), or they have too many persons',
   unfitRows: "the persons' rows are damaged or differ in their layout",
   unfitUpdate: 'the update has numbers that are not finite, or too large to be summed',
@@ -245,6 +249,27 @@ export const openShard = defineAct('privacy/open-shard', (input: Holding, vault)
   });
 });
 
+// The data of a site.
+
+/** Refuses if `chargeSite` would, and charges nothing. */
+export const checkSite = defineAct('privacy/check-site', (use: SiteUse, vault): null => {
+  chargedSiteAccount(vault, use);
+  return null;
+});
+
+/** `epsilon` is what this training has spent. */
+export type ChargedSite = Pick<OpenedShard, 'entropy' | 'epsilon'>;
+
+/** Enters one round into the site's account, which is on disk before the actor learns of it. Null without privacy. */
+export const chargeSite = defineAct('privacy/charge-site', (use: SiteUse, vault): ChargedSite | null => {
+  const { privacy } = use;
+  const account = chargedSiteAccount(vault, use);
+  if (!equalBytes(encode(account), encode(siteAccountIn(vault)))) vault.put(siteAccountHandle, account, 'disk');
+  if (privacy === null) return null;
+  const epsilon = privacy.mock === true ? null : epsilonOf(account.chargesOfTraining, privacy.delta);
+  return { entropy: vault.blobs.write(vault.random(keyBytes)), epsilon };
+});
+
 // Masking.
 
 /** A round, and the digests of what the worker was sent to train on. */
@@ -293,6 +318,8 @@ type Masking = Basis & {
   readonly privacy: PrivacyOptions | null;
   /** Under DP-FedAvg: coordinates that count as 0, and so take nothing of the clipping norm. */
   readonly unreleased?: readonly Range[];
+  /** Under DP-FedAvg: the worker relies on the noise of no other, since a coordinator can admit workers of its own. */
+  readonly addsWholeNoise?: boolean;
 };
 
 /** Under DP-FedAvg, the fewest honest workers that any unmasked sum can have add the whole noise together. */
@@ -307,7 +334,7 @@ export const maskUpdate = defineAct('privacy/mask-update', (input: Masking, vaul
           clearRanges(delta.slice(), unreleased),
           privacy,
           sum,
-          group.threshold - group.colluders,
+          input.addsWholeNoise === true ? 1 : group.threshold - group.colluders,
           vault,
         )
       : encodeWeighted(delta, samples, input.samplesUnit),
@@ -321,6 +348,8 @@ export const workerActs: readonly AnyAct[] = [
   applyWithdrawals,
   checkRows,
   openShard,
+  checkSite,
+  chargeSite,
   checkSum,
   maskUpdate,
 ];

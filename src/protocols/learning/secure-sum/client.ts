@@ -43,6 +43,7 @@ export const sumRefusals = {
   staleSum: 'this worker has joined a later sum',
   unknownSum: 'this worker has no keys for the sum, as after a restart',
   alreadyMasked: 'this worker has masked an update in this round already',
+  earlierTraining: 'this worker has taken part in a later training',
   outOfOrder: 'an earlier step of the sum is missing',
   changedRequest: 'the server asked for one step in two different ways',
   belowThreshold: 'fewer workers than the threshold are left',
@@ -56,7 +57,11 @@ function refuse(reason: keyof typeof sumRefusals): never {
   throw new ActRefused(reason);
 }
 
-const handles = { session: 'secure-sum/session', lastMasked: 'secure-sum/last-masked' } as const;
+const handles = {
+  session: 'secure-sum/session',
+  lastMasked: 'secure-sum/last-masked',
+  training: 'secure-sum/training',
+} as const;
 
 /** The entry of a client that does not know which rounds it has masked. */
 export const everyRoundMasked = { [handles.lastMasked]: Number.MAX_SAFE_INTEGER } as const;
@@ -87,13 +92,26 @@ export type ClientInput = {
   /** The words of this client's vector. */
   readonly length: number;
   readonly request: SumAsked;
+  /** The number of the training, in a network that has several. It comes from the node, never from the server. */
+  readonly training?: number;
 };
 
 const none = new Uint8Array(0);
 /** Each key seals one share. */
 const nonce = new Uint8Array(12);
 
-function advertise({ options, self, length, request }: ClientInput, vault: ActContext): Step {
+/** A later training counts its rounds from 1 again. No earlier one can return, so no round is masked twice. */
+function enterTraining(training: number, vault: ActContext): void {
+  const latest = (vault.get(handles.training) ?? 1) as number;
+  if (training < latest) refuse('earlierTraining');
+  // A restored client does not know its latest training either.
+  if (training === latest || vault.get(handles.lastMasked) === everyRoundMasked[handles.lastMasked]) return;
+  vault.put(handles.training, training, 'disk');
+  vault.forget(handles.lastMasked);
+}
+
+function advertise({ options, self, length, request, training }: ClientInput, vault: ActContext): Step {
+  if (training !== undefined) enterTraining(training, vault);
   const sum = readSum(vault.blobs.read(request.body));
   if (sum?.round !== request.round || sum.attempt !== request.attempt) refuse('malformedRequest');
   const role = parseNodeId(self)?.role;
@@ -242,7 +260,10 @@ export const answerRequest = defineAct('secure-sum/answer', (input: ClientInput,
 });
 
 /** For the owner of a stopped client, whose next training counts its rounds from 1 again. */
-export const forgetRounds = (vault: ActContext): void => vault.forget(handles.lastMasked);
+export function forgetRounds(vault: ActContext): void {
+  vault.forget(handles.lastMasked);
+  vault.forget(handles.training);
+}
 
 /** The sum of a round for which this client can mask a vector now. Throws `ActRefused`. */
 export function awaitingVector(vault: ActContext, round: number): Pick<Session, 'sum' | 'group'> {

@@ -83,7 +83,9 @@ export const idleTrainingKeys: readonly IdleKeys[] = [
   idleIf(
     ['batch'],
     ({ at }) =>
-      at('privacy.mechanism') === 'dp-sgd' && at('privacy.samplingRate') !== undefined && at('aggregate') !== 'fltrust',
+      at('privacy.mechanism') === 'dp-sgd' &&
+      (at('privacy.samplingRate') !== undefined || at('dataset') === 'sites') &&
+      at('aggregate') !== 'fltrust',
     'privacy.samplingRate decides the size of a step',
   ),
   idleIf(

@@ -3,12 +3,13 @@
  * from here.
  */
 import * as Schema from 'effect/Schema';
+import { sha256Pure } from '../../../crypto/digest.ts';
 import { isModulePath } from '../../../kernel/modules.ts';
 import { featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { unfitForConvolution } from '../../../ml/models/convolution-shape.ts';
 import { ModelRefused } from '../../../ml/models/model-refused.ts';
 import { fittedTo, LayersModel, type DataModel } from '../../../ml/models/models.ts';
-import { fileModelOf } from '../../../ml/models/own-model.ts';
+import { fileModelOf, withBase } from '../../../ml/models/own-model.ts';
 import { withProbedKinds } from '../../../ml/privacy/probed-kinds.ts';
 import { checkOwnModel } from '../../../ml/training/gradient-check.ts';
 import { requireFit } from '../../../ml/training/layer-network.ts';
@@ -86,7 +87,8 @@ function fittedModel(
     return layered;
   }
   if (isModulePath(model)) {
-    const own = fileModelOf({ name: 'file', module: input.module(model).id, ...fittedTo(data) }, seed);
+    const whole = fileModelOf({ name: 'file', module: input.module(model).id, ...fittedTo(data) }, seed);
+    const own = withBase(whole, seed, sha256Pure);
     checkOwnModel(own, data, seed);
     return privacy === undefined ? own : withProbedKinds(own, data, seed);
   }

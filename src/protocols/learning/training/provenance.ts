@@ -17,7 +17,7 @@ export const provenanceMarks = {
   /** The name of a built-in data set, or the `Encoding` of a user's. */
   dataset: 'orrery.dataset',
   encoding: 'orrery.encoding',
-  /** Present if the model has learned from enrolled rows, in this training or an earlier one. */
+  /** Present if the model has learned from enrolled rows or at sites, in this training or an earlier one. */
   personal: 'orrery.personal',
   /** See `termsText`. */
   privacy: 'orrery.privacy',
@@ -63,7 +63,9 @@ export function marksOf({ model, dataset, consent, modelProvenance = {} }: Train
     [provenanceMarks.model]: modelWords(model),
     ...(isBuiltIn && { [provenanceMarks.dataset]: dataset }),
     ...(encoding !== undefined && { [provenanceMarks.encoding]: encoding }),
-    ...((startsPersonal || consent?.rows === 'enrolled') && { [provenanceMarks.personal]: 'true' }),
+    ...((startsPersonal || consent?.rows === 'enrolled' || dataset === 'sites') && {
+      [provenanceMarks.personal]: 'true',
+    }),
   };
 }
 

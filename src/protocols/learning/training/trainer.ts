@@ -4,13 +4,16 @@
  */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
-import { parseReply, programFileName } from '../../../kernel/programs.ts';
+import { grouped } from '../../../kernel/plain-words.ts';
+import { parseReply, programFileName, type ProgramReply, type ProgramRequest } from '../../../kernel/programs.ts';
 import { TaskRefused } from '../../../kernel/tasks.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
+import { sizeOf } from '../../../ml/models/layers.ts';
 import { ProcessModel, TrainerConfig } from '../../../ml/models/models.ts';
 import { headerOf, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { isUndeclared } from '../../../ml/models/tensor-kinds.ts';
 import { initializedModel, initializeRequest, type TrainerData } from '../../../ml/training/trainer-calls.ts';
+import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { SectionRefused, type PrepareInput, type ProgramDefinition } from '../../define.ts';
 import { DurationUs } from '../../quantities.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
@@ -57,6 +60,30 @@ function adviceOnKinds({ privacy }: TrainerWords, tensors: unknown): readonly st
   return [`training.privacy keeps the first values of untrained tensors without a kind: ${fewOf(names)}. ${remedy}`];
 }
 
+/** From so many untrained weights on, a base is worth its line. */
+const travellingWeightsMax = 1_000_000;
+
+function adviceOnBase(tensors: unknown): readonly string[] {
+  if (!Schema.is(ProcessModel.fields.tensors)(tensors)) return [];
+  const untrained = tensors.filter((tensor) => tensor.kind === 'frozen' || isUndeclared(tensor));
+  const weights = untrained.reduce((sum, { shape }) => sum + sizeOf(shape), 0);
+  if (weights < travellingWeightsMax) return [];
+  const remedy = 'serve_torch(…, base="NAME") keeps frozen ones in the trainer (docs/learning/trainers.md).';
+  return [`${grouped(weights)} weights are not trained, and travel in every round. ${remedy}`];
+}
+
+const dpSgd = { mechanism: 'dp-sgd' } as const;
+
+/** A trainer says at the start whether it can add noise, so that no budget is spent on finding out. */
+const askingForNoise = (request: ProgramRequest, { privacy }: TrainerWords): ProgramRequest =>
+  privacy?.mechanism === 'dp-sgd' ? { ...request, head: { ...request.head, privacy: dpSgd } } : request;
+
+function refuseWithoutNoise(reply: ProgramReply, privacy: TrainerWords['privacy']): void {
+  if (privacy?.mechanism !== 'dp-sgd' || unconfirmedSetting(reply, dpSgd) === undefined) return;
+  const why = 'this trainer draws its own batches and adds no noise';
+  throw new SectionRefused(`${why}: use serve_torch with Opacus, or dp-fedavg`, ['privacy', 'mechanism']);
+}
+
 /** The trainer as a program. The quadratic surrogate model replaces it, as it does any model. */
 export function trainerProgram(words: TrainerWords): ProgramDefinition | undefined {
   const { trainer: command, trainerTimeout = defaultTimeoutUs, trainerProcesses: processes = 1, model, seed } = words;
@@ -66,7 +93,7 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
     command,
     processes,
     timeoutMs: trainerTimeout / 1_000,
-    advise: (head) => adviceOnKinds(words, head['tensors']),
+    advise: (head) => [...adviceOnKinds(words, head['tensors']), ...adviceOnBase(head['tensors'])],
     opening(input) {
       if (model !== 'mlp') {
         throw new SectionRefused('a trainer has its own model: leave out either model or trainer', ['model']);
@@ -74,7 +101,7 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
       if (trainerTimeout < 1_000 || trainerTimeout > timeoutUsMax) {
         throw new SectionRefused('expected 1ms to 24h', ['trainerTimeout']);
       }
-      return initializeRequest(loadParts(words, input).train, seed, words.trainerConfig);
+      return askingForNoise(initializeRequest(loadParts(words, input).train, seed, words.trainerConfig), words);
     },
   };
 }
@@ -102,18 +129,16 @@ function resumedModelFile(resume: string, files: PrepareInput['files']): Uint8Ar
 export function modelOfTrainer(
   { files }: PrepareInput,
   data: TrainerData,
-  origin?: Origin,
+  origin?: Origin & Pick<TrainerWords, 'privacy'>,
 ): ReturnType<typeof initializedModel> {
   const bytes = files.get(programFileName);
   if (bytes === undefined) {
     throw new SectionRefused('no process can be started here: run the scenario with `orrery run`', ['trainer']);
   }
+  const reply = present(parseReply(bytes), 'the first reply of the trainer');
+  refuseWithoutNoise(reply, origin?.privacy);
   try {
-    const first = initializedModel(
-      present(parseReply(bytes), 'the first reply of the trainer'),
-      data,
-      origin && earlierTensors(origin, files),
-    );
+    const first = initializedModel(reply, data, origin && earlierTensors(origin, files));
     const config = origin?.trainerConfig;
     return config === undefined ? first : { ...first, model: { ...first.model, config } };
   } catch (error) {

@@ -8,13 +8,29 @@ import {
   hasPrivacy,
   roundsWithinBudget,
 } from '../../../../protocols/learning/private-training/artifact.ts';
-import { chargeOf, maySharePersons } from '../../../../protocols/learning/private-training/options.ts';
+import {
+  chargeOf,
+  isAtSites,
+  maySharePersons,
+  type PrivacyOptions,
+} from '../../../../protocols/learning/private-training/options.ts';
+import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
 import { boundWords } from '../../../../protocols/personal-data/budget.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { PlanFlags } from './plan.ts';
 import { loadTraining, withoutPrivacy } from './training-scenario.ts';
+
+/** Whose budgets there are, each with the number of persons that share its worker. */
+function holdersOf(options: TrainingOptions & { privacy: PrivacyOptions }): { of: string; persons: number }[] {
+  if (isAtSites(options)) return [{ of: "a site's row", persons: 2 }];
+  if (options.privacy.mechanism === 'dp-sgd' || !maySharePersons(options)) return [{ of: 'a person', persons: 1 }];
+  return [
+    { of: "a worker's only person", persons: 1 },
+    { of: "one of a worker's several persons", persons: 2 },
+  ];
+}
 
 /** `given` has the flags of the command line. */
 export async function planScenario(
@@ -35,14 +51,8 @@ export async function planScenario(
     throw new CommandRefused(`${file} sets training.privacy.mock, which adds no noise and has no ε: remove it to plan`);
   }
   const rounds = options.rounds - (resumed?.round ?? 0);
-  const holders = mechanism === 'dp-fedavg' && maySharePersons(options) ? [1, 2] : [1];
-  const budgets = holders.map((persons) => ({
-    of:
-      holders.length === 1
-        ? 'a person'
-        : persons === 1
-          ? "a worker's only person"
-          : "one of a worker's several persons",
+  const budgets = holdersOf(options).map(({ of, persons }) => ({
+    of,
     lastsRounds: roundsWithinBudget(privacy, persons, rounds),
     allRoundsEpsilon: epsilonOfRounds(chargeOf(privacy, persons), rounds, delta),
   }));

@@ -1,11 +1,16 @@
-/** `orrery privacy spent`: the accounts of a worker's persons, or what the workers of a run charged. */
+/** `orrery privacy spent`: the accounts of a site or of a worker's persons, or what the workers of a run charged. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { TraceRefused } from '../../../../judge/trace-format.ts';
 import { compareText } from '../../../../kernel/ids.ts';
 import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
-import { boundWords, budgetFaults } from '../../../../protocols/personal-data/budget.ts';
+import {
+  siteAccountIn,
+  siteDelta,
+  type SiteAccount,
+} from '../../../../protocols/learning/private-training/site-budget.ts';
+import { boundWords, budgetFaults, epsilonOf } from '../../../../protocols/personal-data/budget.ts';
 import { accountsOf, type Account } from '../../../../protocols/personal-data/store.ts';
 import { numberIn, observationsIn } from '../../../../report/run-tables/reading.ts';
 import { namedRun } from '../../../../run/folder/named-run.ts';
@@ -56,6 +61,19 @@ function rowOf({ subject, dataProduct, consent, until, hasKey, budget, limit, sp
   ];
 }
 
+/** Undefined for a worker that has not trained on data of its own. */
+function ofSite({ limit, charges, hasUnnoised }: SiteAccount): Told | undefined {
+  if (charges.length === 0 && !hasUnnoised) return undefined;
+  const delta = limit?.delta ?? siteDelta;
+  const epsilon = epsilonOf(charges, delta);
+  const lines = [
+    charges.length > 0 && `All trainings with noise have spent ${boundWords(epsilon)} at δ = ${delta} for one row.`,
+    hasUnnoised && "A training without noise has used this site's data. No ε bounds what it revealed.",
+    limit === null ? 'Its last round had no limit.' : `Its last round had the limit ε = ${limit.epsilon}.`,
+  ].filter((line) => line !== false);
+  return { json: { unit: 'row', spent: epsilon, delta, limit, charges, hasUnnoised }, lines };
+}
+
 function ofWorker(folder: string, id: string | undefined): Told {
   requireNodeFolder(folder);
   const worker = workerOf(folder, id);
@@ -73,7 +91,12 @@ function ofWorker(folder: string, id: string | undefined): Told {
                 `A training with privacy releases nothing about the ${counted(faulty, 'person')} without an intact budget.`,
               ]),
         ];
-  return { json: { worker, observer, persons }, lines };
+  const site = ofSite(peek(folder, siteAccountIn));
+  if (site === undefined) return { json: { worker, observer, persons }, lines };
+  return {
+    json: { worker, observer, persons, site: site.json },
+    lines: [...site.lines, ...(persons.length > 0 ? lines : [])],
+  };
 }
 
 type WorkerAccount = { worker: string; charges: number; spent: number; limit: number | null; refusal: string | null };

@@ -1,5 +1,6 @@
 /** `orrery privacy revoke`, `delete` and `reset`. */
 import { shardKey, trainedKey } from '../../../../actors/learning/worker/context.ts';
+import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
 import { deletePerson, enrolledPersons, revokePerson } from '../../../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
@@ -111,6 +112,9 @@ export async function reset(folder: string, { terminal }: Surroundings): Promise
   try {
     await worker.removeRecords([trainedKey, shardKey]);
     worker.change(forgetRounds);
+    if (worker.change(resetSiteAccount)) {
+      terminal.words("warning: a site's account lacks what it spent after its backup: lower epsilonMax by that much.");
+    }
   } finally {
     worker.close();
   }

@@ -32,6 +32,7 @@ import { configuredIdOf } from '../../../../live/service/control-addresses.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
+import { siteRefusals } from '../../../../protocols/learning/private-training/site-budget.ts';
 import {
   hasPersonalData,
   personalRowsKey,
@@ -99,6 +100,7 @@ export function workerOf(folder: string, given: string | undefined): NodeId {
 }
 
 const refusals: Readonly<Record<string, string>> = {
+  ...siteRefusals,
   laterFormat: 'a later version of Orrery wrote its personal data: use that one',
   vaultFull: 'its vault is full: enrol further persons at another worker',
   diskFull: 'the disk is full: make room, and try again',

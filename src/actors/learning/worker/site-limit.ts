@@ -1,0 +1,38 @@
+/** A site's privacy limit, as its worker applies it to a training. */
+import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
+import {
+  chargedSiteAccount,
+  siteAccountIn,
+  type SiteUse,
+} from '../../../protocols/learning/private-training/site-budget.ts';
+import { refusalWords } from '../../../protocols/learning/private-training/worker-acts.ts';
+import { trainingOptionsOf } from '../../../protocols/learning/training/options.ts';
+import { hostSettingsOf, type HostSettings, type WorkerContext } from './context.ts';
+
+export const siteUseOf = (worker: HostSettings & Pick<WorkerContext, 'options'>): SiteUse => ({
+  privacy: worker.options.privacy ?? null,
+  training: worker.trainingNumber ?? 1,
+  epsilonMax: worker.epsilonMax ?? null,
+});
+
+/** A site stays out of a training whose first round it cannot pay for, so it sends no metrics either. */
+export function whySiteDeclines(config: ValueMap, vault: Pick<ActContext, 'get'>): string | null {
+  const options = trainingOptionsOf(config);
+  const use = siteUseOf({ options, ...hostSettingsOf(config) });
+  try {
+    if (!isAtSites(options)) {
+      // A trainer could read the site's data in such a training too.
+      const limit = use.epsilonMax ?? siteAccountIn(vault).limit ?? 'off';
+      return limit === 'off' ? null : 'the site has a privacy limit (epsilonMax), which needs `dataset: sites`';
+    }
+    // A site that restarts after its last charge still gets the model.
+    const hasPaid = use.privacy !== null && siteAccountIn(vault).training === use.training;
+    if (!hasPaid) chargedSiteAccount(vault, use);
+    return null;
+  } catch (error) {
+    if (error instanceof ActRefused) return refusalWords(error.message);
+    throw error;
+  }
+}

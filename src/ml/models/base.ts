@@ -1,0 +1,17 @@
+/** A base: the frozen tensors that every node makes or loads for itself. No update, round or model file has them. */
+import * as Schema from 'effect/Schema';
+import { printable, printableJson } from '../../kernel/plain-words.ts';
+
+export const Base = Schema.Struct({
+  /** What a user of the model must load, such as "distilbert/distilgpt2". */
+  name: Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(200)),
+  /** The digest of the tensors' names, shapes and values. */
+  sha256: Schema.String.check(Schema.isPattern(/^[\da-f]{64}$/u)),
+});
+export type Base = typeof Base.Type;
+
+/** The keys of a model file's metadata that say which base it needs. */
+export const baseMarks = { name: 'orrery.base', sha256: 'orrery.base.sha256' } as const;
+
+export const baseWords = (base: Base | undefined): string =>
+  base === undefined ? 'no base' : `the base ${printableJson(base.name)} (${printable(base.sha256.slice(0, 12))})`;

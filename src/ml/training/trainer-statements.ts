@@ -1,0 +1,36 @@
+/** What a trainer must state in a reply before its result counts: its base, and the noise that it added. */
+import * as Schema from 'effect/Schema';
+import type { ProgramReply } from '../../kernel/programs.ts';
+import { TaskRefused } from '../../kernel/tasks.ts';
+import { Base, baseWords } from '../models/base.ts';
+
+/** The key `privacy` of a request to train by DP-SGD. */
+export type TrainerPrivacy = {
+  readonly mechanism: 'dp-sgd';
+  readonly clip: number;
+  readonly noiseMultiplier: number;
+  readonly samplingRate: number;
+  readonly steps: number;
+  /** Hexadecimal digits from which the trainer derives its samples and its noise. */
+  readonly secret: string;
+};
+
+/** The first of the wanted settings that the key `privacy` of a reply does not repeat. */
+export function unconfirmedSetting({ head }: ProgramReply, wanted: Partial<TrainerPrivacy>): string | undefined {
+  const stated: Record<string, unknown> = Object(head['privacy']);
+  return Object.entries(wanted).find(([key, value]) => key !== 'secret' && stated[key] !== value)?.[0];
+}
+
+/** Throws `TaskRefused`. */
+export function requireNoise(reply: ProgramReply, wanted: TrainerPrivacy, who: string): void {
+  const key = unconfirmedSetting(reply, wanted);
+  if (key !== undefined) throw new TaskRefused(`${who} did not confirm the ${key} of DP-SGD`);
+}
+
+/** Throws `TaskRefused`. */
+export function requireBase({ head }: ProgramReply, wanted: Base | undefined, who: string): void {
+  const found = Schema.is(Base)(head['base']) ? head['base'] : undefined;
+  if (found?.sha256 === wanted?.sha256) return;
+  const remedy = 'load the same frozen weights, in the same precision, at every node';
+  throw new TaskRefused(`${who} has ${baseWords(found)}, and the training has ${baseWords(wanted)}: ${remedy}`);
+}

@@ -1,0 +1,111 @@
+/**
+ * The privacy budget of a site that keeps its own data. All its rows take part in every round, so they share one
+ * account. The account lies in the site's vault, and outlives trainings.
+ *
+ * A scenario's ε limits one training. The site's limit covers all trainings together, and no scenario changes it.
+ */
+import * as Schema from 'effect/Schema';
+import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
+import { acceptanceOf } from '../../acceptance.ts';
+import { CountSchema } from '../../define.ts';
+import { Charge, isWithin, Limit, withCharge } from '../../personal-data/budget.ts';
+import { personalHandles } from '../../personal-data/store.ts';
+import { chargeOf, type PrivacyOptions } from './options.ts';
+
+const SiteAccount = Schema.Struct({
+  format: Schema.Literal(1),
+  /** The limit of all trainings together; null if there is none. */
+  limit: Schema.NullOr(Limit),
+  charges: Schema.Array(Charge),
+  /** The number of the latest training, and its part of the charges. */
+  training: CountSchema,
+  chargesOfTraining: Schema.Array(Charge),
+  /** Whether any training has used the rows without noise. */
+  hasUnnoised: Schema.Boolean,
+  /** The time of the last restore from a backup that the owner has accepted. */
+  acceptedRestore: Schema.NullOr(Schema.String),
+});
+
+export type SiteAccount = typeof SiteAccount.Type;
+
+export const siteAccountHandle = 'site/account';
+
+const newAccount: SiteAccount = {
+  format: 1,
+  limit: null,
+  charges: [],
+  training: 0,
+  chargesOfTraining: [],
+  hasUnnoised: false,
+  acceptedRestore: null,
+};
+
+/** The δ of an owner's limit. It is fixed, because a scenario's large δ would make any ε small. */
+export const siteDelta = 1e-5;
+
+export const siteRefusals = {
+  unreadableAccount: "the site's privacy account is damaged, or a later Orrery wrote it",
+  noiseRequired: "the site has a privacy limit, and this training adds no noise (its owner's key: epsilonMax)",
+  spentSiteBudget: "the site's privacy budget for all trainings is spent (its owner's key: epsilonMax)",
+  restoredAccount: "the site's backup may lack charges, and its owner has not run `orrery privacy reset` since",
+} as const;
+
+/** What one round asks of a site. */
+export type SiteUse = {
+  readonly privacy: PrivacyOptions | null;
+  readonly training: number;
+  /** The node key of the site's owner; null if it is not set. */
+  readonly epsilonMax: number | 'off' | null;
+};
+
+type Entries = Pick<ActContext, 'get'>;
+
+const accepts = acceptanceOf(SiteAccount, 'refused');
+
+/** Throws `ActRefused`. */
+export function siteAccountIn(vault: Entries): SiteAccount {
+  const stored = vault.get(siteAccountHandle);
+  if (stored === undefined) return newAccount;
+  if (!accepts(stored)) throw new ActRefused('unreadableAccount');
+  return stored as SiteAccount;
+}
+
+const restoreIn = (vault: Entries): string | null => (vault.get(personalHandles.restored) ?? null) as string | null;
+
+function limitOf({ limit }: SiteAccount, { epsilonMax }: SiteUse, noise: Limit | null): Limit | null {
+  if (epsilonMax === 'off') return null;
+  if (epsilonMax !== null) return { epsilon: epsilonMax, delta: siteDelta };
+  return limit ?? (noise && { epsilon: noise.epsilon, delta: noise.delta });
+}
+
+/** The account after one more round. The caller stores it. Throws `ActRefused` if the site must release nothing. */
+export function chargedSiteAccount(vault: Entries, use: SiteUse): SiteAccount {
+  const account = siteAccountIn(vault);
+  const noise = use.privacy?.mock === true ? null : use.privacy;
+  const limit = limitOf(account, use, noise);
+  if (noise === null) {
+    if (limit !== null) throw new ActRefused('noiseRequired');
+    return { ...account, limit, hasUnnoised: true };
+  }
+  if (restoreIn(vault) !== account.acceptedRestore) throw new ActRefused('restoredAccount');
+  if (use.training < account.training) throw new ActRefused('earlierTraining');
+  // A row is one of several at its site.
+  const charge = chargeOf(noise, 2);
+  const charges = withCharge(account.charges, charge);
+  const chargesOfTraining = withCharge(use.training === account.training ? account.chargesOfTraining : [], charge);
+  if (!isWithin(chargesOfTraining, noise)) throw new ActRefused('spentBudget');
+  if (limit !== null && !isWithin(charges, limit)) throw new ActRefused('spentSiteBudget');
+  return { ...account, limit, charges, training: use.training, chargesOfTraining };
+}
+
+/**
+ * For the owner of a stopped site: the next round begins a new training. Nothing is refunded. Returns whether this
+ * accepts an account from a backup.
+ */
+export function resetSiteAccount(vault: ActContext): boolean {
+  const account = siteAccountIn(vault);
+  const acceptedRestore = restoreIn(vault);
+  if (account === newAccount && acceptedRestore === null) return false;
+  vault.put(siteAccountHandle, { ...account, training: 0, chargesOfTraining: [], acceptedRestore }, 'disk');
+  return acceptedRestore !== account.acceptedRestore;
+}
