@@ -6,6 +6,8 @@ import type { InitFlags } from './verbs/init.ts';
 
 /** Folders of `assets/templates`. */
 export const templateNames: readonly string[] = ['protocol', 'learning', 'raft'];
+/** Projects in Python, which have no roles of their own. */
+const trainerTemplateNames = ['lora'];
 
 /** Declares `orrery init`. */
 export function addInit(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
@@ -13,7 +15,11 @@ export function addInit(program: Command, surroundings: Surroundings, end: (exit
     .command('init')
     .description('write a project with two roles, a scenario and tests; overwrites nothing')
     .argument('[dir]', 'the folder of the project', '.')
-    .addOption(new Option('--template <name>', 'what to start from').choices(templateNames).default('protocol'))
+    .addOption(
+      new Option('--template <name>', 'what to start from')
+        .choices([...templateNames, ...trainerTemplateNames])
+        .default('protocol'),
+    )
     .option('--with-bug', 'plant a bug that a plain run misses and a hunt finds')
     .addHelpText(
       'after',

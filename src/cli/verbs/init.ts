@@ -30,7 +30,36 @@ interface Template {
 
 type Outcome = 'created' | 'extended' | 'kept';
 
+const unwritable = (given: string, error: unknown): CommandRefused =>
+  new CommandRefused(
+    `The project cannot be written to ${given} (${(error as Error).message}). Name a writable folder.`,
+  );
+
+/** Writes a project in Python. Its template.json has the commands to run `next`. */
+function initTrainer(given: string, { template, withBug }: InitFlags, terminal: Surroundings['terminal']): number {
+  if (withBug === true) throw new CommandRefused(`The template ${template} has no bug to plant: leave out --with-bug.`);
+  const files = readTemplate(template);
+  const { next } = JSON.parse(files.get('template.json')!) as { readonly next: readonly string[] };
+  files.delete('template.json');
+  let kept = 0;
+  try {
+    for (const [path, text] of files) {
+      const outcome = create(resolve(given, path), text);
+      if (outcome === 'kept') kept += 1;
+      terminal.words(`  ${outcome.padEnd(8)} ${path}`);
+    }
+  } catch (error) {
+    throw unwritable(given, error);
+  }
+  terminal.words('Next:');
+  if (resolve(given) !== process.cwd()) terminal.words(`  cd ${shellWord(given)}`);
+  for (const line of next) terminal.words(`  ${line}`);
+  terminal.result(`init=done template=${template} written=${files.size - kept} kept=${kept}`);
+  return 0;
+}
+
 export function init(given: string, flags: InitFlags, { terminal }: Surroundings): number {
+  if (readTemplate(flags.template).has('train.py')) return initTrainer(given, flags, terminal);
   const folder = resolve(given);
   const { name, files } = filesOf(flags);
   const installation = installationFor(folder);
@@ -47,9 +76,7 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
     const write = existsSync(path) ? replaceFile : createFile;
     if (manifest.text !== undefined) write(path, manifest.text, { flush: true });
   } catch (error) {
-    throw new CommandRefused(
-      `The project cannot be written to ${given} (${(error as Error).message}). Name a writable folder.`,
-    );
+    throw unwritable(given, error);
   }
 
   for (const [path, outcome] of outcomes) terminal.words(`  ${outcome.padEnd(8)} ${path}`);

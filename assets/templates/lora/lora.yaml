@@ -1,0 +1,16 @@
+name: lora
+about: Three sites tune distilgpt2 on their own text. Only the LoRA adapters travel.
+draws: 2
+nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
+training:
+  trainer: python3 train.py
+  trainerTimeout: 600s # The first call downloads the model.
+  dataset: sites
+  sites: { folder: sites }
+  rounds: 3
+  localEpochs: 1
+  batch: 4
+  rate: 0.005
+expect:
+  - always: one model per round
+  - eventually: training finished

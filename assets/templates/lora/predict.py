@@ -1,0 +1,27 @@
+"""Continues a text with the tuned model, and can save it as an adapter for PeftModel.from_pretrained."""
+import argparse
+import os
+
+from safetensors import safe_open
+from safetensors.torch import load_file
+
+from model import BASE, make_model, tokenizer
+
+parser = argparse.ArgumentParser(description=__doc__)
+parser.add_argument("file", help="a model.safetensors")
+parser.add_argument("text")
+parser.add_argument("--adapter", help="a new folder")
+given = parser.parse_args()
+
+needed = (safe_open(given.file, "pt").metadata() or {}).get("orrery.base")
+if needed != BASE:
+    parser.error(f"{given.file} needs the base {needed}, and model.py has {BASE}")
+if given.adapter and os.path.exists(given.adapter):
+    parser.error(f"{given.adapter} exists: name a new folder")
+
+model = make_model().eval()
+model.load_state_dict({**model.state_dict(), **load_file(given.file)})
+if given.adapter:
+    model.save_pretrained(given.adapter)
+tokens = model.generate(**tokenizer(given.text, return_tensors="pt"), max_new_tokens=16, pad_token_id=tokenizer.eos_token_id)
+print(tokenizer.decode(tokens[0], skip_special_tokens=True))

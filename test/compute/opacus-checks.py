@@ -1,0 +1,138 @@
+"""Measures the DP-SGD of serve_torch beside Opacus's own, and prints the figures for opacus.long.test.ts as JSON."""
+import json
+import warnings
+from unittest import mock
+
+import numpy as np
+import torch
+from opacus import PrivacyEngine
+from opacus.accountants import PRVAccountant
+from orrery_trainer import serve_torch
+from orrery_trainer.secret_random import SecretRandom
+from scipy import stats
+from torch import nn
+
+ROWS, SECRET = 24, "5a" * 32
+X = np.random.default_rng(1).normal(size=(ROWS, 5)).astype(np.float32) * np.linspace(0.1, 9, ROWS, dtype=np.float32)[:, None]
+Y = np.arange(ROWS) % 3
+ORIGIN = {"seed": 1, "data": {"shape": [5], "classes": 3, "predict": "classes"}}
+
+
+def mlp(_job=None, hidden=8, between=nn.ReLU):
+    torch.manual_seed(0)
+    return nn.Sequential(nn.Linear(5, hidden), between(), nn.Linear(hidden, 3))
+
+
+class Centring(nn.Module):
+    def forward(self, x):
+        return x - 0.5 * x.mean(0)
+
+
+def update(make_model=mlp, x=X, momentum=0, privacy=(), **served):
+    """The change of the weights in one call, and the reply."""
+    with mock.patch("orrery_trainer.pytorch.answer_requests") as answer_requests:
+        serve_torch(make_model, **served)
+    server = answer_requests.call_args.args[0]
+    described, first = server.answer({**ORIGIN, "call": "initialize", "privacy": {"mechanism": "dp-sgd"}}, {})
+    before = np.concatenate(first)
+    mechanism = {"mechanism": "dp-sgd", "clip": 2, "noiseMultiplier": 0, "samplingRate": 1, "steps": 1, "secret": SECRET, **dict(privacy)}
+    settings = {"worker": "worker-00", "round": 1, "rate": 1, "momentum": momentum, "optimizer": "sgd", "weightDecay": 0}
+    head = {**ORIGIN, **settings, "call": "train", "tensors": described["tensors"], "privacy": mechanism}
+    reply, after = server.answer(head, {"weights": before.copy(), "x": x, "y": Y})
+    return np.concatenate(after) - before, reply
+
+
+def loop(batches=lambda job: job.batches(), after_step=lambda model, optimizer, x: None):
+    def train(model, job):
+        optimizer = torch.optim.SGD(model.parameters(), lr=job.rate, momentum=job.momentum)
+        for x, y in batches(job):
+            optimizer.zero_grad()
+            nn.functional.cross_entropy(model(x), y).backward()
+            optimizer.step()
+            after_step(model, optimizer, x)
+        return {"loss": 7, "auc": 0.7}
+
+    return train
+
+
+def by_opacus(steps):
+    model, x, y = mlp(), torch.tensor(X), torch.tensor(Y)
+    before = nn.utils.parameters_to_vector(model.parameters()).detach()
+    loader = torch.utils.data.DataLoader(torch.utils.data.TensorDataset(x, y), batch_size=ROWS)
+    optimizer = torch.optim.SGD(model.parameters(), lr=1, momentum=0.9)
+    model, optimizer, _ = PrivacyEngine().make_private(module=model, optimizer=optimizer, data_loader=loader, noise_multiplier=0, max_grad_norm=2)
+    for _ in range(steps):
+        optimizer.zero_grad()
+        nn.functional.cross_entropy(model(x), y).backward()
+        optimizer.step()
+    return (nn.utils.parameters_to_vector(model.parameters()).detach() - before).numpy()
+
+
+def distance(first, second):
+    return float(np.abs(first - second).max())
+
+
+def influence(value, **options):
+    """How far replacing one row moves the sum of clipped gradients, in clipping norms."""
+    other = X.copy()
+    other[0] = value
+    return float(np.linalg.norm(update(**options)[0] - update(x=other, **options)[0]) * ROWS / 2)
+
+
+def noise_of(**served):
+    """In units of the deviation that is asked for."""
+    wide = {"make_model": lambda job: mlp(hidden=4000), **served}
+    noisy, plain = (update(privacy={"noiseMultiplier": multiplier, "samplingRate": 0.25}, **wide)[0] for multiplier in (1.5, 0))
+    noise = (noisy - plain) * 0.25 * ROWS / (1.5 * 2)
+    return {"deviation": float(noise.std()), "pOfNormal": float(stats.kstest(noise, "norm").pvalue)}
+
+
+def refusal(**options):
+    try:
+        update(privacy={"steps": 2}, **options)
+    except ValueError as error:
+        return str(error)
+    return "accepted"
+
+
+def is_batched(make_model):
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        update(make_model)
+    return not any("one example at a time" in str(warning.message) for warning in caught)
+
+
+def epsilon_of(stated):
+    accountant = PRVAccountant()
+    for _ in range(stated["steps"]):
+        accountant.step(noise_multiplier=stated["noiseMultiplier"], sample_rate=stated["samplingRate"])
+    return accountant.get_epsilon(1e-5)
+
+
+sparse = {"noiseMultiplier": 1.1, "samplingRate": 0.05, "steps": 40}  # Three samples of ten are empty.
+own_data = loop(lambda job: job.batches(torch.tensor(X), torch.tensor(Y)))
+in_place, mixing = (lambda job: mlp(between=lambda: nn.ReLU(inplace=True))), (lambda job: mlp(between=Centring))
+noisy, reply = update(privacy=sparse, train=own_data)
+random = SecretRandom(SECRET, "sampling")
+sizes = [len(random.poisson_sample(100, 0.2)) for _ in range(10_000)]
+ways = [{}, {"make_model": in_place}, {"loss": nn.CrossEntropyLoss(torch.tensor([1.0, 5, 9]))}, {"train": loop()}, {"train": own_data}]
+print(json.dumps({
+    "fromOpacus": [distance(update(momentum=0.9, privacy={"steps": 3}, **way)[0], by_opacus(3)) for way in ways],
+    "isBatched": [is_batched(model) for model in (mlp, lambda job: mlp(between=nn.Dropout), mixing)],
+    "influences": [influence(value, **way) for value in (1e4, np.nan) for way in ({}, {"make_model": mixing}, {"train": loop()})],
+    "noises": [noise_of(), noise_of(train=loop())],
+    "sampleSizes": {"mean": np.mean(sizes), "variance": np.var(sizes)},
+    "sameSecret": distance(update(privacy=sparse, train=own_data)[0], noisy),
+    "otherSecret": distance(update(privacy={**sparse, "secret": SECRET[:-1] + "b"}, train=own_data)[0], noisy),
+    "otherLoop": distance(update(privacy=sparse)[0], noisy),
+    "reply": reply,
+    "epsilon": epsilon_of(reply["privacy"]),
+    "refusals": {
+        "ownBatches": refusal(train=loop(lambda job: [(job.x, job.y)])),
+        "twoPasses": refusal(train=loop(lambda job: (batch for _ in range(2) for batch in job.batches()))),
+        "earlyEnd": refusal(train=loop(lambda job: (batch for _, batch in zip(range(ROWS), job.batches())))),
+        "byHand": refusal(train=loop(after_step=lambda model, optimizer, x: model[0].bias.data.add_(x.sum()))),
+        "scheduler": refusal(train=loop(after_step=lambda model, optimizer, x: optimizer.param_groups[0].update(lr=0.5))),
+        "batchNorm": refusal(make_model=lambda job: mlp(between=lambda: nn.BatchNorm1d(8))),
+    },
+}))
