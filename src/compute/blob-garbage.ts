@@ -1,10 +1,11 @@
+import { getHeapStatistics } from 'node:v8';
 /**
  * Collects a thread's garbage by the amount of blobs that have passed through it.
  *
  * V8's own schedule suits neither kind of buffer. It does not count shared ones, so they pile up. It counts the others
  * against the limit of the old generation, so it marks the whole heap for buffers that died young.
  */
-import { getHeapStatistics } from 'node:v8';
+import { limits } from '../kernel/limits.ts';
 import { collectGarbage, collectYoungGarbage } from '../platform/memory.ts';
 import type { NamedBlob } from './thread-messages.ts';
 
@@ -21,6 +22,23 @@ export const computeThreadIntervals: Intervals = { youngBytes: 3 * mebibyte, ful
 
 /** Results stay in a blob store until they are old. */
 export const eventLoopIntervals: Intervals = { youngBytes: Infinity, fullBytes: 64 * mebibyte };
+
+let isCollectionPlanned = false;
+
+/**
+ * If one of these blobs is large, collects once the caller has returned and so holds nothing of its task any more.
+ * Returns whether it will.
+ */
+export function collectSoonAfter(blobs: readonly (readonly [name: unknown, bytes: Uint8Array])[]): boolean {
+  if (blobs.every(([, { length }]) => length < limits.largeBlobBytes)) return false;
+  if (isCollectionPlanned) return true;
+  isCollectionPlanned = true;
+  setImmediate(() => {
+    isCollectionPlanned = false;
+    collectGarbage();
+  });
+  return true;
+}
 
 export class BlobGarbage {
   readonly #intervals: Intervals;

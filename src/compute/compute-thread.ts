@@ -1,9 +1,3 @@
-/**
- * The module that a compute thread runs: it checks that the kernels can run and then computes tasks.
- *
- * The tasks are those of the built-in roles and of the role files that the scenario names. compute/threads is
- * the other side.
- */
 import { parentPort, workerData } from 'node:worker_threads';
 import { present } from '../kernel/assert.ts';
 import { BlobStore, forEachBlobRef, type BlobRef } from '../kernel/blobs.ts';
@@ -17,7 +11,14 @@ import { createRegistry, type Registry } from '../scenario/registry.ts';
 import { importKnownFiles } from '../scenario/role-files.ts';
 import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import { startBackends } from './backends.ts';
-import { BlobGarbage, computeThreadIntervals } from './blob-garbage.ts';
+import { BlobGarbage, collectSoonAfter, computeThreadIntervals } from './blob-garbage.ts';
+/**
+ * The module that a compute thread runs: it checks that the kernels can run and then computes tasks.
+ *
+ * The tasks are those of the built-in roles and of the role files that the scenario names. compute/threads is
+ * the other side.
+ */
+import { allocateRoom, isInRoom } from './blob-rooms.ts';
 import { demandBlob } from './blobs-on-demand.ts';
 import { runTask } from './inline-runner.ts';
 import {
@@ -70,9 +71,10 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
     input,
     {
       sha256: sha256Node,
+      allocate: allocateRoom,
       get: (ref) => present(given.get(ref.blob) ?? store.find(ref) ?? demand(ref), `the blob ${ref.blob.slice(0, 12)}`),
       put: (bytes) => {
-        const kept = copyForThread(bytes, sharedBytesMinFor(servesSimulations));
+        const kept = isInRoom(bytes) ? bytes : copyForThread(bytes, sharedBytesMinFor(servesSimulations));
         const ref = store.put(kept);
         made.push([ref, kept]);
         return ref;
@@ -104,7 +106,8 @@ port.on('message', (message: ToThread) => {
     (answer) => {
       const made = answer.kind === 'answered' ? answer.blobs : [];
       port.postMessage(answer, buffersToMove(made));
-      if (servesSimulations) garbage.count([...message.blobs, ...made]);
+      const passed = [...message.blobs, ...made];
+      if (!collectSoonAfter(passed) && servesSimulations) garbage.count(passed);
     },
     (error: unknown) => {
       const thrown = error instanceof Error ? (error.stack ?? error.message) : String(error);

@@ -1,10 +1,3 @@
-/**
- * Runs the tasks that call a user's program, beside the runner of all other tasks.
- *
- * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An
- * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
- * The task's own arithmetic around the call is done on this thread.
- */
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { present } from '../kernel/assert.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
@@ -19,6 +12,15 @@ import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { Program } from '../scenario/programs.ts';
 import { startBackends } from './backends.ts';
+/**
+ * Runs the tasks that call a user's program, beside the runner of all other tasks.
+ *
+ * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An
+ * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
+ * The task's own arithmetic around the call is done on this thread.
+ */
+import { collectSoonAfter } from './blob-garbage.ts';
+import { allocateRoom } from './blob-rooms.ts';
 import { runTask } from './inline-runner.ts';
 import { ThreadFailure } from './thread-messages.ts';
 
@@ -112,6 +114,7 @@ export class ProgramRunner {
     const answers: ProgramAnswer[] = [];
     for (;;) {
       const reached = attempt(task, input, given, answers);
+      collectSoonAfter([...given]);
       if (typeof reached !== 'function') return reached;
       const key = toHex(sha256Node(encode([this.#program!.digest, task.name, task.version, input, answers.length])));
       const call = this.#underWay.get(key) ?? this.#answer(key, reached).finally(() => this.#underWay.delete(key));
@@ -160,6 +163,7 @@ function attempt(
   };
   const answer = withProgram(call, () =>
     runTask(task, input, {
+      allocate: allocateRoom,
       get: (ref) => present(known.get(ref.blob), `the blob ${ref.blob.slice(0, 12)}`),
       put: (bytes) => {
         const ref = { blob: toHex(sha256Node(bytes)), bytes: bytes.length };

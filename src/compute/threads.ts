@@ -12,7 +12,7 @@ import type { Value } from '../kernel/codec.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import { startOwnThread } from '../platform/own-processes.ts';
 import { wideModules } from './backends.ts';
-import { BlobGarbage, eventLoopIntervals } from './blob-garbage.ts';
+import { BlobGarbage, collectSoonAfter, eventLoopIntervals } from './blob-garbage.ts';
 import { openBlobLine, supplyBlob, type BlobLine } from './blobs-on-demand.ts';
 import {
   buffersToMove,
@@ -198,7 +198,7 @@ export class ThreadPool {
     waiting.answer = message.answer;
     waiting.done();
     this.#spread();
-    if (this.#servesSimulations) this.#garbage.count(message.blobs);
+    if (!collectSoonAfter(message.blobs) && this.#servesSimulations) this.#garbage.count(message.blobs);
   }
 
   #fail(error: Error): void {

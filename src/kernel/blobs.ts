@@ -90,6 +90,17 @@ function sumOfBlobs(value: Value): number {
   return sum;
 }
 
+/** The size of a disk that holds blobs of up to `blobBytes`. Only the default size grows with them. */
+export const diskBytesFor = (bytesMax: number, blobBytes: number): number =>
+  bytesMax === limits.diskBytesMax ? Math.max(bytesMax, limits.largestBlobsOnDisk * blobBytes) : bytesMax;
+
+/** The length of the largest blob that a value names; 0 if it names none. */
+export function largestBlobBytesIn(value: Value): number {
+  let largest = 0;
+  forEachBlobRef(value, ({ bytes }) => void (largest = Math.max(largest, bytes)));
+  return largest;
+}
+
 /** One world's blobs. */
 export class BlobStore {
   readonly sha256: Sha256;
@@ -99,6 +110,8 @@ export class BlobStore {
   #shared: Set<string> | undefined;
   #residentBytes = 0;
   #residentBytesPeak = 0;
+  #residentBytesMax: number = limits.blobBytesResidentMax;
+  #largeBlobs = 0;
   #bytesSinceCollection = 0;
 
   /** `bytesBeforeCollection` is how many bytes may be added before unreferenced blobs are looked for. */
@@ -110,8 +123,8 @@ export class BlobStore {
   /** Keeps `bytes`, which must not change afterwards, and returns their name. */
   put(bytes: Uint8Array): BlobRef {
     assert(
-      bytes.length <= limits.blobBytesMax,
-      () => `a blob of ${bytes.length} bytes is larger than ${limits.blobBytesMax}`,
+      bytes.length <= limits.modelBlobBytesMax,
+      () => `a blob of ${bytes.length} bytes is larger than ${limits.modelBlobBytesMax}`,
     );
     const blob = this.#nameOf(bytes);
     this.#keep(blob, bytes);
@@ -121,7 +134,7 @@ export class BlobStore {
   /** Keeps bytes whose SHA-256 the caller has computed itself. */
   putHashed(ref: BlobRef, bytes: Uint8Array): void {
     assert(
-      bytes.length === ref.bytes && bytes.length <= limits.blobBytesMax,
+      bytes.length === ref.bytes && bytes.length <= limits.modelBlobBytesMax,
       'a blob has the size in its name, within the limit',
     );
     this.#keep(ref.blob, bytes);
@@ -129,11 +142,11 @@ export class BlobStore {
 
   /**
    * Keeps bytes that another node sent under a name, if they match the name; otherwise keeps nothing and returns false.
+   * `digest` is their SHA-256, if the caller has computed it while they arrived.
    */
-  putNamed(ref: BlobRef, bytes: Uint8Array): boolean {
-    if (bytes.length !== ref.bytes || bytes.length > limits.blobBytesMax || this.#nameOf(bytes) !== ref.blob) {
-      return false;
-    }
+  putNamed(ref: BlobRef, bytes: Uint8Array, digest?: string): boolean {
+    if (bytes.length !== ref.bytes || bytes.length > limits.modelBlobBytesMax) return false;
+    if ((digest ?? this.#nameOf(bytes)) !== ref.blob) return false;
     this.#keep(ref.blob, bytes);
     this.#shared?.add(ref.blob);
     return true;
@@ -169,10 +182,11 @@ export class BlobStore {
       this.#residentBytes += bytes.length;
       this.#bytesSinceCollection += bytes.length;
       this.#residentBytesPeak = Math.max(this.#residentBytesPeak, this.#residentBytes);
-      const { blobBytesResidentMax } = limits;
+      if (bytes.length >= limits.largeBlobBytes) this.#largeBlobs += 1;
+      this.#residentBytesMax = Math.max(this.#residentBytesMax, limits.largestBlobsResident * bytes.length);
       assert(
-        this.#residentBytes <= blobBytesResidentMax,
-        () => `more than ${blobBytesResidentMax} bytes of blobs are in use`,
+        this.#residentBytes <= this.#residentBytesMax,
+        () => `more than ${this.#residentBytesMax} bytes of blobs are in use`,
       );
     }
   }
@@ -211,6 +225,11 @@ export class BlobStore {
     return this.#bytesSinceCollection >= this.#bytesBeforeCollection;
   }
 
+  /** Whether there are more large blobs than the two parts of a data set, which never become garbage. */
+  get holdsLargeBlobs(): boolean {
+    return this.#largeBlobs > 2;
+  }
+
   /** Makes a collection due, because large blobs have probably lost their last reference. */
   expectGarbage(): void {
     this.#bytesSinceCollection = this.#bytesBeforeCollection;
@@ -225,6 +244,7 @@ export class BlobStore {
       this.#blobs.delete(blob);
       this.#shared?.delete(blob);
       this.#residentBytes -= bytes.length;
+      if (bytes.length >= limits.largeBlobBytes) this.#largeBlobs -= 1;
     }
     this.#bytesSinceCollection = 0;
   }
@@ -247,6 +267,7 @@ export class BlobStore {
     }
     this.#blobs.clear();
     this.#residentBytes = 0;
+    this.#largeBlobs = 0;
     for (const [name, bytes] of named) this.#keep(name, bytes);
   }
 }

@@ -14,8 +14,14 @@ export const limits = {
   sendQueueBytesMax: 256 * 1024 * 1024,
   /** In the built-in protocols, a value larger than this travels as a blob (see kernel/blobs). */
   inlineValueBytesMax: 1_024,
-  /** One blob: a model, an update, a shard. */
+  /** One blob of data, or of a message that states no `largestBlob`. */
   blobBytesMax: 256 * 1024 * 1024,
+  /** The weights of a model. As float32, they stay below the 2 GiB that Node reads or writes in one call. */
+  weightsMax: 500_000_000,
+  /** Any blob. The largest is a sum of updates, with up to 54 bits a weight. */
+  modelBlobBytesMax: 3_400_000_000,
+  /** From this size on, a blob is worth a collection of garbage. */
+  largeBlobBytes: 32 * 1024 * 1024,
   /** Resident blob bytes of one world before unreferenced ones are collected. */
   blobBytesBeforeCollection: 64 * 1024 * 1024,
   /** The same for one live node, of which a machine may have fifty. */
@@ -24,6 +30,9 @@ export const limits = {
   liveBlobBytesReturnedAtOnce: 64 * 1024 * 1024,
   /** Resident blob bytes that are in use; past it the run ends as `crash`. */
   blobBytesResidentMax: 4 * 1024 * 1024 * 1024,
+  /** Where that is more, a world holds this many of its largest blob, and a disk of the default size that many. */
+  largestBlobsResident: 128,
+  largestBlobsOnDisk: 16,
   /**
    * Blobs that messages to one live node name, and that it has yet to fetch or to handle; a peer that names more has to
    * wait.

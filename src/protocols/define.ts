@@ -170,7 +170,7 @@ export const NodeIdSchema = Schema.String.check(Schema.isPattern(/^[a-z][a-z0-9-
 /** A reference to a blob on the wire. */
 export const BlobRefSchema = Schema.Struct({
   blob: Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u)),
-  bytes: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.blobBytesMax })),
+  bytes: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.modelBlobBytesMax })),
 });
 
 /** The field that a message declares as `private`. */

@@ -19,7 +19,7 @@ import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import { withRunClock } from '../host/tripwires.ts';
 import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
 import { InvariantViolation, present } from '../kernel/assert.ts';
-import { BlobStore, type Sha256 } from '../kernel/blobs.ts';
+import { BlobStore, diskBytesFor, largestBlobBytesIn, type Sha256 } from '../kernel/blobs.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { printable } from '../kernel/plain-words.ts';
 import type { Observation } from '../kernel/properties.ts';
@@ -121,11 +121,13 @@ export function worldOptionsOf(
   { primitives = primitivesPure, pure, wire }: Pick<ExecutePorts, 'primitives' | 'pure' | 'wire'>,
 ): Omit<SimWorldOptions, 'runner' | 'blobs' | 'signer' | 'watcher'> {
   const { seed, warm, salt, faults, reseed, buggify, virtualTimeMaxUs, eventsMax, stalledAfterUs } = scenario;
+  const { disk } = scenario.weather;
+  const bytesMax = diskBytesFor(disk.bytesMax, largestBlobBytesIn(pinned));
   return {
     seed: startSeedOf(scenario),
     branch: warm === undefined ? undefined : { atUs: warm.untilUs, seed },
     salt,
-    environment: scenario.weather,
+    environment: { ...scenario.weather, disk: { ...disk, bytesMax } },
     faults,
     reseed,
     buggify,

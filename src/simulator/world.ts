@@ -311,6 +311,7 @@ export class SimWorld {
       const event = this.#timeline.peek()!;
       const { kind } = event;
       const job = kind === 'computed' ? this.#jobToAwait(event) : undefined;
+      if (job !== undefined && blobs.holdsLargeBlobs) blobs.collect(this.#roots());
       if (job !== undefined) return { kind: 'waiting', job };
       const key = this.#timeline.nextKey!;
       this.#timeline.next();

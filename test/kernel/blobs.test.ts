@@ -79,15 +79,17 @@ describe('a blob store', () => {
 
   it('takes no blob larger than the limit', () => {
     const store = new BlobStore(sha256Node);
-    expect(() => store.put(new Uint8Array(limits.blobBytesMax + 1))).toThrow(`larger than ${limits.blobBytesMax}`);
+    expect(() => store.put(new Uint8Array(limits.modelBlobBytesMax + 1))).toThrow(
+      `larger than ${limits.modelBlobBytesMax}`,
+    );
   });
 
   it('takes no more bytes in all than the limit', () => {
     // One array under many names: the names are made up, so that no gigabytes are needed.
     let names = 0;
     const store = new BlobStore(() => fromHex((names += 1).toString(16).padStart(64, '0')));
-    const largest = new Uint8Array(limits.blobBytesMax);
-    const fitting = limits.blobBytesResidentMax / limits.blobBytesMax;
+    const largest = new Uint8Array(limits.largeBlobBytes);
+    const fitting = limits.blobBytesResidentMax / limits.largeBlobBytes;
     for (let index = 0; index < fitting; index += 1) store.put(largest);
     expect(() => store.put(largest)).toThrow(`more than ${limits.blobBytesResidentMax} bytes of blobs are in use`);
   });

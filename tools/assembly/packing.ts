@@ -1,8 +1,8 @@
 /**
- * The blocks of packed sums (src/ml/merging/packed-sums.ts), in AssemblyScript, which has integers of 64 bits.
+ * The blocks and fingerprints of sums (src/ml/merging), in AssemblyScript, which has integers of 64 bits.
  *
  * `npm run assembly` compiles it into src/ml/merging/packing-kernels.ts. It uses no SIMD, because the quadratic model
- * must run without. Both functions touch up to eight bytes behind the last block.
+ * must run without. `pack` and `unpack` touch up to eight bytes behind the last block.
  */
 
 /** 64 doubles. */
@@ -71,4 +71,50 @@ export function unpack(values: usize, count: i32, divisor: f64, widths: usize, f
     }
     store<u8>(widths, <u8>(64 - clz(significant)));
   }
+}
+
+/** 2^31 − 1. */
+const prime: i64 = 0x7fffffff;
+
+/** A number that is congruent to `value` modulo the prime, and 31 bits shorter. */
+/* inline */
+function folded(value: i64): i64 {
+  return (value & prime) + (value >> 31);
+}
+
+/** The modulo bias is small: two of the 2^32 words map to each factor, except for four factors with three. */
+/* inline */
+function term(value: f64, word: u32): i64 {
+  return folded(folded(<i64>value) * <i64>(1 + (word % 0x7ffffffe)));
+}
+
+/**
+ * Σ factor · value modulo the prime, over `count` doubles, which zeros pad to a multiple of four; −1 if one is not
+ * finite. Four factors are the words of one Philox counter (philox.ts), from `counter` on.
+ */
+export function fingerprint(values: usize, count: i32, counter: u32, keyLow: u32, keyHigh: u32): i32 {
+  let sum: i64 = 0;
+  for (const end = values + ((<usize>count) << 3); values < end; values += 32, counter += 1) {
+    let word0 = counter;
+    let word1: u32 = 0;
+    let word2: u32 = 0;
+    let word3: u32 = 0;
+    let low = keyLow;
+    let high = keyHigh;
+    for (let round = 0; round < 10; round += 1, low += 0x9e3779b9, high += 0xbb67ae85) {
+      const product0 = <u64>word0 * 0xd2511f53;
+      const product1 = <u64>word2 * 0xcd9e8d57;
+      word0 = <u32>(product1 >> 32) ^ word1 ^ low;
+      word1 = <u32>product1;
+      word2 = <u32>(product0 >> 32) ^ word3 ^ high;
+      word3 = <u32>product0;
+    }
+    const value0 = load<f64>(values);
+    const value1 = load<f64>(values, 8);
+    const value2 = load<f64>(values, 16);
+    const value3 = load<f64>(values, 24);
+    if (!isFinite(value0 + value1 + value2 + value3)) return -1;
+    sum += term(value0, word0) + term(value1, word1) + term(value2, word2) + term(value3, word3);
+  }
+  return <i32>(((sum % prime) + prime) % prime);
 }

@@ -47,12 +47,17 @@ export function workspace(): Workspace {
 /** a + b, as a new vector. */
 export const sumOf = (a: Float32Array, b: Float32Array): Float32Array => combined('add', a, b);
 
-/** a − b, as a new vector. */
-export const differenceOf = (a: Float32Array, b: Float32Array): Float32Array => combined('subtract', a, b);
+/** a − b, as a new vector or in `result`. */
+export const differenceOf = (a: Float32Array, b: Float32Array, result?: Float32Array): Float32Array =>
+  combined('subtract', a, b, result);
 
-function combined(operation: 'add' | 'subtract', a: Float32Array, b: Float32Array): Float32Array {
+function combined(
+  operation: 'add' | 'subtract',
+  a: Float32Array,
+  b: Float32Array,
+  result: Float32Array = new Float32Array(a.length),
+): Float32Array {
   const { kernels, values, others } = workspace();
-  const result = new Float32Array(a.length);
   for (let first = 0; first < a.length; first += blockLength) {
     values.set(a.subarray(first, first + blockLength));
     others.set(b.subarray(first, first + blockLength));

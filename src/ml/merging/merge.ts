@@ -75,8 +75,13 @@ export interface WeightedUpdate {
   readonly delta: Float32Array;
 }
 
-/** The sum of some updates of `dimensions` coordinates. Throws `UpdateRefused`, naming the worker. */
-export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number, samplesUnit?: number): PartialSum {
+/** The sum of some updates of `dimensions` coordinates, in `room` if given. Throws `UpdateRefused`, naming the worker. */
+export function sumUpdates(
+  updates: Iterable<WeightedUpdate>,
+  dimensions: number,
+  samplesUnit?: number,
+  room?: Float64Array,
+): PartialSum {
   const all = [...updates];
   let samples = 0;
   for (const update of all) {
@@ -89,7 +94,7 @@ export function sumUpdates(updates: Iterable<WeightedUpdate>, dimensions: number
     }
     samples = addedSamples(samples, update.samples, samplesUnit);
   }
-  const sums = new Float64Array(dimensions);
+  const sums = room?.fill(0) ?? new Float64Array(dimensions);
   if (samplesUnit !== undefined) {
     for (const update of all) addScaled(sums, update, (scale * update.samples) / samplesUnit);
     return { sums, samples, samplesUnit };
@@ -212,11 +217,14 @@ function addExactly(into: Float64Array, others: Float64Array): boolean {
 }
 
 /** weights + sum / (2^30 · samples): the mean update, applied. The sum must hold at least one update. */
-export function applySum(weights: Float32Array, { sums, samples, samplesUnit = 1 }: PartialSum): Float32Array {
+export function applySum(
+  weights: Float32Array,
+  { sums, samples, samplesUnit = 1 }: PartialSum,
+  merged: Float32Array = new Float32Array(weights.length),
+): Float32Array {
   assert(samples > 0, 'a merge holds at least one update');
   assert(sums.length === weights.length, `${sums.length} sums do not fit ${weights.length} weights`);
   const divisor = (scale * samples) / samplesUnit; // Exact, because scale and unit are powers of two.
-  const merged = new Float32Array(weights.length);
   for (let index = 0; index < merged.length; index += 1) merged[index] = weights[index]! + sums[index]! / divisor;
   return merged;
 }

@@ -33,33 +33,55 @@ function requireThat(condition: boolean, words: () => string): void {
 /** The bytes of a sum. Its coordinates are safe integers, and −0 is written as 0. */
 export function packSum({ sums, samples }: PartialSum): Uint8Array {
   assertInteger(samples, 'samples', 1, mergedSamplesMax - 1);
+  return packChunks(() => [sums], sums.length, samples, new Uint8Array(packedSumBytesMax(sums.length))).slice();
+}
+
+/**
+ * `packSum` for a sum that comes in chunks of whole blocks, which may be asked for several times. The result is the
+ * beginning of `room`: `packedSumBytesMax` zeros.
+ */
+export function packChunks(
+  chunks: () => Iterable<Float64Array>,
+  dimensions: number,
+  samples: number,
+  room: Uint8Array,
+): Uint8Array {
   assertLittleEndian();
-  const bytes = new Uint8Array(packedSumBytesMax(sums.length));
   // The first few coordinates nearly always settle the divisor. Each further attempt at least halves it.
   let divisor = samples;
-  for (let unfit = writeBlocks(sums, divisor, bytes); unfit !== undefined; unfit = writeBlocks(sums, divisor, bytes)) {
+  const attempt = (): number | undefined => writeBlocks(chunks(), dimensions, divisor, room);
+  for (let unfit = attempt(); unfit !== undefined; unfit = attempt()) {
     assert(Number.isSafeInteger(unfit), `a sum of updates is an integer below 2^53, got ${unfit}`);
     divisor = greatestCommonDivisor(Math.abs(unfit), divisor);
   }
-  new Uint32Array(bytes.buffer).set([format, sums.length, samples, divisor]);
-  const bodyWords = wordsOfBits(bitsOf(widthsIn(bytes, sums.length), sums.length));
-  return bytes.slice(0, 4 * (bodyStartOf(sums.length) + bodyWords));
+  new Uint32Array(room.buffer, room.byteOffset, headerWords).set([format, dimensions, samples, divisor]);
+  const bodyWords = wordsOfBits(bitsOf(widthsIn(room, dimensions), dimensions));
+  return room.subarray(0, 4 * (bodyStartOf(dimensions) + bodyWords));
 }
 
 /** Writes widths and blocks. Stops at the first coordinate that is no safe multiple of the divisor, and returns it. */
-function writeBlocks(sums: Float64Array, divisor: number, into: Uint8Array): number | undefined {
+function writeBlocks(
+  chunks: Iterable<Float64Array>,
+  dimensions: number,
+  divisor: number,
+  into: Uint8Array,
+): number | undefined {
   const workspace = packingWorkspace();
-  let offset = 4 * bodyStartOf(sums.length);
-  for (let first = 0; first < sums.length; first += stripCoordinates) {
-    const strip = sums.subarray(first, first + stripCoordinates);
-    workspace.values.set(strip);
-    const unfitIndex = workspace.pack(strip.length, divisor);
-    if (unfitIndex >= 0) return strip[unfitIndex];
-    const widths = workspace.widths.subarray(0, blocksOf(strip.length));
-    const fields = workspace.fields.subarray(0, 4 * wordsOfBits(bitsOf(widths, strip.length)));
-    into.set(widths, 4 * headerWords + blocksOf(first));
-    into.set(fields, offset);
-    offset += fields.length;
+  let widthsOffset = 4 * headerWords;
+  let offset = 4 * bodyStartOf(dimensions);
+  for (const sums of chunks) {
+    for (let first = 0; first < sums.length; first += stripCoordinates) {
+      const strip = sums.subarray(first, first + stripCoordinates);
+      workspace.values.set(strip);
+      const unfitIndex = workspace.pack(strip.length, divisor);
+      if (unfitIndex >= 0) return strip[unfitIndex];
+      const widths = workspace.widths.subarray(0, blocksOf(strip.length));
+      const fields = workspace.fields.subarray(0, 4 * wordsOfBits(bitsOf(widths, strip.length)));
+      into.set(widths, widthsOffset);
+      into.set(fields, offset);
+      widthsOffset += widths.length;
+      offset += fields.length;
+    }
   }
   return undefined;
 }
@@ -70,21 +92,48 @@ function writeBlocks(sums: Float64Array, divisor: number, into: Uint8Array): num
  * given.
  */
 export function unpackSum(bytes: Uint8Array, dimensions: number, room?: Float64Array): PartialSum {
-  const { words, samples, divisor, widths } = readHeader(bytes, dimensions);
-  const sums = room ?? new Float64Array(dimensions);
-  readBlocks(bytes.subarray(4 * bodyStartOf(dimensions)), widths, divisor, sums);
-  const lastBits = bitsOf(widths, dimensions) % 32;
-  requireThat(lastBits === 0 || words.at(-1)! >>> lastBits === 0, () => 'a packed sum ends in bits that are not zero');
-  if (widths.some((width) => width > safeWidthMax)) {
-    const unsafe = sums.findIndex((sum) => !Number.isSafeInteger(sum));
-    requireThat(unsafe < 0, () => `coordinate ${unsafe} of a packed sum is not below 2^53`);
-  }
-  requireThat(isGreatestDivisor(divisor, sums, samples), () => 'the divisor of a packed sum is not the greatest');
-  return { sums, samples };
+  return unpackChunks(bytes, dimensions, room ?? new Float64Array(dimensions)).next().value!;
 }
 
-/** Reads the fields of all blocks, times the divisor. Refuses a block that is wider than it must be. */
-function readBlocks(body: Uint8Array, allWidths: Uint8Array, divisor: number, sums: Float64Array): void {
+/** `unpackSum` in chunks, each in `room`, which holds whole blocks. The last chunk comes after all checks. */
+export function* unpackChunks(
+  bytes: Uint8Array,
+  dimensions: number,
+  room: Float64Array,
+): Generator<PartialSum, undefined> {
+  const { words, samples, divisor, widths: allWidths } = readHeader(bytes, dimensions);
+  let offset = 4 * bodyStartOf(dimensions);
+  let greatest = samples;
+  for (let first = 0, isLast = false; !isLast; first += room.length) {
+    isLast = first + room.length >= dimensions;
+    const sums = room.subarray(0, dimensions - first);
+    const widths = allWidths.subarray(blocksOf(first), blocksOf(first + sums.length));
+    readBlocks(bytes.subarray(offset), widths, divisor, sums, blocksOf(first));
+    const bits = bitsOf(widths, sums.length);
+    offset += 4 * wordsOfBits(bits);
+    const lastBits = bits % 32;
+    requireThat(
+      lastBits === 0 || words.at(-1)! >>> lastBits === 0,
+      () => 'a packed sum ends in bits that are not zero',
+    );
+    if (widths.some((width) => width > safeWidthMax)) {
+      const unsafe = sums.findIndex((sum) => !Number.isSafeInteger(sum));
+      requireThat(unsafe < 0, () => `coordinate ${first + unsafe} of a packed sum is not below 2^53`);
+    }
+    greatest = greatestDivisorOf(greatest, sums, divisor);
+    requireThat(!isLast || greatest === divisor, () => 'the divisor of a packed sum is not the greatest');
+    yield { sums, samples };
+  }
+}
+
+/** Reads the fields of a chunk's blocks, times the divisor. Refuses a block that is wider than it must be. */
+function readBlocks(
+  body: Uint8Array,
+  allWidths: Uint8Array,
+  divisor: number,
+  sums: Float64Array,
+  firstBlock: number,
+): void {
   const workspace = packingWorkspace();
   let offset = 0;
   for (let first = 0; first < sums.length; first += stripCoordinates) {
@@ -96,7 +145,7 @@ function readBlocks(body: Uint8Array, allWidths: Uint8Array, divisor: number, su
     workspace.unpack(count, divisor);
     const wide = widths.findIndex((width, block) => width !== workspace.widths[block]);
     if (wide >= 0) {
-      const block = `block ${blocksOf(first) + wide} of a packed sum`;
+      const block = `block ${firstBlock + blocksOf(first) + wide} of a packed sum`;
       throw new PackedSumRefused(`${block} is ${widths[wide]} bits wide, and ${workspace.widths[wide]} are enough`);
     }
     sums.set(workspace.values.subarray(0, count), first);
@@ -183,15 +232,15 @@ function endOfBlock(block: number, dimensions: number): number {
 }
 
 /**
- * Whether a common divisor of `samples` and all values is their greatest. Dividing saves space: if all updates have
+ * The GCD of `samples` and all values, of which `divisor` is a common one. Dividing saves space: if all updates have
  * the same weight, a sum is that weight times a smaller number.
  */
-function isGreatestDivisor(divisor: number, values: Float64Array, samples: number): boolean {
+function greatestDivisorOf(samples: number, values: Float64Array, divisor: number): number {
   let greatest = samples;
   for (let index = 0; index < values.length && greatest > divisor; index += 1) {
     greatest = greatestCommonDivisor(greatest, Math.abs(values[index]!));
   }
-  return greatest === divisor;
+  return greatest;
 }
 
 /** Euclid's algorithm (Elements VII.2); `%` of safe integers is exact. */

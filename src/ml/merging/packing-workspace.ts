@@ -6,7 +6,7 @@ import { packingKernels } from './packing-kernels.ts';
 export const blockCoordinates = 64;
 export const stripCoordinates = 32 * blockCoordinates;
 
-type Kernel = (values: number, count: number, divisor: number, widths: number, fields: number) => number;
+type Kernel = (values: number, count: number, ...more: [number, number, number]) => number;
 
 /** Each array has room for one strip. */
 interface PackingWorkspace {
@@ -15,6 +15,7 @@ interface PackingWorkspace {
   readonly fields: Uint8Array;
   pack(count: number, divisor: number): number;
   unpack(count: number, divisor: number): void;
+  fingerprint(count: number, counter: number, keyLow: number, keyHigh: number): number;
 }
 
 let kept: PackingWorkspace | undefined;
@@ -22,7 +23,7 @@ let kept: PackingWorkspace | undefined;
 export function packingWorkspace(): PackingWorkspace {
   if (kept !== undefined) return kept;
   const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });
-  const kernels = loadWasm<Record<'pack' | 'unpack', Kernel>>(packingKernels, memory);
+  const kernels = loadWasm<Record<'pack' | 'unpack' | 'fingerprint', Kernel>>(packingKernels, memory);
   const values = new Float64Array(memory.buffer, 0, stripCoordinates);
   const widths = new Uint8Array(memory.buffer, values.byteLength, stripCoordinates / blockCoordinates);
   const fields = new Uint8Array(memory.buffer, values.byteLength + widths.byteLength);
@@ -32,6 +33,7 @@ export function packingWorkspace(): PackingWorkspace {
     fields,
     pack: (count, divisor) => kernels.pack(0, count, divisor, widths.byteOffset, fields.byteOffset),
     unpack: (count, divisor) => kernels.unpack(0, count, divisor, widths.byteOffset, fields.byteOffset),
+    fingerprint: (count, counter, keyLow, keyHigh) => kernels.fingerprint(0, count, counter, keyLow, keyHigh),
   };
   return kept;
 }

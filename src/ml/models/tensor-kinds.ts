@@ -69,6 +69,27 @@ export function settleTensors(
   for (const tensor of tensors) {
     if (tensor.trainable === false) settleTensor(tensor, before, after, update);
   }
+  return tieTensors(tensors, after);
+}
+
+/** `settleTensors` for the chunk of a model that begins at coordinate `first`. `tieTensors` follows the last one. */
+export function settleChunk(
+  untrained: readonly PlacedTensor[],
+  first: number,
+  before: Float32Array,
+  after: Float32Array,
+  update: () => ArrayLike<number>,
+): void {
+  for (const tensor of untrained) {
+    const offset = Math.max(0, tensor.offset - first);
+    const length = Math.min(after.length, tensor.offset + tensor.length - first) - offset;
+    if (length <= 0) continue;
+    settleTensor({ ...tensor, offset, length }, before, after, tensor.kind === 'counter' ? update() : undefined);
+  }
+}
+
+/** Gives each tied tensor the values of its source, in place. */
+export function tieTensors(tensors: readonly PlacedTensor[], after: Float32Array): Float32Array {
   for (const { offset, length, sameAs } of tensors) {
     const source = sameAs === undefined ? undefined : tensors.find(({ name }) => name === sameAs);
     if (source !== undefined) after.copyWithin(offset, source.offset, source.offset + length);

@@ -8,7 +8,7 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { limits } from '../../kernel/limits.ts';
-import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { roomForBlob, TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { differenceOf, greatestMagnitudeOf } from '../compression/workspace.ts';
 import { encodeDataset, featuresPerSample, selectSamples, type Dataset } from '../data/dataset.ts';
@@ -216,7 +216,7 @@ export function finishTraining(
   const { loss, steps, accuracy, lossRms, carried } = trained;
   const sent =
     strategy === undefined
-      ? { update: context.write(bytesOfFloats(changeSince(input, begun.weights, trained.weights))) }
+      ? { update: context.write(bytesOfFloats(changeSince(input, begun.weights, trained.weights, context))) }
       : updateByStrategy(strategy, input, begun, trained, context);
   const optimizerState =
     carried === undefined ? null : { moments: writeVectors(carried.moments, context), steps: carried.steps };
@@ -238,8 +238,10 @@ export function finishTraining(
 const hasSimd = kernelsRunHere();
 
 /** after − before as an update, in float32; refused where a merge would refuse it. */
-function changeSince({ model }: Input, before: Float32Array, after: Float32Array): Float32Array {
-  const update = hasSimd ? differenceOf(after, before) : after.map((value, index) => value - before[index]!);
+function changeSince({ model }: Input, before: Float32Array, after: Float32Array, context: TaskContext): Float32Array {
+  const update = hasSimd
+    ? differenceOf(after, before, floatsOfBytes(roomForBlob(context, after.byteLength)))
+    : after.map((value, index) => value - before[index]!);
   encodeDifference(untrainedTensorsOf(model), update);
   if (hasSimd && isMergeable(greatestMagnitudeOf(update))) return update;
   const index = update.findIndex((coordinate) => !isMergeable(coordinate));
@@ -266,7 +268,7 @@ function updateByStrategy(
     strategy,
     input,
     begun,
-    { ...trained, change: changeSince(input, shared, after) },
+    { ...trained, change: changeSince(input, shared, after, context) },
     context,
   );
   const own = personal.map(({ offset, length }) => trained.weights.subarray(offset, offset + length));

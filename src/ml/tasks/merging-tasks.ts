@@ -1,11 +1,3 @@
-/**
- * The tasks of merging: how aggregators combine the updates of a round, alone or as a committee.
- *
- * A single aggregator merges all updates. In a committee each member sums the updates of its own workers, the
- * leader merges the sums, and the others apply the total and compare; every way gives the same weights,
- * bit for bit, because sums of integers are exact (see merge.ts). The robust rules are not sums and
- * need all updates in one place (see rules/aggregation-rule.ts).
- */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
@@ -26,6 +18,15 @@ import {
 import { parameterCount, type Model } from '../models/models.ts';
 import { settleModel } from '../models/tensor-kinds.ts';
 import { refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
+/**
+ * The tasks of merging: how aggregators combine the updates of a round, alone or as a committee.
+ *
+ * A single aggregator merges all updates. In a committee each member sums the updates of its own workers, the
+ * leader merges the sums, and the others apply the total and compare; every way gives the same weights,
+ * bit for bit, because sums of integers are exact (see merge.ts). The robust rules are not sums and
+ * need all updates in one place (see rules/aggregation-rule.ts).
+ */
+import { applySums, isChunked, writeSumOfUpdates, type WrittenSum } from './chunked-sums.ts';
 import { operationsOfCoding, readUpdate, updateOrFault, type UpdateForm } from './compressed-updates.ts';
 import { aggregateByRule, aggregateReports, workOfRule } from './rule-merging.ts';
 import { lastAggregateOf, stepServer, type NextModel, type StepInput } from './server-step.ts';
@@ -111,17 +112,27 @@ function inspectUpdates(updates: readonly WeightedUpdate[]): { fit: WeightedUpda
  */
 function sumOfFit(
   updates: WeightedUpdate[],
-  dimensions: number,
-  samplesUnit: number | undefined,
-): ReturnType<typeof inspectUpdates> & { sum: PartialSum } {
+  input: typeof UpdatesInput.Type,
+  context: TaskContext,
+): ReturnType<typeof inspectUpdates> & { written: WrittenSum | undefined } {
+  const write = (fit: readonly WeightedUpdate[]): WrittenSum | undefined => {
+    if (fit.length === 0) return undefined;
+    if (isChunked(lengthOf(input))) return writeSumOfUpdates(fit, input, context);
+    const sum = sumUpdates(fit, lengthOf(input), input.samplesUnit);
+    const fingerprint = fingerprintOf(sum.sums, input.seed, input.round);
+    return { sum: writeSum(sum, context), samples: sum.samples, fingerprint };
+  };
   try {
-    return { fit: updates, refused: [], sum: sumUpdates(updates, dimensions, samplesUnit) };
+    return { fit: updates, refused: [], written: write(updates) };
   } catch (error) {
     if (!(error instanceof UpdateRefused)) throw error;
     const { fit, refused } = inspectUpdates(updates);
-    return { fit, refused, sum: sumUpdates(fit, dimensions, samplesUnit) };
+    return { fit, refused, written: write(fit) };
   }
 }
+
+/** A strategy's step takes whole vectors. */
+const isAppliedInChunks = (input: Shape): boolean => input.strategy === undefined && isChunked(lengthOf(input));
 
 /** The model after the mean update of a sum. */
 export function applyMean(input: StepInput, sum: PartialSum, context: TaskContext): NextModel {
@@ -207,12 +218,10 @@ export const sumUpdatesTask = defineLearningTask({
   },
   run(input, context) {
     const { read, unreadable } = readSome(input, context);
-    const { fit, refused: unfit, sum } = sumOfFit(read, lengthOf(input), input.samplesUnit);
+    const { fit, refused: unfit, written } = sumOfFit(read, input, context);
     const refused = [...unreadable, ...unfit];
     const counted = fit.map(({ worker }) => worker);
-    if (fit.length === 0) return { sum: null, samples: 0, fingerprint: 0, counted, refused };
-    const fingerprint = fingerprintOf(sum.sums, input.seed, input.round);
-    return { sum: writeSum(sum, context), samples: sum.samples, fingerprint, counted, refused };
+    return { sum: null, samples: 0, fingerprint: 0, ...written, counted, refused };
   },
 });
 
@@ -237,6 +246,11 @@ export const mergeSumsTask = defineLearningTask({
     return lengthOf(input) * ((pack + 1) * input.parts.length + pack + fingerprint) + workOfStep(input); // 1 is an addition.
   },
   run(input, context) {
+    if (isAppliedInChunks(input)) {
+      const parts = input.parts.map((part) => ({ ...part, what: `sum of ${part.member}` }));
+      const { sum, ...merged } = applySums(parts, input, context);
+      return { ...merged, total: sum };
+    }
     // Two vectors serve any number of parts.
     const room = new Float64Array(lengthOf(input));
     let total: PartialSum = { sums: new Float64Array(room.length), samples: 0 };
@@ -261,6 +275,11 @@ export const applySumTask = defineLearningTask({
   input: ApplySumInput,
   work: (input) => lengthOf(input) * (operations.pack + operations.fingerprint) + workOfStep(input),
   run(input, context) {
+    if (isAppliedInChunks(input)) {
+      const total = { sum: input.total, samples: input.samples, what: 'total' };
+      const { weights, fingerprint } = applySums([total], input, context);
+      return { weights, fingerprint };
+    }
     const sum = readSum(flat(input), input.total, input.samples, 'total', context, undefined, input.samplesUnit);
     return {
       ...applyMean(input, sum, context),

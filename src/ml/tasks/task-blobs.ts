@@ -48,7 +48,11 @@ export function readSum(
   room?: Float64Array,
   samplesUnit?: number,
 ): PartialSum {
-  const packed = unpacked(context.read(ref), parameterCount(model), what, room);
+  return checkedSum(unpacked(context.read(ref), parameterCount(model), what, room), samples, what, samplesUnit);
+}
+
+/** The checks of `readSum`, for an unpacked sum or a chunk of one. */
+export function checkedSum(packed: PartialSum, samples: number, what: string, samplesUnit?: number): PartialSum {
   const sum = samplesUnit === undefined ? packed : { sums: packed.sums, samples, samplesUnit };
   if (sum.samples !== samples) throw new TaskRefused(`${what}: it is of ${sum.samples} samples, not of ${samples}`);
   if (!isReachable(sum)) throw new TaskRefused(`${what}: no updates of ${samples} samples add up to it`);
@@ -77,8 +81,8 @@ function unpacked(bytes: Uint8Array, dimensions: number, what: string, room?: Fl
 /** Packs a sum and writes it as a blob. The samples of a sum with a unit do not fit there, and travel beside it. */
 export function writeSum(sum: PartialSum, context: TaskContext): BlobRef {
   const bytes = packSum(sum.samplesUnit === undefined ? sum : { sums: sum.sums, samples: 1 });
-  if (bytes.length > limits.blobBytesMax) {
-    throw new TaskRefused(`a sum of ${bytes.length} bytes is larger than a blob of ${limits.blobBytesMax} bytes`);
+  if (bytes.length > limits.modelBlobBytesMax) {
+    throw new TaskRefused(`a sum of ${bytes.length} bytes is larger than a blob of ${limits.modelBlobBytesMax} bytes`);
   }
   if (packedHere.size >= packedHereMax) packedHere.delete(packedHere.keys().next().value!);
   if (sum.sums.length <= smallSumMax) packedHere.set(bytes, sum);

@@ -20,7 +20,7 @@ const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.
 
 export const Blob = Schema.Struct({
   blob: Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u)),
-  bytes: integer(0, limits.blobBytesMax),
+  bytes: integer(0, limits.modelBlobBytesMax),
 });
 export const Seed = integer(0, Number.MAX_SAFE_INTEGER);
 export const Round = integer(0, Number.MAX_SAFE_INTEGER);

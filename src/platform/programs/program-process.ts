@@ -24,6 +24,7 @@ import { pipedBytesMax, SharedFiles } from './shared-files.ts';
 
 const protocolVersion = 1;
 const lineBytesMax = 1024 * 1024;
+const bodyBytesMax = 4 * limits.weightsMax;
 const quotedMax = 300;
 const outputTailMax = 16_384;
 /** So many characters before its end may say why a process ended. */
@@ -207,8 +208,12 @@ export class ProgramProcess {
       const wanted = 'a line of JSON with the id of the request was due; other output belongs on standard error';
       return this.#fail(`wrote "${quoted(line.toString('utf8', 0, 80))}" where ${wanted}`);
     }
-    if (typeof bytes !== 'number' || !Number.isInteger(bytes) || bytes < 0 || bytes > limits.blobBytesMax) {
-      return this.#fail(`answered with "bytes" that is not a whole number from 0 to ${limits.blobBytesMax}`);
+    if (typeof bytes === 'number' && bytes > bodyBytesMax) {
+      const most = `${bodyBytesMax} of ${limits.weightsMax / 1e6} million weights`;
+      return this.#fail(`answered with "bytes" of ${bytes}, more than the ${most}: federate a part of the model`);
+    }
+    if (typeof bytes !== 'number' || !Number.isInteger(bytes) || bytes < 0) {
+      return this.#fail(`answered with "bytes" that is not a whole number from 0 to ${bodyBytesMax}`);
     }
     const reply = { head, body: new Uint8Array(Buffer.allocUnsafeSlow(bytes).buffer) };
     if (shared !== true && bytes > 0) this.#coming = { reply, filled: 0 };

@@ -32,7 +32,7 @@ export const workersPerEntryMax = 32;
 export type ModelName = typeof ModelNameSchema.Type;
 const ModelNameSchema = Schema.Struct({
   digest: DigestSchema,
-  bytes: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.blobBytesMax })),
+  bytes: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.modelBlobBytesMax })),
 });
 
 /** Where a training continues an earlier one. */

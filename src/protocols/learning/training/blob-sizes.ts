@@ -24,7 +24,7 @@ const boundBy =
   (bytesOf: (learned: Learned) => number): LargestBlob =>
   (config: ValueMap) => {
     const learned = config['training'] as unknown as Learned | undefined;
-    return learned === undefined ? limits.blobBytesMax : Math.min(limits.blobBytesMax, bytesOf(learned));
+    return learned === undefined ? limits.blobBytesMax : Math.min(limits.modelBlobBytesMax, bytesOf(learned));
   };
 
 const numbersOfUpdate = (learned: Learned): number => vectorsOfUpdate(learned) * parameterCount(learned.model);

@@ -93,7 +93,7 @@ export function readCheckpoint(file: Uint8Array): ReadCheckpoint | string {
   }
   const checkpoint = header.checkpoint as Checkpoint;
   const refs = blobsIn(checkpoint);
-  if (refs.some((ref) => !Number.isInteger(ref.bytes) || ref.bytes < 0 || ref.bytes > limits.blobBytesMax)) {
+  if (refs.some((ref) => !Number.isInteger(ref.bytes) || ref.bytes < 0 || ref.bytes > limits.modelBlobBytesMax)) {
     return 'is damaged: its header gives a state an impossible size';
   }
   const modelFile = take(header.modelBytes);

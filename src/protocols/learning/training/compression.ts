@@ -59,9 +59,9 @@ export function prepareCompression(words: Words, form: UpdateForm): CompressionO
     );
   }
   const compressedBytes = updateBytes({ ...form, compression });
-  if (compressedBytes > limits.blobBytesMax) {
+  if (compressedBytes > limits.modelBlobBytesMax) {
     refuse(
-      `an update in ${compressionName(compression)} has ${compressedBytes} bytes, and a blob holds ${limits.blobBytesMax}: keep less`,
+      `an update in ${compressionName(compression)} has ${compressedBytes} bytes, and a blob holds ${limits.modelBlobBytesMax}: keep less`,
     );
   }
   return { compression, compressedBytes };

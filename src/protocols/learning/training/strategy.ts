@@ -123,9 +123,9 @@ export function prepareStrategy(
       train === null || 'samplesEach' in learning ? samplesEach * (input.counts['worker'] ?? 1) : samplesIn(train),
   };
   const vectors = Math.max(strategy.updateVectors, strategy.stateVectors, definition.workerState?.length ?? 0);
-  if (4 * vectors * parameterCount(model) > limits.blobBytesMax) {
+  if (vectors * parameterCount(model) > limits.weightsMax) {
     const needs = `strategy ${name} needs ${vectors} × ${parameterCount(model)} numbers in one blob`;
-    throw new SectionRefused(`${needs}, which holds ${limits.blobBytesMax / 4}: take a smaller model`, ['strategy']);
+    throw new SectionRefused(`${needs}, which holds ${limits.weightsMax}: take a smaller model`, ['strategy']);
   }
   return { strategy, serverRate: words.serverRate ?? definition.serverRate ?? 1 };
 }
