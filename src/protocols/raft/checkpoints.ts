@@ -14,6 +14,7 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { acknowledge, advanceCommit, noteReached } from './commitment.ts';
+import { changedConfigurationAt, followConfiguration, withConfiguration } from './configurations.ts';
 import type { LogContents } from './contents.ts';
 import { logKey } from './disk-records.ts';
 import type { Checkpoint, HeldEntry, SavingCheckpoint } from './member.ts';
@@ -55,7 +56,7 @@ export function rowsRecords(
 export function headerRecord(checkpoint: Checkpoint, version: number, contents: LogContents): Value {
   const { index, term } = checkpoint;
   const { header, rows } = contents.split(checkpoint);
-  return { ...header, index, term, version, chunks: rows.length };
+  return withConfiguration({ ...header, index, term, version, chunks: rows.length }, checkpoint.configuration);
 }
 
 /** The complete checkpoints of a disk. */
@@ -77,7 +78,8 @@ function checkpointIn(records: ValueMap, slot: number, contents: LogContents): S
     if (record === undefined || record.version !== version || record.index !== index) return undefined;
     rows.push(record.rows);
   }
-  return { version, checkpoint: contents.joined({ index, term }, { header, rows }) };
+  const checkpoint = contents.joined({ index, term }, { header, rows });
+  return { version, checkpoint: withConfiguration(checkpoint, header.configuration) };
 }
 
 /** The one to restore from; undefined when there is none. */
@@ -93,7 +95,8 @@ export function saveCheckpoint(turn: Turn, checkpoint: Checkpoint): void {
   const { state } = turn;
   const { index } = checkpoint;
   if (state.savingCheckpoint !== null || index <= state.checkpoint.index || index > state.commitIndex) return;
-  beginSaving(turn, checkpoint, null, keysOf(state.log.filter((entry) => entry.index <= index)));
+  const configured = withConfiguration(checkpoint, changedConfigurationAt(state, index));
+  beginSaving(turn, configured, null, keysOf(state.log.filter((entry) => entry.index <= index)));
 }
 
 /** Replaces this member's committed state with the leader's checkpoint (Figure 13, receiver 5 to 8). */
@@ -108,6 +111,7 @@ export function installCheckpoint(turn: Turn, checkpoint: Checkpoint, from: Node
   const replaced = state.log.filter((entry) => entry.index > index && kept.length === 0);
   const before = state.savingCheckpoint?.obsolete ?? [];
   change(turn, { checkpoint, log: kept, commitIndex: index });
+  followConfiguration(turn);
   for (const key of keysOf(replaced)) store(turn, key, null);
   beginSaving(turn, checkpoint, from, [...new Set([...before, ...obsolete])].sort());
 }

@@ -4,6 +4,7 @@
  * The leader counts the members that have stored an entry. So does every follower, from the messages that members send
  * each other, and it learns of a commit one message delay before the leader could report it.
  */
+import { configurationAt, followConfiguration, observedMembers, withConfiguration } from './configurations.ts';
 import { storeEntry } from './disk-records.ts';
 import type { HeldEntry, RaftState } from './member.ts';
 import {
@@ -29,6 +30,7 @@ export function accept(turn: Turn, entry: HeldEntry): void {
   const verified = { ...entry, verified: true };
   replaceEntry(turn, verified);
   storeEntry(turn, verified);
+  if (entry.configuration !== undefined) followConfiguration(turn);
 }
 
 /** Accepts entries that the user need not verify, starting at the first unverified one. */
@@ -86,12 +88,12 @@ function counted(state: RaftState): number {
 
 /** The highest index that a majority has stored. Allocates no list, because it runs on every event. */
 function storedByMajority(state: RaftState): number {
-  const { followers, quorum } = state;
-  const own = acknowledgedIndex(state);
+  const { self, members, followers, quorum } = state;
+  const own = members.includes(self) ? acknowledgedIndex(state) : 0;
   const isStored = (index: number): boolean => {
-    let members = own >= index ? 1 : 0;
-    for (const { matchIndex } of followers) if (matchIndex >= index) members += 1;
-    return members >= quorum;
+    let holders = own >= index ? 1 : 0;
+    for (const { node, matchIndex } of followers) if (matchIndex >= index && members.includes(node)) holders += 1;
+    return holders >= quorum;
   };
   let highest = isStored(own) ? own : 0;
   for (const { matchIndex } of followers) if (matchIndex > highest && isStored(matchIndex)) highest = matchIndex;
@@ -106,7 +108,10 @@ function noteCommitted(turn: Turn, index: number): void {
   note(turn, 'entry-committed', {
     index,
     term: entry.term,
-    ...turn.contents.describe(entry),
-    members: state.members.length,
+    ...withConfiguration(turn.contents.describe(entry), entry.configuration),
+    ...observedMembers(state),
   });
+  if (entry.configuration === undefined) return;
+  const { members, learners } = entry.configuration;
+  note(turn, 'members-changed', { index, before: configurationAt(state, index - 1).members, members, learners });
 }

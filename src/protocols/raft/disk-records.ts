@@ -7,8 +7,9 @@
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { withConfiguration } from './configurations.ts';
 import type { LogContents } from './contents.ts';
-import type { Checkpoint, CrashVector, Entry, HeldEntry, LogPosition, RaftState } from './member.ts';
+import type { Checkpoint, CrashVector, Entry, HeldEntry, LogEnd, RaftState } from './member.ts';
 import { termAt } from './rules.ts';
 import { change, store, type Turn } from './turn.ts';
 
@@ -20,7 +21,7 @@ export type VoteRecord = {
   readonly term: number;
   readonly votedFor: NodeId | null;
   readonly returning: boolean;
-  readonly mustReach: LogPosition | null;
+  readonly mustReach: LogEnd | null;
   readonly crashVector: CrashVector;
 };
 
@@ -74,7 +75,7 @@ export function storeEntry(turn: Turn, entry: HeldEntry): void {
     previousTerm: termAt(turn.state, index - 1) ?? 0,
     ...turn.contents.saved(entry),
   };
-  store(turn, logKey(index), record as unknown as Value);
+  store(turn, logKey(index), withConfiguration(record, entry.configuration) as unknown as Value);
 }
 
 /** The entries of a disk that follow a checkpoint without a gap and in one chain of terms. */
@@ -89,7 +90,8 @@ export function storedLog(
     const record = records[logKey(index)] as (ValueMap & LogRecord) | undefined;
     if (record === undefined || record.previousTerm !== previousTerm) return log;
     const { term } = record;
-    log.push({ ...contents.restored(record), index, term, verified: true, stored: true });
+    const entry = { ...contents.restored(record), index, term, verified: true, stored: true };
+    log.push(withConfiguration(entry, record.configuration));
     previousTerm = term;
   }
 }

@@ -6,6 +6,7 @@
  */
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { isEligible, isQuorum, observedMembers } from './configurations.ts';
 import { storeVote } from './disk-records.ts';
 import { appendEntry } from './leading.ts';
 import type { LogPosition, RaftOptions, RaftState } from './member.ts';
@@ -29,6 +30,7 @@ import { change, note, say, sayToOthers, type Turn } from './turn.ts';
  * well within an election time-out (§5.6).
  */
 export function mayStand(state: RaftState): boolean {
+  if (!isEligible(state)) return false;
   return (
     state.standing !== 'leader' && state.standing !== 'returning' && state.mustReach === null && !awaitsDisk(state)
   );
@@ -44,7 +46,7 @@ export function electionTimedOut(turn: Turn): void {
   if (!mayStand(state)) return change(turn, { leader: null });
   const attempt = state.attempt + 1;
   change(turn, { standing: 'asking', leader: null, attempt, grantedBy: [state.self] });
-  if (state.quorum === 1) return standForElection(turn);
+  if (isQuorum(state, [state.self])) return standForElection(turn);
   sayToOthers(turn, { kind: 'PreVoteRequested', term: state.term + 1, attempt, ...lastOf(state) });
 }
 
@@ -77,7 +79,7 @@ export function hearPreVote(turn: Turn, from: NodeId, { term, attempt, granted }
   const { state } = turn;
   if (state.standing !== 'asking' || attempt !== state.attempt || term !== state.term + 1 || !granted) return;
   change(turn, { grantedBy: inIdOrder(new Set([...state.grantedBy, from])) });
-  if (turn.state.grantedBy.length >= state.quorum && mayStand(turn.state)) standForElection(turn);
+  if (isQuorum(state, turn.state.grantedBy) && mayStand(turn.state)) standForElection(turn);
 }
 
 /** Figure 2, Candidates 1: increment currentTerm, vote for self; requests follow once both are on disk. */
@@ -132,9 +134,9 @@ export function hearVote(turn: Turn, from: NodeId, { term, granted }: VoteAnswer
 
 /** Candidates 2: if votes received from majority of servers, become leader. */
 function countVote(turn: Turn, from: NodeId, nowUs: Micros): void {
-  const { grantedBy, quorum } = turn.state;
+  const { grantedBy } = turn.state;
   change(turn, { grantedBy: inIdOrder(new Set([...grantedBy, from])) });
-  if (turn.state.grantedBy.length >= quorum) lead(turn, nowUs);
+  if (isQuorum(turn.state, turn.state.grantedBy)) lead(turn, nowUs);
 }
 
 /**
@@ -143,7 +145,7 @@ function countVote(turn: Turn, from: NodeId, nowUs: Micros): void {
  * Entries that the member never verified are not part of its log.
  */
 function lead(turn: Turn, nowUs: Micros): void {
-  const { term, grantedBy, members, self } = turn.state;
+  const { term, grantedBy, self } = turn.state;
   const last = verifiedIndex(turn.state);
   const nextIndex = storedIndex(turn.state) + 1;
   change(turn, {
@@ -159,6 +161,6 @@ function lead(turn: Turn, nowUs: Micros): void {
       repairSequence: 0,
     })),
   });
-  note(turn, 'leader-elected', { term, votes: grantedBy, members: members.length });
+  note(turn, 'leader-elected', { term, votes: grantedBy, ...observedMembers(turn.state) });
   appendEntry(turn, turn.contents.nothing);
 }

@@ -8,6 +8,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { installCheckpoint } from './checkpoints.ts';
 import { acceptPlain, acknowledge, advanceCommit } from './commitment.ts';
+import { followConfiguration, withConfiguration } from './configurations.ts';
 import { logKey } from './disk-records.ts';
 import type { Entry, RaftState } from './member.ts';
 import type { CheckpointSent, EntriesAppended } from './messages.ts';
@@ -107,6 +108,7 @@ function conflicts(state: RaftState, { index, term }: Entry): boolean {
 function truncateFrom(turn: Turn, index: number): void {
   const { log, agreedIndex } = turn.state;
   change(turn, { log: log.filter((entry) => entry.index < index), agreedIndex: Math.min(agreedIndex, index - 1) });
+  followConfiguration(turn);
   for (const entry of log) if (entry.index >= index && entry.verified) store(turn, logKey(entry.index), null);
 }
 
@@ -118,7 +120,7 @@ function takeEntries(turn: Turn, frame: EntriesAppended): void {
     if (index <= first) continue;
     const place = index - first - 1;
     const held = log[place];
-    const fields = turn.contents.received(entry, frame, held);
+    const fields = withConfiguration(turn.contents.received(entry, frame, held), entry.configuration);
     log[place] =
       held === undefined ? { index, term, verified: false, stored: false, ...fields } : { ...held, ...fields };
   }

@@ -89,6 +89,10 @@ export const oneVoteATerm: Property<VotesState> = property({
   },
 });
 
+/** The nodes that count. An observation names `voters` wherever there can be learners or removed members. */
+const among = (voters: readonly NodeId[] | undefined, nodes: readonly NodeId[]): readonly NodeId[] =>
+  voters === undefined ? nodes : nodes.filter((node) => voters.includes(node));
+
 export const leaderHasMajority: Property<VotesState> = property({
   name: 'a leader has the votes of a majority',
   kind: 'always',
@@ -100,8 +104,8 @@ export const leaderHasMajority: Property<VotesState> = property({
       return irrelevant;
     }
     const { node } = observation;
-    const { term, votes, members } = observation.data;
-    const granted = [...new Set(votes)].filter((voter) => state.votes[voter]?.[nameOfTerm(term)]?.candidate === node);
+    const { term, votes, members, voters } = observation.data;
+    const granted = among(voters, [...new Set(votes)]).filter((voter) => state.votes[voter]?.[nameOfTerm(term)]?.candidate === node);
     if (granted.length >= majorityOf(members)) return satisfied;
     const said = `has ${granted.length} votes of ${members} members, and ${majorityOf(members)} are a majority`;
     return violated(`${node} leads term ${term} without a majority`, factOf(observation, said));
@@ -110,8 +114,8 @@ export const leaderHasMajority: Property<VotesState> = property({
 
 type Decided = Said & { term: number; command: string };
 
-/** Fields that do not describe the command: the entry's position and the number of members. */
-const aboutTheLog: ReadonlySet<string> = new Set(['index', 'term', 'members']);
+/** Fields that do not describe the command: the entry's position and the members. */
+const aboutTheLog: ReadonlySet<string> = new Set(['index', 'term', 'members', 'voters']);
 
 /** The command in an observation, as text. */
 function commandIn(data: ValueMap): string {
@@ -164,8 +168,8 @@ export const decidedIsStored: Property<StoredState> = property({
       holders[observation.node] = true;
       return irrelevant;
     }
-    const { members } = observation.data;
-    const count = Object.keys(holders).length;
+    const { members, voters } = observation.data;
+    const count = among(voters, Object.keys(holders)).length;
     state.decided = index;
     delete state.stored[nameOfIndex(index)];
     if (count >= majorityOf(members)) return satisfied;

@@ -12,6 +12,7 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { advanceCommit } from './commitment.ts';
+import { followConfiguration, isQuorum, withConfiguration } from './configurations.ts';
 import { storeEntry } from './disk-records.ts';
 import type { Follower, HeldEntry, RaftOptions, RaftState } from './member.ts';
 import { entriesPerFrameMax, type EntriesAnswered } from './messages.ts';
@@ -25,6 +26,12 @@ export function appendEntry(turn: Turn, fields: object): void {
   const entry: HeldEntry = { ...fields, index: heldIndex(turn.state) + 1, term, verified: true, stored: false };
   change(turn, { log: [...log, entry] });
   storeEntry(turn, entry);
+  if (entry.configuration !== undefined) followConfiguration(turn);
+}
+
+/** The followers that have answered within two election time-outs. */
+export function answeringFollowers(state: RaftState, options: RaftOptions, nowUs: Micros): readonly Follower[] {
+  return state.followers.filter(({ answeredUs }) => nowUs - answeredUs <= 2 * options.electionTimeout);
 }
 
 /**
@@ -33,11 +40,11 @@ export function appendEntry(turn: Turn, fields: object): void {
  */
 export function heartbeatDue(turn: Turn, options: RaftOptions, nowUs: Micros): void {
   watchDisk(turn, options, nowUs);
-  const { standing, followers, quorum } = turn.state;
-  if (standing !== 'leader') return;
-  const heard = followers.filter(({ answeredUs }) => nowUs - answeredUs <= 2 * options.electionTimeout).length;
-  if (heard + 1 < quorum) resign(turn);
-  else beat(turn, options, nowUs);
+  const { state } = turn;
+  if (state.standing !== 'leader') return;
+  const heard = answeringFollowers(state, options, nowUs).map(({ node }) => node);
+  if (isQuorum(state, [state.self, ...heard])) beat(turn, options, nowUs);
+  else resign(turn);
 }
 
 /** Steps down; a no-op for members that do not lead. */
@@ -162,7 +169,7 @@ function sendEntries(turn: Turn, node: NodeId, sequence: number): void {
     sequence,
     previousIndex,
     previousTerm: present(termAt(state, previousIndex), 'the term of the entry before those that are sent'),
-    entries: sent.map((entry) => ({ index: entry.index, term: entry.term, ...contents.sent(entry) })),
+    entries: sent.map((entry) => withConfiguration({ index: entry.index, term: entry.term, ...contents.sent(entry) }, entry.configuration)),
     commitIndex,
     crashVector,
     ...contents.announced(state),
@@ -184,6 +191,8 @@ export function hearAnswer(
 ): void {
   const { state } = turn;
   if (state.standing !== 'leader' || term !== state.term) return;
+  // A removed member may still answer.
+  if (!state.followers.some(({ node }) => node === from)) return;
   change(turn, { followers: withFollower(state.followers, from, { answeredUs: nowUs }) });
   const follower = followerOf(turn.state, from);
   if (accepted) takeAcknowledgement(turn, follower, Math.min(index, heldIndex(state)));

@@ -9,7 +9,6 @@
  * commands as data; a role's chart decides when to call which. What entries and checkpoints hold beside the fields
  * below is the user's choice (contents.ts).
  */
-import { assert } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { RecordCommand, RejectCommand, SaveCommand, SendCommand } from '../../kernel/contract.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
@@ -22,8 +21,29 @@ import { majorityOf } from './rules.ts';
  */
 export type Standing = 'returning' | 'follower' | 'asking' | 'candidate' | 'leader';
 
+/** Who the members should be. Versions start at 1, and a later wish has a higher one. */
+export type Wish = { readonly version: number; readonly members: readonly NodeId[] };
+
+/** Who takes part in a log, from some entry on (configurations.ts). Both lists are in id order. */
+export type Configuration = {
+  readonly members: readonly NodeId[];
+  /** Nodes that receive the log, but count in no majority. */
+  readonly learners: readonly NodeId[];
+  /** The version of the wish that led to it. */
+  readonly version: number;
+};
+
+/** What a node keeps once members may change. */
+export type Membership = {
+  /** The members before the first entry, in id order. */
+  readonly founders: readonly NodeId[];
+  /** By how many members the founders' quorum exceeds a majority. Later quorums do so, too. */
+  readonly beyondMajority: number;
+  readonly wish: Wish | null;
+};
+
 /** A log entry as it is sent; additional fields hold the command. Indices start at 1. */
-export type Entry = { readonly index: number; readonly term: number };
+export type Entry = { readonly index: number; readonly term: number; readonly configuration?: Configuration };
 
 /** An entry of the log as one member holds it. */
 export type HeldEntry = Entry & {
@@ -34,12 +54,12 @@ export type HeldEntry = Entry & {
 };
 
 /** Raft's snapshot (§7), which replaces the entries up to `index`. Additional fields hold the state. */
-export type Checkpoint = { readonly index: number; readonly term: number };
+export type Checkpoint = { readonly index: number; readonly term: number; readonly configuration?: Configuration };
 
 /**
  * For each member, in id order, the latest incarnation that started with lost state, as far as the sender knows; 0 if
  * none did. It accompanies every vote and acknowledgement, so that those which a member has forgotten are not counted
- * (see returning.ts).
+ * (see returning.ts, and crash-vectors.ts for members that were added).
  */
 export type CrashVector = readonly number[];
 
@@ -82,13 +102,16 @@ export type SavingCheckpoint<State extends Checkpoint = Checkpoint> = {
 
 /** Where a log ends. */
 export type LogPosition = { readonly lastTerm: number; readonly lastIndex: number };
-export type Standpoint = LogPosition & { readonly term: number };
+/** Where a log ends, and its configuration unless that is the first one. */
+export type LogEnd = LogPosition & { readonly configuration?: Configuration };
+export type Standpoint = LogEnd & { readonly term: number };
 
 /** `Held` is an entry, and `State` a checkpoint, with the user's fields. */
 export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoint = Checkpoint> = {
   readonly self: NodeId;
-  /** All members, in id order, `self` included. */
+  /** All members, in id order. They include `self`, unless it has yet to be added or was removed. */
   readonly members: readonly NodeId[];
+  readonly membership?: Membership;
   /** How many members make a majority: more than half. */
   readonly quorum: number;
   readonly life: number;
@@ -123,7 +146,7 @@ export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoi
   readonly attempt: number;
   /** Counts a leader's frames; at a follower, the newest that it heard. */
   readonly sequence: number;
-  /** The other members, in id order. */
+  /** The other members and learners, in id order. */
   readonly followers: readonly Follower[];
   /** During recovery: the state that each other member reported, and whether it was recovering too. */
   readonly told: readonly (Standpoint & { readonly node: NodeId; readonly returning: boolean })[];
@@ -131,7 +154,7 @@ export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoi
    * The log position that this member may have acknowledged before it lost state. It votes only for logs at least as
    * up-to-date, and campaigns only once its own is. Null if it lost nothing.
    */
-  readonly mustReach: LogPosition | null;
+  readonly mustReach: LogEnd | null;
   /** This member's own element is the incarnation in which it last had to recover. */
   readonly crashVector: CrashVector;
   /** Pending requests of recovering members, answered once their loss of state is recorded on this member's disk. */
@@ -168,7 +191,8 @@ export interface RaftOptions {
 
 /**
  * The state of a member that knows nothing but the other members and has yet to read its disk. `members` may be in any
- * order; `life` counts the incarnations of this member from 0.
+ * order; `life` counts the incarnations of this member from 0. A node that is not among them waits until a leader adds
+ * it.
  */
 export function firstState<State extends Checkpoint>(
   self: NodeId,
@@ -177,7 +201,6 @@ export function firstState<State extends Checkpoint>(
   checkpoint: State,
 ): RaftState<never, State> {
   const all = inIdOrder(members);
-  assert(all.includes(self), `${self} is not a member of its committee`);
   return {
     self,
     members: all,
@@ -212,7 +235,7 @@ export function firstState<State extends Checkpoint>(
   };
 }
 
-const unheardFollower = (node: NodeId): Follower => ({
+export const unheardFollower = (node: NodeId): Follower => ({
   node,
   nextIndex: 1,
   matchIndex: 0,

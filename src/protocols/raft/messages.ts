@@ -1,7 +1,8 @@
 /** Raft's messages, with the fields that its user adds (contents.ts). */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { CountSchema, defineMessage, type LargestBlob, type MessageIn, type Writable } from '../define.ts';
+import { limits } from '../../kernel/limits.ts';
+import { CountSchema, defineMessage, listOf, NodeIdSchema, type LargestBlob, type MessageIn, type Writable } from '../define.ts';
 import type { Checkpoint, Entry } from './member.ts';
 
 /** The maximum number of entries per frame. */
@@ -22,7 +23,17 @@ export interface AddedFields {
   readonly large?: boolean;
 }
 
-const CrashVectorSchema = Schema.Array(CountSchema).check(Schema.isMaxLength(membersMax));
+const CrashVectorSchema = Schema.Array(CountSchema).check(Schema.isMaxLength(membersMax + 2 * limits.nodesMax));
+/** The field by which an entry, a checkpoint or the end of a log names a configuration. */
+const configurationField = {
+  configuration: Schema.optionalKey(
+    Schema.Struct({
+      members: listOf(NodeIdSchema, membersMax).check(Schema.isMinLength(1)),
+      learners: listOf(NodeIdSchema, membersMax),
+      version: CountSchema,
+    }),
+  ),
+};
 const lastEntry = { lastIndex: CountSchema, lastTerm: CountSchema };
 const ofLeader = (announced: Schema.Struct.Fields) => ({
   term: CountSchema,
@@ -67,7 +78,7 @@ export type EntriesAppended<Sent extends Entry = Entry> = Writable<
   Omit<ReturnType<typeof entriesAppended>['Type'], 'entries'> & { entries: readonly Sent[] }
 >;
 function entriesAppended({ entry, announced = {}, sentWith = {}, largestBlob, large = false }: AddedFields) {
-  const EntrySchema = Schema.Struct({ index: CountSchema, term: CountSchema, ...entry });
+  const EntrySchema = Schema.Struct({ index: CountSchema, term: CountSchema, ...entry, ...configurationField });
   const entriesOptions = largestBlob === undefined ? {} : { largestBlob: largestBlob.ofEntries };
   return defineMessage(
     'EntriesAppended',
@@ -122,7 +133,7 @@ function checkpointSent({ checkpoint, announced = {}, largestBlob, large = false
   const checkpointOptions = largestBlob === undefined ? {} : { largestBlob: largestBlob.ofCheckpoint };
   return defineMessage(
     'CheckpointSent',
-    { ...ofLeader(announced), checkpoint: Schema.Struct({ index: CountSchema, term: CountSchema, ...checkpoint }) },
+    { ...ofLeader(announced), checkpoint: Schema.Struct({ index: CountSchema, term: CountSchema, ...checkpoint, ...configurationField }) },
     ['term', 'sequence'],
     { ...checkpointOptions, large },
   );
@@ -146,6 +157,7 @@ const standingTold = defineMessage(
     ...lastEntry,
     returning: Schema.Boolean,
     crashVector: CrashVectorSchema,
+    ...configurationField,
   },
   ['life', 'attempt'],
 );

@@ -2,12 +2,17 @@
 import * as Schema from 'effect/Schema';
 import { CountSchema, NodeIdSchema, type DataByKind } from '../define.ts';
 
+const NodesSchema = Schema.Array(NodeIdSchema);
+/** The number of members and, where they may change, their ids. */
+const memberFields = { members: CountSchema, voters: Schema.optionalKey(NodesSchema) };
+
 export const raftRecordFields = {
   'vote-granted': { term: CountSchema, candidate: NodeIdSchema },
-  'leader-elected': { term: CountSchema, votes: Schema.Array(NodeIdSchema), members: CountSchema },
+  'leader-elected': { term: CountSchema, votes: NodesSchema, ...memberFields },
   'entry-stored': { index: CountSchema, term: CountSchema },
   /** The user of the log adds fields that describe the entry. */
-  'entry-committed': { index: CountSchema, term: CountSchema, members: CountSchema },
+  'entry-committed': { index: CountSchema, term: CountSchema, ...memberFields },
+  'members-changed': { index: CountSchema, before: NodesSchema, members: NodesSchema, learners: NodesSchema },
   'member-restored': {
     life: CountSchema,
     index: CountSchema,

@@ -4,7 +4,7 @@
  * D. Ongaro, J. Ousterhout, "In Search of an Understandable Consensus Algorithm (Extended Version)", 2014, Figure 2 and
  * Figure 13. Rules of the figures are cited where they are carried out. What differs: pre-votes, a leader that resigns
  * without a majority, members that count commits for themselves, entries that wait until the user has verified them,
- * and members that recover from lost state.
+ * and members that recover from lost state. changing-members.ts adds and removes members.
  *
  * `raftOf` gives the inputs that a member takes: each is a pure function from a state to the next state and commands. A
  * role's chart calls them, as actors/raft/replica.ts does; `contents` says what is replicated.
@@ -12,15 +12,18 @@
 import { assert, unreachable } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { changeMembers, wishMembers } from './changing-members.ts';
 import { saveCheckpoint } from './checkpoints.ts';
 import { advanceCommit } from './commitment.ts';
+import { isPeer } from './configurations.ts';
 import type { FieldsOf, LogContents } from './contents.ts';
+import { isWellFormed, lifeIn } from './crash-vectors.ts';
 import { electionTimedOut, hearPreVote, hearPreVoteRequest, hearVote, hearVoteRequest } from './elections.ts';
 import { hearCheckpoint, hearEntries } from './following.ts';
 import { appendEntry, giveUpLead, hearAnswer, heartbeatDue } from './leading.ts';
 import { firstState, type Outcome, type RaftOptions, type RaftState } from './member.ts';
 import type { EntriesStored, RaftMessage } from './messages.ts';
-import { askStandings, hearStanding, hearStandingRequest, learnCrashes, lifeIn } from './returning.ts';
+import { askStandings, hearStanding, hearStandingRequest, learnCrashes } from './returning.ts';
 import { heldIndex, withFollower } from './rules.ts';
 import { restoreMember, saveAgain, takeSaved, takeSaveFailed } from './storage.ts';
 import { enterTerm, watchDisk } from './terms.ts';
@@ -64,7 +67,11 @@ export function raftOf<State extends RaftState>(contents: LogContents<State>) {
       return latest!.outcome;
     },
     electionTimedOut: input(electionTimedOut),
-    heartbeatDue: input(heartbeatDue),
+    heartbeatDue: input((turn, options: RaftOptions, nowUs: Micros) => {
+      heartbeatDue(turn, options, nowUs);
+      changeMembers(turn, options, nowUs);
+    }),
+    wishMembers: input(wishMembers),
     askStandings: input(askStandings),
     giveUpLead: input(giveUpLead),
     /** Proposes an entry with these fields, while this member leads. */
@@ -82,10 +89,10 @@ export function raftOf<State extends RaftState>(contents: LogContents<State>) {
 /** Takes a message that `from` sent. */
 function receive(turn: Turn, from: NodeId, message: RaftMessage, options: RaftOptions, nowUs: Micros): void {
   const { state } = turn;
-  if (from === state.self || !state.members.includes(from)) return refuse(turn, 'foreignMember', { from });
+  if (from === state.self || !isPeer(state, from)) return refuse(turn, 'foreignMember', { from });
   watchDisk(turn, options, nowUs);
   if ('crashVector' in message) {
-    if (message.crashVector.length !== state.members.length) return refuse(turn, 'malformedCrashVector', { from });
+    if (!isWellFormed(state, message.crashVector)) return refuse(turn, 'malformedCrashVector', { from });
     // A message of a former incarnation, which its sender has forgotten.
     if (lifeIn(state, message.crashVector, from) < lifeIn(state, state.crashVector, from)) return;
     learnCrashes(turn, message.crashVector);

@@ -23,34 +23,32 @@
  * Objects Without Stable Storage", DISC 2017, show this defect in VRR and other protocols and give the fix used here:
  * track for each member the incarnation in which it last lost state. A member saves that incarnation before it answers
  * the recovering one, and every promise carries its sender's vector.
+ *
+ * Where members change, the member may also have forgotten configurations. So each report names that of its log, and
+ * the reports that count are those of the members in the most up-to-date log. As in an election, a majority of them
+ * intersects every majority that can have decided anything which that log lacks.
  */
-import type { NodeId } from '../../kernel/ids.ts';
+import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
+import { changedConfigurationAt, firstConfiguration, nodesOf, quorumAmong, withConfiguration } from './configurations.ts';
+import { lifeIn, nodesIn, withLife } from './crash-vectors.ts';
 import { storeVote } from './disk-records.ts';
-import type { CrashVector, LogPosition, RaftState } from './member.ts';
+import type { Configuration, CrashVector, LogEnd, RaftState } from './member.ts';
 import type { StandingRequested, StandingTold } from './messages.ts';
 import { isAtLeastAsAdvanced, lastOf, lastStoredOf, voteIsStored, withFollower } from './rules.ts';
-import { change, note, say, sayToOthers, type Turn } from './turn.ts';
+import { change, note, say, type Turn } from './turn.ts';
 
-/** The vector with the incarnation of one member set. */
-export function withLife({ crashVector, members }: RaftState, node: NodeId, life: number): CrashVector {
-  return crashVector.with(members.indexOf(node), life);
-}
-
-/** The incarnation in which `node` last lost state, according to `vector`. */
-export function lifeIn({ members }: RaftState, vector: CrashVector, node: NodeId): number {
-  return vector[members.indexOf(node)] ?? 0;
-}
+export { lifeIn, withLife };
 
 /**
  * Merges another member's crash vector, and discards the votes and acknowledgements of members that have since lost
  * state.
  */
 export function learnCrashes(turn: Turn, told: CrashVector): void {
-  const { members, self, crashVector } = turn.state;
-  for (let place = 0; place < members.length; place += 1) {
-    const node = members[place]!;
-    const life = told[place] ?? 0;
-    if (node === self || life <= crashVector[place]!) continue;
+  const { self, crashVector } = turn.state;
+  if (told.every((number, place) => number === crashVector[place])) return;
+  for (const node of nodesIn(turn.state, told)) {
+    const life = lifeIn(turn.state, told, node);
+    if (node === self || life <= lifeIn(turn.state, crashVector, node)) continue;
     change(turn, {
       crashVector: withLife(turn.state, node, life),
       grantedBy: turn.state.grantedBy.filter((granter) => granter !== node),
@@ -65,9 +63,19 @@ export function askStandings(turn: Turn): void {
   if (standing !== 'returning') return;
   const attempt = turn.state.attempt + 1;
   change(turn, { attempt });
-  sayToOthers(turn, { kind: 'StandingRequested', life, attempt });
+  for (const node of possibleMembers(turn.state)) say(turn, node, { kind: 'StandingRequested', life, attempt });
   concludeReturn(turn);
 }
+
+/** The other nodes that may be members. Those on this member's disk may all have been replaced. */
+function possibleMembers(state: RaftState): readonly NodeId[] {
+  const own = state.followers.map(({ node }) => node);
+  const reported = [promisedLog(state), ...state.told].flatMap((log) => nodesOf(configurationOf(state, log)));
+  const wished = state.membership?.wish?.members ?? [];
+  return inIdOrder(new Set([...own, ...reported, ...wished])).filter((node) => node !== state.self);
+}
+
+const configurationOf = (state: RaftState, log: LogEnd): Configuration => log.configuration ?? firstConfiguration(state);
 
 /** Records on disk that another member lost state, and answers after that. */
 export function hearStandingRequest(turn: Turn, node: NodeId, { life, attempt }: StandingRequested): void {
@@ -94,31 +102,46 @@ export function payStandings(turn: Turn): void {
 }
 
 /** The furthest log position that this member may have acknowledged: on its disk now, or before it lost state. */
-function promisedLog(state: RaftState): LogPosition {
+function promisedLog(state: RaftState): LogEnd {
   const last = lastStoredOf(state);
   const { mustReach } = state;
-  return mustReach !== null && isAtLeastAsAdvanced(mustReach, last) ? mustReach : last;
+  if (mustReach !== null && isAtLeastAsAdvanced(mustReach, last)) return mustReach;
+  return withConfiguration(last, changedConfigurationAt(state, last.lastIndex));
 }
 
 export function hearStanding(turn: Turn, node: NodeId, message: StandingTold): void {
   const { standing, life, told } = turn.state;
   if (standing !== 'returning' || message.life !== life) return;
   const { term, lastIndex, lastTerm, returning } = message;
-  change(turn, { told: [...told.filter((one) => one.node !== node), { node, term, lastIndex, lastTerm, returning }] });
+  const report = withConfiguration({ node, term, lastIndex, lastTerm, returning }, message.configuration);
+  change(turn, { told: [...told.filter((one) => one.node !== node), report] });
   concludeReturn(turn);
+}
+
+/** Whether a majority of a configuration that is not recovering has reported, or all its other members. */
+function haveEnoughReported(state: RaftState, configuration: Configuration): boolean {
+  const { self, told } = state;
+  const { members } = configuration;
+  const reports = told.filter(({ node }) => members.includes(node));
+  if (reports.filter(({ returning }) => !returning).length >= quorumAmong(state, members)) return true;
+  const hasReported = (node: NodeId): boolean => node === self || told.some((report) => report.node === node);
+  if (members.length > 2) return members.every(hasReported);
+  // Without the other one of two, this member may have decided with a third that was being added or removed.
+  const named = [configuration, ...reports.map((report) => configurationOf(state, report))];
+  return named.flatMap(nodesOf).every(hasReported);
 }
 
 /** Ends recovery once enough members have answered. */
 function concludeReturn(turn: Turn): void {
   const { state } = turn;
-  const { told, quorum, followers } = state;
-  const firm = told.filter(({ returning }) => !returning).length;
-  if (firm < quorum && told.length < followers.length) return;
+  const { told } = state;
   const term = told.reduce((latest, one) => Math.max(latest, one.term), state.term);
   const own = promisedLog(state);
-  const furthest = told.reduce<LogPosition>((most, one) => (isAtLeastAsAdvanced(most, one) ? most : one), own);
+  const furthest = told.reduce<LogEnd>((most, one) => (isAtLeastAsAdvanced(most, one) ? most : one), own);
+  if (!haveEnoughReported(state, configurationOf(state, furthest))) return;
   const { lastIndex, lastTerm } = furthest;
-  const mustReach = isAtLeastAsAdvanced(lastOf(state), furthest) ? null : { lastIndex, lastTerm };
+  const end = withConfiguration({ lastIndex, lastTerm }, furthest.configuration);
+  const mustReach = isAtLeastAsAdvanced(lastOf(state), furthest) ? null : end;
   // This member may already have voted in that term; a candidate always campaigns in a later one.
   change(turn, { standing: 'follower', term, votedFor: state.self, told: [], mustReach });
   storeVote(turn);

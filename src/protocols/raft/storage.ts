@@ -6,6 +6,8 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { completeCheckpoints, newestCheckpoint, takeCheckpointRecord, type StoredCheckpoint } from './checkpoints.ts';
 import { acknowledge, advanceCommit, noteReached } from './commitment.ts';
+import { followConfiguration } from './configurations.ts';
+import { withLife } from './crash-vectors.ts';
 import {
   indexOfLogKey,
   isVoteKey,
@@ -18,7 +20,7 @@ import {
 import { takeStoredVote } from './elections.ts';
 import { sendStored } from './leading.ts';
 import type { OwedSave, RaftOptions, RaftState } from './member.ts';
-import { payStandings, withLife } from './returning.ts';
+import { payStandings } from './returning.ts';
 import { acknowledgedIndex, heldIndex, voteIsStored } from './rules.ts';
 import { change, note, store, type Turn } from './turn.ts';
 
@@ -37,6 +39,7 @@ export function restoreMember(
   const vote = newestVote(records);
   const found = completeCheckpoints(records, turn.contents);
   takeRecords(turn, records, vote, choose(found));
+  followConfiguration(turn);
   noteReached(turn);
   change(turn, { heardLeaderUs: nowUs });
   if (mayHaveForgotten(turn.state, records, damaged, options) || vote?.returning === true) beginReturning(turn);

@@ -1,0 +1,90 @@
+/**
+ * How a leader changes the members, one at a time (dissertation §4.1), until they are those that its user wishes for.
+ *
+ * Majorities of two configurations that differ by one member intersect. So a leader appends a configuration only once
+ * the one before is committed. It also waits until it has committed an entry of its own term, or two leaders could
+ * each change the same configuration in another way (D. Ongaro, "bug in single-server membership changes", raft-dev,
+ * 2015).
+ *
+ * A new node is a *learner* until it has caught up (§4.2.1). Unlike in the dissertation, the log names the learners,
+ * because a member that lost its state must know who may have become a member since (returning.ts).
+ *
+ * A removed member is not told. It cannot disrupt the others (§4.2.3), since it gets no pre-votes.
+ */
+import { assert } from '../../kernel/assert.ts';
+import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { isEligible, latestConfiguration, membershipOf, quorumAmong } from './configurations.ts';
+import { answeringFollowers, appendEntry } from './leading.ts';
+import type { Configuration, RaftOptions, RaftState, Wish } from './member.ts';
+import { membersMax } from './messages.ts';
+import { termAt } from './rules.ts';
+import { resign } from './terms.ts';
+import { change, type Turn } from './turn.ts';
+
+/** A node has caught up if it lacks at most this many committed entries. In a busy log some are always under way. */
+const lagEntriesMax = 2;
+
+/** Notes who the members should be. A wish is not saved: give it to every node, in each incarnation. */
+export function wishMembers(turn: Turn, { version, members }: Wish): void {
+  const membership = membershipOf(turn.state);
+  if (version <= (membership.wish?.version ?? 0)) return;
+  change(turn, { membership: { ...membership, wish: { version, members: inIdOrder(members) } } });
+}
+
+export function hasUncommittedChange({ log, commitIndex }: RaftState): boolean {
+  return log.some(({ index, configuration }) => index > commitIndex && configuration !== undefined);
+}
+
+export const hasCommittedInTerm = (state: RaftState): boolean => termAt(state, state.commitIndex) === state.term;
+
+/** Appends a configuration with at most one member more or less, if this node leads and that is safe now. */
+export function proposeConfiguration(turn: Turn, configuration: Configuration): void {
+  const { state } = turn;
+  if (state.standing !== 'leader' || hasUncommittedChange(state) || !hasCommittedInTerm(state)) return;
+  assert(changedMembers(state.members, configuration.members).length <= 1, 'members change one at a time');
+  appendEntry(turn, { ...turn.contents.nothing, configuration });
+}
+
+const without = (nodes: readonly NodeId[], others: readonly NodeId[]): readonly NodeId[] =>
+  nodes.filter((node) => !others.includes(node));
+
+/** The nodes that only one of two lists has. */
+export function changedMembers(before: readonly NodeId[], after: readonly NodeId[]): readonly NodeId[] {
+  return [...without(before, after), ...without(after, before)];
+}
+
+/** At a heartbeat, a leader takes the next step towards the wish, or resigns if its removal is committed (§4.2.2). */
+export function changeMembers(turn: Turn, options: RaftOptions, nowUs: Micros): void {
+  const { state } = turn;
+  if (state.membership === undefined || state.standing !== 'leader') return;
+  if (!isEligible(state)) return resign(turn, 'removed');
+  const { wish } = state.membership;
+  const latest = latestConfiguration(state);
+  // An earlier leader may have followed a newer wish, which this one must not undo.
+  if (wish === null || wish.version < latest.version) return;
+  const caughtUp = answeringFollowers(state, options, nowUs)
+    .filter(({ matchIndex }) => matchIndex > 0 && matchIndex >= state.commitIndex - lagEntriesMax)
+    .map(({ node }) => node);
+  const members = nextMembers(state, wish.members, caughtUp);
+  const learners = without(wish.members, members).slice(0, membersMax);
+  if (members === state.members && changedMembers(latest.learners, learners).length === 0) return;
+  proposeConfiguration(turn, { members, learners, version: wish.version });
+}
+
+/**
+ * The members after the next step, which must leave a quorum that has caught up. Removals come first, because a lost
+ * member only raises the quorum. The leader goes last, which saves an election in between.
+ */
+function nextMembers(state: RaftState, wanted: readonly NodeId[], caughtUp: readonly NodeId[]): readonly NodeId[] {
+  const { self, members } = state;
+  const removals = without(members, [...wanted, self]).map((node) => without(members, [node]));
+  const missing = without(wanted, members);
+  const additions = missing.filter((node) => caughtUp.includes(node)).map((node) => inIdOrder([...members, node]));
+  const ownRemoval = wanted.includes(self) || missing.length > 0 ? [] : [without(members, [self])];
+  const canDecide = (next: readonly NodeId[]): boolean => {
+    const able = next.filter((node) => node === self || caughtUp.includes(node));
+    return next.length > 0 && next.length <= membersMax && able.length >= quorumAmong(state, next);
+  };
+  return [...removals, ...additions, ...ownRemoval].find(canDecide) ?? members;
+}
