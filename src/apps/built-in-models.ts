@@ -1,6 +1,7 @@
 /** The models that check built-in systems. Each loads its system only when it is asked for. */
 
 const loaders = {
+  'committee-change': () => import('./learning/models/committee-change.ts'),
   handshake: () => import('./peers/models/handshake.ts'),
   market: () => import('./market/models/market.ts'),
   matchmaking: () => import('./swarm/models/matchmaking.ts'),

@@ -1,4 +1,6 @@
 /** Warnings about a valid scenario: keys that have no effect in it, and the advice of its sections. */
+import { newcomersOf } from '../faults/members.ts';
+import { makeNodeId } from '../kernel/ids.ts';
 import { printable } from '../kernel/plain-words.ts';
 import { stepsOf, valueAt, type IdleKeys, type Settings } from '../protocols/idle-keys.ts';
 import { idleFrameworkKeys } from './idle-framework-keys.ts';
@@ -10,8 +12,12 @@ import { nodeAt, placeOf, plainValue, positionOf, type SourceNode } from './sour
 /** `warning: a.yaml:7:3: training.alpha: has no effect, because …` */
 export const warningText = (problem: Problem): string => `warning: ${problemText(problem)}`;
 
-const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>
-  Object.fromEntries(Object.entries(nodes).map(([role, indices]) => [role, indices.length]));
+/** How many nodes of each role the first roster has. */
+function countsOf({ nodes, faults }: ResolvedScenario): Record<string, number> {
+  const newcomers = newcomersOf(faults);
+  const founders = (role: string) => nodes[role]!.filter((index) => !newcomers.has(makeNodeId(role, index)));
+  return Object.fromEntries(Object.keys(nodes).map((role) => [role, founders(role).length]));
+}
 
 /** The written keys that have no effect, each with the reason of the first rule that says so. */
 export function idleKeysOf(scenario: ResolvedScenario, registry: Registry, root: SourceNode): Problem[] {

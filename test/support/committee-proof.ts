@@ -9,6 +9,7 @@ import {
 } from '../../src/apps/learning/models/round-commit/seat.ts';
 import { wholeExploration } from '../../src/checker/exploration.ts';
 import { ModelCheck } from '../../src/checker/model-check.ts';
+import type { Model } from '../../src/checker/model.ts';
 import { turnOf, type HeldEntry, type Outcome } from '../../src/protocols/learning/round-commit/committee.ts';
 import { advanceCommit } from '../../src/protocols/raft/commitment.ts';
 import { standForElection, takeStoredVote } from '../../src/protocols/raft/elections.ts';
@@ -51,8 +52,11 @@ export function check(
   values: Partial<RoundCommitValues>,
   alterations: Alterations & { readonly symmetry?: boolean } = {},
 ): Checked {
-  const model = committeeModel(values, alterations);
-  const whole = new ModelCheck(model, 'bfs', { ...wholeExploration, symmetry: alterations.symmetry ?? false });
+  return checkModel(committeeModel(values, alterations), alterations.symmetry ?? false);
+}
+
+export function checkModel<State, Action>(model: Model<State, Action>, symmetry: boolean): Checked {
+  const whole = new ModelCheck(model, 'bfs', { ...wholeExploration, symmetry });
   while (!whole.advance(100_000));
   if (whole.crash !== null) throw whole.crash.error;
   const { visited, generated, depth } = whole.exploration;
@@ -123,7 +127,7 @@ export function figure8Led(): CommitteeWorld {
   return world;
 }
 
-const after = ({ state, commands, heard = false }: Outcome, write: (turn: Turn) => void): Outcome => {
+export const after = ({ state, commands, heard = false }: Outcome, write: (turn: Turn) => void): Outcome => {
   const more = turnOf(state, write);
   return { state: more.state, commands: [...commands, ...more.commands], heard };
 };

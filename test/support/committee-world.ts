@@ -34,6 +34,7 @@ import {
   type RoundCommitMessage,
 } from '../../src/protocols/learning/round-commit/messages.ts';
 import { roundCommitProtocol } from '../../src/protocols/learning/round-commit/protocol.ts';
+import { latestMembersCount, membersChangeSingly } from '../../src/protocols/raft/membership-properties.ts';
 import { observed } from './observations.ts';
 
 export const committeeOptions: SeatOptions = {
@@ -57,7 +58,10 @@ export class CommitteeWorld {
   readonly #flying = new Map<string, RoundCommitMessage[]>();
   /** All acknowledged saves of a member's lives, for disks that lie. */
   readonly #acknowledged = new Map<NodeId, SaveCommand[]>();
-  readonly #memories = roundCommitProtocol.invariants.map((property) => ({ property, memory: property.start() }));
+  readonly #memories = [...roundCommitProtocol.invariants, membersChangeSingly, latestMembersCount].map((property) => ({
+    property,
+    memory: property.start(),
+  }));
   #cut: ReadonlySet<NodeId> = new Set();
   nowUs = 0;
   /** Whether the promises are judged; not where a test invents what others said. */
@@ -65,10 +69,11 @@ export class CommitteeWorld {
   /** How long each step takes. */
   stepUs = 1_000;
 
-  constructor(count: number, options: Partial<SeatOptions> = {}) {
+  /** Of `count` nodes, the first `founders` are members at the start. */
+  constructor(count: number, options: Partial<SeatOptions> = {}, founders = count) {
     this.members = committeeOf(count);
     this.options = { ...committeeOptions, ...options };
-    for (const node of this.members) this.#seats.set(node, firstSeat(node, this.members));
+    for (const node of this.members) this.#seats.set(node, firstSeat(node, committeeOf(founders)));
   }
 
   seat(node: NodeId): Seat {

@@ -78,8 +78,10 @@ export function changeMembers(turn: Turn, options: RaftOptions, nowUs: Micros): 
  */
 function nextMembers(state: RaftState, wanted: readonly NodeId[], caughtUp: readonly NodeId[]): readonly NodeId[] {
   const { self, members } = state;
-  const removals = without(members, [...wanted, self]).map((node) => without(members, [node]));
   const missing = without(wanted, members);
+  // A sole member could not recover from the loss of its disk, so two wait for a third.
+  const leaving = members.length === 2 && missing.length > 0 ? [] : without(members, [...wanted, self]);
+  const removals = leaving.map((node) => without(members, [node]));
   const additions = missing.filter((node) => caughtUp.includes(node)).map((node) => inIdOrder([...members, node]));
   const ownRemoval = wanted.includes(self) || missing.length > 0 ? [] : [without(members, [self])];
   const canDecide = (next: readonly NodeId[]): boolean => {

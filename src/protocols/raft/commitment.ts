@@ -6,7 +6,7 @@
  */
 import { configurationAt, followConfiguration, observedMembers, withConfiguration } from './configurations.ts';
 import { storeEntry } from './disk-records.ts';
-import type { HeldEntry, RaftState } from './member.ts';
+import type { Configuration, HeldEntry, RaftState } from './member.ts';
 import {
   acknowledgedIndex,
   entryAt,
@@ -111,7 +111,12 @@ function noteCommitted(turn: Turn, index: number): void {
     ...withConfiguration(turn.contents.describe(entry), entry.configuration),
     ...observedMembers(state),
   });
-  if (entry.configuration === undefined) return;
-  const { members, learners } = entry.configuration;
-  note(turn, 'members-changed', { index, before: configurationAt(state, index - 1).members, members, learners });
+  if (entry.configuration !== undefined) noteChange(turn, index, entry.configuration);
+}
+
+function noteChange(turn: Turn, index: number, { members, learners }: Configuration): void {
+  const before = configurationAt(turn.state, index - 1).members;
+  const added = members.find((node) => !before.includes(node)) ?? null;
+  const removed = before.find((node) => !members.includes(node)) ?? null;
+  note(turn, 'members-changed', { index, added, removed, before, members, learners });
 }

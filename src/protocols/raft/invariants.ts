@@ -105,7 +105,9 @@ export const leaderHasMajority: Property<VotesState> = property({
     }
     const { node } = observation;
     const { term, votes, members, voters } = observation.data;
-    const granted = among(voters, [...new Set(votes)]).filter((voter) => state.votes[voter]?.[nameOfTerm(term)]?.candidate === node);
+    const granted = among(voters, [...new Set(votes)]).filter(
+      (voter) => state.votes[voter]?.[nameOfTerm(term)]?.candidate === node,
+    );
     if (granted.length >= majorityOf(members)) return satisfied;
     const said = `has ${granted.length} votes of ${members} members, and ${majorityOf(members)} are a majority`;
     return violated(`${node} leads term ${term} without a majority`, factOf(observation, said));

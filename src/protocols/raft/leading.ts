@@ -169,7 +169,9 @@ function sendEntries(turn: Turn, node: NodeId, sequence: number): void {
     sequence,
     previousIndex,
     previousTerm: present(termAt(state, previousIndex), 'the term of the entry before those that are sent'),
-    entries: sent.map((entry) => withConfiguration({ index: entry.index, term: entry.term, ...contents.sent(entry) }, entry.configuration)),
+    entries: sent.map((entry) =>
+      withConfiguration({ index: entry.index, term: entry.term, ...contents.sent(entry) }, entry.configuration),
+    ),
     commitIndex,
     crashVector,
     ...contents.announced(state),

@@ -17,8 +17,9 @@ function changesAfter(changes: Changes, { index, before, members, learners }: Ra
   return { index, members, learners, removed: [...changes.removed, ...removed] };
 }
 
+/** It also requires that a new member was a learner before. */
 export const membersChangeSingly: Property<{ changes: Changes }> = property({
-  name: 'members change one at a time, and learn before they vote',
+  name: 'members change one at a time',
   kind: 'always',
   watches: ['members-changed'],
   start: () => ({ changes: noChanges() }),
@@ -62,13 +63,13 @@ export const latestMembersCount: Property<{ changes: Changes; index: number; ter
   },
 });
 
-function sizeChanged(name: string, difference: number): Property<null> {
+function memberWas(how: 'added' | 'removed'): Property<null> {
   return property({
-    name,
+    name: `a member was ${how}`,
     kind: 'sometimes',
     watches: ['members-changed'],
     start: () => null,
-    observe: (_, { data }) => (data.members.length === data.before.length + difference ? satisfied : irrelevant),
+    observe: (_, { data }) => (data[how] === null ? irrelevant : satisfied),
   });
 }
 
@@ -79,6 +80,6 @@ export const membershipObservations = {
 export const membershipPhrases: readonly Property[] = [
   membersChangeSingly,
   latestMembersCount,
-  sizeChanged('a member was added', 1),
-  sizeChanged('a member was removed', -1),
+  memberWas('added'),
+  memberWas('removed'),
 ];

@@ -2,7 +2,15 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
-import { CountSchema, defineMessage, listOf, NodeIdSchema, type LargestBlob, type MessageIn, type Writable } from '../define.ts';
+import {
+  CountSchema,
+  defineMessage,
+  listOf,
+  NodeIdSchema,
+  type LargestBlob,
+  type MessageIn,
+  type Writable,
+} from '../define.ts';
 import type { Checkpoint, Entry } from './member.ts';
 
 /** The maximum number of entries per frame. */
@@ -133,7 +141,10 @@ function checkpointSent({ checkpoint, announced = {}, largestBlob, large = false
   const checkpointOptions = largestBlob === undefined ? {} : { largestBlob: largestBlob.ofCheckpoint };
   return defineMessage(
     'CheckpointSent',
-    { ...ofLeader(announced), checkpoint: Schema.Struct({ index: CountSchema, term: CountSchema, ...checkpoint, ...configurationField }) },
+    {
+      ...ofLeader(announced),
+      checkpoint: Schema.Struct({ index: CountSchema, term: CountSchema, ...checkpoint, ...configurationField }),
+    },
     ['term', 'sequence'],
     { ...checkpointOptions, large },
   );

@@ -12,7 +12,14 @@ export const raftRecordFields = {
   'entry-stored': { index: CountSchema, term: CountSchema },
   /** The user of the log adds fields that describe the entry. */
   'entry-committed': { index: CountSchema, term: CountSchema, ...memberFields },
-  'members-changed': { index: CountSchema, before: NodesSchema, members: NodesSchema, learners: NodesSchema },
+  'members-changed': {
+    index: CountSchema,
+    added: Schema.NullOr(NodeIdSchema),
+    removed: Schema.NullOr(NodeIdSchema),
+    before: NodesSchema,
+    members: NodesSchema,
+    learners: NodesSchema,
+  },
   'member-restored': {
     life: CountSchema,
     index: CountSchema,

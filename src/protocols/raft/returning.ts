@@ -29,7 +29,13 @@
  * intersects every majority that can have decided anything which that log lacks.
  */
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
-import { changedConfigurationAt, firstConfiguration, nodesOf, quorumAmong, withConfiguration } from './configurations.ts';
+import {
+  changedConfigurationAt,
+  firstConfiguration,
+  nodesOf,
+  quorumAmong,
+  withConfiguration,
+} from './configurations.ts';
 import { lifeIn, nodesIn, withLife } from './crash-vectors.ts';
 import { storeVote } from './disk-records.ts';
 import type { Configuration, CrashVector, LogEnd, RaftState } from './member.ts';
@@ -75,7 +81,8 @@ function possibleMembers(state: RaftState): readonly NodeId[] {
   return inIdOrder(new Set([...own, ...reported, ...wished])).filter((node) => node !== state.self);
 }
 
-const configurationOf = (state: RaftState, log: LogEnd): Configuration => log.configuration ?? firstConfiguration(state);
+const configurationOf = (state: RaftState, log: LogEnd): Configuration =>
+  log.configuration ?? firstConfiguration(state);
 
 /** Records on disk that another member lost state, and answers after that. */
 export function hearStandingRequest(turn: Turn, node: NodeId, { life, attempt }: StandingRequested): void {
@@ -118,27 +125,39 @@ export function hearStanding(turn: Turn, node: NodeId, message: StandingTold): v
   concludeReturn(turn);
 }
 
+/** A configuration, and those that its members have reported. */
+function configurationsAround(state: RaftState, configuration: Configuration): readonly Configuration[] {
+  const reports = state.told.filter(({ node }) => configuration.members.includes(node));
+  return [configuration, ...reports.map((report) => configurationOf(state, report))];
+}
+
 /** Whether a majority of a configuration that is not recovering has reported, or all its other members. */
 function haveEnoughReported(state: RaftState, configuration: Configuration): boolean {
   const { self, told } = state;
   const { members } = configuration;
-  const reports = told.filter(({ node }) => members.includes(node));
-  if (reports.filter(({ returning }) => !returning).length >= quorumAmong(state, members)) return true;
-  const hasReported = (node: NodeId): boolean => node === self || told.some((report) => report.node === node);
-  if (members.length > 2) return members.every(hasReported);
+  const firm = told.filter(({ node, returning }) => members.includes(node) && !returning);
+  if (firm.length >= quorumAmong(state, members)) return true;
   // Without the other one of two, this member may have decided with a third that was being added or removed.
-  const named = [configuration, ...reports.map((report) => configurationOf(state, report))];
-  return named.flatMap(nodesOf).every(hasReported);
+  const awaited = members.length > 2 ? members : configurationsAround(state, configuration).flatMap(nodesOf);
+  return awaited.every((node) => node === self || told.some((report) => report.node === node));
+}
+
+/** The most up-to-date of this member's log and these. */
+function furthestOf(state: RaftState, logs: readonly LogEnd[]): LogEnd {
+  return logs.reduce((most, log) => (isAtLeastAsAdvanced(most, log) ? most : log), promisedLog(state));
 }
 
 /** Ends recovery once enough members have answered. */
 function concludeReturn(turn: Turn): void {
   const { state } = turn;
   const { told } = state;
+  const configuration = configurationOf(state, furthestOf(state, told));
+  if (!haveEnoughReported(state, configuration)) return;
   const term = told.reduce((latest, one) => Math.max(latest, one.term), state.term);
-  const own = promisedLog(state);
-  const furthest = told.reduce<LogEnd>((most, one) => (isAtLeastAsAdvanced(most, one) ? most : one), own);
-  if (!haveEnoughReported(state, configurationOf(state, furthest))) return;
+  // An entry that only a learner holds is not committed, and no candidate could offer it. Under a sole member it is.
+  const voters = new Set(configurationsAround(state, configuration).flatMap(({ members }) => members));
+  const binding = told.filter(({ node }) => voters.has(node) || configuration.members.length === 1);
+  const furthest = furthestOf(state, binding);
   const { lastIndex, lastTerm } = furthest;
   const end = withConfiguration({ lastIndex, lastTerm }, furthest.configuration);
   const mustReach = isAtLeastAsAdvanced(lastOf(state), furthest) ? null : end;

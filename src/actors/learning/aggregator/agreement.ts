@@ -49,7 +49,7 @@ import {
 } from './context.ts';
 import { openNextRound, redivide } from './dividing.ts';
 import { fetchUpdates, letGoOfUpdates } from './exchanging.ts';
-import { beginLeading, endLeading, hearMember, leadOn } from './leadership.ts';
+import { beginLeading, endLeading, followMembers, hearMember, leadOn } from './leadership.ts';
 import { ledgerLags, placeList, readCheckpoint, readCohort, writeCheckpoint } from './listing.ts';
 
 /** Adopts the outcome of a Raft step, then handles leadership changes and newly committed entries. */
@@ -57,6 +57,7 @@ export function settle(draft: Draft, outcome: Outcome): void {
   const before = draft.context;
   adopt(draft, outcome);
   followLeadership(draft, before);
+  if (draft.context.agreement.members !== before.agreement.members) followMembers(draft);
   followDecided(draft, before);
 }
 

@@ -18,11 +18,7 @@ import type { MembershipMessage } from '../../../protocols/learning/membership/m
 import type { Pulse } from '../../../protocols/learning/membership/suspicion.ts';
 import type { UnmaskedTotal } from '../../../protocols/learning/private-training/leader-acts.ts';
 import type { ServerState } from '../../../protocols/learning/round-commit/carried.ts';
-import {
-  firstMember,
-  type Outcome,
-  type RoundCommitState,
-} from '../../../protocols/learning/round-commit/committee.ts';
+import type { Outcome, RoundCommitState } from '../../../protocols/learning/round-commit/committee.ts';
 import { firstLedger } from '../../../protocols/learning/round-commit/ledger.ts';
 import type {
   CheckpointState,
@@ -49,6 +45,7 @@ import { seatGuards } from '../../raft/seat.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 import type { RosterTree } from '../roster-tree.ts';
 import { rosterOf, type Roster } from '../roster.ts';
+import { firstAgreement } from './reseating.ts';
 
 /** A worker that asked to take part, on its way into the ledger. */
 export type Applicant = { readonly node: NodeId; readonly attempt: number };
@@ -247,17 +244,16 @@ export type AggregatorArguments = GuardArguments<AggregatorContext, AggregatorEv
 export type Step = AggregatorArguments;
 
 export function firstContext(input: StartInput): AggregatorContext {
-  const { self, incarnation, config } = input;
+  const { config } = input;
   const options = trainingOptionsOf(config);
   const committee = committeeOptionsOf(config);
-  const { aggregator = [] } = config['known'] as { readonly [role: string]: readonly NodeId[] };
   return {
     presence: firstPresence(input),
     options,
     committee,
     publicKeys: config['publicKeys'] as { readonly [node: NodeId]: string },
     declaredWorkers: declaredCount(config, 'worker'),
-    agreement: { ...firstMember(self, aggregator, incarnation), quorum: committee.quorum },
+    agreement: firstAgreement(input),
     ledger: firstLedger(),
     ledBy: null,
     workers: rosterOf<ServedWorker>([]),

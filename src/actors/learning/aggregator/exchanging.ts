@@ -12,6 +12,7 @@ import { toVerify } from '../../../protocols/learning/round-commit/committee.ts'
 import type { CountedUpdate, WeightedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { updatesPerAnswerMax } from '../../../protocols/learning/work-sharing/messages.ts';
 import { partsNow } from '../../../protocols/learning/work-sharing/rules.ts';
+import { isPeer } from '../../../protocols/raft/configurations.ts';
 import { rememberedByIdentity } from '../../../protocols/remembered.ts';
 import { reject, send } from '../../define.ts';
 import { rowOf, withoutRow, withRow } from '../roster.ts';
@@ -127,7 +128,7 @@ function ask(draft: Draft, row: Fetch): void {
 export const giveUpdates = step((draft, event) => {
   if (event.type !== 'UpdatesRequested') return;
   const { from, message } = event;
-  if (!draft.context.agreement.members.includes(from)) {
+  if (!isPeer(draft.context.agreement, from)) {
     return void draft.commands.push(reject('foreignMember', { from }));
   }
   const { round, attempt, digests } = message;

@@ -9,13 +9,15 @@ import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
 import { rowOf } from '../roster.ts';
-import { patch, step, type Draft } from './context.ts';
+import { adopt, patch, step, type Draft } from './context.ts';
 import { askForRemoval } from './removing.ts';
+import { wishForRoster } from './reseating.ts';
 
 const isWorker = (node: NodeId): boolean => parseNodeId(node)?.role === 'worker';
 
 export const followRoster = step((draft, event) => {
   if (event.type !== 'rosterChanged') return;
+  adopt(draft, wishForRoster(draft.context.agreement, event));
   followWorkers(draft, event);
 });
 

@@ -48,6 +48,19 @@ export function beginLeading(draft: Draft): void {
   publishServing(draft);
 }
 
+/** After a change of the members, a leader hands out a removed one's workers. A new one serves from the next round. */
+export function followMembers(draft: Draft): void {
+  if (!leads(draft.context)) return;
+  const { agreement, committee, watched } = draft.context;
+  const { self, members, bulletin } = agreement;
+  const pulse = firstPulse(draft.nowUs, committee.heartbeatEvery);
+  const rows = members
+    .filter((node) => node !== self)
+    .map((node) => rowOf(watched, node) ?? { node, pulse, suspected: false });
+  patch(draft, { watched: rosterOf(rows) });
+  if (bulletin.serving.some((node) => node !== self && !members.includes(node))) publishServing(draft);
+}
+
 /** Discards the leader's state on stepping down; the next leader collects it again. */
 export function endLeading(draft: Draft): void {
   patch(draft, {

@@ -20,6 +20,7 @@ import { majorityOf, termAt } from '../../../protocols/raft/rules.ts';
 import type { Turn } from '../../../protocols/raft/turn.ts';
 import type { Action as CommitteeAction } from './round-commit/actions.ts';
 import { Committee, type State } from './round-commit/committee.ts';
+import { emptyChannel } from './round-commit/parts.ts';
 import { MemberSymmetry } from './round-commit/renaming.ts';
 import { firstSeat, type Plant } from './round-commit/seat.ts';
 import { actionText, describe, promises } from './round-commit/telling.ts';
@@ -129,7 +130,7 @@ class ChangingCommittee {
       .actions(state)
       .filter((action) => action.what === 'crash' || (action.what === 'stand' && action.crash === null));
     const exchanges = committee.channels
-      .filter(({ from, to }) => from < to && this.#deliveriesBetween(state, from, to).length > 0)
+      .filter(({ at }) => state[at] !== emptyChannel)
       .map(({ from, to }): Action => ({ what: 'exchange', member: from, other: to }));
     return [...exchanges, ...whole, ...added];
   }

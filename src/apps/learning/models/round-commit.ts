@@ -27,8 +27,8 @@
  *   `disks=late`, where every answer is a step of its own, or never comes, or is a refusal (`refusals`), and
  *   a leader may give up meanwhile; it has several times the states.
  * - `begins=led`: term 1 has a leader, and nothing is on its way. `begins=fresh` takes that election in.
- * - Models are recomputed at once and found right. Checkpoints, damaged records and members that are
- *   admitted or leave are not explored.
+ * - Models are recomputed at once and found right. Damaged records are not explored. committee-change.ts adds
+ *   checkpoints and changes of the members.
  *
  * States that behave alike for ever count as one, with or without --symmetry: see `plainState` and
  * `canonicalSeat` in seat.ts, frame-numbers.ts, and `withoutSpent` in parts.ts. Over datagrams there are still too many
@@ -49,13 +49,12 @@ import type { Model, ModelProperty } from '../../../checker/model.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
-import type { RoundCommitMessage } from '../../../protocols/learning/round-commit/messages.ts';
-import { roundCommitProtocol } from '../../../protocols/learning/round-commit/protocol.ts';
 import { majorityOf } from '../../../protocols/raft/rules.ts';
-import { isDiskTrouble, type Action, type CommitteeBounds, type Network } from './round-commit/actions.ts';
+import type { Action, CommitteeBounds, Network } from './round-commit/actions.ts';
 import { Committee, type State } from './round-commit/committee.ts';
 import { MemberSymmetry } from './round-commit/renaming.ts';
 import { firstSeat, type Plant, type Seat } from './round-commit/seat.ts';
+import { actionText, describe, promises } from './round-commit/telling.ts';
 
 const parameters = {
   begins: {
@@ -161,16 +160,6 @@ function boundsOf({ network, disks, ...numbers }: RoundCommitValues): CommitteeB
   return { ...numbers, network: network as Network, disks: disks as 'prompt' | 'late' };
 }
 
-/** The invariants of the protocol. */
-function promises(committee: Committee): readonly ModelProperty<State>[] {
-  return roundCommitProtocol.invariants.map(({ name }) => ({
-    name,
-    kind: 'always',
-    holds: (state) => committee.memoryOf(state).broken?.promise !== name,
-    because: (state) => committee.memoryOf(state).broken?.because ?? '',
-  }));
-}
-
 /** What has to be seen somewhere, or the numbers are too small for anything to happen. */
 function witnesses(committee: Committee, { proposals }: RoundCommitValues): readonly ModelProperty<State>[] {
   if (proposals === 0) return [];
@@ -185,63 +174,3 @@ function witnesses(committee: Committee, { proposals }: RoundCommitValues): read
 
 const knowsRound = ({ state: { log, commitIndex } }: Seat): boolean =>
   log.some(({ index, decree }) => index <= commitIndex && decree.kind === 'roundClosed');
-
-function actionText({ members, parts }: Committee, action: Action): string {
-  const member = members['member' in action ? action.member : action.to]!;
-  if (action.what === 'cut') return `${member} is cut off for a while`;
-  if (action.what === 'save') return `${member} has its oldest save on disk`;
-  if (isDiskTrouble(action)) return `${member} ${troubleOf[action.what]}`;
-  if (action.what === 'crash') {
-    return `${member} crashes, keeping ${action.kept < 0 ? 'nothing' : `${action.kept} of its saves`}, and restarts`;
-  }
-  const end =
-    action.crash === null
-      ? ''
-      : `, and crashes after ${action.crash.saves} saves${action.crash.keepsDisk ? '' : ' with an empty disk'}, and restarts`;
-  if (action.what !== 'deliver') return `${member} ${verbOf[action.what]}${end}`;
-  return `${members[action.from]!} > ${member} ${messageText(parts.message(action.message))}${end}`;
-}
-
-const verbOf = {
-  stand: 'stands for election',
-  beat: 'sends heartbeats',
-  propose: 'proposes the model of round 1',
-} as const;
-
-const troubleOf = {
-  refuse: 'is refused its oldest save by its disk',
-  saveAgain: 'tries again to save what its disk refused',
-  resign: 'leaves the lead to others, since its disk does not answer',
-} as const;
-
-/** `VoteRequested (term 2, lastIndex 1, lastTerm 1)` */
-function messageText(message: RoundCommitMessage): string {
-  const fields = Object.entries(message).flatMap(([name, value]) => {
-    if (Array.isArray(value) && name === 'entries') return [`${value.length} entries`];
-    return typeof value === 'number' || typeof value === 'boolean' ? [`${name} ${value}`] : [];
-  });
-  return `${message.kind} (${fields.join(', ')})`;
-}
-
-/** The state as words: each member, and what is on its way to it. */
-function describe(committee: Committee, state: State): Readonly<Record<string, string>> {
-  const described: Record<string, string> = {};
-  for (const [place, member] of committee.members.entries()) {
-    const {
-      state: { standing, term, votedFor, log, commitIndex },
-      pending,
-    } = committee.seatAt(state, place);
-    const entries = log.map(
-      (entry) => `${entry.decree.kind} of term ${entry.term}${entry.stored ? '' : ' (not on disk)'}`,
-    );
-    described[member] = `${standing} in term ${term}, voted for ${votedFor ?? 'no member'}`;
-    described[`log of ${member}`] = `${entries.join(', ') || 'empty'}; decided up to ${commitIndex}`;
-    if (pending.length > 0) described[`saves of ${member} under way`] = pending.map(({ key }) => key).join(', ');
-    for (const [from, sender] of committee.members.entries()) {
-      if (from === place) continue;
-      const messages = committee.onTheWay(state, from, place);
-      if (messages.length > 0) described[`${sender} > ${member}`] = messages.map(messageText).join('; ');
-    }
-  }
-  return described;
-}

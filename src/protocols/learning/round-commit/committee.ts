@@ -125,6 +125,7 @@ export const {
   receive,
   electionTimedOut,
   heartbeatDue,
+  wishMembers,
   askStandings,
   giveUpLead,
   saveCheckpoint,

@@ -2,6 +2,7 @@
 import { factOf, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { raftInvariants, raftObservations, raftPhrases } from '../../raft/invariants.ts';
+import { membershipObservations, membershipPhrases } from '../../raft/membership-properties.ts';
 import { roundCommitMessages } from './messages.ts';
 import { committeeSection } from './options.ts';
 import { versionBySize } from './sizes.ts';
@@ -32,10 +33,11 @@ export const roundCommitProtocol = defineProtocol({
   messages: roundCommitMessages,
   records: {
     ...raftObservations,
+    ...membershipObservations,
     'result-disputed': 'a member recomputed what a leader proposed and found something else',
   },
   section: committeeSection,
   invariants: [...raftInvariants, noResultDisputed],
-  phrases: raftPhrases,
+  phrases: [...raftPhrases, ...membershipPhrases],
   measures: [],
 });

@@ -6,8 +6,13 @@ import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { modelNumber } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
-import { saveCheckpoint, type RoundCommitState } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import {
+  saveCheckpoint,
+  wishMembers,
+  type RoundCommitState,
+} from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { applyEntry } from '../../../../src/protocols/learning/round-commit/ledger.ts';
+import type { Wish } from '../../../../src/protocols/raft/member.ts';
 import { committedAfter, survives } from '../../../../src/protocols/raft/rules.ts';
 import { CommitteeWorld } from '../../../support/committee-world.ts';
 
@@ -35,8 +40,8 @@ const moves = (more: Record<string, number> = {}) =>
       what: fc.oneof(
         ...Object.entries({ ...weights, ...more }).map(([what, weight]) => ({ arbitrary: fc.constant(what), weight })),
       ),
-      who: fc.nat(4),
-      whom: fc.nat(4),
+      who: fc.nat(29),
+      whom: fc.nat(29),
       amount: fc.nat(20),
     }),
     { minLength: 50, maxLength: 400, size: 'max' },
@@ -44,7 +49,8 @@ const moves = (more: Record<string, number> = {}) =>
 
 /** The state that a member's decided entries add up to. */
 function ledgerOf(state: RoundCommitState) {
-  return committedAfter(state, state.checkpoint.index).reduce(applyEntry, state.checkpoint);
+  const { configuration: _, ...ledger } = state.checkpoint;
+  return committedAfter(state, ledger.index).reduce(applyEntry, ledger);
 }
 
 class Story {
@@ -52,11 +58,16 @@ class Story {
   /** How many of a crashed member's last acknowledged saves its disk loses, at most. */
   readonly #lies: boolean;
   #proposals = 0;
+  readonly #founders: number;
+  /** Who the members should be. Each node hears of it at another time. */
+  wish: Wish;
 
-  constructor(count: number, lies: boolean) {
-    this.world = new CommitteeWorld(count, { trustDisk: !lies });
+  constructor(founders: number, lies: boolean, newcomers: number) {
+    this.world = new CommitteeWorld(founders + newcomers, { trustDisk: !lies }, founders);
+    this.#founders = founders;
+    this.wish = { version: 0, members: this.world.members.slice(0, founders) };
     // So slow that leaders fall silent now and then.
-    this.world.stepUs = 20_000;
+    this.world.stepUs = newcomers === 0 ? 20_000 : 2_000;
     this.#lies = lies;
   }
 
@@ -78,6 +89,8 @@ class Story {
     if (what === 'heal') return world.cut([]);
     if (what === 'cut') return world.cut(amount % 2 === 0 ? [node] : [node, other]);
     if (what === 'bustle') return this.#bustle(amount % 8);
+    if (what === 'replace') return this.#replace(who);
+    if (what === 'govern') return this.#govern(node, amount);
     if (dead) return;
     if (what === 'deliver') for (let count = 0; count <= amount % 4; count += 1) world.deliver(other, node);
     else if (what === 'save') for (let count = 0; count <= amount % 4; count += 1) world.save(node);
@@ -87,6 +100,29 @@ class Story {
     else if (what === 'propose') this.#propose(node);
     else if (what === 'checkpoint') world.give(node, (state) => saveCheckpoint(state, ledgerOf(state)));
     else if (what === 'crash') this.#crash(node, amount);
+  }
+
+  /** Wishes for the next newcomer in place of a member. */
+  #replace(who: number): void {
+    const { version, members } = this.wish;
+    const newcomer = this.world.members[this.#founders + version];
+    if (newcomer === undefined) return;
+    this.wish = { version: version + 1, members: members.with(who % members.length, newcomer) };
+  }
+
+  #tellWish(node: NodeId): void {
+    this.world.give(node, (state) => wishMembers(state, this.wish));
+  }
+
+  /** A node hears of the wish, and each leader takes a step towards its own. */
+  #govern(node: NodeId, amount: number): void {
+    const { world } = this;
+    if (world.seat(node).dead) return;
+    this.#tellWish(node);
+    world.nowUs += world.options.heartbeatEvery;
+    if (world.leaders().length === 0) world.timeOut(node);
+    for (const leader of world.leaders()) world.beat(leader);
+    this.#bustle(amount % 6);
   }
 
   /** For some rounds every member takes one frame of each other and one acknowledgement of its disk. */
@@ -117,7 +153,7 @@ class Story {
   #crash(node: NodeId, amount: number): void {
     const { world } = this;
     const faulty = new Set([...this.#faulty(), node]).size;
-    if (this.#lies && faulty > survives(world.members.length)) return;
+    if (this.#lies && faulty > survives(this.#founders)) return;
     world.crash(node, amount % (world.seat(node).pending.length + 1), this.#lies ? amount : 0);
   }
 
@@ -130,10 +166,12 @@ class Story {
     for (const node of world.members) {
       if (world.seat(node).dead) world.restart(node);
       world.breakConnections(node);
+      this.#tellWish(node);
     }
     for (let attempt = 0; attempt < 40; attempt += 1) {
       for (const node of world.members) world.ask(node);
       world.settle();
+      world.nowUs += world.options.heartbeatEvery;
       if (world.leaders().length === 0) world.elect(world.members[attempt % world.members.length]!);
       for (const node of world.leaders()) world.beat(node);
       world.settle();
@@ -142,20 +180,21 @@ class Story {
 }
 
 /** Whether what a leader proposes now is decided by all, and all agree on what everything adds up to. */
-function expectProgress({ world }: Story): void {
+function expectProgress({ world, wish }: Story): void {
   const [leader] = world.leaders();
   expect(leader).toBeDefined();
   world.propose(leader!, { kind: 'trainingStopped', reason: 'the end' });
   world.settle();
   world.beat(leader!);
   world.settle();
-  const ledgers = world.members.map((node) => ledgerOf(world.state(node)));
+  for (const node of wish.members) expect(world.state(node).members).toEqual(wish.members.toSorted());
+  const ledgers = wish.members.map((node) => ledgerOf(world.state(node)));
   expect(ledgers[0]!.stopReason).toBe('the end');
   for (const ledger of ledgers) expect(ledger).toEqual(ledgers[0]);
 }
 
-function play(count: number, lies: boolean, story: readonly Move[]): void {
-  const told = new Story(count, lies);
+function play(count: number, lies: boolean, story: readonly Move[], newcomers = 0): void {
+  const told = new Story(count, lies, newcomers);
   for (const move of story) told.take(move);
   told.heal();
   expectProgress(told);
@@ -172,4 +211,10 @@ describe('whose disks lose what they had acknowledged, at no more than f members
   const more = { crash: 3, restart: 6, ask: 6 };
   test.prop({ story: moves(more) }, { numRuns: runs })('three members', ({ story }) => play(3, true, story));
   test.prop({ story: moves(more) }, { numRuns: runs })('five members', ({ story }) => play(5, true, story));
+});
+
+describe('whose members are replaced', () => {
+  const story = moves({ replace: 2, govern: 20, restart: 8, ask: 6 });
+  test.prop([story], { numRuns: runs / 2 })('with sound disks', (drawn) => play(3, false, drawn, 3));
+  test.prop([story], { numRuns: runs / 2 })('with disks that lose records', (drawn) => play(3, true, drawn, 3));
 });

@@ -17,6 +17,9 @@ export interface CommitteeBounds {
   readonly crashes: number;
   readonly cuts: number;
   readonly refusals: number;
+  /** Only committee-change.ts has these steps; at most 7 each. */
+  readonly changes?: number;
+  readonly checkpoints?: number;
   /** How often a leader proposes to close round 1; none does that has such an entry in its log. */
   readonly proposals: number;
   readonly network: Network;

@@ -32,7 +32,7 @@ const isBoundedByTerms = (name: Spent): boolean => name === 'candidacies' || nam
 
 export type State = readonly number[];
 
-type Spent = 'candidacies' | 'heartbeats' | 'crashes' | 'cuts' | 'proposals' | 'refusals';
+type Spent = 'candidacies' | 'heartbeats' | 'crashes' | 'cuts' | 'proposals' | 'refusals' | 'changes' | 'checkpoints';
 /** Each of these takes four bits of one number. */
 const shiftOf: Readonly<Record<Spent, number>> = {
   candidacies: 0,
@@ -41,6 +41,8 @@ const shiftOf: Readonly<Record<Spent, number>> = {
   cuts: 12,
   proposals: 16,
   refusals: 20,
+  changes: 24,
+  checkpoints: 28,
 };
 const spentBy = { stand: 'candidacies', beat: 'heartbeats', propose: 'proposals' } as const;
 
@@ -69,7 +71,9 @@ export class Committee {
     this.channels = this.#places.flatMap((from) =>
       this.#places.filter((to) => to !== from).map((to) => ({ from, to, at: this.channelAt(from, to) })),
     );
-    for (const name of Object.keys(shiftOf) as Spent[]) assert(bounds[name] <= 15, `${name} are at most 15`);
+    for (const name of Object.keys(shiftOf) as Spent[]) {
+      assert((bounds[name] ?? 0) <= 15, `${name} are at most 15`);
+    }
   }
 
   /** The state in which members sit in these seats and nothing is on its way, after `history`. */
@@ -77,16 +81,33 @@ export class Committee {
     const state = Array.from({ length: this.width }, () => emptyChannel);
     for (const [place, seat] of seats.entries()) state[place] = this.parts.numberSeat(seat);
     state[this.width - 2] = this.parts.memories.after(history);
-    for (const name of Object.keys(shiftOf) as Spent[]) state[this.width - 1]! += this.#bounds[name] << shiftOf[name];
+    for (const name of Object.keys(shiftOf) as Spent[]) {
+      state[this.width - 1]! += (this.#bounds[name] ?? 0) << shiftOf[name];
+    }
     this.parts.echoes?.complete(state, null, this);
     return state;
   }
 
   /** The state after a member has led the next term from `state` on until nothing is left to do. Spends nothing. */
   settled(state: State, leader: number): State {
-    let now = this.#after(state, { what: 'stand', member: leader, crash: null });
+    const led = this.quiet(this.#after(state, { what: 'stand', member: leader, crash: null }));
+    return led.with(this.width - 1, state[this.width - 1]!);
+  }
+
+  /** The state once all messages are delivered and all saves are answered. */
+  quiet(state: State): State {
+    let now = state;
     for (let next = this.#firstStep(now); next !== undefined; next = this.#firstStep(now)) now = this.#after(now, next);
-    return now.with(this.width - 1, state[this.width - 1]!);
+    return now;
+  }
+
+  /** The state after a member has taken an input of `Parts.addInput`. */
+  given(state: State, member: number, input: number, spent?: Spent): State {
+    const after = state.slice();
+    if (spent !== undefined) this.#spend(after, spent);
+    this.#take(after, member, input, null);
+    this.#dropSpent(after);
+    return after;
   }
 
   /** What a committee does without faults. */

@@ -8,6 +8,7 @@
 import { toHex } from '../../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../../kernel/codec.ts';
 import type { NodeId } from '../../../../kernel/ids.ts';
+import type { Outcome, RoundCommitState } from '../../../../protocols/learning/round-commit/committee.ts';
 import type { RoundCommitMessage } from '../../../../protocols/learning/round-commit/messages.ts';
 import type { Network } from './actions.ts';
 import { Echoes } from './echoes.ts';
@@ -19,6 +20,7 @@ import {
   beat,
   canonicalSeat,
   crash,
+  decide,
   plainState,
   hear,
   proposeTo,
@@ -79,6 +81,7 @@ export class Parts {
   readonly #taken = new PairTable();
   readonly #outdated = new PairTable();
   readonly #unspent = new PairTable();
+  readonly #addedInputs: ((state: RoundCommitState) => Outcome)[] = [];
 
   constructor(members: readonly NodeId[], options: SeatOptions, network: Network) {
     this.members = members;
@@ -164,12 +167,20 @@ export class Parts {
     const { state, pending } = this.seat(number);
     if (this.echoes?.leftOut.has(number, from, message)) return true;
     if (!answersNothing || heard.term > state.term) return false;
+    // A follower may yet learn that the sender is a member.
+    const isOfStranger = !state.followers.some(({ node }) => node === this.members[from]);
+    if (isOfStranger && heard.kind === 'EntriesStored' && heard.term === state.term) return false;
     const { seat, sent, recorded } = this.react(number, this.hearing(from, message));
     if (seat !== number || sent.length > 0 || recorded !== -1) return false;
     if (!outlives) return true;
     const kept = pending.map((_, index) => index).concat(pending.length);
     const crashed = [...kept, ...(this.#options.trustDisk ? [] : [-1])].map((count) => this.crashed(number, count));
     return crashed.every((next) => this.#isSpent(this.react(next, inputs.restart).seat, from, message, false));
+  }
+
+  /** Numbers a further input. These count down from −1. */
+  addInput(input: (state: RoundCommitState) => Outcome): number {
+    return -this.#addedInputs.push(input);
   }
 
   /** The input by which a seat hears a message. */
@@ -186,6 +197,7 @@ export class Parts {
   }
 
   #compute(seat: Seat, input: number): Reaction {
+    if (input < 0) return decide(seat, this.#addedInputs[-input - 1]!, this.#options);
     if (input === inputs.save) return acknowledgeSave(seat, this.#options);
     if (input === inputs.stand) return stand(seat, this.#options);
     if (input === inputs.beat) return beat(seat, this.#options);

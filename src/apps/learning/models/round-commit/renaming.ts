@@ -23,12 +23,16 @@ export class MemberSymmetry {
   readonly #values: ValueRenaming[] = [];
   readonly #oldNumbersOf: (readonly number[])[] = [];
   readonly #all: readonly Renaming[];
+  readonly #founders: readonly number[];
 
-  constructor(committee: Committee) {
+  /** Only the first `founders` nodes trade names. */
+  constructor(committee: Committee, founders = committee.members.length) {
+    const places = committee.members.map((_, place) => place);
+    this.#founders = places.slice(0, founders);
     this.#committee = committee;
-    this.#all = permutationsOf(committee.members.map((_, place) => place)).map((newNumberOf, index) => ({
+    this.#all = permutationsOf(this.#founders).map((order, index) => ({
       index,
-      newNumberOf,
+      newNumberOf: [...order, ...places.slice(founders)],
     }));
   }
 
@@ -37,7 +41,7 @@ export class MemberSymmetry {
     const nodes = this.#committee.members.length;
     return {
       nodes,
-      groups: [Array.from({ length: nodes }, (_, place) => place)],
+      groups: [this.#founders],
       renamed: (state, renaming) => this.#renamedNumbers(state, renaming),
       fingerprintRenamed: (state, renaming, words) => {
         for (const number of renaming.index === 0 ? state : this.#renamedNumbers(state, renaming)) words.word(number);
@@ -114,7 +118,7 @@ export class MemberSymmetry {
   #value({ index, newNumberOf }: Renaming): ValueRenaming {
     const { members } = this.#committee;
     const newNames = new Map(members.map((node, place): [NodeId, NodeId] => [node, members[newNumberOf[place]!]!]));
-    return (this.#values[index] ??= new ValueRenaming(newNames, ['members', 'grantedBy', 'votes']));
+    return (this.#values[index] ??= new ValueRenaming(newNames, ['members', 'founders', 'grantedBy', 'votes']));
   }
 
   /** A value with new names, and with what is in the order of members in their new order. */
@@ -124,7 +128,9 @@ export class MemberSymmetry {
       if (typeof one !== 'object' || one === null || one instanceof Uint8Array) return one;
       if (Array.isArray(one)) return one.map(ordered);
       const fields = Object.entries(one as ValueMap).map(([key, field]): [string, Value] => {
-        if (key === 'crashVector') return [key, oldNumberOf.map((old) => (field as readonly Value[])[old]!)];
+        if (key === 'crashVector') {
+          return [key, (field as readonly Value[]).map((_, at, all) => all[oldNumberOf[at] ?? at]!)];
+        }
         if (key === 'followers') {
           return [key, [...(field as { node: NodeId }[])].sort((a, b) => compareNodeIds(a.node, b.node))];
         }

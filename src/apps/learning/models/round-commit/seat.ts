@@ -28,6 +28,8 @@ import {
 } from '../../../../protocols/learning/round-commit/committee.ts';
 import type { LogCommand, RoundCommitMessage } from '../../../../protocols/learning/round-commit/messages.ts';
 import type { CommitteeOptions } from '../../../../protocols/learning/round-commit/options.ts';
+import { foundersOf } from '../../../../protocols/raft/configurations.ts';
+import { lifeIn } from '../../../../protocols/raft/crash-vectors.ts';
 import { isVoteKey, newestVote, type VoteRecord } from '../../../../protocols/raft/disk-records.ts';
 import { standForElection } from '../../../../protocols/raft/elections.ts';
 import type { RaftCommand } from '../../../../protocols/raft/member.ts';
@@ -156,8 +158,10 @@ export function crash(seat: Seat, kept: number): Seat {
 
 /** Begins the next life with what is on the disk; a returning member asks where all stand at once. */
 export function restart(seat: Seat, options: SeatOptions, damaged: readonly string[] = [], nowUs = 0): Reaction {
-  const { self, members, life } = seat.state;
-  const risen = { ...seat, state: firstMember(self, members, life + 1), dead: false };
+  const { self, life, membership } = seat.state;
+  const first = firstMember(self, foundersOf(seat.state), life + 1);
+  // The application repeats its wish for members in each life.
+  const risen = { ...seat, state: membership === undefined ? first : { ...first, membership }, dead: false };
   const restored = decide(risen, (state) => restoreMember(state, seat.records, damaged, options, nowUs), options);
   const asked = decide(restored.seat, (state) => askStandings(state), options);
   return { ...asked, sent: [...restored.sent, ...asked.sent], recorded: [...restored.recorded, ...asked.recorded] };
@@ -172,7 +176,7 @@ export function restart(seat: Seat, options: SeatOptions, damaged: readonly stri
  */
 export function plainState(state: RoundCommitState): RoundCommitState {
   const { standing, commitIndex } = state;
-  const life = standing === 'returning' ? state.life : state.crashVector[state.members.indexOf(state.self)]!;
+  const life = standing === 'returning' ? state.life : lifeIn(state, state.crashVector, state.self);
   const log = state.log.map((entry) =>
     entry.verified && entry.evidence?.kind === 'model' ? { ...entry, evidence: null } : entry,
   );
