@@ -662,7 +662,12 @@ class InferenceReadResult(TypedDict):
     words: str
 
 
-class InferenceModelResultShape(TypedDict):
+class _InferenceModelResultShape(TypedDict, total=False):
+    normalisesHeads: bool
+    unrotatedLayers: List[int]
+
+
+class InferenceModelResultShape(_InferenceModelResultShape):
     family: Literal["gpt2", "llama"]
     blocks: int
     width: int
