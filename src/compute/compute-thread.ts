@@ -18,7 +18,7 @@ import { BlobGarbage, collectSoonAfter, computeThreadIntervals } from './blob-ga
  * The tasks are those of the built-in roles and of the role files that the scenario names. compute/threads is
  * the other side.
  */
-import { allocateRoom, isInRoom } from './blob-rooms.ts';
+import { isSharedBlob } from '../kernel/shared-bytes.ts';
 import { demandBlob } from './blobs-on-demand.ts';
 import { runTask } from './inline-runner.ts';
 import {
@@ -71,10 +71,9 @@ async function serve({ number, task: name, input, blobs }: ToThread): Promise<Fr
     input,
     {
       sha256: sha256Node,
-      allocate: allocateRoom,
       get: (ref) => present(given.get(ref.blob) ?? store.find(ref) ?? demand(ref), `the blob ${ref.blob.slice(0, 12)}`),
       put: (bytes) => {
-        const kept = isInRoom(bytes) ? bytes : copyForThread(bytes, sharedBytesMinFor(servesSimulations));
+        const kept = isSharedBlob(bytes) ? bytes : copyForThread(bytes, sharedBytesMinFor(servesSimulations));
         const ref = store.put(kept);
         made.push([ref, kept]);
         return ref;

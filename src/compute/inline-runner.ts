@@ -10,7 +10,7 @@ import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import { TaskRefused, type OwnThread, type TaskContext, type TaskDefinition } from '../kernel/tasks.ts';
 
-type TaskBlobs = Pick<BlobStore, 'get' | 'put'> & Pick<TaskContext, 'sha256' | 'allocate'>;
+type TaskBlobs = Pick<BlobStore, 'get' | 'put'> & Partial<Pick<BlobStore, 'sha256'>>;
 
 /** Computes one task over a blob store. A refusal is an answer; any other error is a bug and thrown. */
 export function runTask(task: TaskDefinition, input: Value, blobs: TaskBlobs, ownThread?: OwnThread): TaskAnswer {
@@ -19,7 +19,6 @@ export function runTask(task: TaskDefinition, input: Value, blobs: TaskBlobs, ow
       read: (ref) => blobs.get(ref),
       write: (bytes) => blobs.put(bytes),
       sha256: blobs.sha256,
-      allocate: blobs.allocate,
       ownThread,
     };
     return { result: task.run(input, context) };

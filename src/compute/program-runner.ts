@@ -20,7 +20,6 @@ import { startBackends } from './backends.ts';
  * The task's own arithmetic around the call is done on this thread.
  */
 import { collectSoonAfter } from './blob-garbage.ts';
-import { allocateRoom } from './blob-rooms.ts';
 import { runTask } from './inline-runner.ts';
 import { ThreadFailure } from './thread-messages.ts';
 
@@ -140,6 +139,7 @@ export class ProgramRunner {
         signal,
         log: (text) => this.#answers?.log?.(text),
       });
+      if (!signal.aborted) stored?.requireSame(key, answer);
     }
     if (!signal.aborted) this.#answers?.set(key, answer);
     return answer;
@@ -163,7 +163,6 @@ function attempt(
   };
   const answer = withProgram(call, () =>
     runTask(task, input, {
-      allocate: allocateRoom,
       get: (ref) => present(known.get(ref.blob), `the blob ${ref.blob.slice(0, 12)}`),
       put: (bytes) => {
         const ref = { blob: toHex(sha256Node(bytes)), bytes: bytes.length };

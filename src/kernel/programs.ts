@@ -24,6 +24,9 @@ export interface ProgramReply {
 /** A reply, or what the program did instead, as the end of a sentence about it: "ended with code 1". */
 export type ProgramAnswer = ProgramReply | { readonly fault: string };
 
+/** What a run folder keeps of the replies that have a body. */
+export type KeptAnswers = 'whole' | 'checksums';
+
 /** The request is made only when a process is free for it, and never in a replay. */
 export type ProgramCall = (request: () => ProgramRequest) => ProgramAnswer;
 

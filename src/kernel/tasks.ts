@@ -14,17 +14,11 @@ export interface TaskContext {
   read(ref: BlobRef): Uint8Array;
   /** Keeps a large result and returns its name. */
   write(bytes: Uint8Array): BlobRef;
-  /** Zeros in which to build a result that `write` then need not copy. It must not change after `write`. */
-  readonly allocate?: ((bytes: number) => Uint8Array) | undefined;
   /** The platform's SHA-256, for a task that hashes much. All implementations give the same bytes. */
   readonly sha256?: Sha256 | undefined;
   /** Present where the thread computes for one live node, so that what this node gives up is of use to no other. */
   readonly ownThread?: OwnThread | undefined;
 }
-
-/** Zeros in which a task builds a blob. */
-export const roomForBlob = ({ allocate }: TaskContext, bytes: number): Uint8Array =>
-  allocate?.(bytes) ?? new Uint8Array(bytes);
 
 export interface OwnThread {
   /** The memory that the machine can still give to this process. */

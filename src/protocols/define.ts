@@ -14,7 +14,7 @@ import { utf8Length } from '../kernel/encoded-size.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { OwnModule } from '../kernel/modules.ts';
-import type { ProgramRequest } from '../kernel/programs.ts';
+import type { KeptAnswers, ProgramRequest } from '../kernel/programs.ts';
 import type { Property, Scorer } from '../kernel/properties.ts';
 import { digitsOf } from '../kernel/rich-values.ts';
 import { hashOfText } from '../kernel/short-hash.ts';
@@ -309,6 +309,8 @@ export interface ProgramDefinition {
   /** The wall-clock limit of one call. */
   readonly timeoutMs: number;
   readonly processes: number;
+  /** What a run folder keeps of its replies; by their size if left out. */
+  readonly keeps?: KeptAnswers | undefined;
   /** The first request. Throws `SectionRefused`. */
   opening(input: Pick<PrepareInput, 'files' | 'gunzip'>): ProgramRequest;
   /** Warnings about the head of the first reply, one sentence each. */

@@ -42,7 +42,8 @@ export async function simulateScenario(
     ownRolesOf(scenario, options.scenarioFile),
     Object.keys(scenario.nodes),
   );
-  const answers = folder === undefined ? new AnswersInMemory() : new AnswersInFolder(folder.writtenPath);
+  const keeps = programOf(options.files)?.definition.keeps;
+  const answers = folder === undefined ? new AnswersInMemory() : new AnswersInFolder(folder.writtenPath, keeps);
   const program = new ProgramRunner(programOf(options.files), answers);
   try {
     const notes = folder === undefined ? [] : keepInputs(folder, scenario, registry, options);

@@ -1,3 +1,4 @@
+import { present } from '../../kernel/assert.ts';
 /**
  * A model's parameter blob as model.safetensors, and back.
  *
@@ -13,7 +14,7 @@
  * - `orrery.personal`: present if the model has learned from enrolled rows or the data of sites.
  * - `orrery.base`, `orrery.base.sha256`: the frozen tensors that the model needs, and the file lacks.
  */
-import { present } from '../../kernel/assert.ts';
+import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { baseMarks, baseWords, type Base } from './base.ts';
 import { parameterCount, tensorsOf, type Model } from './models.ts';
@@ -62,7 +63,7 @@ export function parametersOfFile(model: Model, file: Uint8Array): Float32Array {
     [...found.keys()],
     tensorsOf(model).map(({ name }) => name),
   );
-  const parameters = new Float32Array(parameterCount(model));
+  const parameters = floatsOfBytes(allocateBlob(4 * parameterCount(model)));
   for (const { name, shape, offset } of tensorsOf(model)) {
     const tensor = present(found.get(name), `the tensor ${name}`);
     if (tensor.shape.length !== shape.length || tensor.shape.some((side, index) => side !== shape[index])) {

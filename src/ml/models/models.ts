@@ -1,3 +1,5 @@
+import * as Schema from 'effect/Schema';
+import { compareText } from '../../kernel/ids.ts';
 /**
  * Models as data: which named tensors a model has, and their layout in one parameter blob.
  *
@@ -5,8 +7,7 @@
  * is exactly the data section of model.safetensors: tensors in name order, float32 little-endian,
  * row-major, no padding. So the SHA-256 that names the blob is the model's hash.
  */
-import * as Schema from 'effect/Schema';
-import { compareText } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
 import { classesMax, type Dataset } from '../data/dataset.ts';
 import { Base } from './base.ts';
 import {
@@ -84,7 +85,7 @@ export const TensorKind = Schema.Literals(['trained', 'frozen', 'statistic', 'va
 /** A tensor of a model that Orrery does not compute itself. */
 export const ListedTensor = Schema.Struct({
   name: Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(256)),
-  shape: Schema.Array(size(100_000_000)).check(Schema.isMaxLength(8)),
+  shape: Schema.Array(size(limits.weightsMax)).check(Schema.isMaxLength(8)),
   /** True where it belongs to a normalisation layer, which FedBN keeps with the worker. */
   normalisation: Schema.optionalKey(Schema.Boolean),
   /** False if the optimiser does not update it, as with running statistics. `kind` says more. */

@@ -1,11 +1,12 @@
+import type { BlobRef } from '../../kernel/blobs.ts';
 /**
  * The sums of a large model, one chunk of coordinates at a time.
  *
  * A whole sum takes eight bytes a weight, and each pass over it misses the processor's cache. Here each chunk is added,
  * fingerprinted, packed and applied before the next. The results are those of whole sums, bit for bit.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { roomForBlob, TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { allocateBlob } from '../../kernel/shared-bytes.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { combineFingerprints, fingerprintOf } from '../merging/fingerprint.ts';
 import { addInPlace, applySum, meanOf, sumUpdates, type PartialSum, type WeightedUpdate } from '../merging/merge.ts';
@@ -66,7 +67,7 @@ export function applySums(
   const length = parameterCount(model);
   const untrained = untrainedTensorsOf(model);
   const before = readVector(model, input.weights, 'weights', context);
-  const after = floatsOfBytes(roomForBlob(context, before.byteLength));
+  const after = floatsOfBytes(allocateBlob(before.byteLength));
   const fingerprints: number[] = [];
   function* chunks(): Generator<Float64Array> {
     const readers = parts.map((part) => readChunks(part, length, input, context));
@@ -111,6 +112,6 @@ function writeChunks(
   context: TaskContext,
   parts: readonly { readonly samples: number }[],
 ): BlobRef {
-  const room = roomForBlob(context, packedSumBytesMax(dimensions));
+  const room = allocateBlob(packedSumBytesMax(dimensions));
   return context.write(packChunks(chunks, dimensions, samplesUnit === undefined ? samplesOf(parts) : 1, room));
 }

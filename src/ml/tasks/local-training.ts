@@ -1,3 +1,6 @@
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { childKey, seedKey } from '../../kernel/draws.ts';
+import { limits } from '../../kernel/limits.ts';
 /**
  * What `learning/train` does before and after the gradient steps: the worker's side of a strategy, personal layers,
  * held-out data.
@@ -5,10 +8,8 @@
  * Both halves are pure, and independent of the trainer that runs between them. So every strategy works with a trainer
  * process too.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { childKey, seedKey } from '../../kernel/draws.ts';
-import { limits } from '../../kernel/limits.ts';
-import { roomForBlob, TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { allocateBlob } from '../../kernel/shared-bytes.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { differenceOf, greatestMagnitudeOf } from '../compression/workspace.ts';
 import { encodeDataset, featuresPerSample, selectSamples, type Dataset } from '../data/dataset.ts';
@@ -216,7 +217,7 @@ export function finishTraining(
   const { loss, steps, accuracy, lossRms, carried } = trained;
   const sent =
     strategy === undefined
-      ? { update: context.write(bytesOfFloats(changeSince(input, begun.weights, trained.weights, context))) }
+      ? { update: context.write(bytesOfFloats(changeSince(input, begun.weights, trained.weights))) }
       : updateByStrategy(strategy, input, begun, trained, context);
   const optimizerState =
     carried === undefined ? null : { moments: writeVectors(carried.moments, context), steps: carried.steps };
@@ -238,9 +239,9 @@ export function finishTraining(
 const hasSimd = kernelsRunHere();
 
 /** after − before as an update, in float32; refused where a merge would refuse it. */
-function changeSince({ model }: Input, before: Float32Array, after: Float32Array, context: TaskContext): Float32Array {
+function changeSince({ model }: Input, before: Float32Array, after: Float32Array): Float32Array {
   const update = hasSimd
-    ? differenceOf(after, before, floatsOfBytes(roomForBlob(context, after.byteLength)))
+    ? differenceOf(after, before, floatsOfBytes(allocateBlob(after.byteLength)))
     : after.map((value, index) => value - before[index]!);
   encodeDifference(untrainedTensorsOf(model), update);
   if (hasSimd && isMergeable(greatestMagnitudeOf(update))) return update;
@@ -268,7 +269,7 @@ function updateByStrategy(
     strategy,
     input,
     begun,
-    { ...trained, change: changeSince(input, shared, after, context) },
+    { ...trained, change: changeSince(input, shared, after) },
     context,
   );
   const own = personal.map(({ offset, length }) => trained.weights.subarray(offset, offset + length));

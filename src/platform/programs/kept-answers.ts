@@ -2,19 +2,27 @@
  * The answers of a program, kept so that a run repeats although the program does not.
  *
  * In a run folder each answer is a file of `answers`, named by its key: a line of JSON, `{ format, fault }` or
- * `{ format, reply, bytes, crc32 }`, and then the body. `opening` is the program's first reply.
+ * `{ format, reply, bytes, crc32 }`, and then the body. `opening` is the program's first reply. Of a reply that is
+ * not kept whole, `KEY.checksum` has that line alone.
  */
 import { appendFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { limits } from '../../kernel/limits.ts';
 import { printable } from '../../kernel/plain-words.ts';
-import { headLine, parseReply, type ProgramAnswer, type ProgramReply } from '../../kernel/programs.ts';
+import {
+  headLine,
+  parseReply,
+  type KeptAnswers,
+  type ProgramAnswer,
+  type ProgramReply,
+} from '../../kernel/programs.ts';
 import { FolderRefused, orRefuse } from '../refused.ts';
 
 export const answersFolder = 'answers';
 export const openingKey = 'opening';
 const answersFormat = 1;
+const fileBytesMax = 2_147_483_647;
 const outputBytesMax = 16 * 1024 * 1024;
 const memoryBytesMax = 256 * 1024 * 1024;
 
@@ -25,12 +33,21 @@ export interface Answers {
   log?(text: string): void;
 }
 
+function lineOf(answer: ProgramAnswer): Uint8Array {
+  const head =
+    'fault' in answer ? answer : { reply: answer.head, bytes: answer.body.length, crc32: crc32(answer.body) };
+  return headLine({ format: answersFormat, ...head });
+}
+
 /** `get` and `set` throw `FolderRefused`. */
 export class AnswersInFolder implements Answers {
   readonly #path: string;
+  readonly #wholeBytesMax: number;
   #logged = 0;
 
-  constructor(runFolder: string) {
+  /** `keeps` is left out to keep replies whole up to the size of a blob of data. */
+  constructor(runFolder: string, keeps?: KeptAnswers) {
+    this.#wholeBytesMax = keeps === undefined ? limits.blobBytesMax : { whole: Infinity, checksums: 0 }[keeps];
     this.#path = join(runFolder, answersFolder);
   }
 
@@ -38,7 +55,7 @@ export class AnswersInFolder implements Answers {
     const path = join(this.#path, key);
     const stats = orRefuse('read', path, () => statSync(path, { throwIfNoEntry: false }));
     if (stats === undefined) return undefined;
-    const isReadable = stats.isFile() && stats.size <= 2 * limits.blobBytesMax;
+    const isReadable = stats.isFile() && stats.size <= fileBytesMax;
     const kept = isReadable ? parseReply(orRefuse('read', path, () => readFileSync(path))) : undefined;
     const { format, fault, reply, bytes, crc32: checksum } = kept?.head ?? {};
     if (typeof format === 'number' && format > answersFormat) {
@@ -57,14 +74,32 @@ export class AnswersInFolder implements Answers {
   }
 
   set(key: string, answer: ProgramAnswer): void {
-    const path = join(this.#path, key);
-    const head =
-      'fault' in answer ? answer : { reply: answer.head, bytes: answer.body.length, crc32: crc32(answer.body) };
+    const isWhole = 'fault' in answer || key === openingKey || answer.body.length <= this.#wholeBytesMax;
+    const path = isWhole ? join(this.#path, key) : this.#checksumPath(key);
     orRefuse('write', path, () => {
       mkdirSync(this.#path, { recursive: true });
-      writeFileSync(path, headLine({ format: answersFormat, ...head }), { mode: 0o600 });
-      if ('body' in answer) appendFileSync(path, answer.body);
+      writeFileSync(path, lineOf(answer), { mode: 0o600 });
+      if (isWhole && 'body' in answer) appendFileSync(path, answer.body);
     });
+  }
+
+  /** Throws `FolderRefused` if the folder has the checksum of another answer under this key. */
+  requireSame(key: string, answer: ProgramAnswer): void {
+    const path = this.#checksumPath(key);
+    const stats = orRefuse('read', path, () => statSync(path, { throwIfNoEntry: false }));
+    if (stats === undefined) return;
+    const line = lineOf(answer);
+    if (stats.size === line.length && orRefuse('read', path, () => readFileSync(path)).equals(line)) return;
+    const what = 'fault' in answer ? answer.fault : 'gave another answer';
+    const remedy = 'seed the program, or keep whole answers (docs/learning/trainers.md)';
+    throw new FolderRefused(
+      `the run cannot be repeated: asked again for ${path}, its program ${what}; ${remedy}`,
+      path,
+    );
+  }
+
+  #checksumPath(key: string): string {
+    return join(this.#path, `${key}.checksum`);
   }
 
   log(text: string): void {

@@ -2,12 +2,15 @@
  * The two files in shared memory through which large bodies go to and from one process: a pipe takes several times as
  * long.
  */
-import { closeSync, openSync, readSync, writevSync } from 'node:fs';
+import { closeSync, ftruncateSync, openSync, readSync, writevSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryPlace, type TemporaryPlace } from '../guard.ts';
 
 /** Larger bodies go through the files. */
 export const pipedBytesMax: number = 1024 * 1024;
+
+/** Fresh pages cost more than the copy into them, so the files keep theirs up to this size. */
+const reusedBytesMax = 1024 * 1024 * 1024;
 
 function sharedPlace(): TemporaryPlace {
   try {
@@ -37,7 +40,11 @@ export class SharedFiles {
 
   /** False where the file is shorter than `body`. */
   read(body: Uint8Array): boolean {
-    return readSync(this.#reply, body, 0, body.length, 0) === body.length;
+    const isLarge = body.length > reusedBytesMax;
+    if (isLarge) ftruncateSync(this.#request);
+    const isWhole = readSync(this.#reply, body, 0, body.length, 0) === body.length;
+    if (isLarge) ftruncateSync(this.#reply);
+    return isWhole;
   }
 
   remove(): void {

@@ -8,7 +8,7 @@
 import { decodeMessage, messageEvent, type ReceivedFrame } from '../../../host/frames.ts';
 import { isTooLarge } from '../../../host/large-messages.ts';
 import type { HostedNode } from '../../../host/node.ts';
-import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
+import { blobBytesIn, forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -29,6 +29,9 @@ export interface ArrivalsParts {
   readonly received?: (bytes: number) => void;
   readonly mailbox: Pick<Mailbox<PendingMessage>, 'full' | 'put'>;
 }
+
+/** A kind that states its largest blob may name this many of that size, as a checkpoint with its states does. */
+const largestBlobsOfMessage = 8;
 
 const never = new AbortController().signal;
 
@@ -100,8 +103,9 @@ export class Arrivals {
     const { from, message } = frame;
     const refused = { ...frame, kind: message.kind };
     const missing = this.#missingIn(message);
-    const bytes = missing.reduce((sum, ref) => sum + ref.bytes, 0);
-    if (!this.#isHonest(message, missing) || bytes > limits.blobBytesMax) return this.#blame(refused, 'tooLarge', gone);
+    if (!this.#isHonest(message, missing)) return this.#blame(refused, 'tooLarge', gone);
+    // A large model takes the whole share of its sender, so two are fetched at a time.
+    const bytes = Math.min(blobBytesIn(missing), limits.blobBytesComingMax / 2);
     if (!(await this.#budget.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
     try {
       // Where the sender has gone or no longer has them, the frame counts as lost.
@@ -126,8 +130,10 @@ export class Arrivals {
   /** Whether the number and sizes of these blobs are within the limits of the message's kind. */
   #isHonest({ kind }: Message, named: readonly BlobRef[]): boolean {
     const { blobsMax, bytesMax } = this.#parts.hosted.blobsOf(kind);
+    const statedBytes = bytesMax === limits.blobBytesMax ? 0 : largestBlobsOfMessage * bytesMax;
     return (
       named.length <= blobsMax &&
+      blobBytesIn(named) <= Math.max(limits.blobBytesMax, statedBytes) &&
       named.every(({ bytes }) => Number.isSafeInteger(bytes) && bytes >= 0 && bytes <= bytesMax)
     );
   }

@@ -157,7 +157,7 @@ function readFile(path: string, bytesMax: number): Uint8Array {
 }
 
 function readChecked(path: string, digest: string, passphrase?: Passphrase): Uint8Array {
-  const stored = readFile(path, limits.diskBytesMax);
+  const stored = readFile(path, limits.modelBlobBytesMax);
   const bytes = passphrase?.decrypt(stored) ?? stored;
   if (sha256(bytes) !== digest) throw damaged(path, 'it is cut short or changed: its SHA-256 differs');
   return bytes;

@@ -68,12 +68,16 @@ export function openRecordsFile(path: string, bytesMax: number, hasLived: boolea
       database.exec(`BEGIN IMMEDIATE; ${tables} COMMIT; PRAGMA wal_checkpoint(TRUNCATE)`);
       syncFolder(dirname(path));
     }
-    database.exec(`PRAGMA max_page_count = ${Math.floor(bytesMax / pragmaOf(database, 'page_size'))}`);
+    limitSize(database, bytesMax);
     return database;
   } catch (error) {
     database?.close();
     throw new RecordsRefused(`${path} cannot be used for records: ${(error as Error).message}`, path, error);
   }
+}
+
+export function limitSize(database: DatabaseSync, bytesMax: number): void {
+  database.exec(`PRAGMA max_page_count = ${Math.floor(bytesMax / pragmaOf(database, 'page_size'))}`);
 }
 
 /** Reads a file that a running node may be writing to. Throws `RecordsRefused`. */

@@ -1,3 +1,11 @@
+import type { DatabaseSync } from 'node:sqlite';
+import { assert } from '../../../kernel/assert.ts';
+import { diskBytesFor, namesBlobs } from '../../../kernel/blobs.ts';
+import { decode, encode, type Value } from '../../../kernel/codec.ts';
+import type { RecordChange } from '../../../kernel/contract.ts';
+import { compareText } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { sha256Node } from '../../../platform/sha256.ts';
 /**
  * A node's keyed records in SQLite, with the blobs that they name.
  *
@@ -5,17 +13,10 @@
  * for one record as for a hundred. The commit is synchronous: between a save and its answer the node could do
  * nothing that depends on it anyway. A save for which there is no room fails alone.
  */
-import { hash } from 'node:crypto';
-import type { DatabaseSync } from 'node:sqlite';
-import { assert } from '../../../kernel/assert.ts';
-import { namesBlobs } from '../../../kernel/blobs.ts';
-import { decode, encode, type Value } from '../../../kernel/codec.ts';
-import type { RecordChange } from '../../../kernel/contract.ts';
-import { compareText } from '../../../kernel/ids.ts';
-import { limits } from '../../../kernel/limits.ts';
+import { chunksOf, freeChunks, isKeptInChunks, joinChunks, surveyBlobs, type BlobRow } from './blob-chunks.ts';
 import { checksumOf } from './checksum.ts';
 import { blobsNamedBy, type ReadBlob, type RecordStore, type Restored } from './node-folder.ts';
-import { damagedFile, openRecordsFile } from './records-file.ts';
+import { damagedFile, limitSize, openRecordsFile } from './records-file.ts';
 import { SaveFailed } from './save-failed.ts';
 
 interface Write {
@@ -29,9 +30,18 @@ interface Write {
 /** A save that waits for the commit of its event loop iteration. */
 interface WaitingSave {
   readonly writes: readonly Write[];
+  /** The chunks of its large blobs that are not written yet. */
+  readonly chunks: BlobRow[];
+  /** Why a chunk could not be written. */
+  failure?: unknown;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
+
+/** An existing blob is compared, because the disk may have changed it since, and written only where it differs. */
+const keepingBlob = `
+  INSERT INTO blobs (name, bytes) VALUES (?, ?) ON CONFLICT DO UPDATE SET bytes = excluded.bytes WHERE bytes <> excluded.bytes
+`;
 
 const noBlobs: Write['blobs'] = new Map();
 
@@ -39,6 +49,9 @@ export class SqliteRecords implements RecordStore {
   readonly #path: string;
   readonly #database: DatabaseSync;
   readonly #write: (write: Write) => number;
+  readonly #bytesMax: number;
+  #largestBlobBytes = 0;
+  #hasChunks: boolean;
   #recordCount: number;
   #waiting: WaitingSave[] = [];
   #isOpen = true;
@@ -49,6 +62,16 @@ export class SqliteRecords implements RecordStore {
     this.#database = openRecordsFile(path, bytesMax, hasLived);
     this.#write = writerOf(this.#database);
     this.#recordCount = Number(this.#database.prepare('SELECT count(*) AS records FROM records').get()!['records']);
+    this.#bytesMax = bytesMax;
+    const { largestBytes, hasChunks } = surveyBlobs(this.#database);
+    this.#hasChunks = hasChunks;
+    this.#makeRoomFor(largestBytes);
+  }
+
+  #makeRoomFor(blobBytes: number): void {
+    if (blobBytes <= this.#largestBlobBytes) return;
+    this.#largestBlobBytes = blobBytes;
+    limitSize(this.#database, diskBytesFor(this.#bytesMax, blobBytes));
   }
 
   /** Throws `RecordsRefused` where the file cannot be read any more. */
@@ -72,9 +95,12 @@ export class SqliteRecords implements RecordStore {
       value: value === null ? null : encode(value).slice(),
       blobs: namesBlobs(value) ? blobsNamedBy([[key, value]], readBlob) : noBlobs,
     }));
+    const named = writes.flatMap(({ blobs }) => [...blobs]);
+    for (const [, { length }] of named) this.#makeRoomFor(length);
+    const chunks = named.filter(([, bytes]) => isKeptInChunks(bytes)).flatMap(chunksOf);
     await new Promise<void>((resolve, reject) => {
-      if (this.#waiting.length === 0) setImmediate(() => this.#commitWaiting());
-      this.#waiting.push({ writes, resolve, reject });
+      if (this.#waiting.length === 0) setImmediate(() => this.#advance());
+      this.#waiting.push({ writes, chunks, resolve, reject });
     });
   }
 
@@ -86,10 +112,39 @@ export class SqliteRecords implements RecordStore {
     this.#database.close();
   }
 
+  #advance(): void {
+    if (this.#writeChunk()) setImmediate(() => this.#advance());
+    else this.#commitWaiting();
+  }
+
+  /** Writes one chunk of the waiting saves; false if none is left. */
+  #writeChunk(): boolean {
+    const save = this.#waiting.find(({ chunks }) => chunks.length > 0);
+    if (save === undefined) return false;
+    this.#hasChunks = true;
+    try {
+      this.#database.prepare(keepingBlob).run(...save.chunks.shift()!);
+    } catch (error) {
+      save.chunks.length = 0;
+      save.failure = error;
+    }
+    return true;
+  }
+
   #commitWaiting(): void {
+    while (this.#writeChunk());
     const saves = this.#waiting;
     this.#waiting = [];
     if (saves.length === 0) return;
+    this.#answer(saves);
+    try {
+      if (this.#hasChunks) freeChunks(this.#database);
+    } catch {
+      // The next commit tries again.
+    }
+  }
+
+  #answer(saves: readonly WaitingSave[]): void {
     try {
       this.#commit(saves);
     } catch {
@@ -114,7 +169,8 @@ export class SqliteRecords implements RecordStore {
     let count = this.#recordCount;
     this.#database.exec('BEGIN IMMEDIATE');
     try {
-      for (const { writes } of saves) {
+      for (const { writes, failure } of saves) {
+        if (failure !== undefined) throw failure;
         for (const write of writes) count += this.#write(write);
         if (count > limits.recordsPerNodeMax) throw new SaveFailed(writes[0]!.key, 'tooManyRecords');
       }
@@ -137,11 +193,7 @@ function writerOf(database: DatabaseSync): (write: Write) => number {
   const mentionsOf = database.prepare('SELECT blob FROM mentions WHERE key = ?');
   const forgetMentions = database.prepare('DELETE FROM mentions WHERE key = ?');
   const mention = database.prepare('INSERT INTO mentions (key, blob) VALUES (?, ?)');
-  // An existing blob is compared, because the disk may have changed it since, and written only where it
-  // differs.
-  const keepBlob = database.prepare(`
-    INSERT INTO blobs (name, bytes) VALUES (?, ?) ON CONFLICT DO UPDATE SET bytes = excluded.bytes WHERE bytes <> excluded.bytes
-  `);
+  const keepBlob = database.prepare(keepingBlob);
   const freeBlob = database.prepare(
     'DELETE FROM blobs WHERE name = ?1 AND NOT EXISTS (SELECT 1 FROM mentions WHERE blob = ?1)',
   );
@@ -151,7 +203,7 @@ function writerOf(database: DatabaseSync): (write: Write) => number {
     const before = mentionsOf.all(key).map((row) => String(row['blob']));
     if (before.length > 0) forgetMentions.run(key);
     for (const [name, bytes] of blobs) {
-      keepBlob.run(name, bytes);
+      if (!isKeptInChunks(bytes)) keepBlob.run(name, bytes);
       mention.run(key, name);
     }
     for (const name of before) if (!blobs.has(name)) freeBlob.run(name);
@@ -203,6 +255,7 @@ export function restoreRecords(database: DatabaseSync, putBlob: (bytes: Uint8Arr
 }
 
 class BlobsOnDisk {
+  readonly #database: DatabaseSync;
   readonly #select;
   readonly #putBlob: (bytes: Uint8Array) => void;
   /** By the key of a record, the rows of the blobs that were saved with it. */
@@ -211,6 +264,7 @@ class BlobsOnDisk {
   readonly #known = new Map<string, boolean>();
 
   constructor(database: DatabaseSync, putBlob: (bytes: Uint8Array) => void) {
+    this.#database = database;
     this.#select = database.prepare('SELECT bytes FROM blobs WHERE name = ?');
     this.#putBlob = putBlob;
     this.#mentions = Map.groupBy(database.prepare('SELECT key, blob FROM mentions').all(), (row) => row['key']);
@@ -224,8 +278,8 @@ class BlobsOnDisk {
   #isWhole(blob: string): boolean {
     const known = this.#known.get(blob);
     if (known !== undefined) return known;
-    const bytes = this.#select.get(blob)?.['bytes'] as Uint8Array | undefined;
-    const isWhole = bytes !== undefined && hash('sha256', bytes, 'hex') === blob;
+    const bytes = (this.#select.get(blob)?.['bytes'] as Uint8Array | undefined) ?? joinChunks(this.#database, blob);
+    const isWhole = bytes !== undefined && sha256Node.hex!(bytes) === blob;
     if (isWhole) this.#putBlob(bytes);
     this.#known.set(blob, isWhole);
     return isWhole;

@@ -1,13 +1,16 @@
-/**
- * Transfers blobs between nodes: the request has name and length, the answer the bytes in chunks.
- *
- * The requesting node checks the digest, so that a peer can withhold a blob but not change it.
- */
+import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Stream } from '@libp2p/interface';
 import { isBlobRef, type BlobRef, type BlobStore } from '../../../kernel/blobs.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+/**
+ * Transfers blobs between nodes: the request has name and length, the answer the bytes in chunks.
+ *
+ * The requesting node checks the digest, so that a peer can withhold a blob but not change it.
+ */
+import { limits as allLimits } from '../../../kernel/limits.ts';
+import { allocateBlob } from '../../../kernel/shared-bytes.ts';
 import { joinPieces, piecesOf, resume } from './framing.ts';
 import type { TransportLimits } from './options.ts';
 import { patiently } from './questions.ts';
@@ -37,9 +40,12 @@ export interface BlobExchangeParts {
  */
 const bytesPerMsMin = 1;
 
+/** Node fires a longer timer at once. */
+const timerMsMax = 2_147_483_647;
+
 /** The time limit for blobs of the given size in all. */
 export const blobsTimeoutMs = (bytes: number, { blobTimeoutMs }: Pick<TransportLimits, 'blobTimeoutMs'>): number =>
-  blobTimeoutMs + Math.ceil(bytes / bytesPerMsMin);
+  Math.min(timerMsMax, blobTimeoutMs + Math.ceil(bytes / bytesPerMsMin));
 
 interface ComingBlob {
   readonly peer: NodeId;
@@ -96,7 +102,7 @@ export class BlobExchange {
     await this.#ask(peer, ref, signal).finally(() => turns.end());
   }
 
-  async #ask(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
+  async #ask(peer: NodeId, ref: BlobRef, deadline: AbortSignal): Promise<void> {
     const { blobs, limits, connectionTo, progressed } = this.#parts;
     if (ref.bytes > limits.blobBytesMax) {
       throw new BlobsMissing(peer, `${ref.bytes} bytes are more than ${limits.blobBytesMax}`);
@@ -104,21 +110,34 @@ export class BlobExchange {
     const connection = await connectionTo(peer);
     if (connection === undefined) throw new BlobsMissing(peer, 'there is no connection');
     let bytes: Uint8Array | undefined;
+    const digest = createHash('sha256');
+    // The deadline of a large model is days away, so a transfer also ends when no chunk comes any more.
+    const stalled = new AbortController();
+    const stall = setTimeout(() => stalled.abort(), blobsTimeoutMs(blobsAtOnceMax * pieceBytesMax, limits)).unref();
+    const signal = AbortSignal.any([deadline, stalled.signal]);
+    const received = (piece: Uint8Array): void => {
+      digest.update(piece);
+      stall.refresh();
+      progressed(connection);
+    };
     try {
       const stream = await connection.newStream(blobStreamName, { signal, runOnLimitedConnection: true });
       bytes = await patiently(stream, signal, async () => {
         stream.send(joinPieces([encode(ref)]));
-        const whole = await readWhole(stream, ref.bytes, () => progressed(connection));
+        const whole = await readWhole(stream, ref.bytes, received);
         cutOff(stream);
         await stream.close({ signal });
         return whole;
       });
     } catch (error) {
       throw new BlobsMissing(peer, signal.aborted ? 'it took too long' : 'the connection broke', error);
+    } finally {
+      clearTimeout(stall);
     }
     if (signal.aborted) throw new BlobsMissing(peer, 'it took too long');
     if (bytes === undefined) throw new BlobsMissing(peer, `it no longer has ${ref.blob.slice(0, 12)}`);
-    if (!blobs.putNamed(ref, bytes)) throw new BlobsMissing(peer, `the received data is not ${ref.blob.slice(0, 12)}`);
+    if (blobs.putNamed(ref, bytes, digest.digest('hex'))) return;
+    throw new BlobsMissing(peer, `the received data is not ${ref.blob.slice(0, 12)}`);
   }
 
   /** Answers one request; a stream that ends without a byte means that this node does not have the blob. */
@@ -145,20 +164,24 @@ export class BlobExchange {
 }
 
 /** Reads a response; undefined if its length is not the requested one. */
-async function readWhole(stream: Stream, length: number, progressed: () => void): Promise<Uint8Array | undefined> {
+async function readWhole(
+  stream: Stream,
+  length: number,
+  received: (piece: Uint8Array) => void,
+): Promise<Uint8Array | undefined> {
   if (length === 0) return new Uint8Array(0);
   let whole: Uint8Array | undefined;
   let offset = 0;
   for await (const piece of piecesOf(stream, pieceBytesMax)) {
     // Memory is allocated when the first bytes arrive, not for an announced length alone.
-    whole ??= new Uint8Array(length);
+    whole ??= length > allLimits.blobBytesMax ? allocateBlob(length) : new Uint8Array(length);
     if (offset + piece.length > length) {
       stream.abort(tooMuch());
       return undefined;
     }
     whole.set(piece, offset);
     offset += piece.length;
-    progressed();
+    received(piece);
     if (offset === length) return whole;
   }
   return undefined;

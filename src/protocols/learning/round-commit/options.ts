@@ -25,7 +25,7 @@ export const committeeSection: SectionDefinition = {
     electionTimeout: raftOptionFields.electionTimeout,
     heartbeatEvery: raftOptionFields.heartbeatEvery,
     checkpointEvery: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000 })), 5).annotateKey(
-      about('Rounds between two checkpoints on disk.'),
+      about('Rounds between two checkpoints on disk. A model above 256 MiB has one in every round.'),
     ),
     quorum: withDefault(
       Schema.Union([Schema.Literal('majority'), Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))]),

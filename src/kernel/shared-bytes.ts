@@ -1,0 +1,17 @@
+/** Memory for a large blob that every thread can read without a copy. */
+
+/** Smaller blobs are cheap to copy, and V8 frees ordinary memory sooner. */
+const sharedBytesMin = 4 * 1024 * 1024;
+
+const allocated = new WeakSet<ArrayBufferLike>();
+
+/** Zeros, which must not change once they are a blob. Most web pages have no shared memory. */
+export function allocateBlob(bytes: number): Uint8Array {
+  if (bytes < sharedBytesMin || typeof SharedArrayBuffer === 'undefined') return new Uint8Array(bytes);
+  const buffer = new SharedArrayBuffer(bytes);
+  allocated.add(buffer);
+  return new Uint8Array(buffer);
+}
+
+/** Whether this thread got these bytes from `allocateBlob`, in shared memory. */
+export const isSharedBlob = ({ buffer }: Uint8Array): boolean => allocated.has(buffer);
