@@ -30,6 +30,7 @@ const targetsOf: readonly (readonly [flag: keyof DeployFlags, targets: readonly 
   ['storage', ['kubernetes']],
   ['host', ['systemd']],
   ['port', ['systemd']],
+  ['invite', ['systemd']],
   ['image', ['kubernetes-job', 'compose', 'kubernetes']],
   ['include', ['kubernetes-job', 'compose', 'kubernetes']],
 ];
@@ -47,9 +48,17 @@ function refuseInapplicableFlags(verb: Command, { target }: DeployFlags): void {
     if (targets.includes(target) || verb.getOptionValueSource(name) !== 'cli') continue;
     const { long } = verb.options.find((option) => option.attributeName() === name)!;
     const belongs = `${long} belongs to ${targets.map((one) => `--target ${one}`).join(' and ')}`;
+    if (name === 'invite') {
+      throw new CommandRefused(`${belongs}: sites must dial the nodes, and ${target} opens no port for peers outside`);
+    }
     throw new CommandRefused(`${belongs}, and --target ${target} writes ${subjectOf[target]}: leave it out`);
   }
 }
+
+const inviteOption = (): Option =>
+  new Option('--invite <role>', 'systemd: write invitations for the nodes of a role, in place of keys; may be repeated')
+    .argParser(collect)
+    .default([], 'none');
 
 /** Declares `orrery deploy`. */
 export function addDeploy(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
@@ -77,6 +86,7 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
     )
     .option('--memory <quantity>', 'memory of one pod or node (default: 4Gi, or 1Gi in a live network)');
   addFlagsOfHunts(verb);
+  verb.addOption(inviteOption());
   verb
     .addOption(
       new Option('--control-port <port>', 'compose: host port of the first client; other clients use the next ports')

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { NodeVerbFlags, Surroundings } from '../terminal/surroundings.ts';
 import { addNodeOptions } from './node-options.ts';
+import { addRosterCommands } from './roster-commands.ts';
 
 /** Declares `orrery node`. */
 export function addNode(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
@@ -24,4 +25,5 @@ export function addNode(program: Command, surroundings: Surroundings, end: (exit
       const { node } = await import('./verbs/node.ts');
       end(await node(flags, surroundings));
     });
+  addRosterCommands(verb, surroundings, end);
 }

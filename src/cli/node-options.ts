@@ -1,6 +1,7 @@
 /** The flags that configure a live node: one for each key of its configuration file, and the file itself. */
 import { Option, type Command } from 'commander';
 import { flagOf, nodeKeyNames, nodeKeys, type NodeKey, type NodeKeyName } from '../live/service/node-keys.ts';
+import { CommandRefused } from '../terminal/command-refused.ts';
 
 const collect = (value: string, values: readonly string[] | undefined): readonly string[] => [...(values ?? []), value];
 
@@ -21,4 +22,23 @@ export function addNodeOptions(verb: Command): Command {
   verb.option('--config <file>', 'the configuration file, whose keys are the flags below (or ORRERY_NODE_CONFIG)');
   for (const name of nodeKeyNames) verb.addOption(optionOf(name));
   return verb;
+}
+
+/**
+ * Adds the flags by which a subcommand of `orrery node` finds a running node. The parent has the same flags and takes
+ * their values, so read them with `optsWithGlobals`.
+ */
+export function asksRegistrar(command: Command): Command {
+  return command
+    .option('--config <path>', "the deployment's folder, or the node.yaml of its registrar")
+    .option('--control <address>', "the address of the registrar's control server, in place of --config")
+    .option('--token-file <path>', 'the file with its token')
+    .hook('preAction', () => {
+      const own = new Set(command.options.map((option) => option.attributeName()));
+      const given = command.optsWithGlobals();
+      const idle = nodeKeyNames.find((name) => given[name] !== undefined && !own.has(name));
+      if (idle !== undefined) {
+        throw new CommandRefused(`--${flagOf(idle)} does not apply to ${command.name()}: leave it out`);
+      }
+    });
 }

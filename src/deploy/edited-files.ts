@@ -8,7 +8,8 @@ import { hash } from 'node:crypto';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { isMap, parseDocument } from 'yaml';
-import { fromHex } from '../kernel/bytes.ts';
+import { fromHex, toHex } from '../kernel/bytes.ts';
+import { foundersOf, isSignedFormat, parseSignedRoster } from '../live/service/membership/signed-roster.ts';
 import { rosterText } from '../live/service/roster.ts';
 
 export type Content = string | Uint8Array;
@@ -41,9 +42,14 @@ const Roster = Schema.fromJsonString(
   }),
 );
 
-/** The entries of a roster of any scenario; undefined for an invalid one. */
-export const rosterEntries = (content: Content): (typeof Roster.Type)['nodes'] | undefined =>
-  Option.getOrUndefined(Schema.decodeUnknownOption(Roster)(textOf(content)))?.nodes;
+/** The entries of a roster of any scenario; undefined for an invalid one. A signed one gives those of version 1. */
+export function rosterEntries(content: Content): (typeof Roster.Type)['nodes'] | undefined {
+  const text = textOf(content);
+  if (!isSignedFormat(text)) return Option.getOrUndefined(Schema.decodeUnknownOption(Roster)(text))?.nodes;
+  const roster = parseSignedRoster(text);
+  if (typeof roster === 'string') return undefined;
+  return foundersOf(roster).map((peer) => ({ ...peer, publicKey: toHex(peer.publicKey) }));
+}
 
 const isRoster = (name: string): boolean => /(?:^|\/)roster\.json$/u.test(name);
 const isSettings = (name: string): boolean => /(?:^|\/)node\.yaml$/u.test(name);
@@ -76,6 +82,8 @@ export function decide(name: string, found: Content, wanted: Content, versions: 
   const isUnedited = ofFound === ofWanted || versions.some(({ digest }) => digest === ofFound);
   if (isUnedited) return { kind: 'write', content: wanted, kept: [] };
   if (versions.length === 0) return { kind: 'conflict', why: 'was not written by orrery deploy' };
+  // A signed roster is the newest of the folder, or has taken over the edits of an unsigned one.
+  if (isRoster(name) && isSignedFormat(textOf(wanted))) return { kind: 'write', content: wanted, kept: [] };
   const wantedParts = partsOf(name, wanted);
   if (wantedParts === undefined) {
     if (versions.every(({ digest }) => digest === ofWanted)) {

@@ -28,6 +28,13 @@ export interface NetworkPlan extends ImageUse {
   /** The roles with operations. Their nodes get a token, and their control servers can be reached. */
   readonly operated?: readonly string[];
   readonly publicKeys: ReadonlyMap<NodeId, Uint8Array>;
+  /** For a network that sites join. `nodes` then lacks the invited ones. */
+  readonly signed?:
+    | {
+        readonly registrar: NodeId;
+        rosterText(publicKeys: NetworkPlan['publicKeys'], placeOf: (node: NodeId) => NodePlace): string;
+      }
+    | undefined;
   readonly scenarioText: string;
   /** Values of `--set`, which must be the same for all nodes. */
   readonly overrides: readonly string[];
@@ -73,6 +80,11 @@ export function nodesWith(
 
 export const nodesOf = (roles: readonly string[], nodes: NetworkPlan['nodes']): readonly NodeId[] =>
   nodeIdsOf(Object.fromEntries(roles.map((role) => [role, nodes[role] ?? []])));
+
+/** The nodes whose owner can ask them for changes. */
+export function nodesWithToken({ operated = [], nodes, signed }: Omit<NetworkPlan, 'publicKeys'>): NodeId[] {
+  return [...nodesOf(operated, nodes), ...(signed === undefined ? [] : [signed.registrar])];
+}
 
 /** The configuration that all nodes share, except paths and ports. */
 export function commonWords(plan: NetworkPlan, placeOf: (node: NodeId) => NodePlace): WrittenNodeWords {

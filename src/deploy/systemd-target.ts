@@ -23,6 +23,7 @@ import {
   keyWords,
   nodePort,
   nodesOf,
+  nodesWithToken,
   rosterOf,
   stopSeconds,
   type NetworkPlan,
@@ -59,9 +60,9 @@ export function systemdFiles(plan: SystemdPlan): DeploymentFiles {
   const places = nodePlaces(plan);
   const placeOf = (id: NodeId): NodePlace => places.get(id)!;
   const common = commonWords(plan, placeOf);
-  const roster = rosterOf(plan, placeOf);
+  const roster = plan.signed?.rosterText(plan.publicKeys, placeOf) ?? rosterOf(plan, placeOf);
   const used = [...new Set([...places.values()].map(({ host }) => host))];
-  const operated = new Set(nodesOf(plan.operated ?? [], plan.nodes));
+  const operated = new Set(nodesWithToken(plan));
   return new Map([
     ...used.flatMap((host): [string, string][] => [
       [`${host}/scenario.yaml`, plan.scenarioText],
@@ -70,7 +71,8 @@ export function systemdFiles(plan: SystemdPlan): DeploymentFiles {
     ]),
     ...[...places].map(([id, place]): [string, string] => {
       const token = operated.has(id) ? { tokenFile: `../${tokenFile}` } : {};
-      return [`${place.host}/${id}/node.yaml`, yamlText({ ...ownWords(id, place), ...token, ...common })];
+      const start = id === plan.signed?.registrar ? { start: 'stay' } : {};
+      return [`${place.host}/${id}/node.yaml`, yamlText({ ...ownWords(id, place), ...token, ...start, ...common })];
     }),
     ['README.txt', readme(plan, used, places)],
   ]);
@@ -150,6 +152,19 @@ function callParagraph(plan: SystemdPlan, places: ReadonlyMap<NodeId, NodePlace>
   ];
 }
 
+function invitationParagraph({ folder, entry }: SystemdPlan, registrar: NodeId): string[] {
+  const config = `--config ${shellWord(folder)}`;
+  return [
+    `Send each site its file from ${folder}/invitations, in secret. While ${registrar} runs, the site joins and starts:`,
+    '  npx orrery node join FILE',
+    '  npx orrery node --config node.yaml',
+    `On the machine of ${registrar}, list, invite and remove nodes:`,
+    ...['roster', 'invite ROLE', 'remove ID'].map((words) => `  node ${entry} node ${words} ${config}`),
+    '',
+    `${folder}/keys holds the secrets of your own nodes. Keep it private and back it up: the key of ${registrar} signs the roster.`,
+  ];
+}
+
 function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap<NodeId, NodePlace>): string {
   const { scenario, nodes, folder, projectFolder, entry, node } = plan;
   const wholeFolder = shellWord(plan.wholeFolder);
@@ -197,7 +212,7 @@ function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap
     "    until curl --silent --fail http://$(sed --quiet 's/^control: //p' $node/node.yaml)/readyz; do sleep 1; done",
     '  done',
     '',
-    ...keyWords(folder),
+    ...(plan.signed === undefined ? keyWords(folder) : invitationParagraph(plan, plan.signed.registrar)),
   ];
   return `${lines.join('\n')}\n`;
 }

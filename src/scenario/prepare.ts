@@ -115,18 +115,28 @@ export function prepareSections(
   return sections;
 }
 
+/** For a deployed network that sites join. */
+interface OpenRoster {
+  /** The nodes to specify in place of the scenario's, which need not have them. */
+  readonly only?: IdsByRole;
+  /** The nodes whose keys were known when the network began. */
+  readonly withKeys?: IdsByRole;
+}
+
 /** What every node is, given sections that were prepared here or elsewhere. */
 export function specificationsOf(
   scenario: ResolvedScenario,
   registry: Registry,
   sections: Readonly<Record<string, ValueMap>>,
-  supplies: Pick<Supplies, 'publicKeyOf' | 'honestRole'>,
+  supplies: Pick<Supplies, 'publicKeyOf' | 'honestRole'> & OpenRoster,
 ): NodeSpecification[] {
   const { counts, ids, all } = membersOf(scenario);
   const draws: DrawsVersion = scenario.draws ?? 1;
   const running = (role: RoleDefinition, nodes: readonly NodeId[]): NodeSpecification[] => {
     const config = configurationOf(role, sections, counts, ids);
-    if (role.knowsKeysOf !== undefined) config['publicKeys'] = keysOf(role.knowsKeysOf, ids, supplies.publicKeyOf);
+    if (role.knowsKeysOf !== undefined) {
+      config['publicKeys'] = keysOf(role.knowsKeysOf, supplies.withKeys ?? ids, supplies.publicKeyOf);
+    }
     const honest = supplies.honestRole?.(role) ?? role;
     const own = registry.own.has(role.name) || role.versionFile !== undefined ? { isOwn: true } : {};
     if (role.followsRoster === true) Object.assign(own, { publicKeyOf: supplies.publicKeyOf });
@@ -137,7 +147,7 @@ export function specificationsOf(
       return { id, role: withActsOf(wrapping, role), config, draws, wrapping, ...own };
     });
   };
-  return Object.entries(all).flatMap(([name, nodes]) => {
+  return Object.entries(supplies.only ?? all).flatMap(([name, nodes]) => {
     const [first, ...later] = versionsOf(registry, name).map((role) => running(role, nodes));
     const specifications = present(first, `the role "${name}"`);
     if (later.length === 0) return specifications;

@@ -157,7 +157,7 @@ async function networkOf(
   return {
     loaded,
     peers: read.peers,
-    run: networkId(wordsWithoutPaths(loaded.words, loaded.registry), loaded.scenario.seed, read.peers),
+    run: networkId(wordsWithoutPaths(loaded.words, loaded.registry), loaded.scenario.seed, read.founders ?? read.peers),
   };
 }
 

@@ -30,8 +30,9 @@ import { changeFolder, readRecord } from '../../terminal/deployment-record.ts';
 import type { DeployFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { codeOverrides } from './deployed-code.ts';
 import { dataWordsOf, findData } from './deployment-data.ts';
-import { chooseKeys } from './deployment-keys.ts';
+import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
 import { networkTarget } from './network-targets.ts';
+import { signedDeployment } from './signed-deployment.ts';
 
 /**
  * A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of
@@ -60,13 +61,16 @@ export async function deployNetwork(
   const { scenario, registry } = loaded;
   const data = await findData(loaded, file!, flags, surroundings.terminal);
   const dataWords = dataWordsOf(data, loaded, flags);
+  const duties = dutiesOf(registry);
+  const signed = signedDeployment({ scenario, registry, duties, flags, pemOf: (node) => keys.pemOf(node) });
   const plan = {
     name: nameOf(scenario, flags),
     scenario: file!,
     image: imageOf(flags, 'orrery-node:latest'),
     memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
-    nodes: scenario.nodes,
-    duties: dutiesOf(registry),
+    nodes: signed?.ownNodes ?? scenario.nodes,
+    duties,
+    signed,
     operated: [...registry.roles.values()].filter(({ operations }) => operations !== undefined).map(({ name }) => name),
     scenarioText: withDrawsNamed(await textOf(file!), registry),
     overrides: [...flags.set, ...codeOverrides(loaded, file!, flags.target)],
@@ -77,14 +81,20 @@ export async function deployNetwork(
   };
   const target = networkTarget(plan, flags, { file: file!, loaded, data, paths: [] });
   const record = readRecord(flags.out);
-  const keys = chooseKeys(flags.out, record, nodeIdsOf(scenario.nodes), target.keyCopies);
+  const keys: ChosenKeys = chooseKeys(flags.out, record, nodeIdsOf(plan.nodes), target.keyCopies);
   const files = new Map<string, Content>([...target.otherFiles, ...target.files(keys.publicKeys)]);
   const changed = changeFolder(flags.out, { ...record, keys: keys.history }, files, () => {
     keepSecretsOutOfGit(flags.out);
     keys.save();
+    signed?.saveInvitations();
     target.prepareSecrets();
   });
-  return reportDeployment(files.size, [...keys.words, ...changed, ...target.words, ...dataWords], flags, surroundings);
+  return reportDeployment(
+    files.size,
+    [...keys.words, ...changed, ...(signed?.words ?? []), ...target.words, ...dataWords],
+    flags,
+    surroundings,
+  );
 }
 
 /** Maximum length of a StatefulSet's name: a label of its pods contains it, with a dash and ten more letters. */

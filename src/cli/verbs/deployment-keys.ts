@@ -17,6 +17,8 @@ export interface ChosenKeys {
   readonly publicKeys: ReadonlyMap<NodeId, Uint8Array>;
   readonly history: KeyHistory;
   readonly words: readonly string[];
+  /** The secret key of a node in PEM; undefined if a site keeps it. */
+  pemOf(node: NodeId): string | undefined;
   /** Writes the new keys, and each node's copy. Nothing is written before. */
   save(): void;
 }
@@ -117,6 +119,10 @@ export function chooseKeys(
     publicKeys,
     history: { written: [...written], ofSites },
     words: keyWords(keys, nodes, [...made.keys()], { ofSites, listed, hasCopies: copies.size > 0 }),
+    pemOf(node) {
+      if (node in ofSites) return undefined;
+      return made.get(node) ?? readFileSync(join(keys, keyFileOf(node)), 'utf8');
+    },
     save() {
       saveKeyFiles(keys, made);
       for (const [node, copy] of copies) {

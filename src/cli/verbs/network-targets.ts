@@ -11,7 +11,7 @@ import { entryOf, imageDataFolder } from '../../deploy/image.ts';
 import { kubernetesNetworkFiles, tooLargeForCluster } from '../../deploy/kubernetes-network-target.ts';
 import { roleWithGaps } from '../../deploy/kubernetes-network.ts';
 import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
-import { configurationFolder, nodesOf, type NetworkPlan } from '../../deploy/network-plan.ts';
+import { configurationFolder, nodesWithToken, type NetworkPlan } from '../../deploy/network-plan.ts';
 import { dataFolderOf, nodePlaces, systemdFiles } from '../../deploy/systemd-target.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { summaryFile } from '../../live/service/data-summary.ts';
@@ -153,7 +153,7 @@ function systemdTarget(
     throw new CommandRefused(`a unit cannot name ${JSON.stringify(unwritable)}: it has a control character`);
   }
   const machinesOf = (nodes: readonly NodeId[]): string[] => [...new Set(nodes.map((id) => places.get(id)!.host))];
-  const operated = machinesOf(nodesOf(plan.operated ?? [], plan.nodes));
+  const operated = machinesOf(nodesWithToken(plan));
   const token = textOf(contentOf(join(out, 'keys', tokenFile)) ?? newToken());
   const otherFiles = new Map<string, Content>(operated.map((machine) => [`${machine}/${tokenFile}`, token]));
   if (summary !== undefined) {

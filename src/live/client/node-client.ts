@@ -8,6 +8,7 @@ import { chainOperations } from '../../protocols/chain/operations.ts';
 import { inferenceOperations } from '../../protocols/inference/operations.ts';
 import { clientReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
 import { workFields } from '../node/control/answers.ts';
+import { rosterOperations } from '../node/control/roster-operations.ts';
 import { answerBytesMax, ControlClient, type CallOptions, type ClientOptions } from './control-client.ts';
 
 export type { Health, NodePeers, NodeStatus } from '../node/control/answers.ts';
@@ -27,7 +28,12 @@ export {
 } from './errors.ts';
 
 /** The operations of built-in roles that `NodeClient` can call, by name. */
-export const shippedOperations = { ...chainOperations, ...inferenceOperations, ...clientReceiptOperations };
+export const shippedOperations = {
+  ...chainOperations,
+  ...inferenceOperations,
+  ...clientReceiptOperations,
+  ...rosterOperations,
+};
 
 const trainingSchema = Schema.Struct({ ...workFields, accuracy: Schema.NullOr(Schema.Finite) });
 /**

@@ -19,6 +19,8 @@ import { unconducted } from '../node/host/orders.ts';
 import type { Peer } from '../node/transport/transport.ts';
 import { wallClock } from './live-network.ts';
 
+type KeyOf = (node: NodeId) => Uint8Array | undefined;
+
 type Essentials = 'specification' | 'folder' | 'startTransport';
 
 /** By default, a node follows the machine's clock, computes no tasks, and has no fault injector. */
@@ -26,6 +28,8 @@ export interface IncarnationOptions
   extends Pick<LiveNodeOptions, Essentials>, Partial<Omit<LiveNodeOptions, Essentials | 'signer' | 'sha256' | 'dice'>> {
   /** The nodes whose signatures this node accepts; none by default. */
   readonly roster?: readonly Peer[];
+  /** In place of `roster`, where that changes. */
+  readonly keyOf?: KeyOf | undefined;
   /** Called if the actor throws, which ends the incarnation. */
   readonly crashed?: (message: string) => void;
 }
@@ -36,7 +40,12 @@ export const newLiveBlobStore = (): BlobStore => new BlobStore(sha256Node, limit
  * Starts the transport, and lets the actor take its first step. If that fails, the transport is closed again. The
  * caller closes the folder, which may outlast the incarnation.
  */
-export async function startIncarnation({ roster = [], crashed, ...options }: IncarnationOptions): Promise<LiveNode> {
+export async function startIncarnation({
+  roster = [],
+  keyOf,
+  crashed,
+  ...options
+}: IncarnationOptions): Promise<LiveNode> {
   const node = new LiveNode({
     pinned: [],
     tasks: new Map(),
@@ -48,7 +57,7 @@ export async function startIncarnation({ roster = [], crashed, ...options }: Inc
     ...options,
     blobs: options.blobs ?? newLiveBlobStore(),
     environment: options.environment ?? resolveEnvironment({}, () => {}),
-    signer: signerOf(options.specification.id, options.folder.secret, roster),
+    signer: signerOf(options.specification.id, options.folder.secret, keyOf ?? keysIn(roster)),
     sha256: sha256Node,
     dice: diceOfSystem,
     report: (report) => {
@@ -81,14 +90,18 @@ function diceOfSystem(): Dice {
   return (randomWords[wordsLeft]! >>> 11) * 0x1_0000_0000 + randomWords[wordsLeft + 1]!;
 }
 
-/** Signs with the node's own key, and knows the keys of the roster. */
-function signerOf(self: NodeId, secret: Uint8Array, peers: readonly Peer[]): SignerPort {
-  const signer = ed25519Node.signerOf(secret);
+function keysIn(peers: readonly Peer[]): KeyOf {
   const keys = new Map(peers.map(({ id, publicKey }) => [id, publicKey]));
+  return (node) => keys.get(node);
+}
+
+/** Signs with the node's own key, and knows the keys of the roster. */
+function signerOf(self: NodeId, secret: Uint8Array, keyOf: KeyOf): SignerPort {
+  const signer = ed25519Node.signerOf(secret);
   return {
     sign: (node, bytes) => present(node === self ? signer : undefined, `the key of ${node}`).sign(bytes),
     verify: (node, bytes, signature) => {
-      const key = keys.get(node);
+      const key = keyOf(node);
       return key !== undefined && ed25519Node.verify(signature, bytes, key);
     },
   };

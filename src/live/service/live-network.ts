@@ -4,13 +4,14 @@ import { present } from '../../kernel/assert.ts';
 import { blobsAttachedTo } from '../../kernel/attached-blobs.ts';
 import type { BlobRef, BlobStore } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
+import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { specificationsOf } from '../../scenario/prepare.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { Medium } from '../node/transport/options.ts';
 import type { Peer } from '../node/transport/transport.ts';
+import type { Membership } from './membership/membership.ts';
 
 export interface LiveNetwork {
   readonly scenario: ResolvedScenario;
@@ -23,6 +24,8 @@ export interface LiveNetwork {
   readonly attached?: (ref: BlobRef) => Uint8Array | undefined;
   /** All nodes with their public keys, in id order. */
   readonly peers: readonly Peer[];
+  /** Where the roster is signed. It then has the present nodes, and `peers` those at the time of loading. */
+  readonly membership?: Membership | undefined;
   readonly medium: Medium;
   /** In a run, the nodes that train through WebGPU. */
   readonly webGpu?: readonly NodeId[];
@@ -41,6 +44,21 @@ export function castOf({ scenario, registry, sections, peers }: Casting): Readon
   const publicKeyOf = (node: NodeId): Uint8Array => present(keys.get(node), `the key of ${node}`);
   const specifications = specificationsOf(scenario, registry, sections, { publicKeyOf });
   return new Map(specifications.sort((a, b) => compareNodeIds(a.id, b.id)).map((one) => [one.id, one]));
+}
+
+const byRole = (ids: readonly NodeId[]): Record<string, NodeId[]> =>
+  Object.fromEntries(Map.groupBy(ids, (id) => parseNodeId(id)!.role));
+
+/** One node. Its configuration is the same under every version of a signed roster, so that its journals fold. */
+export function specificationOf(network: Casting & Pick<LiveNetwork, 'membership'>, id: NodeId): NodeSpecification {
+  const { scenario, registry, sections, membership } = network;
+  if (membership === undefined) return castOf(network).get(id)!;
+  const founders = new Map(membership.founders.map((peer) => [peer.id, peer.publicKey]));
+  return specificationsOf(scenario, registry, sections, {
+    publicKeyOf: (node) => present(founders.get(node) ?? membership.keyOf(node), `the key of ${node}`),
+    only: byRole([id]),
+    withKeys: byRole([...founders.keys()]),
+  })[0]!;
 }
 
 /** The attached blobs that a node has at every start. */

@@ -28,12 +28,14 @@ import { strangeAddresses } from '../node/strange-addresses.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import type { Peer } from '../node/transport/transport.ts';
 import { deploymentProblems } from './honoured.ts';
-import { attachedFor, castOf, wallClock, type LiveNetwork } from './live-network.ts';
+import { attachedFor, specificationOf, wallClock, type LiveNetwork } from './live-network.ts';
+import { openMembership, type Membership } from './membership/membership.ts';
+import { refusalAt } from './membership/roster-store.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
 import { needsOf, type LoadedScenario } from './node-needs.ts';
 import { readSupplies } from './node-supplies.ts';
 import { readProxyFile } from './proxy-settings.ts';
-import { readRoster } from './roster.ts';
+import { readRoster, type RosterRead } from './roster.ts';
 import { readNetworkKey } from './secret-file.ts';
 import { unappliedKeyNotes } from './unapplied-keys.ts';
 import { workOf } from './work.ts';
@@ -68,6 +70,8 @@ export interface LoadNodeOptions extends Pick<LoadRequest, 'variables' | 'givenR
   readonly systems: readonly SystemDefinition[];
   /** The search path for data files, separated as in PATH. */
   readonly dataFolders: string | undefined;
+  /** That of the process, if it has opened one already. */
+  readonly membership?: Membership | undefined;
 }
 
 const refused = (...problems: readonly Problem[]): NodeLoaded => ({ kind: 'refused', problems });
@@ -87,7 +91,7 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   if (loaded.kind === 'refused') return loaded;
   const { scenario, registry, place } = loaded;
   const problems = deploymentProblems(loaded);
-  const read = await readRoster(roster, scenario.nodes);
+  const read = await peersOf(configuration, scenario.nodes, options.membership);
   if (read.kind === 'refused') problems.push(...read.problems);
   const data = await readSupplies(loaded, id, { file, dataFolders });
   if (data.kind === 'refused') problems.push(...data.problems);
@@ -101,7 +105,10 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   }
   const transportOptions = transportOptionsOf(configuration, problems);
   if (read.kind === 'refused' || data.kind === 'refused' || problems.length > 0) return refused(...problems);
-  const [stranger] = strangeAddresses(transportOptions.bootstrap ?? [], read.peers);
+  const [stranger] = strangeAddresses(transportOptions.bootstrap ?? [], [
+    ...read.peers,
+    ...(read.membership?.founders ?? []),
+  ]);
   if (stranger !== undefined) {
     const message = `the peer id at the end of ${stranger} belongs to no node of ${roster}: correct it, or leave it out`;
     return refused({ at: { file: 'bootstrap' }, path: '', message });
@@ -112,14 +119,18 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   }
   try {
     const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files);
-    const casting = { ...prepared, scenario, registry: data.registry, peers: read.peers };
+    const casting = { ...prepared, scenario, registry: data.registry, peers: read.peers, membership: read.membership };
     const attached = attachedFor(casting, [id], data.files);
     const network: LiveNetwork = { ...casting, attached, medium: 'tcp', now: wallClock(), code: codeId() };
-    const specification = castOf(network).get(id)!;
+    const specification = specificationOf(network, id);
     const unfit = await whyUnfit(loaded, specification);
     if (unfit !== null) return refused({ at: { file }, path: '', message: unfit });
     const notes = [...loaded.notes, ...data.notes, ...unappliedKeyNotes(loaded, 'deployment')];
-    const run = networkId(wordsWithoutPaths(loaded.words, registry), scenario.seed, read.peers);
+    const run = networkId(
+      wordsWithoutPaths(loaded.words, registry),
+      scenario.seed,
+      read.membership?.founders ?? read.peers,
+    );
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
     const [ownRoles, program] = [ownRolesOf(scenario, file), data.program];
     const node = { network, specification, self, transportOptions, ownRoles, program, run, code, notes };
@@ -128,6 +139,21 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
     throw error;
   }
+}
+
+async function peersOf(
+  configuration: NodeConfiguration,
+  nodes: LoadedScenario['scenario']['nodes'],
+  given: Membership | undefined,
+): Promise<RosterRead & { readonly membership?: Membership }> {
+  const opened =
+    given === undefined ? await openMembership(configuration) : ({ kind: 'read', membership: given } as const);
+  if (opened.kind === 'refused') return opened;
+  const { membership } = opened;
+  if (membership === undefined) return readRoster(configuration.roster, nodes);
+  const { role } = parseNodeId(configuration.id)!;
+  if (nodes[role] === undefined) return refusalAt(configuration.scenario, `has no ${role}, the role of this node`);
+  return { kind: 'read', peers: membership.peers, membership };
 }
 
 async function whyUnfit({ scenario }: LoadedScenario, { id, role, config }: NodeSpecification): Promise<string | null> {
@@ -141,7 +167,10 @@ async function whyUnfit({ scenario }: LoadedScenario, { id, role, config }: Node
  * Options of the transport. Every node can dial others through a relay, because it is not known which nodes
  * need one.
  */
-function transportOptionsOf(configuration: NodeConfiguration, problems: Problem[]): LoadedNode['transportOptions'] {
+export function transportOptionsOf(
+  configuration: NodeConfiguration,
+  problems: Problem[],
+): LoadedNode['transportOptions'] {
   const { listen, announce, bootstrap, networkKey, relay, proxyFile } = configuration;
   const proxy = proxyFile === undefined ? configuration.proxy : readProxyFile(proxyFile, problems);
   const relaying = { serves: relay === 'serve', isServed: relay === 'use' };

@@ -18,6 +18,8 @@ import { startTransport } from '../node/transport/start-transport.ts';
 import { spokenWith } from '../node/transport/versions.ts';
 import { newLiveBlobStore, startIncarnation } from './incarnation.ts';
 import { startingBlobsOf, type LiveNetwork } from './live-network.ts';
+import type { Membership } from './membership/membership.ts';
+import { changingRosterOf } from './membership/roster-exchange.ts';
 
 export interface RosterNodeOptions extends Pick<LiveNodeOptions, 'isEmbedded' | 'thrown'> {
   readonly specification: NodeSpecification;
@@ -47,20 +49,27 @@ export interface RosterNode {
 export async function startRosterNode(network: LiveNetwork, options: RosterNodeOptions): Promise<RosterNode> {
   const { folder: path, keeping, runnerFor, deviceLimits, transportOptions, ...incarnation } = options;
   const { specification, isDeployed = false } = incarnation;
-  const { scenario, registry, peers, medium, now, code, sections } = network;
+  const { scenario, registry, peers, medium, now, code, sections, membership } = network;
   const folder = openNodeFolder(path, keeping);
+  let stopTelling: (() => void) | undefined;
   try {
+    membership?.keep();
     const attached = startingBlobsOf(network, specification.id);
     const blobs = blobsAtStart(network, specification, attached);
     const group = scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id));
     const node = await startIncarnation({
       ...incarnation,
+      report: (report) => {
+        if (report.kind === 'ended') stopTelling?.();
+        incarnation.report(report);
+      },
       folder,
       blobs,
       now,
       code,
       isDeployed,
       roster: peers,
+      keyOf: membership?.keyOf,
       pinned: [...Object.values(sections), attached],
       tasks: registry.tasks,
       runner: runnerFor(blobs),
@@ -72,6 +81,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           id: specification.id,
           secret: folder.secret,
           peers,
+          changing: membership && changingRosterOf(membership),
           medium,
           events,
           blobs,
@@ -81,11 +91,19 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           ...transportOptions,
         }),
     });
+    if (membership !== undefined && !node.hasEnded) stopTelling = tellOfRoster(node, membership);
     return { node, folder, blobs };
   } catch (error) {
     folder.close();
     throw error;
   }
+}
+
+/** Gives the roster to the actor, now and at each change. Returns the function that ends this. */
+function tellOfRoster(node: LiveNode, membership: Membership): () => void {
+  const tell = (): void => node.obey({ kind: 'roster', roster: membership.state });
+  tell();
+  return membership.onChange(tell);
 }
 
 /** A store with the blobs that the node's configuration names, and the attached ones. */

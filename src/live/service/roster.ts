@@ -3,7 +3,8 @@
  * known in advance.
  *
  * All nodes have the same roster, and it must list exactly the nodes of their scenario: a node in it by
- * mistake would be trusted, and a missing one would be rejected by all others.
+ * mistake would be trusted, and a missing one would be rejected by all others. That is format 1; a network that
+ * sites join has format 2 (membership/signed-roster.ts).
  */
 import * as Schema from 'effect/Schema';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
@@ -15,6 +16,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import { isTcpAddress, tcpAddressForm } from '../node/address-form.ts';
 import type { Peer } from '../node/transport/transport.ts';
+import { foundersOf, membersOf, parseSignedRoster, signedRosterFormat } from './membership/signed-roster.ts';
 
 /**
  * The version of the format below. A roster of format 1 does not contain it, because all nodes of a network
@@ -44,8 +46,8 @@ const rosterSchema = Schema.Struct({
 type RosterWords = (typeof rosterSchema)['Type'];
 
 export type RosterRead =
-  /** In id order. */
-  | { readonly kind: 'read'; readonly peers: readonly Peer[] }
+  /** In id order. Only a signed roster has `founders`. */
+  | { readonly kind: 'read'; readonly peers: readonly Peer[]; readonly founders?: readonly Peer[] }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
 /** Reads a roster and compares it with the nodes of a scenario. */
@@ -62,10 +64,16 @@ export async function readRoster(file: string, nodes: ResolvedScenario['nodes'])
     return { kind: 'refused', problems };
   }
   const format = Number((value as { readonly format?: unknown } | null)?.format);
-  if (format > rosterFormat) {
+  if (format === signedRosterFormat) {
+    const roster = parseSignedRoster(text.text);
+    if (typeof roster !== 'string') return { kind: 'read', peers: membersOf(roster), founders: foundersOf(roster) };
+    report('', roster);
+    return { kind: 'refused', problems };
+  }
+  if (format > signedRosterFormat) {
     report(
       'format',
-      `is ${format}, and this Orrery reads rosters of format ${rosterFormat}: upgrade it to the one that wrote the roster`,
+      `is ${format}, and this Orrery reads rosters of formats 1 and 2: upgrade it to the one that wrote the roster`,
     );
     return { kind: 'refused', problems };
   }

@@ -7,6 +7,7 @@ import { ClockWatch } from './clock-watch.ts';
 import { JournalLimit } from './journal-limit.ts';
 import type { LoadedNode } from './load-node.ts';
 import { LogWatcher } from './log-watcher.ts';
+import { serveAsMember } from './membership/serve-member.ts';
 import { NodeControl, type NodeControlOptions } from './node-control.ts';
 import { NodeService, type NodeEnd } from './node-service.ts';
 import { openProvenance } from './provenance-keeper.ts';
@@ -22,7 +23,12 @@ export interface ServeNodeOptions extends NodeControlOptions {
 }
 
 /** Runs a node until it has ended. Throws `NodeRefused` for errors that the user can fix. */
-export async function serveNode(options: ServeNodeOptions): Promise<NodeEnd> {
+export function serveNode(options: ServeNodeOptions): Promise<NodeEnd> {
+  const { membership } = options.loaded.network;
+  return membership === undefined ? serveControlled(options) : serveAsMember(membership, options, serveControlled);
+}
+
+async function serveControlled(options: ServeNodeOptions): Promise<NodeEnd> {
   const control = new NodeControl(options);
   try {
     return await serveScenario(options, control);

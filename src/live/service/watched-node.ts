@@ -146,7 +146,7 @@ class WatchedNode implements ControlledNode {
       view,
     } = this.#parts;
     const [connected, relayed] = [new Set(view.peers), new Set(service.relayed)];
-    const others = network.peers.filter(({ id }) => id !== self.id);
+    const others = (network.membership ?? network).peers.filter(({ id }) => id !== self.id);
     return { peers: others.map(({ id }) => ({ id, connected: connected.has(id), relayed: relayed.has(id) })) };
   }
 

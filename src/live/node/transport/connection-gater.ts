@@ -55,6 +55,8 @@ export function connectionGaterOf({ roster, events, guard, mayTalk, stillness }:
       if (host !== undefined) guard.locate(node, host);
       return false;
     },
+    denyInboundRelayReservation: (peerId) => roster.nodeOf(peerId) === undefined,
+    denyOutboundRelayedConnection: (source) => roster.nodeOf(source) === undefined,
     denyInboundConnection: (connection) => {
       stillness.watch(connection);
       return !handshakes.begin(connection);
@@ -62,6 +64,9 @@ export function connectionGaterOf({ roster, events, guard, mayTalk, stillness }:
     denyInboundEncryptedConnection: (peerId, connection) => {
       const node = roster.nodeOf(peerId);
       const refusal = handshakes.end(connection, node);
+      // A guest's handshake counts as failed, so the budgets for strangers bound those of guests too.
+      const guest = roster.guestOf(peerId);
+      if (guest !== undefined && guard.prove(`guest ${guest.id}`, undefined) === undefined) return false;
       if (node !== undefined && !mayTalk(node)) return true;
       if (refusal !== undefined) events.turnedAway(refusal, node);
       return refusal !== undefined;

@@ -6,9 +6,9 @@ import { blobsAtOnceMax, blobStreamName, type BlobExchange } from './blob-exchan
 import { directoryStreamName, type Directory } from './directory.ts';
 import type { HolePunching } from './hole-punching.ts';
 import type { Link } from './link.ts';
-import type { SpokenProtocol, TransportLimits } from './options.ts';
+import type { SpokenProtocol, TransportLimits, TransportOptions } from './options.ts';
 import { answerPulse, pulseStreamName } from './pulse.ts';
-import { answer, type Reply } from './questions.ts';
+import { answer, longQuestions, streamNameOfQuestion, type Reply } from './questions.ts';
 import { reachStreamName, type Reach } from './reach.ts';
 import { settingsGate, settingsStreamName, type SettingsExchange } from './settings.ts';
 import { streamNameOf, versionAskedFor, versionsStreamName } from './versions.ts';
@@ -25,6 +25,7 @@ export interface IncomingStreamsParts {
   readonly node: Libp2p;
   readonly protocols: readonly SpokenProtocol[];
   readonly settings?: SettingsExchange | undefined;
+  readonly answers?: TransportOptions['answers'] | undefined;
   readonly limits: TransportLimits;
   readonly blobs: BlobExchange;
   readonly directory: Directory;
@@ -32,7 +33,7 @@ export interface IncomingStreamsParts {
   readonly punching: HolePunching | undefined;
   /** ms since 1970. */
   readonly wallClock: () => number;
-  /** The link of a connection. The connection gater admits no connection without one. */
+  /** The link of a connection. Only that of a guest has none, and it is soon closed. */
   linkOf(connection: Connection): Link | undefined;
 }
 
@@ -44,7 +45,8 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
       streamName,
       async (stream, connection) => {
         const link = linkOf(connection);
-        if (link === undefined) return stream.abort(new Error('the peer is not in the roster'));
+        // To abort a guest's stream would end its connection before it has heard that it was removed.
+        if (link === undefined) return;
         await link.pace();
         await handler(stream, link, connection);
       },
@@ -98,4 +100,18 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
     );
   }
   await reply(reachStreamName, (question, _link, connection) => reach.reply(question, connection.remotePeer));
+  for (const [name, replyTo] of Object.entries(parts.answers ?? {})) {
+    await handle(streamNameOfQuestion(name), longQuestions.streamsMax, (stream, link) =>
+      answerLong(stream, link, replyTo),
+    );
+  }
+}
+
+function answerLong(
+  stream: Stream,
+  link: Link,
+  replyTo: NonNullable<TransportOptions['answers']>[string],
+): Promise<void> {
+  const { timeoutMs, bytesMax } = longQuestions;
+  return answer(stream, timeoutMs, (question) => replyTo(link.peerId, question ?? null), bytesMax);
 }

@@ -25,7 +25,7 @@ import type { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import type { Gater } from './connection-gater.ts';
 import { HolePunching, type HolePunchingComponents } from './hole-punching.ts';
 import { batchWindowUpdates, joinWrites } from './lean-frames.ts';
-import type { Relaying, TransportLimits, TransportOptions } from './options.ts';
+import { peersMaxOf, type Relaying, type TransportLimits, type TransportOptions } from './options.ts';
 import { proxiedTcp } from './proxied-tcp.ts';
 import type { SharedPorts } from './shared-ports.ts';
 
@@ -209,7 +209,8 @@ const hidesLocation = (address: Multiaddr): boolean =>
 /** Creates a node without starting it. */
 export function createNode(options: TransportOptions, parts: NodeParts): Promise<Libp2p<OwnServices>> {
   const { key, gater, routing, limits, ports, proxy } = parts;
-  const { medium, listen, announce = [], networkKey, relaying, peers } = options;
+  const { medium, listen, announce = [], networkKey, relaying } = options;
+  const peers = peersMaxOf(options);
   assert(relaying === undefined || medium === 'tcp', 'a relay carries connections over sockets only');
   const sockets = proxy === undefined ? (ports?.transport ?? tcp()) : proxiedTcp(proxy);
   const wire = medium === 'tcp' ? sockets : memory();
@@ -221,13 +222,13 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
       announce: [...announce],
       ...(proxy === undefined ? {} : { announceFilter: (addresses: Multiaddr[]) => addresses.filter(hidesLocation) }),
     },
-    transports: relaying === undefined ? [wire] : [wire, relayedTransport(circuitsMaxOf(peers.length))],
+    transports: relaying === undefined ? [wire] : [wire, relayedTransport(circuitsMaxOf(peers))],
     services: {
       ...(medium === 'tcp' ? { publicAddresses } : {}),
-      ...(relaying === undefined ? {} : relayingOf(relaying, peers.length, parts)),
+      ...(relaying === undefined ? {} : relayingOf(relaying, peers, parts)),
     },
     connectionEncrypters: [unhurriedNoise],
-    streamMuxers: [() => patientYamux(relaying === undefined ? 0 : circuitsMaxOf(peers.length), parts)],
+    streamMuxers: [() => patientYamux(relaying === undefined ? 0 : circuitsMaxOf(peers), parts)],
     ...(networkKey === undefined ? {} : { connectionProtector: protectorOf(networkKey) }),
     connectionGater: {
       ...gater,
@@ -250,7 +251,7 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
       // One address that does not answer leaves time for another.
       addressDialTimeout: limits.dialTimeoutMs / 2,
       // Above this limit libp2p would close connections; each pair may have two while both dial.
-      maxConnections: 2 * peers.length + 100,
+      maxConnections: 2 * peers + 100,
       // Nodes of one machine share its address, and a cluster starts all at once.
       inboundConnectionThreshold: 1_000,
       // The guard limits handshakes. libp2p would refuse the newest, so that idle sockets could keep all peers out.

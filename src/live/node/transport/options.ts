@@ -1,10 +1,12 @@
 /** The options of a transport, and its limits of time and memory. */
 import { guardLimits, type GuardLimits } from '../../../host/guard.ts';
 import type { BlobStore } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { Clock } from '../../../kernel/token-bucket.ts';
 import type { Proxy } from '../proxy/proxy.ts';
+import type { ChangingRoster } from './changing-roster.ts';
 import type { HearReach } from './reach.ts';
 import type { SettingsExchange } from './settings.ts';
 import type { MayTalk, Peer, TransportEvents } from './transport.ts';
@@ -33,6 +35,10 @@ export interface TransportOptions {
   readonly secret: Uint8Array;
   /** All nodes that may connect to this one, by key; others are rejected. */
   readonly peers: readonly Peer[];
+  /** Where `peers` can change while the node runs. */
+  readonly changing?: ChangingRoster | undefined;
+  /** Answers to the questions that peers `ask`, by name. */
+  readonly answers?: Readonly<Record<string, (peer: NodeId, question: Value) => Value | Promise<Value>>>;
   readonly protocols: readonly SpokenProtocol[];
   readonly settings?: SettingsExchange | undefined;
   readonly medium: Medium;
@@ -67,6 +73,9 @@ export interface TransportOptions {
   /** Receives log lines about errors that the node survived. */
   readonly log?: (line: string) => void;
 }
+
+/** The number of peers for which a transport has room. */
+export const peersMaxOf = ({ peers, changing }: TransportOptions): number => changing?.peersMax ?? peers.length;
 
 export interface TransportLimits extends GuardLimits {
   /** Maximum number of concurrent dials. */

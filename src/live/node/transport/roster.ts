@@ -8,7 +8,7 @@ import { publicKeyFromRaw } from '@libp2p/crypto/keys';
 import type { PeerId } from '@libp2p/interface';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
 import { toHex } from '../../../kernel/bytes.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 import type { Peer } from './transport.ts';
 
 export interface KnownPeer extends Peer {
@@ -17,17 +17,29 @@ export interface KnownPeer extends Peer {
   readonly rank: number;
 }
 
+const peerIdOfKey = ({ publicKey }: NodeKey): PeerId => peerIdFromPublicKey(publicKeyFromRaw(publicKey));
+
 export class Roster {
   readonly #byPeerId = new Map<string, KnownPeer>();
   readonly #byBytes = new Map<string, PeerId>();
+  readonly #self: NodeId;
+  #guests = new Map<string, NodeKey>();
 
   /** `self` may be among the peers, as in lists that all nodes share, and is left out. */
   constructor(self: NodeId, peers: readonly Peer[]) {
-    const own = peers.findIndex(({ id }) => id === self);
+    this.#self = self;
+    this.replace(peers, []);
+  }
+
+  replace(peers: readonly Peer[], guests: readonly NodeKey[]): void {
+    this.#guests = new Map(guests.map((guest) => [peerIdOfKey(guest).toString(), guest]));
+    this.#byPeerId.clear();
+    this.#byBytes.clear();
+    const own = peers.findIndex(({ id }) => id === this.#self);
     for (const [index, peer] of peers.entries()) {
       if (index === own) continue;
       const rank = (index - own + peers.length) % peers.length;
-      const known: KnownPeer = { ...peer, rank, peerId: peerIdFromPublicKey(publicKeyFromRaw(peer.publicKey)) };
+      const known: KnownPeer = { ...peer, rank, peerId: peerIdOfKey(peer) };
       this.#byPeerId.set(known.peerId.toString(), known);
       this.#byBytes.set(toHex(known.peerId.toMultihash().bytes), known.peerId);
     }
@@ -36,6 +48,11 @@ export class Roster {
   /** The node with the key of a peer id; undefined for unknown keys. */
   nodeOf(peerId: PeerId | string): NodeId | undefined {
     return this.#byPeerId.get(peerId.toString())?.id;
+  }
+
+  /** A key that may connect only to ask about its place in the roster (changing-roster.ts). */
+  guestOf(peerId: PeerId): NodeKey | undefined {
+    return this.#guests.get(peerId.toString());
   }
 
   /** The peer id with the given bytes; undefined for unknown keys. */

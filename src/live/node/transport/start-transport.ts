@@ -4,18 +4,20 @@ import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
 import { Guard } from '../../../host/guard.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Clock } from '../../../kernel/token-bucket.ts';
 import { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import { BlobExchange } from './blob-exchange.ts';
 import { Bootstraps } from './bootstraps.ts';
+import { RosterFollower } from './changing-roster.ts';
 import { connectionGaterOf, hostOf } from './connection-gater.ts';
 import { Directory } from './directory.ts';
 import { goodbyeStreamName, takeStreams } from './incoming-streams.ts';
 import { createNode, type OwnServices } from './libp2p-node.ts';
 import { Link, type LinkParts } from './link.ts';
-import { defaultLimits, proxyLimits, type TransportLimits, type TransportOptions } from './options.ts';
-import { ask } from './questions.ts';
+import { defaultLimits, peersMaxOf, proxyLimits, type TransportLimits, type TransportOptions } from './options.ts';
+import { ask, askLong } from './questions.ts';
 import { Reach } from './reach.ts';
 import { Roster } from './roster.ts';
 import { SharedPorts } from './shared-ports.ts';
@@ -44,13 +46,17 @@ class Libp2pTransport implements Transport {
   readonly #blobs: BlobExchange;
   readonly #bootstraps: Bootstraps;
   readonly #reach: Reach;
+  readonly #follower: RosterFollower | undefined;
   #stopped: Promise<void> | undefined;
 
   constructor(parts: Parts) {
-    const { options, limits, roster, node, directory } = parts;
+    const { options, limits, node, directory } = parts;
     this.#reach = new Reach({ ...parts, hear: options.reach });
     this.#parts = parts;
-    for (const peer of roster.peers()) this.#links.set(peer.id, new Link(peer, parts));
+    this.#relink();
+    const { id: self, changing } = options;
+    this.#follower =
+      changing && new RosterFollower({ ...parts, self, changing, links: this.#links, relink: () => this.#relink() });
     this.#blobs = new BlobExchange({
       blobs: options.blobs,
       limits,
@@ -60,24 +66,48 @@ class Libp2pTransport implements Transport {
     this.#bootstraps = new Bootstraps({ node, directory, limits, log: parts.log });
   }
 
+  /** Gives each peer of the roster a link, and cuts off those that it no longer has. */
+  #relink(): void {
+    const { roster, guard, node } = this.#parts;
+    const gone = new Map(this.#links);
+    for (const peer of roster.peers()) {
+      if (gone.delete(peer.id)) continue;
+      this.#links.set(peer.id, new Link(peer, this.#parts));
+      const host = peer.addresses.map(hostOf).find((one) => one !== undefined);
+      if (host !== undefined) guard.locate(peer.id, host);
+    }
+    if (gone.size === 0) return;
+    for (const [id, link] of gone) {
+      this.#links.delete(id);
+      link.disconnect('reset');
+    }
+    for (const connection of node.getConnections()) {
+      if (gone.has(roster.guestOf(connection.remotePeer)?.id ?? '')) connection.abort(new Error('the peer is removed'));
+    }
+  }
+
   /** Accepts streams and connections from now on. */
   async listen(): Promise<void> {
     const { node, options, limits, directory, punching } = this.#parts;
     const linkOf = (connection: Connection): Link | undefined => this.#linkOf(connection);
     const wallClock = options.wallClock?.now ?? Date.now;
     const [blobs, reach] = [this.#blobs, this.#reach];
-    const { protocols, settings } = options;
-    await takeStreams({ node, protocols, settings, limits, blobs, directory, reach, punching, wallClock, linkOf });
+    const { protocols, settings, answers } = options;
+    const served = { protocols, settings, answers };
+    await this.#follower?.listen();
+    await takeStreams({ node, ...served, limits, blobs, directory, reach, punching, wallClock, linkOf });
     node.addEventListener('connection:open', ({ detail }) => {
       reach.opened(detail);
       if (reach.isTrial(detail)) return;
       this.#linkOf(detail)?.opened(detail);
+      this.#follower?.opened(detail);
       void this.#compareClocks(detail);
     });
     // A relay that was found gives this node one more address.
     node.addEventListener('self:peer:update', () => void directory.tellNews());
     await node.start();
     this.#bootstraps.start(options.bootstrap ?? []);
+    this.#follower?.start();
     void reach.watch();
   }
 
@@ -94,7 +124,9 @@ class Libp2pTransport implements Transport {
   }
 
   streamOpened(remotePeer: PeerId): void {
-    this.#linkOf({ remotePeer })?.streamOpened();
+    const link = this.#linkOf({ remotePeer });
+    if (link === undefined) this.#follower?.guestOpenedStream(remotePeer);
+    else link.streamOpened();
   }
 
   #linkOf({ remotePeer }: Pick<Connection, 'remotePeer'>): Link | undefined {
@@ -132,6 +164,12 @@ class Libp2pTransport implements Transport {
     return this.#blobs.fetch(peer, blobs);
   }
 
+  async ask(peer: NodeId, name: string, question: Value, signal: AbortSignal = this.#parts.over): Promise<Value> {
+    const connection = await this.#connectionTo(peer);
+    if (connection === undefined) throw new Error(`there is no connection to ${peer}`);
+    return askLong(connection, name, question, signal);
+  }
+
   async blame(peer: NodeId, reason: string, gone: AbortSignal): Promise<void> {
     await this.#links.get(peer)?.blame(reason, gone);
   }
@@ -156,6 +194,7 @@ class Libp2pTransport implements Transport {
     const { limits } = this.#parts;
     this.resume(); // A paused node cannot send a goodbye.
     this.#bootstraps.stop();
+    this.#follower?.stop();
     const late = AbortSignal.timeout(limits.closeTimeoutMs);
     const isLate = new Promise<void>((resolve) => late.addEventListener('abort', () => resolve(), { once: true }));
     const farewells = [...this.#links.values()].map(async (link) => {
@@ -170,6 +209,7 @@ class Libp2pTransport implements Transport {
   abort(): Promise<void> {
     this.#parts.events.hush();
     this.#bootstraps.stop();
+    this.#follower?.stop();
     for (const connection of this.#parts.node.getConnections()) connection.abort(new Error('this node is gone'));
     return this.#leave(this.#stop());
   }
@@ -194,19 +234,15 @@ class Libp2pTransport implements Transport {
   }
 }
 
-function guardOf({ peers, relaying }: TransportOptions, roster: Roster, limits: TransportLimits, now: Clock): Guard {
+function guardOf(options: TransportOptions, limits: TransportLimits, now: Clock): Guard {
+  const peersMax = peersMaxOf(options);
   // Through a relay, a node may open a circuit to every peer at once, and each circuit is a stream.
-  const burst = limits.streamsOfPeer.burst + (relaying === undefined ? 0 : 2 * peers.length);
-  const guard = new Guard({ ...limits, streamsOfPeer: { ...limits.streamsOfPeer, burst } }, peers.length, now);
-  for (const { id, addresses } of roster.peers()) {
-    const host = addresses.map(hostOf).find((one) => one !== undefined);
-    if (host !== undefined) guard.locate(id, host);
-  }
-  return guard;
+  const burst = limits.streamsOfPeer.burst + (options.relaying === undefined ? 0 : 2 * peersMax);
+  return new Guard({ ...limits, streamsOfPeer: { ...limits.streamsOfPeer, burst } }, peersMax, now);
 }
 
 /** Starts to listen; it connects to a peer when a frame is sent to it. */
-export async function startTransport(options: TransportOptions): Promise<Transport> {
+export async function startTransport(options: TransportOptions): Promise<Required<Transport>> {
   const { mayTalk = () => true, now = () => performance.now(), log = () => {} } = options;
   await Promise.all(options.listen.map((address) => leaving.get(address)));
   const hasProxy = options.proxy !== undefined;
@@ -215,7 +251,7 @@ export async function startTransport(options: TransportOptions): Promise<Transpo
   const events = hushable(options.events);
   const key = await generateKeyPairFromSeed('Ed25519', options.secret);
   const stillness = new Stillness();
-  const guard = guardOf(options, roster, limits, now);
+  const guard = guardOf(options, limits, now);
   const gater = connectionGaterOf({ roster, events, guard, mayTalk, stillness });
   const directory: Directory = new Directory({
     key,

@@ -8,6 +8,7 @@
  */
 import type { Frame } from '../../../host/frames.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 
 /** A node as others know it. */
@@ -39,6 +40,8 @@ export interface Transport {
    * `BlobsMissing` where the peer no longer has them, is gone, or takes too long.
    */
   fetch(peer: NodeId, blobs: readonly BlobRef[]): Promise<void>;
+  /** Asks a peer one of its `answers`, and connects first where necessary. Rejects unless it answers. */
+  ask?(peer: NodeId, name: string, question: Value, signal?: AbortSignal): Promise<Value>;
   /** The host has refused a frame of a peer. Resolves when the next one may be checked, or the link is `gone`. */
   blame?(peer: NodeId, reason: string, gone: AbortSignal): Promise<void>;
   /** Aborts the connection to a peer; frames in transit are lost, and both ends get `linkDown`. */

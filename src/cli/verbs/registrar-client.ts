@@ -1,0 +1,82 @@
+/** Finds the control server that a subcommand of `orrery node` asks, and turns its errors into refusals. */
+import { statSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { NoAnswer, NodeApiError, NodeClient, Refused } from '../../live/client/node-client.ts';
+import { configurationsIn, readControlAddresses } from '../../live/service/control-addresses.ts';
+import { readStoredRoster } from '../../live/service/membership/roster-store.ts';
+import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
+import { configVariable } from '../../live/service/node-keys.ts';
+import type { Environment } from '../../live/service/node-layers.ts';
+import { readToken } from '../../live/service/secret-file.ts';
+import { problemText, type Problem } from '../../scenario/problems.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+
+export interface RegistrarFlags {
+  readonly config?: string | undefined;
+  readonly control?: string | undefined;
+  readonly tokenFile?: string | undefined;
+}
+
+export const refusalOfProblems = (problems: readonly Problem[]): Error =>
+  new CommandRefused(problems.map((problem) => problemText(problem)).join('\n'));
+
+const unsignedWords = 'has no signed roster: orrery deploy --invite ROLE makes one';
+
+async function configurationAt(file: string, environment: Environment): Promise<NodeConfiguration> {
+  const read = await readNodeConfiguration({ file, flags: {}, environment, hostname: hostname() });
+  if (read.kind === 'refused') throw refusalOfProblems(read.problems);
+  return read.configuration;
+}
+
+/** The node of a file, or the registrar among the nodes of a folder. */
+async function nodeAt(place: string, environment: Environment): Promise<NodeConfiguration> {
+  if (statSync(place, { throwIfNoEntry: false })?.isDirectory() !== true) return configurationAt(place, environment);
+  let refusal: Error = new CommandRefused(
+    `${place} has no node.yaml of a registrar: name the folder of the deployment`,
+  );
+  for (const file of configurationsIn(place)) {
+    const configuration = await configurationAt(file, environment);
+    const read = await readStoredRoster(configuration);
+    if (read.kind === 'refused') refusal = refusalOfProblems(read.problems);
+    else if (read.stored === undefined) refusal = new CommandRefused(`${place} ${unsignedWords}`);
+    else if (read.stored.newest.registrar === configuration.id) return configuration;
+  }
+  throw refusal;
+}
+
+function addressOf({ id, control }: NodeConfiguration): string {
+  if (control === undefined) throw new CommandRefused(`${id} has no control server: give it one with the key control`);
+  return `${control.host.includes(':') ? `[${control.host}]` : control.host}:${control.port}`;
+}
+
+export async function registrarClient(flags: RegistrarFlags, environment: Environment): Promise<NodeClient> {
+  const place = flags.config ?? (environment[configVariable] || undefined);
+  const node = place === undefined ? undefined : await nodeAt(place, environment);
+  const address = flags.control ?? (node && addressOf(node));
+  if (address === undefined) throw new CommandRefused("name the deployment's folder with --config, or give --control");
+  const read = readControlAddresses(address);
+  if (read.kind === 'refused') throw new CommandRefused(read.words);
+  const tokenFile = flags.tokenFile ?? node?.tokenFile;
+  const token = tokenFile === undefined ? undefined : readToken(tokenFile);
+  if (token?.kind === 'refused') throw refusalOfProblems([token.problem]);
+  return new NodeClient(read.nodes[0]!.address, { token: token?.text });
+}
+
+/** Runs requests to the node that the flags name. Throws `CommandRefused`. */
+export async function withRegistrar<Result>(
+  flags: RegistrarFlags,
+  environment: Environment,
+  use: (client: NodeClient) => Promise<Result>,
+): Promise<Result> {
+  const client = await registrarClient(flags, environment);
+  try {
+    return await use(client);
+  } catch (error) {
+    if (!(error instanceof NodeApiError)) throw error;
+    if (error instanceof Refused && error.status === 404) {
+      throw new CommandRefused(`${client.address} ${unsignedWords}`);
+    }
+    const advice = error instanceof NoAnswer ? '. Start the node, and run this command on its machine' : '';
+    throw new CommandRefused(error.message + advice);
+  }
+}

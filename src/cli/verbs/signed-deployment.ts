@@ -1,0 +1,234 @@
+/**
+ * `orrery deploy --invite ROLE`: signs version 1 of the roster, and writes an invitation for each node of that role.
+ *
+ * From then on only the running registrar signs, because two signers could give one version two contents. A repeated
+ * command keeps the roster, and refuses what would change it.
+ */
+import { createPrivateKey } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { RoleDuties } from '../../actors/system.ts';
+import { rosterEntries } from '../../deploy/edited-files.ts';
+import { nodesOf, type NetworkPlan } from '../../deploy/network-plan.ts';
+import { newcomersOf } from '../../faults/members.ts';
+import { toHex } from '../../kernel/bytes.ts';
+import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
+import { counted, printable } from '../../kernel/plain-words.ts';
+import { addressAt } from '../../live/node/node-address.ts';
+import {
+  invitationFileOf,
+  invitationSecondsDefault,
+  invitationText,
+  invitedEntry,
+  newInvitation,
+  parseInvitation,
+  type Invitation,
+} from '../../live/service/membership/invitation.ts';
+import {
+  entryOf,
+  foundersOf,
+  isSignedFormat,
+  membersMax,
+  parseSignedRoster,
+  signedRosterText,
+  signRoster,
+  type Entry,
+  type RoleTerms,
+  type SignedRoster,
+} from '../../live/service/membership/signed-roster.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
+import { workOf } from '../../live/service/work.ts';
+import { ed25519Node } from '../../platform/ed25519.ts';
+import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
+import { createFile } from '../../platform/whole-file.ts';
+import type { Registry } from '../../scenario/registry.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { CommandRefused } from '../../terminal/command-refused.ts';
+import { contentOf, rosterNamesIn } from '../../terminal/deployment-record.ts';
+import type { DeployFlags } from '../../terminal/surroundings.ts';
+import type { ChosenKeys } from './deployment-keys.ts';
+
+interface Request extends Pick<ChosenKeys, 'pemOf'> {
+  readonly scenario: ResolvedScenario;
+  readonly registry: Registry;
+  readonly duties: readonly RoleDuties[];
+  readonly flags: DeployFlags;
+}
+
+export interface SignedDeployment extends NonNullable<NetworkPlan['signed']> {
+  /** The nodes that get their keys and folders from this command. */
+  readonly ownNodes: ResolvedScenario['nodes'];
+  readonly words: readonly string[];
+  saveInvitations(): void;
+}
+
+/** Undefined for a deployment whose roster is not signed. */
+export function signedDeployment(request: Request): SignedDeployment | undefined {
+  const { out, invite = [] } = request.flags;
+  const files = rosterNamesIn(out).map((name) => join(out, name));
+  const texts = files.map((file) => String(contentOf(file)));
+  const signed = texts.flatMap((text, index) => {
+    if (!isSignedFormat(text)) return [];
+    const roster = parseSignedRoster(text);
+    if (typeof roster !== 'string') return [roster];
+    throw new CommandRefused(`${files[index]} ${roster}; replace it with the roster.json in the folder of a node`);
+  });
+  const [newest] = signed.sort((a, b) => b.version - a.version);
+  if (newest !== undefined) return repeated(request, newest);
+  if (invite.length > 0) {
+    return first(
+      request,
+      texts.flatMap((text) => rosterEntries(text) ?? []),
+    );
+  }
+  const [newcomer] = newcomersOf(request.scenario.faults);
+  if (newcomer === undefined) return undefined;
+  throw new CommandRefused(`${newcomer} joins the roster later, which needs a signed one: add --invite with its role`);
+}
+
+const nodesWhere = ({ nodes }: ResolvedScenario, isWanted: (id: NodeId) => boolean): ResolvedScenario['nodes'] =>
+  Object.fromEntries(
+    Object.entries(nodes).map(([role, indices]) => [
+      role,
+      indices.filter((index) => isWanted(makeNodeId(role, index))),
+    ]),
+  );
+
+function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDeployment {
+  const refuse = (change: string, advice: string): never => {
+    throw new CommandRefused(`the roster in ${flags.out} is signed, and ${change}: ${advice}, or name another --out`);
+  };
+  if (flags.target !== 'systemd') refuse(`--target ${flags.target} takes no signed one`, 'use --target systemd');
+  const ids = nodeIdsOf(scenario.nodes);
+  const founders = foundersOf(roster).map(({ id }) => id);
+  const added = ids.find((id) => entryOf(roster, id) === undefined);
+  if (added !== undefined) refuse(`has no ${added}`, 'keep the nodes of the scenario and use orrery node invite');
+  const dropped = founders.find((id) => !ids.includes(id));
+  if (dropped !== undefined) refuse(`has ${dropped}`, 'keep the nodes of the scenario and use orrery node remove');
+  return {
+    registrar: roster.registrar,
+    ownNodes: nodesWhere(scenario, (id) => founders.includes(id)),
+    words: ['Kept the signed roster, and wrote no invitation. orrery node invite makes further ones.'],
+    saveInvitations: () => {},
+    rosterText(publicKeys, placeOf) {
+      for (const [id, key] of publicKeys) {
+        const { publicKey, addresses = [] } = entryOf(roster, id)!;
+        if (publicKey !== toHex(key)) refuse(`the folder keys lacks its key of ${id}`, 'restore that file');
+        const isMoved = !addresses.includes(addressAt(placeOf(id)));
+        if (isMoved) refuse(`has ${id} at ${addresses[0]}`, 'give --host and --port as before');
+      }
+      return signedRosterText(roster);
+    },
+  };
+}
+
+/** `listed` are the entries of the folder's unsigned rosters. Those nodes stay members, with their keys. */
+function first(request: Request, listed: readonly Entry[]): SignedDeployment {
+  const { scenario, flags, pemOf } = request;
+  const invited = nodesOf(invitedRoles(request), scenario.nodes).filter(
+    (node) => !listed.some(({ id }) => id === node),
+  );
+  const ownNodes = nodesWhere(scenario, (id) => !invited.includes(id));
+  const registrar = registrarOf(request, ownNodes);
+  const folder = join(flags.out, 'invitations');
+  const fileOf = (node: NodeId): string => join(folder, invitationFileOf(node));
+  let invitations: readonly Invitation[] = [];
+  const nearOnly = flags.host.length === 0 ? ['Without --host, only sites on this machine can join.'] : [];
+  return {
+    registrar,
+    ownNodes,
+    words: [
+      `${folder} has ${counted(invited.length, 'invitation')}: secret, for one site each, valid for 7 days.`,
+      ...nearOnly,
+    ],
+    rosterText(publicKeys, placeOf) {
+      const members = [...publicKeys].map(([id, key]): Entry => {
+        const edited = listed.filter((entry) => entry.id === id).flatMap(({ addresses = [] }) => addresses);
+        return { id, publicKey: toHex(key), addresses: [...new Set([...edited, addressAt(placeOf(id))])] };
+      });
+      const signing = members.find(({ id }) => id === registrar)!;
+      invitations = invited.map((node) => invitationAt(fileOf(node), node, signing));
+      const nodes = [...members, ...invitations.map(invitedEntry)];
+      const signer = ed25519Node.signerOf(secretOf(registrar, pemOf(registrar)));
+      const text = signedRosterText(signRoster(signer, { version: 1, registrar, roles: termsOf(request), nodes }));
+      const checked = parseSignedRoster(text);
+      if (typeof checked !== 'string') return text;
+      throw new CommandRefused(`the signed roster ${checked}: a node has at most 4 addresses, over TCP`);
+    },
+    saveInvitations() {
+      mkdirSync(folder, { recursive: true, mode: 0o700 });
+      keepFolderOutOfGit(folder);
+      for (const invitation of invitations) {
+        const file = fileOf(invitation.node);
+        if (contentOf(file) === undefined) createFile(file, invitationText(invitation), { mode: 0o600, flush: true });
+      }
+    },
+  };
+}
+
+/** A command that was killed before it wrote the roster may have left the invitation. */
+function invitationAt(file: string, node: NodeId, registrar: Entry): Invitation {
+  const fresh = newInvitation(node, registrar, Date.now() + invitationSecondsDefault * 1_000);
+  const content = contentOf(file);
+  if (content === undefined) return fresh;
+  const found = parseInvitation(String(content));
+  const purposeOf = (one: Invitation): string => JSON.stringify([one.node, one.registrar]);
+  if (typeof found !== 'string' && purposeOf(found) === purposeOf(fresh)) return found;
+  throw new CommandRefused(`${file} is no invitation to this network, and stays as it is: move it away`);
+}
+
+function secretOf(registrar: NodeId, pem: string | undefined): Uint8Array {
+  if (pem === undefined) {
+    throw new CommandRefused(`${registrar} signs the roster, so the folder keys needs its secret key`);
+  }
+  return new Uint8Array(Buffer.from(createPrivateKey(pem).export({ format: 'jwk' }).d!, 'base64url'));
+}
+
+const rolesOf = ({ scenario, registry }: Request) =>
+  [...registry.roles.values()].filter(({ name }) => (scenario.nodes[name]?.length ?? 0) > 0);
+
+function invitedRoles(request: Request): readonly string[] {
+  const roles = rolesOf(request);
+  const { invite = [] } = request.flags;
+  for (const role of invite) {
+    if (!roles.some(({ name }) => name === role)) {
+      const names = roles.map(({ name }) => name).join(', ');
+      throw new CommandRefused(`--invite ${printable(role)} is no role of the scenario: expected ${names}`);
+    }
+    const deaf = roles.find(({ knowsKeysOf, followsRoster }) => knowsKeysOf?.includes(role) && followsRoster !== true);
+    if (deaf !== undefined) {
+      const reason = `the role ${deaf.name} needs their keys at its start, and does not handle rosterChanged`;
+      throw new CommandRefused(`nodes of the role ${role} cannot be invited: ${reason}`);
+    }
+  }
+  const count = nodeIdsOf(request.scenario.nodes).length;
+  if (count > membersMax) {
+    throw new CommandRefused(`--invite takes at most ${membersMax} nodes, and these are ${count}`);
+  }
+  return invite;
+}
+
+/** The node that asks for the network's work, because it also signs the list of that. Without work, an entrance. */
+function registrarOf({ scenario, registry, duties }: Request, ownNodes: ResolvedScenario['nodes']): NodeId {
+  const { role: asker } = workOf(registry.systems).asker;
+  const hasAsker = nodesOf([asker], scenario.nodes).length > 0;
+  const entrances = nodesOf(
+    duties.flatMap(({ entrance }) => entrance ?? []),
+    ownNodes,
+  );
+  const [registrar] = hasAsker ? nodesOf([asker], ownNodes) : [...entrances, ...nodeIdsOf(ownNodes)];
+  if (registrar !== undefined) return registrar;
+  const advice = hasAsker ? `leave out --invite ${asker}` : 'deploy one node without --invite, and then all with it';
+  throw new CommandRefused(`a node of your own must sign the roster: ${advice}`);
+}
+
+function termsOf(request: Request): Record<string, RoleTerms> {
+  const roles = rolesOf(request);
+  const terms = roles.map(({ name, knows }): [string, RoleTerms] => {
+    const knowing = roles.filter((other) => other.knows.includes(name) || other.knowsKeysOf?.includes(name));
+    const unnoticedBy = knowing.filter(({ followsRoster }) => followsRoster !== true).map((other) => other.name);
+    const needsMajority = request.duties.some(({ committee }) => committee === name);
+    return [name, { unnoticedBy, needsAddress: knows.includes(name), needsMajority }];
+  });
+  return Object.fromEntries(terms);
+}

@@ -1,0 +1,95 @@
+/**
+ * Keeps the newest signed roster in a node's folder.
+ *
+ * The file that the configuration names may be shared and read-only, so it stays as it is. A second file notes the
+ * highest version that each of the two has had, which shows when one is rolled back.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import * as Schema from 'effect/Schema';
+import { limits } from '../../../kernel/limits.ts';
+import { replaceFile, syncFolder } from '../../../platform/whole-file.ts';
+import { readText } from '../../../scenario/load.ts';
+import type { Problem } from '../../../scenario/problems.ts';
+import type { NodeConfiguration } from '../node-configuration.ts';
+import {
+  decodeJson,
+  isSignedFormat,
+  networkKeyOf,
+  parseSignedRoster,
+  signedRosterText,
+  type SignedRoster,
+} from './signed-roster.ts';
+
+export const keptRosterName = 'roster.json';
+const versionsName = 'roster-versions.json';
+const Versions = Schema.Struct({ configured: Schema.Int, newest: Schema.Int });
+
+export interface StoredRoster {
+  readonly newest: SignedRoster;
+  readonly configuredVersion: number;
+}
+
+export type Refusal = { readonly kind: 'refused'; readonly problems: readonly Problem[] };
+
+export const refusalAt = (file: string, message: string): Refusal => ({
+  kind: 'refused',
+  problems: [{ at: { file }, path: '', message }],
+});
+
+const copyAdvice = `replace it with the ${keptRosterName} in the folder of a running node`;
+
+async function readIfThere<Content extends object>(
+  file: string,
+  parse: (text: string) => Content | string,
+  advice: string,
+): Promise<Refusal | { readonly kind: 'read'; readonly content?: Content }> {
+  if (!existsSync(file)) return { kind: 'read' };
+  const read = await readText(file, 'roster', limits.rosterBytesMax);
+  if (read.kind === 'refused') return read;
+  const content = parse(read.text);
+  return typeof content === 'string' ? refusalAt(file, `${content}; ${advice}`) : { kind: 'read', content };
+}
+
+/** It gives no `stored` for a network whose roster is not signed, and leaves the problems of that to `readRoster`. */
+export async function readStoredRoster({
+  roster: file,
+  data,
+}: Pick<NodeConfiguration, 'roster' | 'data'>): Promise<
+  Refusal | { readonly kind: 'read'; readonly stored?: StoredRoster }
+> {
+  const keptFile = join(data, keptRosterName);
+  const kept = await readIfThere(keptFile, parseSignedRoster, copyAdvice);
+  if (kept.kind === 'refused') return kept;
+  const read = await readText(file, 'roster', limits.rosterBytesMax);
+  if (read.kind === 'refused' || !isSignedFormat(read.text)) {
+    if (kept.content === undefined) return { kind: 'read' };
+    if (read.kind === 'refused') return read;
+    return refusalAt(file, `is damaged, or rolled back to a roster without signature; ${copyAdvice}`);
+  }
+  const configured = parseSignedRoster(read.text);
+  if (typeof configured === 'string') return refusalAt(file, `${configured}; ${copyAdvice}`);
+  const own = kept.content ?? configured;
+  if (networkKeyOf(own) !== networkKeyOf(configured)) {
+    return refusalAt(file, `is the roster of another network than ${keptFile}: give each network its own folders`);
+  }
+  const versions = await readIfThere(join(data, versionsName), (text) => decodeJson(Versions, text), 'delete it');
+  if (versions.kind === 'refused') return versions;
+  const highest = versions.content ?? { configured: 0, newest: 0 };
+  const newest = configured.version > own.version ? configured : own;
+  const rolledBack = (from: number, to: number): string =>
+    `is rolled back from version ${from} to ${to}; ${copyAdvice}`;
+  if (configured.version < highest.configured) {
+    return refusalAt(file, rolledBack(highest.configured, configured.version));
+  }
+  if (newest.version < highest.newest) return refusalAt(keptFile, rolledBack(highest.newest, newest.version));
+  return { kind: 'read', stored: { newest, configuredVersion: configured.version } };
+}
+
+/** The roster is written first, so that a kill does not look like a rollback. Throws `FolderRefused`. */
+export function storeRoster(folder: string, { newest, configuredVersion }: StoredRoster): void {
+  replaceFile(join(folder, keptRosterName), signedRosterText(newest), { flush: true });
+  syncFolder(folder);
+  const versions = { configured: configuredVersion, newest: newest.version };
+  replaceFile(join(folder, versionsName), `${JSON.stringify(versions)}\n`, { flush: true });
+}
