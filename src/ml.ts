@@ -15,6 +15,7 @@ export {
   type Trainable,
   type Weights,
 } from './ml/models/own-model.ts';
+export { loadTfjsWeights, tfjsTrainable, type TfjsData, type TfjsModel } from './apps/learning/tfjs/tfjs-model.ts';
 
 // Strategies
 export {

@@ -160,7 +160,16 @@ export const libraryRules: readonly LibraryRule[] = [
     allowedIn: ['src/ml/language/'],
     instead: 'go through src/ml/language/tokenizer.ts, which bounds them',
   },
-  { pattern: /^@tensorflow\//u, allowedIn: ['test/ml/reference/'], instead: 'ask for a task of src/ml by `compute`' },
+  {
+    pattern: /^@tensorflow\//u,
+    allowedIn: ['src/apps/learning/tfjs/', 'test/apps/learning/tfjs/', 'test/ml/reference/'],
+    instead: 'ask for a task of src/ml by `compute`',
+  },
+  {
+    pattern: /^hyparquet/u,
+    allowedIn: ['src/apps/learning/data/parquet-decoding.ts'],
+    instead: 'decode there, so that it is loaded late',
+  },
   {
     // Its Schema, and the small data types in which Schema gives its answers.
     pattern: /^effect\/(?:Schema\w*|JsonSchema|Option|Result|Exit)$/u,

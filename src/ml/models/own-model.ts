@@ -75,6 +75,8 @@ export interface Trainable<Name extends string = string> {
   firstWeights(data: DataShape, random: () => number): Readonly<Record<Name, FirstTensor>>;
   gradients(weights: Weights<Name>, batch: Batch, random: () => number): Gradients<NoInfer<Name>>;
   evaluate(weights: Weights<Name>, batch: Batch): Prediction;
+  /** Whether a library derives the gradients, so that they need no comparison with finite differences. */
+  readonly hasAutomaticGradients?: boolean;
 }
 
 /**
@@ -121,17 +123,19 @@ const dataShapeOf = ({ shape, inputs, classes, vocabulary }: Source): DataShape 
   vocabulary,
 });
 
-function trainableOf({ module }: Source): Fields {
-  const exported = moduleOf(module);
+export function exportOf(model: Source): Fields {
+  const exported = moduleOf(model.module);
   return fieldsOf(exported['default'] ?? exported);
 }
 
-function call<Name extends Exclude<keyof Trainable, 'base'>>(
+function call<Name extends 'firstWeights' | 'gradients' | 'evaluate'>(
   model: Source,
   name: Name,
   ...given: Parameters<Trainable[Name]>
 ): Fields {
   const owner = trainableOf(model);
+  const owner = exportOf(model);
+  if (owner instanceof Promise) refuseFile(model, 'it exports a promise; write export default await …');
   const own = owner[name];
   if (typeof own !== 'function') {
     refuseFile(

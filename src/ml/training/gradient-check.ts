@@ -8,7 +8,7 @@
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { tensorsOf, type FileModel, type PlacedTensor } from '../models/models.ts';
-import { ownFirstWeights, ownObjective, refuseFile } from '../models/own-model.ts';
+import { exportOf, ownFirstWeights, ownObjective, refuseFile } from '../models/own-model.ts';
 import { between, streamOf, type Stream } from '../streams.ts';
 import type { Objective } from './objective.ts';
 
@@ -148,7 +148,8 @@ export function checkOwnModel(model: FileModel, data: Dataset, seed: number): vo
     const [one, other] = [answer(), answer()];
     if (one.loss !== other.loss || !areEqual(one.gradient, other.gradient)) impure(name);
   }
-  const wrong = wrongGradient(objective, tensors, start, data.labels.length);
+  const isDerived = exportOf(model)['hasAutomaticGradients'] === true;
+  const wrong = isDerived ? undefined : wrongGradient(objective, tensors, start, data.labels.length);
   if (wrong !== undefined) refuseFile(model, `${wrong}; return the gradient of the batch's mean loss`);
   passed.add(key);
 }
