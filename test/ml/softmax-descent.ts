@@ -19,7 +19,7 @@ import { permutation, streamOf } from '../../src/ml/streams.ts';
 class SparseSamples {
   readonly features: number;
   readonly classes: number;
-  readonly labels: Uint8Array;
+  readonly labels: Uint8Array | Uint16Array;
   /** What a model sees of a pixel of 0; of others it sees this and `values` together. */
   readonly background: number;
   readonly #firsts: Uint32Array;

@@ -17,7 +17,7 @@ export function packedFolderName({ path, format, size }: FolderRequest): string 
 
 /** Parses a name made by `packedFolderName`; undefined for an ordinary file name. */
 export function folderRequestOf(name: string): FolderRequest | undefined {
-  const match = /^(.+)\.orrery-(csv|numpy|safetensors|images)(?:-([1-9]\d{0,3})x([1-9]\d{0,3}))?$/u.exec(name);
+  const match = /^(.+)\.orrery-(csv|parquet|numpy|safetensors|images)(?:-([1-9]\d{0,3})x([1-9]\d{0,3}))?$/u.exec(name);
   if (match === null) return undefined;
   const size = match[3] === undefined ? undefined : { height: Number(match[3]), width: Number(match[4]) };
   return { path: match[1]!, format: match[2] as OwnFormat, size };

@@ -63,6 +63,9 @@ function readSamples(format: OwnFormat, sources: readonly Source[], options: Own
       isTest: source.isTest,
     })),
   );
+  if (format === 'parquet') {
+    return parseCsvFiles(path, files, { ...options, decimal: 'point', isDecoded: true }, input.gunzip);
+  }
   return format === 'csv'
     ? parseCsvFiles(path, files, options, input.gunzip)
     : arraySamples(path, format, files, options, input);
@@ -71,7 +74,7 @@ function readSamples(format: OwnFormat, sources: readonly Source[], options: Own
 /** The files of a source. Test data that lie in the folder of the training data are not trained on. */
 function entriesOf(source: Source, test: Source | undefined, input: Input): readonly FolderEntry[] {
   const file = fileOf(input, source.file);
-  if (!source.isFolder) return [file];
+  if (!source.isFolder) return source.file === source.path ? [file] : unpackFolder(file);
   const plain = (path: string): string =>
     `${path
       .normalize('NFC')

@@ -2,12 +2,13 @@
 import { packedFolderName } from './folder-names.ts';
 import type { TableOptions } from './table/reading.ts';
 
-export const ownFormats = ['csv', 'numpy', 'safetensors', 'images'] as const;
+export const ownFormats = ['csv', 'parquet', 'numpy', 'safetensors', 'images'] as const;
 export type OwnFormat = (typeof ownFormats)[number];
 
 /** The file extensions of each format, used to skip unrelated files in a folder. */
 export const fileEndings: Readonly<Record<OwnFormat, RegExp>> = {
   csv: /\.[ct]sv(?:\.gz)?$/iu,
+  parquet: /\.(?:parquet|parq|pq)$/iu,
   numpy: /\.np[yz]$/iu,
   safetensors: /\.safetensors$/iu,
   images: /\.(?:png|jpe?g|jfif)$/iu,
@@ -64,7 +65,9 @@ export function sourcesOf(
       (given === 'files' && !isTest && !fileEndings[format].test(written));
     const own = written.replace(/\/$/u, '');
     const size = format === 'images' ? imageSize : undefined;
-    return { path: own, file: isFolder ? packedFolderName({ path: own, format, size }) : own, isFolder, isTest };
+    // Parquet is decoded where files are read, as images are.
+    const isPacked = isFolder || format === 'parquet';
+    return { path: own, file: isPacked ? packedFolderName({ path: own, format, size }) : own, isFolder, isTest };
   };
   return [source(path, false), ...(testData === undefined ? [] : [source(ownName(testData)?.path ?? testData, true)])];
 }

@@ -13,7 +13,7 @@ const about = (text: string) => ({ description: text });
 /** A path below a folder: names of any script, with "/" between them, and no ".." that would lead out of it. */
 export const filePath = String.raw`(?!\/)(?!(?:.*\/)?\.\.(?:\/|$))[^\s\p{Cc}](?:[^\p{Cc}]*[^\s\p{Cc}])?`;
 const pathForm = 'a path under the folder of the scenario or of the data';
-const ownForm = `csv:FILE, numpy:FILE, safetensors:FILE or images:FOLDER with ${pathForm}`;
+const ownForm = `csv:FILE, parquet:FILE, numpy:FILE, safetensors:FILE or images:FOLDER with ${pathForm}`;
 
 const matching = (pattern: string, form: string): Schema.String =>
   Schema.String.annotate({ expected: form, description: form }).check(
@@ -81,10 +81,11 @@ export const wordsOfFormats: readonly {
   formats: readonly OwnFormat[];
   words: readonly (keyof typeof ownWords)[];
 }[] = [
-  { what: 'a CSV file', formats: ['csv'], words: ['categories', 'decimal'] },
+  { what: 'a CSV file', formats: ['csv'], words: ['decimal'] },
+  { what: 'a CSV or Parquet file', formats: ['csv', 'parquet'], words: ['categories'] },
   {
     what: 'a table or arrays',
-    formats: ['csv', 'numpy', 'safetensors'],
+    formats: ['csv', 'parquet', 'numpy', 'safetensors'],
     words: ['label', 'ignore', 'predict', 'targets', 'partitionBy'],
   },
   { what: 'arrays', formats: ['numpy', 'safetensors'], words: ['inputs', 'testLabel', 'channels'] },

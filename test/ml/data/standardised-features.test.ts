@@ -3,7 +3,7 @@ import { DatasetRefused } from '../../../src/ml/data/dataset.ts';
 import { everyFifth } from '../../../src/ml/data/splits.ts';
 import { standardisedSplit } from '../../../src/ml/data/standardised-features.ts';
 
-const split = (labels: Uint8Array) => everyFifth(labels.length);
+const split = (labels: Uint8Array | Uint16Array) => everyFifth(labels.length);
 
 /** A table of two columns, whose labels alternate. */
 function table(rows: readonly (readonly [number, number])[]) {

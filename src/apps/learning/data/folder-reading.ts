@@ -25,6 +25,7 @@ const usualSize: ImageSize = { height: 32, width: 32 };
 const litter = /^(?:\.|~\$|__MACOSX$|Thumbs\.db$|desktop\.ini$)/iu;
 const wanted = {
   csv: '.csv or .tsv file',
+  parquet: '.parquet file',
   numpy: '.npy or .npz file',
   safetensors: '.safetensors file',
   images: 'PNG or JPEG image',
@@ -44,13 +45,18 @@ export async function readFolder(
 ): Promise<FoundFile | string | undefined> {
   const root = join(parent, path);
   try {
-    if (!(await stat(root)).isDirectory()) return `which is not a folder: ${root}`;
+    const stats = await stat(root);
+    if (format === 'parquet' && stats.isFile()) {
+      return await decodedTables([{ name: path, path: root, bytes: stats.size }], []);
+    }
+    if (!stats.isDirectory()) return `which is not a folder: ${root}`;
     const { files, strays } = await listFolder(root, format);
     if (files.length === 0) {
       return `which has no ${wanted[format]}${strays.length === 0 ? '' : `, only ${fewOf(strays)}`}: ${root}`;
     }
     const notes =
       strays.length === 0 ? [] : [`${path}: Anything that is not a ${wanted[format]} is left out: ${fewOf(strays)}.`];
+    if (format === 'parquet') return await decodedTables(files, notes);
     if (format !== 'images') {
       if (files.reduce((sum, { bytes }) => sum + bytes, 0) > bytesMax) return `which is larger than 1 GiB: ${root}`;
       return { bytes: packFolder(files.map((file) => ({ name: file.name, bytes: readFileSync(file.path) }))), notes };
@@ -97,6 +103,26 @@ async function listFolder(
     files: files.sort((a, b) => compareText(a.name, b.name) || compareText(a.path, b.path)),
     strays: strays.sort(compareText),
   };
+}
+
+/** Parquet files as packed texts, or why one cannot be read. */
+async function decodedTables(files: readonly Listed[], notes: string[]): Promise<FoundFile | string> {
+  const { decodeParquet } = await import('./parquet-decoding.ts');
+  const entries: FolderEntry[] = [];
+  const leftOut = new Set<string>();
+  let roomBytes = bytesMax;
+  for (const { name, path, bytes } of files) {
+    if (bytes > roomBytes) return `which is larger than 1 GiB: ${path}`;
+    const table = await decodeParquet(readFileSync(path), roomBytes);
+    if (typeof table === 'string') return `which cannot be read as Parquet, because ${table}: ${path}`;
+    entries.push({ name, bytes: table.bytes });
+    roomBytes -= table.bytes.length;
+    for (const column of table.leftOut) leftOut.add(column);
+  }
+  if (leftOut.size > 0) {
+    notes.push(`Columns of bytes, records or lists of differing lengths are left out: ${fewOf([...leftOut])}.`);
+  }
+  return { bytes: packFolder(entries), notes };
 }
 
 /** The images at the size that is asked for, or else at their own; undefined where they have no common, small one. */

@@ -13,7 +13,7 @@ import { categoryText, isMissing, visibleText, writtenNumber, type Decimal } fro
 /** Maximum number of distinct strings tracked per column; a column with more is useless as a feature. */
 export const textsMax = 1_000;
 /** Maximum number of cells: as many float32 values as fit in a blob of 256 MiB. */
-const cellsMax = 64 * 1024 * 1024;
+export const cellsMax = 64 * 1024 * 1024;
 const blockCells = 128 * 1024;
 
 /**

@@ -74,6 +74,14 @@ export function layoutOf(name: string, pieces: () => Iterable<string>, asked: st
   return withColumns(name, separator, rows, header, width, asked);
 }
 
+/** The layout of a text that has commas between its fields, and the names of its columns in the first line. */
+export function plainLayoutOf(name: string, pieces: () => Iterable<string>, asked: string | undefined): Layout {
+  const rows = firstRows(name, pieces, 'comma', () => {});
+  const [header] = rows;
+  if (header === undefined) throw new DatasetRefused(name, 'is empty; a table was expected');
+  return withColumns(name, 'comma', rows, header, header.fields.length, asked);
+}
+
 const namesAny = (fields: readonly string[], names: readonly string[]): boolean =>
   fields.some((field) => names.includes(folded(field.replace(/^#\s*/u, ''))));
 

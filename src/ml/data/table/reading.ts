@@ -43,6 +43,8 @@ export interface TableOptions {
   /** Columns to treat as categorical even if their values look numeric. */
   readonly categories?: readonly string[] | undefined;
   readonly decimal?: Decimal | undefined;
+  /** Whether the text comes from a Parquet file, so that its separator and header need no detection. */
+  readonly isDecoded?: boolean;
   /** Whether a row with a missing value is skipped or is an error. */
   readonly missing?: 'skip' | 'refuse' | undefined;
 }

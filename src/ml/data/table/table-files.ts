@@ -7,7 +7,7 @@ import type { Gunzip } from '../datasets.ts';
 import type { DataFile } from '../own-samples.ts';
 import { TableCells } from './cells.ts';
 import { columnsNamed } from './columns.ts';
-import { columnNamed, layoutOf, type Layout } from './layout.ts';
+import { columnNamed, layoutOf, plainLayoutOf, type Layout } from './layout.ts';
 import type { TableOptions } from './reading.ts';
 import { rowsOf } from './rows.ts';
 import { openText, type Encoding, type TableText } from './text.ts';
@@ -59,7 +59,8 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
   const first = files[0]!;
   const [label] = [options.label ?? []].flat();
   const text = openText(first, gunzip);
-  const layout = layoutOf(first.name, text.pieces, label);
+  const findLayout = options.isDecoded === true ? plainLayoutOf : layoutOf;
+  const layout = findLayout(first.name, text.pieces, label);
   const { outputs, client, ignored, texts } = columnUsesOf(first.name, layout, options);
   const cells = new TableCells(
     name,
@@ -73,7 +74,7 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
   let trainingRows = 0;
   for (const file of files) {
     const ownText = file === first ? text : openText(file, gunzip);
-    const own = file === first ? layout : layoutOf(file.name, ownText.pieces, layout.columns[layout.label]);
+    const own = file === first ? layout : findLayout(file.name, ownText.pieces, layout.columns[layout.label]);
     const order = layout.columns.map((column, at) =>
       own.columns[at] === column ? at : columnNamed(file.name, own.columns, column),
     );

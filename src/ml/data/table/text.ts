@@ -22,7 +22,7 @@ const pieceBytes = 1024 * 1024;
 const foreign: readonly (readonly [readonly number[], string])[] = [
   [[0x50, 0x4b, 0x03, 0x04], 'is a workbook or a ZIP archive, not text: save the sheet as CSV'],
   [[0xd0, 0xcf, 0x11, 0xe0], 'is an Excel workbook, not text: save the sheet as CSV'],
-  [[0x50, 0x41, 0x52, 0x31], 'is a Parquet file, not text: write it as CSV'],
+  [[0x50, 0x41, 0x52, 0x31], 'is a Parquet file, not text: name it as parquet:FILE'],
   [[0x25, 0x50, 0x44, 0x46], 'is a PDF document, not text: save the table as CSV'],
   [[0x89, 0x48, 0x44, 0x46], 'is an HDF5 file, not text: write it as CSV'],
   [[0x42, 0x5a, 0x68], 'is packed with bzip2: unpack it, or pack it with gzip'],

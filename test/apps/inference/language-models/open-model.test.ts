@@ -2,10 +2,15 @@ import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { openModel } from '../../../../src/apps/inference/language-models/open-model.ts';
+import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { LanguageModelRefused } from '../../../../src/ml/language/refused.ts';
 import { headerOf, readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { writeSafetensors, type NamedTensor } from '../../../../src/ml/models/safetensors.ts';
+import type { Block, Embedding, Head } from '../../../../src/ml/transformer/layers.ts';
+import { LoadedLayers } from '../../../../src/ml/transformer/loaded-layers.ts';
 import { layerCount } from '../../../../src/ml/transformer/shape.ts';
+import { Transformer } from '../../../../src/ml/transformer/transformer.ts';
+import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { agreementOf, fixtures, logitsOf, referenceOf } from '../../../support/reference-logits.ts';
 import { modelFolder, tinyFolder, type Changes } from './model-folders.ts';
 
@@ -27,6 +32,29 @@ describe('logits agree with transformers', () => {
     const errors = rows.flatMap((row) => Array.from(row)).map((logit, at) => Math.abs(logit - values[at]!));
     expect(errors).toHaveLength(values.length);
     expect(Math.max(...errors)).toBeLessThan(1e-5);
+  });
+
+  it('smollm3 knows its blocks without rotation as a whole model, and on servers of one layer each', async () => {
+    const { shape, weights } = await openModel(modelFolder('smollm3'), offline);
+    const [piecesOf, blobs] = [await weights('float32'), new BlobStore(sha256Node)];
+    const last = recorded.find(({ name }) => name === 'smollm3')!.values.slice(-shape.vocabulary);
+    const logits = new Transformer(shape, 'float32', piecesOf).newSequence().feed(tokens);
+    expect([...logits]).toEqual(Array.from(last, (logit) => expect.closeTo(logit, 4)));
+    const served = (from: number) => {
+      const span = {
+        shape,
+        precision: 'float32',
+        from,
+        layers: [piecesOf(from).map((piece) => blobs.put(piece))],
+      } as const;
+      const server = new LoadedLayers({ layerBytesMax: Infinity, layersMax: 1 }, () => {});
+      return server.of(span, { read: (ref) => blobs.get(ref) })[0]!.layer;
+    };
+    let activations = (served(0) as Embedding).embed(tokens, 0);
+    for (const block of [1, 2, 3, 4, 5].map(served) as Block[]) {
+      activations = block.forward([{ cache: block.newCache(), activations }])[0]!;
+    }
+    expect((served(6) as Head).logits([activations.subarray(-shape.width)])).toEqual([logits]);
   });
 
   it('tiny', async () => {

@@ -46,7 +46,10 @@ function addShow(data: Command, surroundings: Surroundings, end: (exitCode: numb
   data
     .command('show')
     .description('show how a data set is parsed, and how its samples are divided among workers')
-    .argument('<name>', 'a data set, a file or folder, or csv:FILE, numpy:FILE, safetensors:FILE, images:FOLDER')
+    .argument(
+      '<name>',
+      'a data set, a file or folder, or csv:FILE, parquet:FILE, numpy:FILE, safetensors:FILE, images:FOLDER',
+    )
     .option('--workers <n>', 'number of workers (default: 10, or one per client in the data)')
     .addOption(partitionOption())
     .option('--alpha <number>', 'concentration of the dirichlet partition', '0.5')

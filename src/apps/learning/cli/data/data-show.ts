@@ -91,7 +91,7 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
   const counts = named.map((one) => `${one.name} ${one.training} + ${one.testing}`).join(', ');
   const lines = [
     `${name}: ${samples}, each ${channels} × ${height} × ${width}, ${outputs}`,
-    ...(reading === undefined ? [] : wordsOf(reading)),
+    ...(reading === undefined ? [] : wordsOf(reading, name.startsWith('parquet:'))),
     ...(vocabulary === undefined ? [] : [`Token ids from 0 to ${vocabulary - 1}`]),
     ...notes,
     ...(targets === undefined ? [`Classes (training + testing): ${counts}`] : []),
@@ -164,7 +164,10 @@ const separatorWords = { comma: 'commas', semicolon: 'semicolons', tab: 'tabs', 
 const namesMax = 8;
 
 /** The properties that were detected in a table, one line each. */
-function wordsOf({ encoding, separator, decimal, headerLine, label, features }: TableReading): readonly string[] {
+function wordsOf(
+  { encoding, separator, decimal, headerLine, label, features }: TableReading,
+  isParquet: boolean,
+): readonly string[] {
   const header = headerLine === null ? 'columns without names' : `column names in line ${headerLine}`;
   const ofKind = (kind: FeatureReading['kind']): readonly FeatureReading[] =>
     features.filter((feature) => feature.kind === kind);
@@ -173,7 +176,9 @@ function wordsOf({ encoding, separator, decimal, headerLine, label, features }: 
     (found.length > namesMax ? ` and ${found.length - namesMax} more` : '');
   const [numbers, pairs, texts] = [ofKind('number'), ofKind('two texts'), ofKind('texts')];
   return [
-    `Read as ${encoding} with ${separatorWords[separator]} between fields, a ${decimal} before decimals, ${header}`,
+    isParquet
+      ? 'Read as Parquet'
+      : `Read as ${encoding} with ${separatorWords[separator]} between fields, a ${decimal} before decimals, ${header}`,
     `Label: ${label}`,
     ...(numbers.length === 0 ? [] : [`Numbers: ${listed(numbers, ({ column }) => column)}`]),
     ...(pairs.length === 0
