@@ -133,7 +133,6 @@ function call<Name extends 'firstWeights' | 'gradients' | 'evaluate'>(
   name: Name,
   ...given: Parameters<Trainable[Name]>
 ): Fields {
-  const owner = trainableOf(model);
   const owner = exportOf(model);
   if (owner instanceof Promise) refuseFile(model, 'it exports a promise; write export default await …');
   const own = owner[name];
@@ -215,7 +214,7 @@ function baseWeightsOf(model: FileModel): Weights {
 
 /** Takes the frozen tensors out of a model whose file names a `base`. */
 export function withBase(model: FileModel, seed: number, sha256: Sha256): FileModel {
-  const { base: name } = trainableOf(model);
+  const { base: name } = exportOf(model);
   if (name === undefined) return model;
   if (!Schema.is(Base.fields.name)(name)) refuseFile(model, 'base must be a name of 1 to 200 characters');
   const tensors = model.tensors.filter(({ kind }) => kind !== 'frozen');
