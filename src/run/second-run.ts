@@ -1,10 +1,3 @@
-/**
- * The second run of `--twice`: a fresh process, an empty cache, one compute thread, every input
- * stepped twice. A run that depends on anything besides its scenario and seed shows a difference.
- *
- * The process stays in this one's group, so that a terminal's Ctrl-C reaches both; a second run that
- * was interrupted has shown nothing, and is never taken for a difference.
- */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,6 +6,14 @@ import type { Finding } from '../judge/verdict.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { guardProcess, temporaryPlace } from '../platform/guard.ts';
 import { sha256Node } from '../platform/sha256.ts';
+/**
+ * The second run of `--twice`: a fresh process, an empty cache, one compute thread, every input
+ * stepped twice. A run that depends on anything besides its scenario and seed shows a difference.
+ *
+ * The process stays in this one's group, so that a terminal's Ctrl-C reaches both; a second run that
+ * was interrupted has shown nothing, and is never taken for a difference.
+ */
+import { programOf, trustVariable } from '../scenario/programs.ts';
 import { findingOfDifference } from './difference.ts';
 import { openRunFolder, type OpenRun } from './folder/open.ts';
 import { runFiles } from './folder/place.ts';
@@ -27,7 +28,7 @@ const launcher = fileURLToPath(new URL('../../bin/orrery.mjs', import.meta.url))
  */
 export async function findingOfSecondRun(
   folder: string,
-  { signal, stepper = 'compiled' }: Pick<RunOptions, 'signal' | 'stepper'>,
+  { signal, stepper = 'compiled', files }: Pick<RunOptions, 'signal' | 'stepper'> & Partial<Pick<RunOptions, 'files'>>,
 ): Promise<Finding | undefined> {
   if (signal.aborted) return interrupted();
   const place = temporaryPlace('twice');
@@ -47,7 +48,10 @@ export async function findingOfSecondRun(
       '--no-report',
     ];
     const arguments_ = ['run', scenario, '--out', second, '--kept-answers', ...flags];
-    const verdict = await verdictOfProcess(arguments_, signal);
+    // Answers that are kept as checksums need the program, which may start again if this run was allowed to start it.
+    const isTrusted = files !== undefined && typeof programOf(files)?.pool === 'object';
+    const env = { ...process.env, ...(isTrusted && { [trustVariable]: '1' }) };
+    const verdict = await verdictOfProcess(arguments_, env, signal);
     // A terminal's Ctrl-C may end the second process before this one has handled the signal.
     if (signal.aborted || (typeof verdict !== 'string' && verdict.partial === true)) return interrupted();
     if (typeof verdict === 'string') return finding('nondeterministic', `the second run gave no verdict: ${verdict}`);
@@ -73,9 +77,13 @@ function interrupted(): Finding {
  * The verdict that a process printed as JSON, or why there is none, as the end of a sentence. The
  * signal asks the process to end by itself, and its end is awaited, so that it leaves nothing behind.
  */
-function verdictOfProcess(arguments_: readonly string[], signal: AbortSignal): Promise<VerdictFile | string> {
+function verdictOfProcess(
+  arguments_: readonly string[],
+  env: NodeJS.ProcessEnv,
+  signal: AbortSignal,
+): Promise<VerdictFile | string> {
   return new Promise((resolve) => {
-    const child = spawn(process.execPath, [launcher, ...arguments_], { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(process.execPath, [launcher, ...arguments_], { env, stdio: ['ignore', 'pipe', 'pipe'] });
     const release = guardProcess(child.pid);
     // SIGINT may have reached it from the terminal, and a second one would kill it; SIGTERM is still handled
     // gracefully.

@@ -1,3 +1,17 @@
+import { readFileSync, statSync } from 'node:fs';
+import { basename, dirname, relative, resolve, sep } from 'node:path';
+import { toHex } from '../kernel/bytes.ts';
+import { limits } from '../kernel/limits.ts';
+import { printable } from '../kernel/plain-words.ts';
+import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../kernel/programs.ts';
+import { allocateBlob } from '../kernel/shared-bytes.ts';
+import { gunzipData } from '../platform/gunzip.ts';
+import { AnswersInFolder, answersFolder, openingKey } from '../platform/programs/kept-answers.ts';
+import { linesOf } from '../platform/programs/program-output.ts';
+import { ProgramPool, stopIdlePrograms } from '../platform/programs/program-pool.ts';
+import { FolderRefused } from '../platform/refused.ts';
+import { sha256Node } from '../platform/sha256.ts';
+import { SectionRefused, type ProgramDefinition } from '../protocols/define.ts';
 /**
  * Opens the program that a section of a scenario names, and decides whether its command may be started.
  *
@@ -7,19 +21,7 @@
  *
  * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
  */
-import { readFileSync, statSync } from 'node:fs';
-import { basename, dirname, relative, resolve, sep } from 'node:path';
-import { concatBytes, toHex } from '../kernel/bytes.ts';
-import { limits } from '../kernel/limits.ts';
-import { printable } from '../kernel/plain-words.ts';
-import { headLine, programFileName, type ProgramReply, type ProgramRequest } from '../kernel/programs.ts';
-import { gunzipData } from '../platform/gunzip.ts';
-import { AnswersInFolder, answersFolder, openingKey } from '../platform/programs/kept-answers.ts';
-import { linesOf } from '../platform/programs/program-output.ts';
-import { ProgramPool, stopIdlePrograms } from '../platform/programs/program-pool.ts';
-import { FolderRefused } from '../platform/refused.ts';
-import { sha256Node } from '../platform/sha256.ts';
-import { SectionRefused, type ProgramDefinition } from '../protocols/define.ts';
+import { digestOfFile } from './prepare.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -59,7 +61,7 @@ class StartFailed extends Error {
   }
 }
 
-const trustVariable = 'ORRERY_TRUST_RUN';
+export const trustVariable = 'ORRERY_TRUST_RUN';
 const opened = new WeakMap<Uint8Array, Program>();
 
 /** The program that a scenario names. It has one at most. */
@@ -143,8 +145,14 @@ export async function openProgram(
     const parts = isStored
       ? fromRunFolder(definition, folder, dirname(file))
       : await started(definition, folder, definition.opening({ files, gunzip: gunzipData }), signal);
-    const bytes = concatBytes(headLine(parts.opening.reply.head), parts.opening.reply.body);
-    opened.set(bytes, { ...parts, definition, digest: toHex(sha256Node(bytes)) });
+    const { head, body } = parts.opening.reply;
+    const line = headLine(head);
+    const bytes = allocateBlob(line.length + body.length);
+    bytes.set(line);
+    bytes.set(body, line.length);
+    // The first weights stay in memory once.
+    const opening = { ...parts.opening, reply: { head, body: bytes.subarray(line.length) } };
+    opened.set(bytes, { ...parts, opening, definition, digest: digestOfFile(bytes, sha256Node) });
     files.set(programFileName, bytes);
     return undefined;
   } catch (error) {

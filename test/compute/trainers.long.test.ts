@@ -29,6 +29,20 @@ test('a replay repeats a run without its trainer, and a new run asks the trainer
   expect(project.leftBehind()).toEqual([]);
 });
 
+test('a run that keeps checksums is repeated by its trainer, if that is allowed and repeats itself', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const project = new TrainerProject({ trainerAnswers: 'checksums' });
+  const replayed = async (): Promise<string> => (await project.orrery('replay', 'run')).stderr.replaceAll(/\s+/gu, ' ');
+  await project.run();
+  expect(readdirSync('run/answers').filter((name) => name.endsWith('.checksum'))).toHaveLength(4);
+  expect(await replayed()).toContain('ORRERY_TRUST_RUN=1 allows');
+  vi.stubEnv('ORRERY_TRUST_RUN', '1');
+  expect(await replayed()).toContain('gave another answer');
+  vi.unstubAllEnvs();
+  project.write('trainer.mjs', project.read('trainer.mjs').replace(/weight \+ [\w.]+\(\)/u, 'weight + round'));
+  expect(await project.run('--twice')).toMatchObject({ verdict: 'pass' });
+});
+
 test('death and nonsense are faults of one worker in one round, and are replayed', async () => {
   const misdeeds = {
     die: 'ended with code 3: out of memory',
@@ -37,7 +51,7 @@ test('death and nonsense are faults of one worker in one round, and are replayed
     short: 'answered with 12 bytes, and its 4 weights are 16',
     nan: 'answered with NaN in w',
     lossless: 'gave a wrong answer: Missing key',
-    huge: 'answered with "bytes" that is not a whole number',
+    huge: 'answered with "bytes" of 1000000000000, more than the 2000000000 of 500 million weights',
     unshared: 'announced 16 bytes in the shared file',
   };
   const project = new TrainerProject({ trainer: planted(`4 ${Object.keys(misdeeds).join(' ')}`), rounds: 9 });

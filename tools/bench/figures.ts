@@ -79,6 +79,11 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./secure-sum.ts')).secureSumFigures(repeat),
   },
+  {
+    name: 'large-models',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./large-models.ts')).largeModelFigures(repeat),
+  },
   { name: 'flower', byNameOnly: true, take: async (repeat) => (await import('./flower.ts')).besideFlower(repeat) },
   { name: 'scale', byNameOnly: true, take: async (repeat) => (await import('./scale.ts')).scaleCurve(repeat) },
   { name: 'long-log', byNameOnly: true, take: longLog },

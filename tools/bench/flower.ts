@@ -18,7 +18,7 @@ import type { Figure } from './figure.ts';
 import { spreadOf } from './spread.ts';
 
 const name = 'flower';
-const python = process.env['ORRERY_PYTHON'] ?? 'python3';
+export const python = process.env['ORRERY_PYTHON'] ?? 'python3';
 const isolated = process.getuid?.() === 0 ? ['--net'] : ['--net', '--map-root-user'];
 const training = { hidden: 100, localEpochs: 2, batch: 32, rate: 0.1, momentum: 0.9, seed: 1 };
 /** The two sides draw different batches. */
@@ -29,6 +29,9 @@ interface Usage {
   readonly bytes: number;
   readonly accuracy: number;
 }
+
+/** Orrery's usage, then Flower's. */
+export type Pair = readonly [Usage, Usage];
 
 function writeJob(folder: string, count: number, rounds: number): void {
   const { seed, hidden } = training;
@@ -61,9 +64,6 @@ function writeJob(folder: string, count: number, rounds: number): void {
     }),
   );
   copyFileSync(join(import.meta.dirname, 'flower', 'federation.py'), join(folder, 'federation.py'));
-  // Ray asks the metadata services of clouds where it runs, even without telemetry, unless this file in its home says
-  // so.
-  writeFileSync(join(folder, 'ray_bootstrap_config.yaml'), 'provider: { type: local }\n');
 }
 
 function measure(folder: string, command: readonly string[]): Usage {
@@ -92,46 +92,60 @@ function measure(folder: string, command: readonly string[]): Usage {
   return { seconds, bytes, accuracy: Number(accuracy) };
 }
 
-/** Orrery's usage, then Flower's. */
-function measurePair(workers: number, rounds: number): readonly [Usage, Usage] {
+/** Runs job.yaml of a folder, and then `simulate` of a Python module in it. */
+export function measureBoth(folder: string, module: string): Pair {
+  // Ray asks the metadata services of clouds where it runs, even without telemetry, unless this file in its home says
+  // so.
+  writeFileSync(join(folder, 'ray_bootstrap_config.yaml'), 'provider: { type: local }\n');
+  const orrery = join(import.meta.dirname, '..', '..', 'bin', 'orrery.mjs');
+  return [
+    measure(folder, [process.execPath, orrery, 'run', 'job.yaml', '--no-report', '--json', '--quiet']),
+    measure(folder, [python, '-c', `import ${module}; ${module}.simulate()`]),
+  ];
+}
+
+function measurePair(workers: number, rounds: number): Pair {
   const folder = mkdtempSync(join(tmpdir(), 'flower-'));
   try {
     writeJob(folder, workers, rounds);
-    const orrery = join(import.meta.dirname, '..', '..', 'bin', 'orrery.mjs');
-    return [
-      measure(folder, [process.execPath, orrery, 'run', 'job.yaml', '--no-report', '--json', '--quiet']),
-      measure(folder, [python, '-c', 'import federation; federation.simulate()']),
-    ];
+    return measureBoth(folder, 'federation');
   } finally {
     rmSync(folder, { recursive: true });
   }
 }
 
-/** No figures, and a line that says so, without Flower or network namespaces. */
-export async function besideFlower(repeat: number): Promise<readonly Figure[]> {
+/** Prints the versions of Python's packages, or that a benchmark is skipped without them or network namespaces. */
+export function hasPackages(benchmark: string, packages: readonly string[]): boolean {
   const script =
-    'from importlib.metadata import version; print(*(f"{one} {version(one)}" for one in ("flwr", "ray", "torch")), sep=", ")';
-  const versions = spawnSync('unshare', [...isolated, python, '-c', script], { encoding: 'utf8' });
-  if (versions.status !== 0) {
-    process.stdout.write(
-      `${name}: skipped; it needs "unshare --net", and flwr[simulation] and torch in the Python of ORRERY_PYTHON\n`,
-    );
-    return [];
-  }
-  process.stdout.write(`${name}: ${versions.stdout}`);
+    'import sys; from importlib.metadata import version; print(*(f"{one} {version(one)}" for one in sys.argv[1:]), sep=", ")';
+  const { status, stdout } = spawnSync('unshare', [...isolated, python, '-c', script, ...packages], {
+    encoding: 'utf8',
+  });
+  const skipped = `skipped; it needs "unshare --net", and ${packages.join(', ')} in the Python of ORRERY_PYTHON\n`;
+  process.stdout.write(`${benchmark}: ${status === 0 ? stdout : skipped}`);
+  return status === 0;
+}
+
+export async function besideFlower(repeat: number): Promise<readonly Figure[]> {
+  if (!hasPackages(name, ['flwr', 'ray', 'torch'])) return [];
   measurePair(2, 2); // Fills the caches of compiled code on both sides.
   const pairs = Array.from({ length: repeat }, () => measurePair(40, 20));
+  return comparedFigures(name, pairs, accuracyTolerance);
+}
+
+/** Throws if the accuracies of a pair differ by more than `tolerance`. */
+export function comparedFigures(title: string, pairs: readonly Pair[], tolerance: number): Figure[] {
   for (const [ours, theirs] of pairs) {
-    if (Math.abs(ours.accuracy - theirs.accuracy) <= accuracyTolerance) continue;
+    if (Math.abs(ours.accuracy - theirs.accuracy) <= tolerance) continue;
     throw new Error(
       `the accuracy is ${ours.accuracy} here and ${theirs.accuracy} in Flower, so the two do not do the same job`,
     );
   }
   const compared = (what: string, unit: string, of: (usage: Usage) => number): Figure[] => [
-    { name, what: `${what}, Orrery`, unit, digits: 1, spread: spreadOf(pairs.map(([ours]) => of(ours))) },
-    { name, what: `${what}, Flower`, unit, digits: 1, spread: spreadOf(pairs.map(([, theirs]) => of(theirs))) },
+    { name: title, what: `${what}, Orrery`, unit, digits: 1, spread: spreadOf(pairs.map(([ours]) => of(ours))) },
+    { name: title, what: `${what}, Flower`, unit, digits: 1, spread: spreadOf(pairs.map(([, theirs]) => of(theirs))) },
     {
-      name,
+      name: title,
       what: `${what}, Orrery / Flower`,
       unit: '×',
       digits: 2,

@@ -30,13 +30,15 @@ export const firstWeightsTask = defineLearningTask({
   input: FirstWeightsInput,
   work: ({ model }) => 4 * parameterCount(model),
   run({ model, seed, start }, context) {
+    if (start !== null) {
+      readVector(model, start, 'weights to start from', context);
+      return { weights: start };
+    }
     const parameters = parameterCount(model);
     if (4 * parameters > limits.blobBytesMax) {
       throw new TaskRefused(`${parameters} parameters are larger than a blob of ${limits.blobBytesMax} bytes`);
     }
-    const weights =
-      start === null ? firstWeights(model, seed) : readVector(model, start, 'weights to start from', context);
-    return { weights: context.write(bytesOfFloats(weights)) };
+    return { weights: context.write(bytesOfFloats(firstWeights(model, seed))) };
   },
 });
 

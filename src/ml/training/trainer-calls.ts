@@ -1,12 +1,13 @@
-/**
- * Training and evaluation by a trainer process: the requests of docs/learning/trainers.md, and the checks of its
- * replies.
- */
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
+/**
+ * Training and evaluation by a trainer process: the requests of docs/learning/trainers.md, and the checks of its
+ * replies.
+ */
+import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import { featuresPerSample, normalisedPixels, type Dataset } from '../data/dataset.ts';
 import { floatsOfBytes } from '../floats.ts';
@@ -65,8 +66,11 @@ export function initializedModel(
   const fault = faultOfTensors(model.tensors);
   if (fault !== undefined) throw new TaskRefused(`${who} gave wrong tensors: ${printable(fault)}`);
   const given = weightsOf(reply, whole, who);
-  const offsets = new Map(tensorsOf(model).map(({ name, offset }) => [name, offset]));
-  const weights = new Float32Array(parameterCount(model));
+  const placed = tensorsOf(model);
+  const isInOrder = whole.tensors.every(({ name }, index) => name === placed[index]?.name);
+  if (isInOrder) return { model, weights: finite(given, model, who) };
+  const offsets = new Map(placed.map(({ name, offset }) => [name, offset]));
+  const weights = floatsOfBytes(allocateBlob(4 * parameterCount(model)));
   let at = 0;
   for (const { name, shape } of whole.tensors) {
     const values = given.subarray(at, (at += sizeOf(shape)));

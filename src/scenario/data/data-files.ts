@@ -1,3 +1,9 @@
+import { constants } from 'node:fs';
+import { open, readFile, type FileHandle } from 'node:fs/promises';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { equalBytes } from '../../kernel/bytes.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { gunzipData } from '../../platform/gunzip.ts';
 /**
  * The data files that a scenario's sections ask for.
  *
@@ -10,12 +16,7 @@
  * their own, and is noted: figures from it are not comparable. The run's id and the trace's header
  * hold the digest of the data either way.
  */
-import { constants } from 'node:fs';
-import { open, readFile } from 'node:fs/promises';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { equalBytes } from '../../kernel/bytes.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { gunzipData } from '../../platform/gunzip.ts';
+import { checkpointFile } from '../../protocols/checkpoints.ts';
 import { decodeRecording, recordingName } from '../../simulator/recording.ts';
 import type { KeyPath, Problem } from '../problems.ts';
 import { openProgram, warningsOfProgram, type OpenOptions } from '../programs.ts';
@@ -227,6 +228,20 @@ async function readUnder(folder: string, name: string): Promise<FoundFile | stri
 /** Larger files are refused before they fill the memory. */
 const fileBytesMax = 1024 * 1024 * 1024;
 
+/** A checkpoint holds up to three models, and the state of a strategy. */
+const modelFileBytesMax = 12 * fileBytesMax;
+const isOfModel = (path: string): boolean => path.endsWith('.safetensors') || path.endsWith(checkpointFile);
+
+/** Node reads less than 2 GiB in one call. */
+async function readInChunks(file: FileHandle, size: number): Promise<Uint8Array> {
+  const bytes = new Uint8Array(size);
+  for (let at = 0; ;) {
+    const { bytesRead } = await file.read(bytes.subarray(at, at + fileBytesMax));
+    at += bytesRead;
+    if (bytesRead === 0 || at === size) return bytes.subarray(0, at);
+  }
+}
+
 /**
  * The bytes of a file, why it cannot be read, or undefined where there is none. Devices and pipes may never end, and
  * are not read.
@@ -238,6 +253,10 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
       const stats = await file.stat();
       if (!stats.isFile()) {
         return `which is not a file: ${path}${stats.isDirectory() ? ' (end the path of a data folder with /)' : ''}`;
+      }
+      if (stats.size > fileBytesMax && isOfModel(path)) {
+        if (stats.size > modelFileBytesMax) return `which is larger than 12 GiB: ${path}`;
+        return await readInChunks(file, stats.size);
       }
       if (stats.size > fileBytesMax) return `which is larger than 1 GiB: ${path}`;
       return await file.readFile();

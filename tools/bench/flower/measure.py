@@ -1,6 +1,7 @@
 """Runs a command, and prints the processor time and peak memory of all its processes with its output, as JSON. Linux only.
 
-Memory is the sum of proportional set sizes, so pages that processes share count once.
+Memory is the sum of proportional set sizes, so pages that processes share count once. The files in shared memory
+through which Orrery calls a trainer are not mapped, and are added.
 """
 import contextlib
 import ctypes
@@ -39,6 +40,15 @@ def memory_of(pid: int) -> int:
     return 1024 * sum(int(line.split()[1]) for line in lines if line.startswith("Pss:"))
 
 
+def shared_files_of(pid: int) -> int:
+    size = 0
+    with contextlib.suppress(OSError):
+        for file in Path(f"/proc/{pid}/fd").iterdir() if "orrery.mjs" in read(pid, "cmdline") else ():
+            if os.readlink(file).startswith("/dev/shm/orrery-"):
+                size += file.stat().st_size
+    return size
+
+
 def main() -> None:
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     if len(subprocess.check_output(["ip", "-o", "link", "show", "up"]).splitlines()) != 1:
@@ -51,7 +61,7 @@ def main() -> None:
         while child.poll() is None:
             alive = descendants()
             seconds.update(alive)
-            peak = max(peak, sum(map(memory_of, alive)))
+            peak = max(peak, sum(memory_of(pid) + shared_files_of(pid) for pid in alive))
             time.sleep(SECONDS_BETWEEN_SAMPLES)
         left = descendants()
         seconds.update(left)

@@ -1,3 +1,5 @@
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { buggify } from '../../../kernel/buggify.ts';
 /**
  * An aggregator as a member of the committee: what it receives, saves and proposes there, and what it does once an
  * entry is committed.
@@ -5,8 +7,7 @@
  * The protocol itself is protocols/learning/round-commit. Everything committed in a step is applied in that step: the
  * ledger advances, rounds open, checkpoints are taken.
  */
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { buggify } from '../../../kernel/buggify.ts';
+import { limits } from '../../../kernel/limits.ts';
 import { defined, serverStateOf, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {
   askStandings,
@@ -51,6 +52,9 @@ import { openNextRound, redivide } from './dividing.ts';
 import { fetchUpdates, letGoOfUpdates } from './exchanging.ts';
 import { beginLeading, endLeading, followMembers, hearMember, leadOn } from './leadership.ts';
 import { ledgerLags, placeList, readCheckpoint, readCohort, writeCheckpoint } from './listing.ts';
+
+/** Smaller totals stay in the log until the next checkpoint. */
+const heldTotalBytesMax = 4 * 1024 * 1024;
 
 /** Adopts the outcome of a Raft step, then handles leadership changes and newly committed entries. */
 export function settle(draft: Draft, outcome: Outcome): void {
@@ -110,6 +114,15 @@ function applyOne(draft: Draft, entry: HeldEntry): void {
   recordDecided(draft, entry, before);
   recordWorkers(draft, before);
   if (entry.decree.kind === 'roundClosed' && ledger.round > before.round) closeRound(draft);
+  letGoOfTotal(draft, entry);
+}
+
+/** A committed entry is sent with its model, and late claims are compared only with the names of its updates. */
+function letGoOfTotal(draft: Draft, { index, evidence }: HeldEntry): void {
+  if (evidence?.kind !== 'sums' || evidence.total.bytes < heldTotalBytesMax) return;
+  patch(draft, {
+    agreement: offerEvidence(draft.context.agreement, index, { kind: 'updates', updates: evidence.counted }),
+  });
 }
 
 function recordDecided(draft: Draft, { decree }: HeldEntry, before: CheckpointState): void {
@@ -140,7 +153,9 @@ function recordWorkers({ commands, context }: Draft, before: CheckpointState): v
 function closeRound(draft: Draft): void {
   letGoOfUpdates(draft);
   const { ledger, agreement, committee } = draft.context;
-  const isTime = ledger.round % committee.checkpointEvery === 0 || buggify(draft.dice, 'checkpoint each round');
+  // The log holds the model of each round since the last checkpoint.
+  const every = (ledger.model?.bytes ?? 0) > limits.blobBytesMax ? 1 : committee.checkpointEvery;
+  const isTime = ledger.round % every === 0 || buggify(draft.dice, 'checkpoint each round');
   if (isTime && agreement.savingCheckpoint === null) {
     if (isLarge(draft.context) || ledger.workers.length > workersPerCheckpointMax) writeCheckpoint(draft);
     else adopt(draft, saveCheckpoint(agreement, ledger));

@@ -127,7 +127,7 @@ export const defaultLimits: TransportLimits = {
   blobPatienceMs: 2_000,
   sendQueueFramesMax: limits.sendQueueFramesMax,
   stallLimitMs: 10_000,
-  blobBytesMax: limits.blobBytesMax,
+  blobBytesMax: limits.modelBlobBytesMax,
 };
 
 /** Tor may have to build circuits before it connects. */

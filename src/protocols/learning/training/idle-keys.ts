@@ -27,7 +27,7 @@ export const idleReadingKeys: readonly IdleKeys[] = [
 /** Rules for data, model, local optimiser and compression. */
 export const idleLearningKeys: readonly IdleKeys[] = [
   idleIf(
-    [...Object.keys(dataWords), 'trainer', 'trainerConfig', 'trainerTimeout', 'trainerProcesses'],
+    [...Object.keys(dataWords), 'trainer', 'trainerConfig', 'trainerTimeout', 'trainerProcesses', 'trainerAnswers'],
     ({ at }) => at('model') === 'bowl',
     'the quadratic model uses no data and no trainer',
     'change model',
@@ -41,7 +41,7 @@ export const idleLearningKeys: readonly IdleKeys[] = [
     'the model is not the built-in mlp',
   ),
   idleIf(['dimensions'], ({ at }) => at('model') !== 'bowl', 'model is not quadratic', 'set model to quadratic'),
-  onlyBeside('trainer', ['trainerConfig', 'trainerTimeout', 'trainerProcesses']),
+  onlyBeside('trainer', ['trainerConfig', 'trainerTimeout', 'trainerProcesses', 'trainerAnswers']),
   idleIf(
     ['momentum'],
     (settings) => (settings.at('optimizer') ?? 'sgd') !== 'sgd' && !hasOwnCode(settings),

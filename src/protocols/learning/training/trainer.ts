@@ -38,6 +38,9 @@ export const trainerWords = {
   trainerTimeout: Schema.optionalKey(DurationUs).annotateKey({
     description: 'The real time that one call of the trainer may take; 120s where it is left out.',
   }),
+  trainerAnswers: Schema.optionalKey(Schema.Literals(['whole', 'checksums'])).annotateKey({
+    description: 'What a simulated run keeps of the trained weights; left out, they are whole up to 256 MiB.',
+  }),
   trainerProcesses: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 256 }))).annotateKey({
     description: 'How many processes of the trainer work at one time; 1 where it is left out.',
   }),
@@ -92,6 +95,7 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
     key: 'trainer',
     command,
     processes,
+    keeps: words.trainerAnswers,
     timeoutMs: trainerTimeout / 1_000,
     advise: (head) => [...adviceOnKinds(words, head['tensors']), ...adviceOnBase(head['tensors'])],
     opening(input) {
