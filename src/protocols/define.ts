@@ -14,7 +14,6 @@ import { utf8Length } from '../kernel/encoded-size.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { OwnModule } from '../kernel/modules.ts';
-import type { KeptAnswers, ProgramRequest } from '../kernel/programs.ts';
 import type { Property, Scorer } from '../kernel/properties.ts';
 import { digitsOf } from '../kernel/rich-values.ts';
 import { hashOfText } from '../kernel/short-hash.ts';
@@ -23,6 +22,8 @@ import type { CheckpointDefinition } from './checkpoints.ts';
 import type { DeliveryDefinition } from './delivery.ts';
 import type { IdleKeys } from './idle-keys.ts';
 import type { DefaultsInput } from './section-defaults.ts';
+import type { ProgramDefinition, SummaryUse } from './section-supplies.ts';
+import type { SiteDefinition } from './sites.ts';
 import type { Thief } from './thief.ts';
 
 const messageKindPattern = /^[A-Z][A-Za-z0-9]*$/u;
@@ -252,6 +253,8 @@ export interface SectionDefinition {
     node: NodeId,
     indices: NonNullable<PrepareInput['indices']>,
   ) => SummaryUse | undefined;
+  /** Set for a deployed node that has data of its own. */
+  readonly siteOf?: (section: ValueMap, node: NodeId) => SiteDefinition | undefined;
   /** The blobs, of those attached to the files (kernel/attached-blobs), that a live node has at every start. */
   readonly startsWith?: (prepared: ValueMap, node: NodeId) => readonly BlobRef[];
   /** The names in `files` that may be missing; `prepare` reports any resulting error. */
@@ -268,7 +271,7 @@ export interface SectionDefinition {
   readonly notesOnFiles?: (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) => readonly string[];
   /**
    * Turns the decoded section and its files into what actors are configured with. May write blobs. Throws
-   * `SectionRefused` if the section is unusable.
+   * `SectionRefused` if the section is unusable. Options under `ofNodes`, by node, go to that node alone.
    */
   readonly prepare?: (section: ValueMap, input: PrepareInput) => ValueMap;
   /** Options that are counts (integers from 1), which shrinking may reduce. */
@@ -294,28 +297,7 @@ export interface SectionDefinition {
   ) => readonly string[];
 }
 
-/** What a node needs of a section whose files it does not read. */
-export interface SummaryUse {
-  readonly callsProgram: boolean;
-  /** The options of the prepared section whose blobs it reads. */
-  readonly blobsUnder: readonly string[];
-}
-
-/** A user's process (kernel/programs). */
-export interface ProgramDefinition {
-  /** The key of the section that holds the command. */
-  readonly key: string;
-  readonly command: string;
-  /** The wall-clock limit of one call. */
-  readonly timeoutMs: number;
-  readonly processes: number;
-  /** What a run folder keeps of its replies; by their size if left out. */
-  readonly keeps?: KeptAnswers | undefined;
-  /** The first request. Throws `SectionRefused`. */
-  opening(input: Pick<PrepareInput, 'files' | 'gunzip'>): ProgramRequest;
-  /** Warnings about the head of the first reply, one sentence each. */
-  readonly advise?: (head: Readonly<Record<string, unknown>>) => readonly string[];
-}
+export type { ProgramDefinition, SummaryUse };
 
 export interface PrepareInput {
   /** Bytes of each file that `files` named. */

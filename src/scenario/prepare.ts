@@ -132,16 +132,20 @@ export function specificationsOf(
 ): NodeSpecification[] {
   const { counts, ids, all } = membersOf(scenario);
   const draws: DrawsVersion = scenario.draws ?? 1;
+  const ofSomeNodes = Object.entries(sections)
+    .filter(([, section]) => section?.['ofNodes'] !== undefined)
+    .map(([key, section]) => [registry.sections.get(key)?.configures ?? key, section] as const);
   const running = (role: RoleDefinition, nodes: readonly NodeId[]): NodeSpecification[] => {
-    const config = configurationOf(role, sections, counts, ids);
+    const common = configurationOf(role, sections, counts, ids);
     if (role.knowsKeysOf !== undefined) {
-      config['publicKeys'] = keysOf(role.knowsKeysOf, supplies.withKeys ?? ids, supplies.publicKeyOf);
+      common['publicKeys'] = keysOf(role.knowsKeysOf, supplies.withKeys ?? ids, supplies.publicKeyOf);
     }
     const honest = supplies.honestRole?.(role) ?? role;
     const own = registry.own.has(role.name) || role.versionFile !== undefined ? { isOwn: true } : {};
     if (role.followsRoster === true) Object.assign(own, { publicKeyOf: supplies.publicKeyOf });
     const wrappings = wrappingsOf(role.name, scenario, nodes, registry);
     return nodes.map((id) => {
+      const config = withOwnOptions(common, ofSomeNodes, id);
       const wrapping = wrappings.get(id);
       if (wrapping === undefined) return { id, role: honest, config, draws, ...own };
       return { id, role: withActsOf(wrapping, role), config, draws, wrapping, ...own };
@@ -194,11 +198,19 @@ function underKey<T>(key: string, prepareSection: () => T): T {
   }
 }
 
-/** A prepared section without the key for its model files, which would otherwise be in every snapshot. */
-export function forActors(section: ValueMap): ValueMap {
-  if (section?.['modelProvenance'] === undefined) return section;
-  const { modelProvenance: _, ...rest } = section;
-  return rest;
+/**
+ * A prepared section without the key for its model files, which would otherwise be in every snapshot, and without what
+ * it has for other nodes alone.
+ */
+export function forActors(section: ValueMap, node: NodeId = ''): ValueMap {
+  if (section?.['modelProvenance'] === undefined && section?.['ofNodes'] === undefined) return section;
+  const { modelProvenance: _, ofNodes = {}, ...rest } = section;
+  return { ...rest, ...(ofNodes as Readonly<Record<NodeId, ValueMap>>)[node] };
+}
+
+function withOwnOptions(config: ValueMap, sections: readonly (readonly [string, ValueMap])[], node: NodeId): ValueMap {
+  const own = sections.filter(([key]) => key in config).map(([key, section]) => [key, forActors(section, node)]);
+  return own.length === 0 ? config : { ...config, ...Object.fromEntries(own) };
 }
 
 /** What a node of a role is configured with, but for public keys. */

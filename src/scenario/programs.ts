@@ -1,3 +1,12 @@
+/**
+ * Opens the program that a section of a scenario names, and decides whether its command may be started.
+ *
+ * The program's first reply becomes one of the scenario's data files, with the digests of the program's own files. It
+ * thereby enters the run's id and reaches the section's `prepare`; and every holder of the files finds the program by
+ * `programOf`.
+ *
+ * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
+ */
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, relative, resolve, sep } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
@@ -8,21 +17,14 @@ import { allocateBlob } from '../kernel/shared-bytes.ts';
 import { gunzipData } from '../platform/gunzip.ts';
 import { AnswersInFolder, answersFolder, openingKey } from '../platform/programs/kept-answers.ts';
 import { linesOf } from '../platform/programs/program-output.ts';
-import { ProgramPool, stopIdlePrograms } from '../platform/programs/program-pool.ts';
+import { ProgramPool, stopIdlePrograms, type ProgramSites } from '../platform/programs/program-pool.ts';
+import { commandWords } from '../platform/programs/site-command.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { SectionRefused, type ProgramDefinition } from '../protocols/define.ts';
-/**
- * Opens the program that a section of a scenario names, and decides whether its command may be started.
- *
- * The program's first reply becomes one of the scenario's data files, with the digests of the program's own files. It
- * thereby enters the run's id and reaches the section's `prepare`; and every holder of the files finds the program by
- * `programOf`.
- *
- * A command in a run folder is untrusted until the user says otherwise: such a run is served by its kept answers.
- */
 import { digestOfFile } from './prepare.ts';
 import type { KeyPath, Problem } from './problems.ts';
+import { digestOfSites, programSitesOf, type DeployedAs } from './program-sites.ts';
 import type { Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 
@@ -40,7 +42,7 @@ export interface Program {
   readonly stored?: AnswersInFolder;
 }
 
-export interface OpenOptions {
+export interface OpenOptions extends DeployedAs {
   /**
    * The user asked for a new run of this very file: the command is started even from a run folder, and no answer is
    * read.
@@ -121,12 +123,18 @@ export function hasProgramChanged(
   return Object.entries(now).some(([path, digest]) => before[path] !== digest);
 }
 
-/** The program for a process of a live run, whose parent has opened it. */
-export function programOfNodes(scenario: ResolvedScenario, registry: Registry, file: string): Program | undefined {
+/** The program for a deployed node or a process of a live run, where it was opened elsewhere. */
+export function programOfNodes(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  file: string,
+  deployed: DeployedAs = {},
+): Program | undefined {
   const definition = namedProgram(scenario, registry);
-  return (
-    definition && { definition, digest: '', pool: new ProgramPool({ ...definition, folder: folderOf(scenario, file) }) }
-  );
+  if (definition === undefined) return undefined;
+  const folder = folderOf(scenario, file);
+  const sites = programSitesOf(definition, scenario, folder, deployed);
+  return { definition, digest: '', pool: new ProgramPool({ ...definition, folder, sites }) };
 }
 
 /** Adds the first reply of the scenario's program to `files`, or says what is wrong. */
@@ -135,16 +143,17 @@ export async function openProgram(
   registry: Registry,
   file: string,
   files: Map<string, Uint8Array>,
-  { fresh = false, signal }: OpenOptions,
+  { fresh = false, signal, ...deployed }: OpenOptions,
 ): Promise<({ readonly path: KeyPath } & Pick<Problem, 'message' | 'output'>) | undefined> {
   const definition = namedProgram(scenario, registry);
   if (definition === undefined) return undefined;
   const folder = folderOf(scenario, file);
   try {
     const isStored = !fresh && basename(file) === 'scenario.resolved.yaml';
+    const findSites = (): ProgramSites | undefined => programSitesOf(definition, scenario, folder, deployed);
     const parts = isStored
-      ? fromRunFolder(definition, folder, dirname(file))
-      : await started(definition, folder, definition.opening({ files, gunzip: gunzipData }), signal);
+      ? fromRunFolder(definition, folder, dirname(file), findSites)
+      : await started(definition, folder, definition.opening({ files, gunzip: gunzipData }), findSites(), signal);
     const { head, body } = parts.opening.reply;
     const line = headLine(head);
     const bytes = allocateBlob(line.length + body.length);
@@ -173,10 +182,12 @@ async function started(
   definition: ProgramDefinition,
   folder: string,
   request: ProgramRequest,
+  sites: ProgramSites | undefined,
   signal?: AbortSignal,
 ): Promise<Parts> {
   const { key, command, timeoutMs } = definition;
-  const pool = new ProgramPool({ ...definition, folder });
+  const pool = new ProgramPool({ ...definition, folder, sites });
+  const ofSites = sites && { sites: digestOfSites(sites) };
   let output = '';
   const answer = await pool.call(() => request, {
     timeoutMs,
@@ -193,20 +204,23 @@ async function started(
     throw new StartFailed(`"${command}" ${answer.fault}${advice}`, lines.length > 1 ? lines : []);
   }
   const { files: named } = answer.head;
-  const words = Array.from(
-    command.matchAll(/"([^"]*)"|'([^']*)'|([^\s"'=;&|<>]+)/gu),
-    (match) => match[1] ?? match[2] ?? match[3]!,
-  );
+  const words = Array.from(command.matchAll(commandWords), (match) => match[1] ?? match[2] ?? match[3]!);
   // Files behind a redirection are written, not read.
   const read = words.filter((word) => !command.includes(`>${word}`) && !command.includes(`> ${word}`));
   const digests = digestsOf(
     [...read, ...(Array.isArray(named) ? named.filter((name) => typeof name === 'string') : [])],
     folder,
   );
-  return { pool, opening: { reply: { head: { ...answer.head, command, files: digests }, body: answer.body }, output } };
+  const head = { ...answer.head, command, files: digests, ...ofSites };
+  return { pool, opening: { reply: { head, body: answer.body }, output } };
 }
 
-function fromRunFolder(definition: ProgramDefinition, folder: string, runFolder: string): Parts {
+function fromRunFolder(
+  definition: ProgramDefinition,
+  folder: string,
+  runFolder: string,
+  findSites: () => ProgramSites | undefined,
+): Parts {
   const { key, command } = definition;
   const stored = new AnswersInFolder(runFolder);
   const reply = stored.get(openingKey);
@@ -227,7 +241,7 @@ function fromRunFolder(definition: ProgramDefinition, folder: string, runFolder:
     folder,
   );
   const changed = before.find(([name, digest]) => now[name] !== digest)?.[0];
-  if (changed === undefined) return { ...parts, pool: new ProgramPool({ ...definition, folder }) };
+  if (changed === undefined) return { ...parts, pool: new ProgramPool({ ...definition, folder, sites: findSites() }) };
   return {
     ...parts,
     pool: printable(`${resolve(folder, changed)} has changed or gone since the run, so the ${key} is not started`),

@@ -40,4 +40,17 @@ ${optionsTable()}
 ${table(['option', 'with', 'because', 'instead'], refusalRows)}
 
 A [rule](../learning/robust-learning.md) is also refused where it gets too few updates for \`byzantine\`.
+
+## Data at sites
+
+Only \`training\` takes [\`dataset: sites\`](../learning/data.md#data-that-stay-at-their-sites).
+
+| option | with sites |
+|---|---|
+| \`fltrust\` | is refused: aggregators have no data |
+| \`clientTest\` | is refused: \`sites.heldOut\` does that |
+| \`partition\`, \`testData\`, and keys that \`sites\` replaces, such as \`features\` | have no effect, with a warning |
+| \`scaffold\` | takes the share of sites that are asked for the share of samples, with a warning |
+| the adversary \`label-flip\` | fails to train where the trainer reads the data |
+| the adversary \`curious\` | measures nothing: it compares with the shards that it dealt |
 `;

@@ -14,6 +14,8 @@ def reported(given, function):
         found = f"the keys {list(given)}" if isinstance(given, Mapping) else type(given).__name__
         raise TypeError(f'{function} must return its metrics as {{"loss": ...}}, and returned {found}')
     known = {key: float(given[name]) for name, key in KEYS.items() if given.get(name) is not None}
+    if not math.isfinite(known.get("samples", 0)):
+        known["samples"] = -1  # JSON has no NaN. Orrery refuses this count, and names the site.
     for name, value in known.items():
         if not math.isfinite(value):
             raise ValueError(f"{function} returned the {name} {value}; if training diverged, lower the learning rate")

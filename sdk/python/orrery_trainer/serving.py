@@ -142,7 +142,7 @@ def _marks(weights, normalisation, fixed, kinds):
 def _described(weights, marks, operations):
     tensors = [{"name": name, "shape": np.shape(array), **marks[name]} for name, array in weights.items()]
     paths = [getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values())]
-    reply = {"tensors": tensors, "files": sorted({os.path.relpath(path) for path in paths if _is_own(path)})}
+    reply = {"tensors": tensors, "files": sorted({os.path.relpath(path, _folder()) for path in paths if _is_own(path)})}
     if operations is not None:
         reply["operations"] = int(operations)
     return reply, [_floats(array) for array in weights.values()]
@@ -162,6 +162,11 @@ def _trained(result, tensors, job):
     return {**steps, **reported(result[1], "train"), "applied": sorted(job.applied)}, [_floats(weights[name]) for name in shapes]
 
 
+def _folder():
+    """Where the code of the trainer is. The process of a site runs in the folder of that site instead."""
+    return os.environ.get("ORRERY_TRAINER_FOLDER") or os.getcwd()
+
+
 def _is_own(path):
     """Whether a file is the user's: under the working folder, and neither of Python nor of an installed package."""
     if not isinstance(path, str):
@@ -171,11 +176,11 @@ def _is_own(path):
         return os.path.abspath(path).startswith(os.path.join(folder, ""))
 
     libraries = (os.path.dirname(__file__), os.path.dirname(os.__file__))
-    return under(os.getcwd()) and not any(map(under, libraries)) and "-packages" + os.sep not in path and os.path.isfile(path)
+    return under(_folder()) and not any(map(under, libraries)) and "-packages" + os.sep not in path and os.path.isfile(path)
 
 
 def _words(error):
     """One line: the exception, and the last line of the user's code that it passed."""
     frames = [frame for frame in traceback.extract_tb(error.__traceback__) if _is_own(frame.filename)]
-    place = f" ({os.path.relpath(frames[-1].filename)}:{frames[-1].lineno})" if frames else ""
+    place = f" ({os.path.relpath(frames[-1].filename, _folder())}:{frames[-1].lineno})" if frames else ""
     return f"{type(error).__name__}: {' '.join(str(error).split())[:10_000]}{place}"

@@ -1,10 +1,10 @@
-import type { ValueMap } from '../../kernel/codec.ts';
 /**
  * The worker: it takes a share of the data, trains on it, and submits what it learned.
  *
  * It has three parallel regions: `presence` announces it, `heart` sends heartbeats, and `work` joins and trains.
  * Whichever aggregator opens a round for it serves it from then on.
  */
+import type { ValueMap } from '../../kernel/codec.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
 import { isAtSites, isPrivate } from '../../protocols/learning/private-training/options.ts';
 import { privateTrainingProtocol } from '../../protocols/learning/private-training/protocol.ts';
@@ -43,6 +43,9 @@ const givenShare = [
   { guard: 'bringsShare', target: 'storing', actions: 'takeShare' },
 ] as const;
 
+const leavingRefused = { target: 'refused', actions: ['noteSiteRefusal', raiseLeaving] } as const;
+const refusedAgain = { guard: 'isFromCommittee', actions: 'tellSiteRefusal' } as const;
+
 /** From the start until the shard is on disk. */
 const joining = {
   restoring: {
@@ -78,7 +81,10 @@ const joining = {
   storing: {
     entry: 'saveShard',
     on: {
-      saved: { guard: 'isShard', target: 'resting', actions: ['confirm', raiseHeld] },
+      saved: [
+        { guard: 'isSiteRefused', ...leavingRefused },
+        { guard: 'isShard', target: 'resting', actions: ['confirm', raiseHeld] },
+      ],
       saveFailed: { guard: 'isShard', target: 'storingDelayed' },
       vaultDone: { guard: 'isSealing', actions: 'saveSealed' },
       vaultRefused: [
@@ -90,6 +96,12 @@ const joining = {
   storingDelayed: { after: { tryAgain: { target: 'storing' } } },
   /** There are more workers than parts of the data: nothing is left for this one. */
   idle: {},
+  /** Its site's data or count do not fit the scenario. */
+  refused: {
+    entry: 'tellSiteRefusal',
+    on: { RoundOpened: refusedAgain, JoinAccepted: refusedAgain, Redirected: redirected, SumAsked: {} },
+    after: { tryAgain: { target: 'refused', reenter: true } },
+  },
 } as const;
 
 /** Messages that a worker handles before it has an update for its round. */
@@ -142,6 +154,7 @@ const working = {
     on: {
       ...whileInRound,
       computed: [
+        { guard: 'gaveUnfitCount', ...leavingRefused },
         { guard: 'gaveMoreThanUpdate', target: 'trained', actions: 'takeTrained' },
         { guard: 'isTrainingOfRound', target: 'submitting', actions: 'takeUpdate' },
       ],

@@ -46,6 +46,10 @@ function folderSourceOf(name: string): FolderSource | undefined {
     kind: 'folder',
     name: request.path,
     async pack(parent) {
+      if (request.holds !== undefined) {
+        const { readSites } = await import('./data/site-reading.ts');
+        return readSites(parent, request);
+      }
       const { readFolder } = await import('./data/folder-reading.ts');
       return readFolder(parent, request);
     },

@@ -1,5 +1,5 @@
 /**
- * The file summary.cbor, which `orrery deploy` writes for nodes that read no row of the data and no weight of a model.
+ * The file summary.cbor, which `orrery deploy` writes for nodes that read no row of the data and no language model.
  *
  * It has prepared sections: shapes, columns, scaling, and the names of blobs. Those depend on the code and the
  * scenario, so a summary is valid only for the ones that made it. The file is a SHA-256, then canonical bytes.
@@ -26,7 +26,7 @@ export const summaryFile = 'summary.cbor';
 export type DataSummary = {
   readonly madeFor: string;
   readonly sections: Readonly<Record<string, ValueMap>>;
-  /** The few blobs that such nodes do read, such as a tokenizer. */
+  /** The few blobs that such nodes do read, such as a tokenizer or the first weights. */
   readonly blobs: readonly Uint8Array[];
   /** The SHA-256 of each data file, and of each file of the program. */
   readonly dataDigests: Readonly<Record<string, string>>;
@@ -34,7 +34,7 @@ export type DataSummary = {
 };
 
 const digestBytes = 32;
-const fileBytesMax = 256 * 1024 * 1024;
+const fileBytesMax = 2 * 1024 * 1024 * 1024 - 1;
 
 function identityOf({ scenario, registry, words }: LoadedScenario, file: string): string {
   const { draws: _, ...settings } = wordsWithoutPaths(words, registry);
@@ -89,7 +89,7 @@ export function readSummary(
     const path = resolve(folder, summaryFile);
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats?.isFile() !== true) continue;
-    if (stats.size > fileBytesMax) return `${path} is larger than 256 MiB`;
+    if (stats.size > fileBytesMax) return `${path} is larger than 2 GiB`;
     const bytes = bytesIfReadable(path);
     if (bytes === undefined) return `${path} cannot be read`;
     const content = bytes.subarray(digestBytes);

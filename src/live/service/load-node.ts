@@ -37,6 +37,7 @@ import { readSupplies } from './node-supplies.ts';
 import { readProxyFile } from './proxy-settings.ts';
 import { readRoster, type RosterRead } from './roster.ts';
 import { readNetworkKey } from './secret-file.ts';
+import { withSite } from './site.ts';
 import { unappliedKeyNotes } from './unapplied-keys.ts';
 import { workOf } from './work.ts';
 
@@ -93,7 +94,7 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   const problems = deploymentProblems(loaded);
   const read = await peersOf(configuration, scenario.nodes, options.membership);
   if (read.kind === 'refused') problems.push(...read.problems);
-  const data = await readSupplies(loaded, id, { file, dataFolders });
+  const data = await readSupplies(loaded, id, { file, dataFolders, site: configuration.site });
   if (data.kind === 'refused') problems.push(...data.problems);
   const { role: asker } = workOf(registry.systems).asker;
   if (configuration.start === 'demand' && (parseNodeId(id)?.role !== asker || registry.own.has(asker))) {
@@ -119,13 +120,22 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
   }
   try {
     const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files);
-    const casting = { ...prepared, scenario, registry: data.registry, peers: read.peers, membership: read.membership };
+    const own = await withSite(loaded, configuration, prepared, data.program);
+    if ('message' in own) return refused(own);
+    const casting = {
+      ...prepared,
+      sections: own.sections,
+      scenario,
+      registry: data.registry,
+      peers: read.peers,
+      membership: read.membership,
+    };
     const attached = attachedFor(casting, [id], data.files);
     const network: LiveNetwork = { ...casting, attached, medium: 'tcp', now: wallClock(), code: codeId() };
     const specification = specificationOf(network, id);
     const unfit = await whyUnfit(loaded, specification);
     if (unfit !== null) return refused({ at: { file }, path: '', message: unfit });
-    const notes = [...loaded.notes, ...data.notes, ...unappliedKeyNotes(loaded, 'deployment')];
+    const notes = [...loaded.notes, ...data.notes, ...own.notes, ...unappliedKeyNotes(loaded, 'deployment')];
     const run = networkId(
       wordsWithoutPaths(loaded.words, registry),
       scenario.seed,

@@ -45,6 +45,8 @@ export interface NodeConfiguration {
   /** A SOCKS5 proxy without credentials, or the file with the address of one. */
   readonly proxy?: Proxy;
   readonly proxyFile?: string;
+  /** The file or folder of the node's own data. */
+  readonly site?: string;
   /** The file with the pre-shared key of a private network. */
   readonly networkKey: string | undefined;
   readonly journal: 'write' | 'fsync' | 'off';
@@ -153,6 +155,7 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
     set: words.set ?? [],
     seed: words.seed,
     data: words.data ?? join('nodes', id),
+    ...(words.site !== undefined && { site: words.site }),
     listen: words.listen ?? ['/ip4/0.0.0.0/tcp/4001'],
     announce: words.announce ?? [],
     bootstrap: words.bootstrap ?? [],

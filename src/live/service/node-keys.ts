@@ -25,6 +25,7 @@ export const nodeKeys = {
   seed: { form: 'number', about: 'the seed, unless the scenario sets one', default: '1' },
   roster: { form: 'path', about: 'the file with the public keys of all nodes' },
   data: { form: 'path', about: 'the folder for the key, records and journal of the node', default: 'nodes/ID' },
+  site: { form: 'path', about: "with dataset: sites, the file or folder of this worker's own data", default: 'none' },
   listen: { form: 'addresses', about: 'addresses to listen on', default: '/ip4/0.0.0.0/tcp/4001' },
   announce: { form: 'addresses', about: 'addresses to advertise to peers', default: 'the listen addresses' },
   bootstrap: { form: 'addresses', about: 'addresses of the bootstrap nodes', default: 'none' },

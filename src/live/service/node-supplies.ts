@@ -21,6 +21,7 @@ interface Places {
   /** The scenario's file. */
   readonly file: string;
   readonly dataFolders: string | undefined;
+  readonly site?: string | undefined;
 }
 
 export async function readSupplies(
@@ -29,7 +30,7 @@ export async function readSupplies(
   places: Places,
 ): Promise<NodeSupplies | Extract<DataFiles, { kind: 'refused' }>> {
   const { scenario, place } = loaded;
-  const { file, dataFolders } = places;
+  const { file, dataFolders, site } = places;
   const needs = needsOf(loaded, node);
   const found = needs.some(({ isUsed }) => isUsed) ? readSummary(loaded, file, dataFolders) : undefined;
   const summary = typeof found === 'object' ? found : undefined;
@@ -45,7 +46,7 @@ export async function readSupplies(
     }
   }
   const registry = { ...loaded.registry, sections };
-  const data = await readDataFiles(scenario, registry, place, dataFolders, { fresh: true, node });
+  const data = await readDataFiles(scenario, registry, place, dataFolders, { fresh: true, node, site });
   if (data.kind === 'refused') {
     if (typeof found !== 'string' || needs.every((need) => need.summary === undefined)) return data;
     const message = `${node} can do without the data, but ${found}: repeat orrery deploy where the data are`;
@@ -63,7 +64,7 @@ export async function readSupplies(
     // The cache of prepared sections is keyed by the files.
     files: summarized.length === 0 ? data.files : new Map([...data.files, [summaryFile, encode(summary.sections)]]),
     notes: [...data.notes, ...stale],
-    program: callsProgram ? programOfNodes(scenario, loaded.registry, file) : programOf(data.files),
+    program: callsProgram ? programOfNodes(scenario, loaded.registry, file, { node, site }) : programOf(data.files),
   };
 }
 
@@ -75,6 +76,7 @@ async function takesSummary(
   { file, dataFolders }: Places,
 ): Promise<boolean> {
   if (need.summary === undefined || summary.sections[need.key] === undefined) return false;
+  if (need.summary.isBinding === true) return true;
   // Looking for a language model would download it.
   if (need.files.some(isModel)) return true;
   const beside = dirname(file);

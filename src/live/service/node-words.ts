@@ -40,6 +40,7 @@ const fields = {
   ),
   roster: optional(FilledText),
   data: optional(FilledText),
+  site: optional(FilledText),
   listen: optional(Schema.Array(Address)),
   announce: optional(Schema.Array(Address)),
   bootstrap: optional(Schema.Array(Address)),

@@ -68,7 +68,7 @@ export async function openProvenance(
     const keeper = new ProvenanceKeeper(provenance, found.stored, log);
     await keeper.save(folder.records);
     const sections = { ...network.sections, [key]: provenance.section };
-    const config = { ...specification.config, [configures]: forActors(provenance.section) };
+    const config = { ...specification.config, [configures]: forActors(provenance.section, self.id) };
     return {
       keeper,
       loaded: { ...loaded, network: { ...network, sections }, specification: { ...specification, config } },

@@ -9,16 +9,23 @@ export interface FolderRequest {
   readonly format: OwnFormat;
   /** The size that images are scaled to; undefined where the images decide. */
   readonly size: ImageSize | undefined;
+  /** Set where the path is that of one site, or of a folder of sites. Each site is then a packed folder itself. */
+  readonly holds?: 'site' | 'sites';
 }
 
-export function packedFolderName({ path, format, size }: FolderRequest): string {
+export function packedFolderName({ path, format, size, holds }: FolderRequest): string {
+  if (holds !== undefined) return `${packedFolderName({ path, format, size })}-${holds}`;
   return `${path}.orrery-${format}${size === undefined ? '' : `-${size.height}x${size.width}`}`;
 }
 
 /** Parses a name made by `packedFolderName`; undefined for an ordinary file name. */
 export function folderRequestOf(name: string): FolderRequest | undefined {
-  const match = /^(.+)\.orrery-(csv|parquet|numpy|safetensors|images)(?:-([1-9]\d{0,3})x([1-9]\d{0,3}))?$/u.exec(name);
+  const match =
+    /^(.+)\.orrery-(csv|parquet|numpy|safetensors|images)(?:-([1-9]\d{0,3})x([1-9]\d{0,3}))?(?:-(sites?))?$/u.exec(
+      name,
+    );
   if (match === null) return undefined;
   const size = match[3] === undefined ? undefined : { height: Number(match[3]), width: Number(match[4]) };
-  return { path: match[1]!, format: match[2] as OwnFormat, size };
+  const holds = match[5] as FolderRequest['holds'];
+  return { path: match[1]!, format: match[2] as OwnFormat, size, ...(holds && { holds }) };
 }

@@ -29,6 +29,8 @@ export interface OwnOptions extends TableOptions {
   readonly targets?: 'standardised' | 'raw' | undefined;
   /** What identifies a sample's client, if the data define the partition. */
   readonly given?: 'column' | 'files' | undefined;
+  /** Whether the classes are declared elsewhere, so that the data may have only one of them. */
+  readonly mayLackClasses?: boolean;
   readonly channels?: 'first' | 'last' | undefined;
   readonly colour?: 'grey' | 'rgb' | undefined;
   readonly imageSize?: ImageSize | undefined;

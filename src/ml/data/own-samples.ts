@@ -1,5 +1,10 @@
-import { compareText } from '../../kernel/ids.ts';
+/**
+ * The format-independent samples of a user's data set, and their split into a training and a test set.
+ *
+ * All scaling statistics are computed from the training samples only.
+ */
 import { limits } from '../../kernel/limits.ts';
+import { inNaturalOrder } from '../../kernel/natural-order.ts';
 import {
   DatasetRefused,
   datasetHeaderBytes,
@@ -11,11 +16,6 @@ import {
   type NamedFile,
   type Scale,
 } from './dataset.ts';
-/**
- * The format-independent samples of a user's data set, and their split into a training and a test set.
- *
- * All scaling statistics are computed from the training samples only.
- */
 import { bytesPerLabel, labelsOf } from './labels.ts';
 import type { OwnOptions } from './own-options.ts';
 import { stratified, type Split } from './splits.ts';
@@ -44,14 +44,7 @@ export interface OwnSamples extends LabelledTable {
   readonly reading?: TableReading;
 }
 
-/** The distinct names in natural order: site-2 before site-10. */
-export function inNaturalOrder(names: Iterable<string>): string[] {
-  const keyed = [...new Set(names)].map((name) => ({
-    name,
-    key: name.replaceAll(/\d+/gu, (digits) => digits.padStart(20, '0')),
-  }));
-  return keyed.sort((a, b) => compareText(a.key, b.key) || compareText(a.name, b.name)).map(({ name }) => name);
-}
+export { inNaturalOrder };
 
 /** The first few of some names, for a message. */
 export function fewOf(names: readonly string[]): string {
@@ -134,7 +127,8 @@ function givenSplit(samples: OwnSamples, firstTested: number): Split {
   return { train: rows.slice(0, firstTested), test: rows.slice(firstTested) };
 }
 
-function refuseTooLarge(
+/** Throws `DatasetRefused` if so many rows do not fit into a blob. */
+export function refuseTooLarge(
   { name, shape: { channels, height, width }, kind, classes, readTargets }: OwnSamples,
   rows: number,
 ): void {

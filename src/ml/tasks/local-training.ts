@@ -1,6 +1,3 @@
-import type { BlobRef } from '../../kernel/blobs.ts';
-import { childKey, seedKey } from '../../kernel/draws.ts';
-import { limits } from '../../kernel/limits.ts';
 /**
  * What `learning/train` does before and after the gradient steps: the worker's side of a strategy, personal layers,
  * held-out data.
@@ -8,6 +5,9 @@ import { limits } from '../../kernel/limits.ts';
  * Both halves are pure, and independent of the trainer that runs between them. So every strategy works with a trainer
  * process too.
  */
+import type { BlobRef } from '../../kernel/blobs.ts';
+import { childKey, seedKey } from '../../kernel/draws.ts';
+import { limits } from '../../kernel/limits.ts';
 import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
@@ -44,7 +44,7 @@ type Objective = { readonly proximal?: number; readonly correction?: Float32Arra
 export interface BegunTraining {
   /** The initial weights; must not be modified. */
   readonly weights: Float32Array;
-  /** The training data; null for the quadratic model. */
+  /** The training data; null for the quadratic model, and where a trainer reads them. */
   readonly data: Dataset | null;
   readonly heldOut: Dataset | null;
   /** The update's weight in a merge: the size of the whole shard, including held-out samples. */
@@ -129,6 +129,10 @@ function dataOf(input: Input, context: TaskContext): Pick<BegunTraining, 'data' 
     if (labels === 'flipped') throw new TaskRefused('labels: the bowl has none that could be flipped');
     return { data: null, heldOut: null, samples: quadraticSamplesPerWorker };
   }
+  if (model.name === 'process' && input.shard === null) {
+    if (labels === 'flipped') throw new TaskRefused('labels: the trainer reads them itself, so none can be flipped');
+    return { data: null, heldOut: null, samples: 0 };
+  }
   const given = readDataset(model, input.shard, 'shard', context);
   const data = labels === 'flipped' ? flipLabels(given) : given;
   const samples = data.labels.length;
@@ -209,10 +213,11 @@ function objectiveOf(strategy: Strategy, input: Input, weights: Float32Array, co
 
 export function finishTraining(
   input: Input,
-  begun: BegunTraining,
-  trained: TrainingResult,
+  given: BegunTraining,
+  trained: TrainingResult & { readonly samples?: number },
   context: TaskContext,
 ): TrainResult {
+  const begun = { ...given, samples: given.data === null ? (trained.samples ?? given.samples) : given.samples };
   const { strategy, measure } = input;
   const { loss, steps, accuracy, lossRms, carried } = trained;
   const sent =

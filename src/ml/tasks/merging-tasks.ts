@@ -1,3 +1,11 @@
+/**
+ * The tasks of merging: how aggregators combine the updates of a round, alone or as a committee.
+ *
+ * A single aggregator merges all updates. In a committee each member sums the updates of its own workers, the
+ * leader merges the sums, and the others apply the total and compare; every way gives the same weights,
+ * bit for bit, because sums of integers are exact (see merge.ts). The robust rules are not sums and
+ * need all updates in one place (see rules/aggregation-rule.ts).
+ */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
@@ -18,14 +26,6 @@ import {
 import { parameterCount, type Model } from '../models/models.ts';
 import { settleModel } from '../models/tensor-kinds.ts';
 import { refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
-/**
- * The tasks of merging: how aggregators combine the updates of a round, alone or as a committee.
- *
- * A single aggregator merges all updates. In a committee each member sums the updates of its own workers, the
- * leader merges the sums, and the others apply the total and compare; every way gives the same weights,
- * bit for bit, because sums of integers are exact (see merge.ts). The robust rules are not sums and
- * need all updates in one place (see rules/aggregation-rule.ts).
- */
 import { applySums, isChunked, writeSumOfUpdates, type WrittenSum } from './chunked-sums.ts';
 import { operationsOfCoding, readUpdate, updateOrFault, type UpdateForm } from './compressed-updates.ts';
 import { aggregateByRule, aggregateReports, workOfRule } from './rule-merging.ts';

@@ -20,6 +20,8 @@ const CutShardInput = Schema.Struct({
   model: Model,
   /** The training set; null for the quadratic model. */
   train: Schema.NullOr(Blob),
+  /** Whether workers have their own data. Each then gets no shard, and is taken to have a sample. */
+  isAtSites: Schema.optionalKey(Schema.Boolean),
   seed: Seed,
   partition: Partition.pipe(Schema.withDecodingDefaultKey(Exit.succeed({ name: 'iid' as const }))),
   /** All workers that share the data, in any order, and the one whose shard is cut. */
@@ -56,13 +58,14 @@ export const cutShardsTask = defineLearningTask({
 });
 
 function sharesOf(
-  { model, train, seed, partition, workers }: Omit<typeof CutShardInput.Type, 'worker'>,
+  { model, train, seed, partition, workers, isAtSites = false }: Omit<typeof CutShardInput.Type, 'worker'>,
   owners: readonly string[],
   context: TaskContext,
 ): readonly { shard: BlobRef | null; samples: number }[] {
   const named = new Set(workers);
   const unfit = owners.find((owner) => !named.has(owner) || named.size !== workers.length);
   if (unfit !== undefined) throw new TaskRefused(`workers: each is named once, and ${unfit} is among them`);
+  if (isAtSites) return owners.map(() => ({ shard: null, samples: 1 }));
   if (model.name === 'bowl') return owners.map(() => ({ shard: null, samples: quadraticSamplesPerWorker }));
   const dataset = readDataset(model, train, 'training set', context);
   const shares = samplesOfShares({ partition, seed, workers, data: train?.blob ?? '' }, dataset);

@@ -21,6 +21,8 @@ import { EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
 
 /** Estimates a dataset's sample count from its encoded length; the quadratic model has a fixed count. */
 export function samplesOf(model: Model, ref: BlobRef | null): number {
+  // The count of a trainer that reads its own data is known only afterwards.
+  if (model.name === 'process' && ref === null) return quadraticSamplesPerWorker;
   return model.name === 'bowl' ? quadraticSamplesPerWorker : samplesInBytes(ref?.bytes ?? 0, inputsOf(model));
 }
 

@@ -13,7 +13,7 @@ import { optimizerOf } from './optimizer.ts';
 import { evaluateByProcess, trainByProcess } from './trainer-calls.ts';
 import { trainLoaded, trainNetwork, type TrainingOptions, type TrainingResult } from './training.ts';
 
-/** Trains from `weights`, which are not modified. The shard must not be empty; the quadratic model has none. */
+/** Trains from `weights`, which are not modified. The shard must not be empty; a trainer may read its own. */
 export function trainLocally(
   model: Model,
   weights: Float32Array,
@@ -21,8 +21,8 @@ export function trainLocally(
   options: TrainingOptions,
 ): TrainingResult {
   if (model.name === 'bowl') return optimizeQuadratic(weights, options);
+  if (model.name === 'process') return trainByProcess(model, weights, shard ?? {}, options);
   const data = present(shard, `the shard of model ${model.name}`);
-  if (model.name === 'process') return trainByProcess(model, weights, data, options);
   if (model.name === 'layers') {
     return trainLoaded(loadLayers(model, weights, data, options.batch), tensorsOf(model), weights, data, options);
   }

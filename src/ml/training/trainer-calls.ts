@@ -1,12 +1,12 @@
+/**
+ * Training and evaluation by a trainer process: the requests of docs/learning/trainers.md, and the checks of its
+ * replies.
+ */
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { askProgram, type ProgramReply, type ProgramRequest } from '../../kernel/programs.ts';
-/**
- * Training and evaluation by a trainer process: the requests of docs/learning/trainers.md, and the checks of its
- * replies.
- */
 import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import { featuresPerSample, normalisedPixels, type Dataset } from '../data/dataset.ts';
@@ -115,8 +115,13 @@ export function trainByProcess(
   const said = checked(Trained, reply, who);
   const report = reportOf(said);
   const samples = samplesOf(report, data, who);
-  if (samples === 0) throw new TaskRefused(`${who} trained on 0 samples`);
-  const { lossRms = Math.abs(report.loss), steps = epochs * Math.ceil(samples / batch), applied = [] } = said;
+  // A worker checks the count of a site itself.
+  if (hasSamples(data) && samples < 1) throw new TaskRefused(`${who} trained on ${samples} samples`);
+  const {
+    lossRms = Math.abs(report.loss),
+    steps = epochs * Math.max(1, Math.ceil(samples / batch)),
+    applied = [],
+  } = said;
   const terms = [...(proximal === 0 ? [] : ['proximal']), ...(correction === undefined ? [] : ['correction'])];
   const ignored = terms.find((term) => !applied.includes(term));
   if (ignored !== undefined) {

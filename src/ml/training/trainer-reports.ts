@@ -17,14 +17,14 @@ export const OwnMetrics = Schema.Record(Schema.String, Schema.Finite).check(
 export const Reported = Schema.Struct({
   loss: Schema.NullOr(Schema.Finite),
   accuracy: Schema.optionalKey(Schema.NullOr(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })))),
-  samples: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))),
+  samples: Schema.optionalKey(Schema.Unknown),
   metrics: Schema.optionalKey(OwnMetrics),
 });
 
 export type TrainerReport = {
   readonly loss: number;
   readonly accuracy: number;
-  /** The trainer's own count. No bound has been applied to it. */
+  /** The trainer's own count, or −1 if that is no finite number. No bound has been applied to it. */
   readonly samples?: number;
   readonly metrics?: typeof OwnMetrics.Type;
   /** The measures that the trainer did not take. They are 0 here. */
@@ -37,7 +37,7 @@ export function reportOf(reply: typeof Reported.Type): TrainerReport {
   return {
     loss: loss ?? 0,
     accuracy: accuracy ?? 0,
-    ...(samples !== undefined && { samples }),
+    ...(samples !== undefined && { samples: Number.isFinite(samples) ? Number(samples) : -1 }),
     ...(metrics !== undefined && { metrics }),
     ...(unmeasured.length > 0 && { unmeasured }),
   };

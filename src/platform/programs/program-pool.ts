@@ -3,12 +3,25 @@
  * again.
  *
  * Every request says all that its answer depends on, so any process of a command serves any node and any run. Idle
- * processes are therefore shared by the runs of a hunt or study, which spares each run a start of seconds.
+ * processes are therefore shared by the runs of a hunt or study, which spares each run a start of seconds. Only a program
+ * that reads sites itself has processes for each site, because it may keep what it has read.
  */
 import type { ProgramAnswer, ProgramRequest } from '../../kernel/programs.ts';
 import { ProgramProcess, type CallOptions } from './program-process.ts';
 
+/** The absolute paths of the files or folders that a program reads. */
+export interface ProgramSites {
+  /** For the requests that name a `worker`. */
+  readonly byNode: ReadonlyMap<string, string>;
+  /** For the request `initialize`, since a program may open its data as it starts. */
+  readonly first: string | undefined;
+}
+
+/** Idle processes beyond those of `processes`. Further sites start one for each call. */
+const idleSitesMax = 16;
+
 export interface PoolOptions {
+  readonly sites?: ProgramSites | undefined;
   readonly command: string;
   readonly folder: string;
   /** Maximum number of concurrent calls. */
@@ -46,9 +59,11 @@ export class ProgramPool {
     else await new Promise<void>((resolve) => this.#queue.push(resolve));
     try {
       if (options.signal?.aborted === true) return { fault: 'was interrupted' };
-      const [made, child] = [request(), this.#take()];
-      const answer = await child.call(made, options);
-      if (child.isUsable) this.#idle().push(child);
+      const made = request();
+      const site = this.#siteOf(made);
+      const child = this.#take(site);
+      const answer = await child.call(site === undefined ? made : { ...made, head: { ...made.head, site } }, options);
+      if (child.isUsable && this.#idle().length < this.#options.processes + idleSitesMax) this.#idle().push(child);
       else retire(child);
       return answer;
     } finally {
@@ -64,12 +79,18 @@ export class ProgramPool {
     return idle.processes;
   }
 
-  #take(): ProgramProcess {
+  #siteOf({ head }: ProgramRequest): string | undefined {
+    const { sites } = this.#options;
+    return head['call'] === 'initialize' ? sites?.first : sites?.byNode.get(String(head['worker']));
+  }
+
+  #take(site: string | undefined): ProgramProcess {
     const processes = this.#idle();
-    for (let child = processes.pop(); child !== undefined; child = processes.pop()) {
+    for (const child of processes.filter((one) => one.site === site).toReversed()) {
+      processes.splice(processes.indexOf(child), 1);
       if (child.isUsable) return child;
       retire(child);
     }
-    return new ProgramProcess(this.#options.command, this.#options.folder);
+    return new ProgramProcess(this.#options.command, this.#options.folder, site);
   }
 }

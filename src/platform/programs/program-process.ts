@@ -21,6 +21,7 @@ import { guardProcess } from '../guard.ts';
 import { programEnvironment } from './program-environment.ts';
 import { adviceOnModule, linesOf } from './program-output.ts';
 import { pipedBytesMax, SharedFiles } from './shared-files.ts';
+import { launchAt } from './site-command.ts';
 
 const protocolVersion = 1;
 const lineBytesMax = 1024 * 1024;
@@ -53,6 +54,8 @@ const quoted = (text: string): string =>
     .toWellFormed();
 
 export class ProgramProcess {
+  /** The only site that it serves. */
+  readonly site: string | undefined;
   readonly #files: SharedFiles = new SharedFiles();
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #ended: Promise<void>;
@@ -66,8 +69,11 @@ export class ProgramProcess {
   #coming: { readonly reply: ProgramReply; filled: number } | undefined;
   #hasExited = false;
 
-  constructor(command: string, folder: string) {
-    const PYTHONPATH = [process.env['PYTHONPATH'] ?? '', pythonPackage].filter((path) => path !== '').join(delimiter);
+  constructor(command: string, folder: string, site?: string) {
+    this.site = site;
+    const launch = site === undefined ? { command, folder, variables: {} } : launchAt(site, command, folder);
+    const modulePaths = [site === undefined ? '' : folder, process.env['PYTHONPATH'] ?? '', pythonPackage];
+    const PYTHONPATH = modulePaths.filter((path) => path !== '').join(delimiter);
     // As torchrun does: OpenMP's threads spin while they wait, which stalls a machine that runs several processes.
     // Python would add compiled files to the installed package, which `orrery verify` must report.
     // Without a fixed hash seed, each Python process would go through a set in another order.
@@ -75,10 +81,11 @@ export class ProgramProcess {
     const env = {
       ...defaults,
       ...programEnvironment(process.env),
+      ...launch.variables,
       PYTHONPATH,
       ORRERY_TRAINER_SHARED: this.#files.folder,
     };
-    const child = spawn(command, { shell: true, cwd: folder, env, detached: true });
+    const child = spawn(launch.command, { shell: true, cwd: launch.folder, env, detached: true });
     this.#child = child;
     const release = guardProcess(child.pid === undefined ? undefined : -child.pid);
     child.stdin.on('error', () => {}); // The process's exit is more informative than the broken pipe.

@@ -20,6 +20,7 @@ const matching = (pattern: string, form: string): Schema.String =>
     Schema.isPattern(new RegExp(pattern, 'u'), { expected: form }),
   );
 const OwnDataset = matching(`^(?:${ownFormats.join('|')}):${filePath}$`, ownForm);
+export const FilePath = matching(`^${filePath}$`, pathForm);
 export const imageSideMax = 1_024;
 const Side = integer(1, imageSideMax);
 /** A column by its name, or by its number from 1 where the columns have none. */
@@ -52,7 +53,7 @@ const ownWords = {
       'Whether features are brought to mean 0 and deviation 1, stay as they are, or are token ids for an embedding.',
     ),
   ),
-  testData: Schema.optionalKey(matching(`^${filePath}$`, pathForm)).annotateKey(
+  testData: Schema.optionalKey(FilePath).annotateKey(
     about(
       'A file or folder of test data in the format of the data set; without it a fifth of the samples is for testing.',
     ),
@@ -93,12 +94,16 @@ export const wordsOfFormats: readonly {
   { what: 'data of your own', formats: ownFormats, words: ['missing', 'features', 'testData'] },
 ];
 
+/** The key `dataset`, with the further names that a way of training knows. */
+export const datasetWord = (...further: readonly string[]) =>
+  withDefault(
+    Schema.Union([Schema.Literals([...datasets.map(({ name }) => name), ...further]), OwnDataset]),
+    'digits',
+  ).annotateKey(about('The data set; the quadratic model needs none.'));
+
 /** The part of the section `training` that is about data. */
 export const dataWords = {
-  dataset: withDefault(
-    Schema.Union([Schema.Literals(datasets.map(({ name }) => name)), OwnDataset]),
-    'digits',
-  ).annotateKey(about('The data set; the quadratic model needs none.')),
+  dataset: datasetWord(),
   ...ownWords,
   partition: withDefault(
     Schema.Literals(['iid', 'dirichlet', 'similarity', 'sorted', 'column', 'files']),

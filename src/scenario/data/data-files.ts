@@ -1,9 +1,3 @@
-import { constants } from 'node:fs';
-import { open, readFile, type FileHandle } from 'node:fs/promises';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { equalBytes } from '../../kernel/bytes.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { gunzipData } from '../../platform/gunzip.ts';
 /**
  * The data files that a scenario's sections ask for.
  *
@@ -16,6 +10,11 @@ import { gunzipData } from '../../platform/gunzip.ts';
  * their own, and is noted: figures from it are not comparable. The run's id and the trace's header
  * hold the digest of the data either way.
  */
+import { constants } from 'node:fs';
+import { open, readFile, type FileHandle } from 'node:fs/promises';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { equalBytes } from '../../kernel/bytes.ts';
+import { gunzipData } from '../../platform/gunzip.ts';
 import { checkpointFile } from '../../protocols/checkpoints.ts';
 import { decodeRecording, recordingName } from '../../simulator/recording.ts';
 import type { KeyPath, Problem } from '../problems.ts';
@@ -44,10 +43,7 @@ export function dataFileNames({ sections, recording }: ResolvedScenario, registr
 }
 
 interface ReadOptions
-  extends OpenOptions, Pick<DataPlaces, 'mounted'>, Pick<ModelPlaces, 'isForeign' | 'isOffline' | 'tell'> {
-  /** The deployed node that reads them. It may need fewer than all. */
-  readonly node?: NodeId;
-}
+  extends OpenOptions, Pick<DataPlaces, 'mounted'>, Pick<ModelPlaces, 'isForeign' | 'isOffline' | 'tell'> {}
 
 /**
  * Reads every file that a section of the scenario names. `place` says where a key is in the
@@ -58,8 +54,9 @@ export async function readDataFiles(
   registry: Registry,
   place: (path: KeyPath) => Pick<Problem, 'at' | 'path'>,
   folders: string | undefined,
-  { mounted, node, isForeign = false, isOffline = false, tell, ...opening }: ReadOptions = {},
+  { mounted, isForeign = false, isOffline = false, tell, ...opening }: ReadOptions = {},
 ): Promise<DataFiles> {
+  const { node } = opening;
   const files = new Map<string, Uint8Array>();
   const problems: Problem[] = [];
   const own = dirname(place([]).at.file);

@@ -16,6 +16,7 @@ import { compressionField, wrongLengthWords } from '../../../protocols/learning/
 import type { UpdateSubmitted } from '../../../protocols/learning/training/messages.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { weightOf } from '../../../protocols/learning/training/rules.ts';
+import { faultOfCount } from '../../../protocols/learning/training/site-options.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
 import { trialsPerPartMax, utilityMax, type PartOffered } from '../../../protocols/learning/work-sharing/messages.ts';
 import {
@@ -47,7 +48,7 @@ import {
 import { knowing } from './dividing.ts';
 import { hold } from './exchanging.ts';
 import { noteFailedWorkers, refuse } from './failures.ts';
-import { redirect, update } from './joining.ts';
+import { redirect, refuseSite, update } from './joining.ts';
 import { compareStatements } from './removing.ts';
 
 export const sumTask = 'learning/sum-updates';
@@ -62,6 +63,8 @@ export const takeUpdate = step((draft, event) => {
   const row = rowOf(draft.context.workers, from);
   const fault = faultOfUpdate(message, row, awaitedRound(draft.context), updateBytesOf(draft.context));
   const { options } = draft.context;
+  const wrongCount = row && options.sites && faultOfCount(message.samples, options.sites);
+  if (wrongCount !== undefined) return refuseSite(draft, from, wrongCount);
   // Its sender compresses in another way and would only repeat it, so the round does not wait.
   const isForeign = options.compression !== undefined && (fault === 'oversizedUpdate' || fault === 'misshapenUpdate');
   if (isForeign) refuse(draft, from, fault, { detail: wrongLengthWords(options, message.update.bytes) });

@@ -6,6 +6,7 @@
  * again; its shard is recomputed from the same list of workers, which gives the same bytes.
  */
 import { present } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
@@ -111,19 +112,22 @@ function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): S
   });
 }
 
+function dataToCut({ model, train, seed, partition, sites }: AggregatorContext['options']): ValueMap {
+  return { model, train, seed, partition, ...(sites && { isAtSites: true }) };
+}
+
 /** Starts computing the missing shards, up to the concurrency limit. */
 export function cutShares(draft: Draft): void {
   const { ledger, options, workers } = draft.context;
   if (!workers.rows.some(({ cut }) => cut === 'wanted')) return;
   if (isLarge(draft.context)) return cutTogether(draft);
-  const { model, train, seed, partition } = options;
   let underWay = draft.context.workers.rows.filter(({ cut }) => cut === 'underWay').length;
   for (const row of draft.context.workers.rows) {
     if (row.cut !== 'wanted' || underWay >= cutsMax || ledger.workers.length < row.among) continue;
     underWay += 1;
     const attempts = draft.context.attempts + 1;
     patch(draft, { attempts, workers: withWorker(draft.context.workers, { ...row, cut: 'underWay' }) });
-    const input = { model, train, seed, partition, workers: divisionOf(ledger, row.among), worker: row.node };
+    const input = { ...dataToCut(options), workers: divisionOf(ledger, row.among), worker: row.node };
     draft.commands.push(compute(cutTask, cutKey(row.node, attempts), input));
   }
 }
@@ -133,11 +137,7 @@ export function cutShares(draft: Draft): void {
  * time.
  */
 function cutTogether(draft: Draft): void {
-  const {
-    ledger,
-    options: { model, train, seed, partition },
-    workers,
-  } = draft.context;
+  const { ledger, options, workers } = draft.context;
   const among = workers.rows.find((row) => row.cut === 'wanted' && row.among <= ledger.workers.length)?.among;
   if (among === undefined || workers.rows.some(isBeingCut)) return;
   const next = mapRows(workers, (row): ServedWorker =>
@@ -146,7 +146,7 @@ function cutTogether(draft: Draft): void {
   const attempts = draft.context.attempts + 1;
   patch(draft, { attempts, workers: next });
   const owners = next.rows.filter(isBeingCut).map(({ node }) => node);
-  const input = { model, train, seed, partition, workers: divisionOf(ledger, among), owners };
+  const input = { ...dataToCut(options), workers: divisionOf(ledger, among), owners };
   draft.commands.push(compute(cutManyTask, `shares-${attempts}`, input));
 }
 

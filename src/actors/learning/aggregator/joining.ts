@@ -7,6 +7,7 @@
  */
 import { assert } from '../../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { printable } from '../../../kernel/plain-words.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { beat, firstPulse } from '../../../protocols/learning/membership/suspicion.ts';
@@ -190,7 +191,7 @@ export const takeShare = step((draft, event) => {
 function giveShare(draft: Draft, worker: NodeId, { shard, samples }: Share): void {
   const row = rowOf(draft.context.workers, worker);
   if (row === undefined || row.cut !== 'underWay') return;
-  const { enrolledWeights, samplesEach = samples, consent } = draft.context.options;
+  const { enrolledWeights, sites, samplesEach = sites?.samplesMax ?? samples, consent } = draft.context.options;
   const weightMax = enrolledWeights === undefined ? samplesEach : enrolledWeightOf(enrolledWeights, worker);
   update(draft, { ...row, cut: 'known', shard, samples: weightMax });
   // A worker with enrolled rows does not train on its share of the public data.
@@ -287,10 +288,19 @@ function answerStranger(draft: Draft, from: NodeId, round: number): void {
   if (admitted === undefined) draft.commands.push(send(from, { kind: 'JoinInvited' }));
 }
 
+/** The others go on without a site whose data or count do not fit. It may join again when that is corrected. */
+export function refuseSite(draft: Draft, worker: NodeId, reason: string): void {
+  if (rowOf(draft.context.workers, worker)?.leaving !== null) return;
+  const warning = `${worker} is refused: ${printable(reason)}`;
+  draft.commands.push(record('site-refused', { worker, reason, warning }));
+  askForRemoval(draft, worker, 'left', []);
+}
+
 /** A worker leaves gracefully: it is no longer awaited, and the committee is asked to remove it. */
 export const letGo = step((draft, event) => {
   if (event.type !== 'WorkerLeft') return;
   if (rowOf(draft.context.workers, event.from) === undefined) return;
+  if (event.message.reason !== undefined) return refuseSite(draft, event.from, event.message.reason);
   draft.commands.push(record('worker-left', { worker: event.from }));
   askForRemoval(draft, event.from, 'left', []);
 });

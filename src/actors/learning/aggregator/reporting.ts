@@ -62,7 +62,10 @@ export const tellStarted = step((draft) => {
 
 /** Whether the newest committed model has yet to be evaluated by this leader. */
 export const evaluationIsDue = ({ context }: AggregatorArguments): boolean =>
-  leads(context) && context.ledger.round > context.evaluated && context.evaluating === 0;
+  leads(context) &&
+  context.options.sites === undefined &&
+  context.ledger.round > context.evaluated &&
+  context.evaluating === 0;
 
 export const evaluate = step((draft) => {
   const { ledger, options } = draft.context;
@@ -92,7 +95,8 @@ export const reportRound = step((draft, event) => {
   reportEvaluation(draft, round, event.result as Evaluation);
 });
 
-export const lastIsEvaluated = ({ context }: AggregatorArguments): boolean => context.evaluated >= context.ledger.round;
+export const lastIsEvaluated = ({ context }: AggregatorArguments): boolean =>
+  context.options.sites !== undefined || context.evaluated >= context.ledger.round;
 
 // The end.
 

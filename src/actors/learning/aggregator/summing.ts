@@ -1,3 +1,13 @@
+/**
+ * How a leader runs the secure sum of a round (protocols/learning/secure-sum).
+ *
+ * First it has the workers exchange keys and shares. Those that did are the round's selection, which the committee
+ * decides together with the sum's transcript. Masked updates then travel like plain ones, and members add them up to
+ * parts that are still masked. At last the leader, or its successor, has the total of all parts unmasked.
+ *
+ * A worker masks one update in a round. So a sum that fails after its selection cannot be repeated, and the round is
+ * skipped.
+ */
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
@@ -21,16 +31,6 @@ import type { Serving } from '../../../protocols/learning/secure-sum/server.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
-/**
- * How a leader runs the secure sum of a round (protocols/learning/secure-sum).
- *
- * First it has the workers exchange keys and shares. Those that did are the round's selection, which the committee
- * decides together with the sum's transcript. Masked updates then travel like plain ones, and members add them up to
- * parts that are still masked. At last the leader, or its successor, has the total of all parts unmasked.
- *
- * A worker masks one update in a round. So a sum that fails after its selection cannot be repeated, and the round is
- * skipped.
- */
 import { unitField } from '../../../protocols/learning/training/site-options.ts';
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { hasQuorum, whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';

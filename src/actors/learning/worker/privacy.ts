@@ -200,7 +200,7 @@ export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed'
   if (event.type === 'vaultRefused') return refusalWords(event.reason);
   return event.task === trainPrivatelyTask.name && !event.reason.startsWith('the trainer')
     ? event.reason
-    : `${event.reason.split(':', 1)[0]}, so nothing is released`;
+    : `${event.reason.split(/:| "/u, 1)[0]}, so nothing is released`;
 }
 
 // Masking.

@@ -67,6 +67,7 @@ import {
   takeMasked,
   trainOnOpened,
 } from './privacy.ts';
+import { isSiteRefused, noteSiteRefusal, tellSiteRefusal } from './site-refusal.ts';
 import {
   evaluate,
   givesMore,
@@ -171,6 +172,8 @@ const guards = {
   isUnheard: ({ context }: WorkerArguments) => context.unheard >= heartbeatsUnheardMax,
   isWondering: ({ context }: WorkerArguments) => context.wondering,
   isTrainingOfRound,
+  isSiteRefused,
+  gaveUnfitCount: (given: WorkerArguments) => isTrainingOfRound(given) && isSiteRefused(given),
   gaveMoreThanUpdate: (given: WorkerArguments) => givesMore(given) && isTrainingOfRound(given),
   hasModelToEvaluate,
   isEvaluation,
@@ -186,6 +189,8 @@ const guards = {
 };
 
 const actions = {
+  noteSiteRefusal,
+  tellSiteRefusal,
   takeRecords,
   seek,
   chooseAggregator,

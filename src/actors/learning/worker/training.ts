@@ -11,6 +11,7 @@ import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
+import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import { act, compute, record, save, type Effects, type IssuedCommand } from '../../define.ts';
 import {
   basisOf,
@@ -28,7 +29,7 @@ const evaluateTask = 'learning/evaluate';
 /** The input of `learning/train` for the present round. */
 export function trainingInput({ options, weights, round, held, presence, kept, broadcast }: WorkerContext): ValueMap {
   const { model, seed, strategy, clientTest } = options;
-  const shard = present(held, 'the shard of a worker that trains').shard;
+  const shard = options.sites ? siteDataOf(options).train : present(held, 'the shard of a worker that trains').shard;
   const { residual: _, ...ofTraining } = kept ?? {};
   const measure = options.clientMetrics === true ? 'models' : selectionNeedsMetrics(options) && 'training';
   return {
@@ -47,7 +48,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
 
 /** Whether a training gave more than an update. */
 export function givesMore({ context, event }: WorkerArguments): boolean {
-  if (isPrivate(context) || context.options.compression !== undefined) return true;
+  if (isPrivate(context) || (context.options.compression ?? context.options.sites) !== undefined) return true;
   const { kept, metrics, numerics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
   return kept !== undefined || metrics !== undefined || numerics !== undefined;
 }
@@ -77,12 +78,14 @@ export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) 
   const { options, round, weights, opened } = context;
   const { update, samples, loss, kept = null, metrics, own, numerics } = event.result as unknown as TrainResult;
   const shared = present(weights, 'the model of the round');
+  const test = options.sites === undefined ? (own?.test ?? null) : siteDataOf(options).test;
+  const hasTest = test !== null || !options.sites?.format;
   const toEvaluate =
-    own === undefined
+    own === undefined || !hasTest
       ? []
       : [
-          { name: 'shared', weights: shared, test: own.test },
-          { name: 'personal', ...own },
+          { name: 'shared', weights: shared, test },
+          { name: 'personal', ...own, test },
         ];
   const figures = finite({ rate: hyperparametersOf(options, round).rate, loss, ...metrics });
   const basis = options.secureAggregation && { basis: basisOf(context) };
@@ -104,7 +107,9 @@ export const isEvaluation = ({ context, event }: WorkerArguments): boolean =>
 export const evaluate = act<WorkerContext, WorkerEvent>(({ context }) => {
   const { model, seed } = context.options;
   const { weights, test } = trainedOf(context).toEvaluate[0]!;
-  return { commands: [compute(evaluateTask, evaluationKey(trainedOf(context)), { model, weights, test, seed })] };
+  const place = context.options.sites && { worker: context.presence.self, round: context.round };
+  const input = { model, weights, test, seed, ...place };
+  return { commands: [compute(evaluateTask, evaluationKey(trainedOf(context)), input)] };
 });
 
 /** A failed evaluation only omits its metrics, which the round does not need. */
@@ -124,12 +129,12 @@ export const takeEvaluation = act<WorkerContext, WorkerEvent>(({ context, event 
 // Saving.
 
 /**
- * Fresh noise, a revocation or the rounding of an accelerator changes an update, and sending two is equivocation. A
- * worker that masks sends none after a restart.
+ * Fresh noise, a revocation, a site's new data or the rounding of an accelerator changes an update, and sending two is
+ * equivocation. A worker that masks sends none after a restart.
  */
 export function hasStateToSave({ context }: WorkerArguments): boolean {
-  const [{ kept, numerics }, { consent, privacy, secureAggregation }] = [trainedOf(context), context.options];
-  return kept !== null || ((consent ?? privacy ?? numerics) !== undefined && secureAggregation === undefined);
+  const [{ kept, numerics }, { consent, privacy, sites, secureAggregation }] = [trainedOf(context), context.options];
+  return kept !== null || ((consent ?? privacy ?? sites ?? numerics) !== undefined && secureAggregation === undefined);
 }
 
 /** The disk may still be answering the save of an earlier round. */

@@ -1,10 +1,10 @@
+/**
+ * The samples of NumPy and safetensors files: their shape, their classes or targets, and which of them are complete.
+ */
 import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { classesMax, DatasetRefused, samplesMax } from '../dataset.ts';
 import type { DatasetInput } from '../datasets.ts';
-/**
- * The samples of NumPy and safetensors files: their shape, their classes or targets, and which of them are complete.
- */
 import { areHardlyClasses, byteClassesMax, labelsOf } from '../labels.ts';
 import { notesOnNegativeLabels } from '../negative-labels.ts';
 import type { OwnOptions } from '../own-options.ts';
@@ -68,7 +68,8 @@ export function arraySamples(
   const rows = parts.flatMap((part) => wholeRows(part, options));
   const trained = rows.filter(({ part }) => !part.isTest);
   const tested = parts.find(({ isTest }) => isTest);
-  const { notes, ...outputs } = options.predict === 'numbers' ? targetsOf(first, rows) : classesOf(first, rows);
+  const { notes, ...outputs } =
+    options.predict === 'numbers' ? targetsOf(first, rows) : classesOf(first, rows, options);
   const byColumn = first.clients !== undefined && options.given !== 'files';
   const hasClients = byColumn || parts[1]?.isTest === false;
   return {
@@ -253,10 +254,11 @@ function classOf({ part: { outputs, labels }, index }: Row): string {
  * Integer labels from 0 are used as class indices, as in PyTorch. Other labels are numbered in sorted order, and so are
  * a few large ones, such as years.
  */
-function classesOf(first: Part, rows: readonly Row[]): Outputs {
+function classesOf(first: Part, rows: readonly Row[], { mayLackClasses = false }: OwnOptions): Outputs {
   const ofRows = rows.map(classOf);
   const found = [...new Set(ofRows)];
-  if (found.length < 2 || found.length > classesMax) {
+  const isUnfit = found.length < 2 || found.length > classesMax;
+  if (mayLackClasses ? found.length > classesMax : isUnfit) {
     const hint = found.length < 2 ? '' : `; ${regressionHint}`;
     throw new DatasetRefused(
       first.labels[0]!.place,

@@ -1,6 +1,3 @@
-import { compareText } from '../../../kernel/ids.ts';
-import { limits } from '../../../kernel/limits.ts';
-import { classesMax, datasetHeaderBytes, DatasetRefused } from '../dataset.ts';
 /**
  * The samples of images in folders by class. Classes are numbered in the order of their names, as by torchvision's
  * ImageFolder.
@@ -12,6 +9,9 @@ import { classesMax, datasetHeaderBytes, DatasetRefused } from '../dataset.ts';
  * bits, with a note. Transparent pixels are composited on white, and the orientation in EXIF or XMP data is applied.
  * Other files are skipped and listed; hidden files are skipped silently. Links are followed.
  */
+import { compareText } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import { classesMax, datasetHeaderBytes, DatasetRefused } from '../dataset.ts';
 import { labelsOf } from '../labels.ts';
 import type { ImageSize, OwnOptions } from '../own-options.ts';
 import { fewOf, type OwnSamples } from '../own-samples.ts';
@@ -48,7 +48,7 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
   const images = test === undefined ? trained : [...trained, ...imagesIn(test, isTestByClient, options, notes)];
   const outputs = [...new Set(images.map(({ label }) => label))].sort(compareText);
   const classOf = new Map(outputs.map((label, index) => [label, index]));
-  if (outputs.length < 2 || outputs.length > classesMax) {
+  if ((outputs.length < 2 && options.mayLackClasses !== true) || outputs.length > classesMax) {
     throw new DatasetRefused(
       train.path,
       `2 to ${classesMax} folders of classes are possible, and it has ${fewOf(outputs)}`,

@@ -19,6 +19,8 @@ import {
   type SectionProvenance,
   type StartWords,
 } from './provenance.ts';
+import { hasSites } from './site-shape.ts';
+import { dealSites, fittedShape, notesOnSites, sitesOf } from './sites.ts';
 
 // Programs import these too as orrery/protocols/data-options.
 export {
@@ -36,7 +38,7 @@ type DataWords = WrittenData & StartWords & { readonly seed: number; readonly mo
 /** What a prepared section has in place of these options. */
 export interface DataOptions {
   readonly partition: Partition;
-  /** Both parts of the dataset; null for the quadratic model. */
+  /** Both parts of the dataset; null for the quadratic model and for sites. */
   readonly train: BlobRef | null;
   readonly test: BlobRef | null;
   readonly modelProvenance?: SectionProvenance;
@@ -54,17 +56,37 @@ export function prepareData(
 ): { readonly options: DataOptions; readonly train?: Dataset } {
   const partition = partitionOf(words, workers);
   if (words.model === 'bowl') return { options: { partition, train: null, test: null } };
-  const { train, test, encoding, misfit } = loadParts(words, input);
+  if (hasSites(words)) return prepareSites(words, input, workers);
+  const { train, test, ...fitted } = loadParts(words, input);
+  const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
+  return { options: { partition, ...parts, ...provenanceOf(fitted, words, input) }, train };
+}
+
+/** The model is fitted to a probe of the declared shape. */
+function prepareSites(words: DataWords, input: PrepareInput, workers: number): ReturnType<typeof prepareData> {
+  const shape = fittedShape(words, input.files);
+  const options = {
+    partition: { name: 'iid' },
+    train: null,
+    test: null,
+    sites: sitesOf(words, workers),
+    ...dealSites(words, shape?.encoding, input),
+    ...provenanceOf(shape ?? {}, words, input),
+  } as const;
+  return { options, ...(shape && { train: shape.probe }) };
+}
+
+function provenanceOf(
+  { encoding, misfit }: Pick<LoadedParts, 'encoding' | 'misfit'>,
+  words: DataWords,
+  input: PrepareInput,
+): Pick<DataOptions, 'modelProvenance'> {
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(misfit !== undefined && { misfit }),
     ...(isPersonal(earlierMarks(words, input.files) ?? {}) && { startsPersonal: true }),
   };
-  const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
-  return {
-    options: { partition, ...parts, ...(Object.keys(modelProvenance).length > 0 && { modelProvenance }) },
-    train,
-  };
+  return Object.keys(modelProvenance).length > 0 ? { modelProvenance } : {};
 }
 
 /**
@@ -76,6 +98,7 @@ export function notesOnData(
 ): readonly string[] {
   if (words.model === 'bowl') return [];
   try {
+    if (hasSites(words)) return notesOnSites(words, { files, gunzip });
     const samples = findDataset(words.dataset, ownOptionsOf(words))?.samples?.({ files, gunzip });
     const notes = samples?.notes.map((note) => `${samples.name}: ${note}`) ?? [];
     return [...notes, ...notesOnEarlierModel(words, { files, gunzip })].map((note) => printable(note));
@@ -124,6 +147,7 @@ function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | und
 
 /** The training and the test set, encoded as the model of `start` or `resume` needs them. Throws `SectionRefused`. */
 export function loadParts(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): LoadedParts {
+  if (hasSites(words)) throw new SectionRefused('this needs a data set, and sites keep their data', ['dataset']);
   requireFittingWords(words);
   const definition = present(findDataset(words.dataset, ownOptionsOf(words)), `dataset ${words.dataset}`);
   try {

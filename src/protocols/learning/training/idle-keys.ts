@@ -3,8 +3,10 @@ import { isModulePath } from '../../../kernel/modules.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { dataWords, wordsOfFormats } from '../../data-sets/words.ts';
 import { idleIf, notWith, onlyBeside, onlyWith, valueAt, type IdleKeys, type Settings } from '../../idle-keys.ts';
+import { formatOf as formatOfSites, type Shape } from './site-shape.ts';
 
-const formatOf = ({ at }: Settings): string | undefined => ownName(String(at('dataset')))?.format;
+const formatOf = ({ at }: Settings): string | null | undefined =>
+  at('dataset') === 'sites' ? formatOfSites(at('sites') as Shape | undefined) : ownName(String(at('dataset')))?.format;
 
 const strategyOf = ({ at }: Settings): string => String(at('strategy.name') ?? at('strategy') ?? 'fedavg');
 
@@ -76,7 +78,31 @@ export const idleRuleKeys: readonly IdleKeys[] = [
   },
 ];
 
+const isAtSites = ({ at }: Settings): boolean => at('dataset') === 'sites';
+
+const idleSiteKeys: readonly IdleKeys[] = [
+  onlyWith('dataset', ['sites'], ['sites']),
+  idleIf(['sites'], ({ at }) => at('model') === 'bowl', 'the quadratic model uses no data', 'change model'),
+  idleIf(['partition', 'partitionBy', 'alpha', 'gamma', 'testData'], isAtSites, 'each site has its own data'),
+  idleIf(
+    ['categories', 'predict', 'targets', 'features', 'imageSize', 'colour'],
+    isAtSites,
+    'the key sites gives the shape of the data',
+  ),
+  idleIf(
+    ['ignore'],
+    (settings) => isAtSites(settings) && settings.at('sites.columns') !== undefined,
+    'only sites.columns are read',
+  ),
+  idleIf(
+    ['label'],
+    (settings) => isAtSites(settings) && Boolean(settings.at('sites.columns') && settings.at('sites.targets')),
+    'sites.targets names what is learned',
+  ),
+];
+
 export const idleTrainingKeys: readonly IdleKeys[] = [
+  ...idleSiteKeys,
   ...idleLearningKeys,
   ...idleRuleKeys,
   idleIf(['batch'], ({ at }) => at('model') === 'bowl', 'the quadratic model has no samples', 'change model'),

@@ -1,3 +1,9 @@
+/**
+ * Scenario options for the data, their partition, the model and its initial weights.
+ *
+ * Preparing loads the dataset, writes both of its parts as blobs and fixes the shape of the model. Files are named by
+ * their paths under the scenario's folder or a data folder (docs/learning/data.md), never outside of them.
+ */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
@@ -14,12 +20,6 @@ import { withDefault } from '../../quantities.ts';
 import { dataFiles, prepareData, type DataOptions } from './data.ts';
 import { modelFor, ModelWord } from './model.ts';
 import { withMisfit } from './provenance.ts';
-/**
- * Scenario options for the data, their partition, the model and its initial weights.
- *
- * Preparing loads the dataset, writes both of its parts as blobs and fixes the shape of the model. Files are named by
- * their paths under the scenario's folder or a data folder (docs/learning/data.md), never outside of them.
- */
 import type { SiteOptions } from './site-options.ts';
 import { modelOfTrainer } from './trainer.ts';
 
@@ -109,8 +109,8 @@ export function prepareLearning(
 ): LearningOptions {
   const { options, train } = prepareData(words, input, input.counts['worker'] ?? 1);
   if (train !== undefined) checkData?.(train);
-  if (train !== undefined && 'trainer' in words) {
-    const { model, weights } = modelOfTrainer(input, train, words);
+  if (words.model !== 'bowl' && 'trainer' in words) {
+    const { model, weights } = modelOfTrainer(input, train ?? {}, words);
     const start = startOf(words, model, options, input) ?? input.write(bytesOfFloats(weights));
     return { ...options, model, rate: rateOf(words), start };
   }

@@ -160,9 +160,11 @@ const updateReceived = defineMessage(
   ['round'],
 );
 
-/** Worker to aggregator: announces a graceful departure. */
+/** Worker to aggregator: announces a graceful departure. A site that cannot take part gives the `reason`. */
 export type WorkerLeft = Writable<typeof workerLeft.Type>;
-const workerLeft = defineMessage('WorkerLeft', { round: CountSchema }, ['round']);
+const workerLeft = defineMessage('WorkerLeft', { round: CountSchema, reason: Schema.optionalKey(WordsSchema) }, [
+  'round',
+]);
 
 /**
  * Only with `selection.devices`. Worker to its aggregator, and from there to the other members: the state of the

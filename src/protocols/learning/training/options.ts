@@ -56,6 +56,8 @@ import {
 import { notesOnResume, resumeFiles, resumeWords, withResumed } from './resume.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { quorumOf } from './rules.ts';
+import { hasSites, siteWords } from './site-shape.ts';
+import { refuseBesideSites, simulatedSitesFile, siteOfNode } from './sites.ts';
 import {
   keepsWorkerState,
   prepareStrategy,
@@ -75,6 +77,7 @@ const about = (text: string) => ({ description: text });
 
 const TrainingWords = Schema.Struct({
   ...learningWords,
+  ...siteWords,
   ...trainerWords,
   seed: withDefault(integer(0, Number.MAX_SAFE_INTEGER), 1).annotateKey(
     about('Seed of data, first weights and batches.'),
@@ -158,6 +161,7 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
   if (workers > workersMax) {
     throw new SectionRefused(`a committee serves at most ${workersMax} workers, and the scenario has ${workers}`, []);
   }
+  if (hasSites(words)) refuseBesideSites(words);
   refuseUnservable(words, workersPerRound(words, workers));
   if (words.earlyStopping !== undefined) refuseEndless(words.earlyStopping);
   if (words.heartbeatEvery === null && words.suspectAt !== null) {
@@ -177,7 +181,8 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
     written.set(ref.blob, bytes);
     return ref;
   };
-  const learning = { aggregate: ruleOf(words), ...prepareLearning(words, { ...input, write }) };
+  const predicted = hasSites(words) && ({ predict: words.sites?.targets ? 'numbers' : 'classes' } as const);
+  const learning = { aggregate: ruleOf(words), ...prepareLearning({ ...words, ...predicted }, { ...input, write }) };
   const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
   const read = ({ blob }: BlobRef): Uint8Array => written.get(blob)!;
   const workers = input.counts['worker'] ?? 0;
@@ -202,7 +207,7 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
     ...input,
     read,
   });
-  const { compression: _, ...rest } = section;
+  const { compression: _, sites: __, ...rest } = section;
   return {
     ...rest,
     ...learning,
@@ -218,17 +223,25 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
 const updatesPerRound = (words: Words, workers: number): number =>
   sumsSecurely(words) ? (words.secureAggregation?.groups ?? 1) : workersPerRound(words, workers);
 
+const sharedFiles = (section: ValueMap): readonly string[] =>
+  [learningFiles, participationFiles, resumeFiles].flatMap((filesOf) => filesOf(section as unknown as Words));
+
 export const trainingSection: SectionDefinition = {
   key: 'training',
   about: 'What is trained, by whom, and in how many rounds.',
   schema: TrainingWords,
   sizes: ['rounds'],
-  files: (section) =>
-    [learningFiles, participationFiles, resumeFiles].flatMap((filesOf) => filesOf(section as unknown as Words)),
+  files: (section) => [...sharedFiles(section), simulatedSitesFile(section as unknown as Words) ?? []].flat(),
+  filesOfNode: sharedFiles,
+  siteOf: (section, node) => siteOfNode(section as unknown as Words, node),
   optionalFiles: resumeFiles,
   // Aggregators send the shares and the models. A worker that resumes reads its own state from the checkpoint.
   summaryFor(section, node) {
     const role = parseNodeId(node)?.role;
+    if (hasSites(section as unknown as Words)) {
+      const blobsUnder = ['model', 'start', 'resumed', 'resumedWorkers', 'modelProvenance', 'selection'];
+      return { callsProgram: role === 'worker', blobsUnder, isBinding: true };
+    }
     const isSpared = role === 'client' || (role === 'worker' && section['resume'] === undefined);
     return isSpared ? { callsProgram: role === 'worker', blobsUnder: ['model'] } : undefined;
   },

@@ -57,7 +57,8 @@ export function modelWords(model: Model): string {
 
 export function marksOf({ model, dataset, consent, modelProvenance = {} }: Trained): Metadata {
   const { encoding, startsPersonal = false } = modelProvenance;
-  const isBuiltIn = dataset !== undefined && ownName(dataset) === undefined && model.name !== 'bowl';
+  const isNamed = dataset !== undefined && dataset !== 'sites';
+  const isBuiltIn = isNamed && ownName(dataset) === undefined && model.name !== 'bowl';
   return {
     ...modelFileMarks,
     [provenanceMarks.model]: modelWords(model),

@@ -73,6 +73,7 @@ function inEncoding({ section, shared }: NodeAtStart, text: string | undefined, 
   const { modelProvenance, consent } = trainedOf(section);
   const [own, earlier] = [parseEncoding(modelProvenance?.encoding), parseEncoding(text)];
   if (own === undefined || earlier === undefined || isSame(own, earlier)) return section;
+  if ('sites' in section) return 'training.sites has other columns, classes or scaling than when it began';
   const fit = fitTo(own, earlier);
   if (typeof fit === 'string') return fit;
   // Enrolled rows stay as they were encoded, so their scaling cannot follow the scenario.
@@ -162,7 +163,7 @@ function open(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenanc
   const wasPersonal = earlier !== undefined && provenanceMarks.personal in earlier.marks;
   const marks = { ...marksOf(trained), ...(wasPersonal && { [provenanceMarks.personal]: 'true' }) };
   // A worker's dealt rows come encoded from its aggregator.
-  const usesOwnData = !isFederated || role === 'aggregator';
+  const usesOwnData = !isFederated || role === 'aggregator' || 'sites' in section;
   return new TrainingProvenance({
     role,
     section,

@@ -1,3 +1,9 @@
+/**
+ * Scenario options for optimisation at workers and server, and the task inputs derived from them.
+ *
+ * A user's strategy imports `defineStrategy` from here. Without any of these options a training is FedAvg, and its
+ * tasks get no strategy.
+ */
 import * as Schema from 'effect/Schema';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { limits } from '../../../kernel/limits.ts';
@@ -16,12 +22,6 @@ import { optimizerNames } from '../../../ml/training/optimizer.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { Share } from '../../quantities.ts';
 import type { LearningOptions } from './learning.ts';
-/**
- * Scenario options for optimisation at workers and server, and the task inputs derived from them.
- *
- * A user's strategy imports `defineStrategy` from here. Without any of these options a training is FedAvg, and its
- * tasks get no strategy.
- */
 import { unitField, type SiteOptions } from './site-options.ts';
 
 export {

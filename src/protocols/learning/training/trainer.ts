@@ -19,6 +19,8 @@ import { DurationUs } from '../../quantities.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
 import { loadParts } from './data.ts';
 import { resumeFiles } from './resume.ts';
+import { formatOf, hasSites, type SiteWords } from './site-shape.ts';
+import { dataForTrainer } from './sites.ts';
 
 const commandForm = 'a command in one line, such as "python train.py"';
 const Command = Schema.String.annotate({ expected: commandForm }).check(
@@ -49,6 +51,7 @@ export const trainerWords = {
 type Origin = { readonly start: string; readonly resume?: string; readonly trainerConfig?: typeof TrainerConfig.Type };
 
 type TrainerWords = Schema.Struct<typeof trainerWords>['Type'] &
+  SiteWords &
   Parameters<typeof loadParts>[0] & {
     readonly privacy?: { readonly mechanism: string };
   };
@@ -98,14 +101,17 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
     keeps: words.trainerAnswers,
     timeoutMs: trainerTimeout / 1_000,
     advise: (head) => [...adviceOnKinds(words, head['tensors']), ...adviceOnBase(head['tensors'])],
-    opening(input) {
+    ...(hasSites(words) &&
+      formatOf(words.sites) === null && { sites: { role: 'worker', folder: words.sites?.folder } }),
+    opening(input, prepared) {
       if (model !== 'mlp') {
         throw new SectionRefused('a trainer has its own model: leave out either model or trainer', ['model']);
       }
       if (trainerTimeout < 1_000 || trainerTimeout > timeoutUsMax) {
         throw new SectionRefused('expected 1ms to 24h', ['trainerTimeout']);
       }
-      return askingForNoise(initializeRequest(loadParts(words, input).train, seed, words.trainerConfig), words);
+      const data = hasSites(words) ? dataForTrainer(words, input.files, prepared) : loadParts(words, input).train;
+      return askingForNoise(initializeRequest(data, seed, words.trainerConfig), words);
     },
   };
 }

@@ -7,15 +7,17 @@ import { prepareEnrolledWeights, totalWeightOf } from '../private-training/enrol
 import type { PrivateOptions, PrivateWords } from '../private-training/options.ts';
 import type { LearningOptions } from './learning.ts';
 import { workersPerRound } from './participation.ts';
+import { hasSites, type SiteWords } from './site-shape.ts';
 import { choiceOf, type StrategyOptions, type StrategyWords } from './strategy.ts';
 
-type Words = PrivateWords & StrategyWords & Parameters<typeof workersPerRound>[0];
+type Words = SiteWords & PrivateWords & StrategyWords & Parameters<typeof workersPerRound>[0];
 type Weighing = Pick<LearningOptions, 'samplesEach'> & Pick<PrivateOptions, 'enrolledWeights'>;
 
 const isDpFedAvg = ({ privacy }: Words): boolean => privacy?.mechanism === 'dp-fedavg';
 
 /** Throws `SectionRefused`. */
 export function prepareWeighing(words: Words, { train }: LearningOptions, { counts, indices }: PrepareInput): Weighing {
+  if (hasSites(words)) return isDpFedAvg(words) ? { samplesEach: 1 } : {};
   if (words.consent?.rows !== 'enrolled') return {};
   // The quadratic model has no rows, and the noise of DP-FedAvg is calibrated to equal weights.
   if (train === null || isDpFedAvg(words)) return { samplesEach: 1 };
@@ -43,6 +45,7 @@ export function withShareOfRound<Options extends StrategyOptions>(
   if (strategy === undefined || !mayReadShare(words)) return options;
   const asked = workersPerRound(words, workers) / workers;
   if (isDpFedAvg(words)) return { ...options, strategy: { ...strategy, share: words.privacy?.samplingRate ?? asked } };
+  if (hasSites(words)) return { ...options, strategy: { ...strategy, share: asked } };
   if (enrolledWeights === undefined) return options;
   const samples = totalWeightOf(enrolledWeights);
   return { ...options, strategy: { ...strategy, ...(samples === undefined ? { share: asked } : { samples }) } };
@@ -50,6 +53,11 @@ export function withShareOfRound<Options extends StrategyOptions>(
 
 export function weighingAdvice(words: Words): string[] {
   const { consent } = words;
+  if (hasSites(words) && choiceOf(words)['name'] === 'scaffold' && !isDpFedAvg(words)) {
+    return [
+      'training.strategy needs the share of all samples in a round, and takes the share of the sites that are asked.',
+    ];
+  }
   if (consent?.rows !== 'enrolled' || consent.rowsAt !== undefined) return [];
   if (isDpFedAvg(words) || !mayReadShare(words)) return [];
   return [

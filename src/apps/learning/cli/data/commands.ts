@@ -72,6 +72,7 @@ function addShow(data: Command, surroundings: Surroundings, end: (exitCode: numb
     .addOption(new Option('--channels <place>', 'arrays: the position of the channel axis').choices(['first', 'last']))
     .option('--image-size <size>', 'images: resize to this side length, or to HEIGHTxWIDTH')
     .addOption(new Option('--colour <mode>', 'images: one channel or three').choices(['grey', 'rgb']))
+    .option('--sites', "print the data's shape as a scenario with dataset: sites declares it")
     .addOption(new Option('--json', 'print the result as one line of JSON'))
     .addHelpText(
       'after',

@@ -10,6 +10,7 @@ import { makeNodeId } from '../../../../kernel/ids.ts';
 import { limits } from '../../../../kernel/limits.ts';
 import { counted, printable, printableJson } from '../../../../kernel/plain-words.ts';
 import { DatasetRefused, encodeDataset, type DatasetSplit, type Scale } from '../../../../ml/data/dataset.ts';
+import { encodingOf, type Encoding } from '../../../../ml/data/encoding.ts';
 import { inNaturalOrder } from '../../../../ml/data/own-samples.ts';
 import { alphaBounds, samplesOfShares, type Partition } from '../../../../ml/data/partitions.ts';
 import type { FeatureReading, TableReading } from '../../../../ml/data/table/reading.ts';
@@ -27,12 +28,14 @@ import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import { showShape } from './data-shape.ts';
 import { dataWordsOf } from './data-words.ts';
 import { datasetNamed } from './dataset-named.ts';
 import type { DataShowFlags } from './flags.ts';
 
 interface Shown {
   readonly split: DatasetSplit;
+  readonly encoding: Encoding | undefined;
   /** The names of the classes or targets; undefined where they have only numbers. */
   readonly classNames: readonly string[] | undefined;
   readonly reading: TableReading | undefined;
@@ -52,13 +55,9 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
     folders: dataFoldersOf(terminal.environment),
     beside: folder,
   });
-  const {
-    split: { train, test, scales },
-    classNames,
-    reading,
-    clients,
-    notes,
-  } = shown;
+  if (flags.sites === true) return showShape(words, shown, flags.json === true, terminal);
+  const { classNames, reading, clients, notes } = shown;
+  const { train, test, scales } = shown.split;
   const { channels, height, width, classes } = train;
   const count = asked ?? Math.min(clients?.length ?? 10, limits.nodesMax);
   const shares = sharesOf(shown, partitionOf(flags, count), seed, count);
@@ -222,6 +221,7 @@ async function load(words: ReadingWords, seed: number, places: DataPlaces): Prom
     const samples = dataset.samples?.(input);
     return {
       split,
+      encoding: samples && encodingOf(samples, split, ownOptionsOf(words)),
       reading: samples?.reading,
       classNames: samples?.outputs ?? dataset.classNames,
       clients: split.train.owners && inNaturalOrder(samples?.clients ?? []),

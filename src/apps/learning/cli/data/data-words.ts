@@ -15,7 +15,7 @@ export function dataWordsOf(
   given: string,
   flags: DataShowFlags,
 ): { readonly words: ReadingWords; readonly folder: string } {
-  const { imageSize, label: labels, ignore, categories, ...same } = flags;
+  const { imageSize, label: labels, ignore, categories, sites: _, ...same } = flags;
   const label = flags.predict === 'numbers' ? labels : labels?.slice(-1);
   const words: ReadingWords = {
     ...same,

@@ -28,5 +28,6 @@ export interface DataShowFlags {
   readonly categories: readonly string[];
   readonly decimal?: 'point' | 'comma';
   readonly missing?: 'skip' | 'refuse';
+  readonly sites?: boolean;
   readonly json?: boolean;
 }

@@ -1,0 +1,81 @@
+/** `orrery data show FILE --sites`: the shape of one site's data, as a first draft of the scenario that all share. */
+import { Document, isCollection, isPair, visit } from 'yaml';
+import { printable, printableJson } from '../../../../kernel/plain-words.ts';
+import type { DatasetSplit } from '../../../../ml/data/dataset.ts';
+import { placedColumns, type Encoding, type Scaling } from '../../../../ml/data/encoding.ts';
+import { ownName } from '../../../../ml/data/own-options.ts';
+import type { ReadingWords } from '../../../../protocols/data-sets/words.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import { exitCodes } from '../../../../terminal/exit-codes.ts';
+import type { Terminal } from '../../../../terminal/terminal.ts';
+
+interface Read {
+  readonly split: DatasetSplit;
+  readonly encoding: Encoding | undefined;
+  readonly notes: readonly string[];
+}
+
+/** Two digits of the deviation are enough for a scaling, and tell other sites little. */
+function roundedScale(scaling: Scaling, at: number): 'number' | { mean: number; deviation: number } {
+  if (scaling === null) return 'number';
+  const deviation = (scaling.deviations[at]! || 1).toExponential(1);
+  const step = Number(`1e${Number(deviation.split('e')[1]) - 1}`);
+  const mean = Number((Math.round(scaling.means[at]! / step) * step).toPrecision(15));
+  return { mean, deviation: Number(deviation) };
+}
+
+function inputWords({ columns, features, shape, kind }: Encoding, { dataset }: ReadingWords): object {
+  if (columns !== null) {
+    const placed = [...placedColumns(columns).values()];
+    const entries = placed.map(({ column, texts, slot }) => [
+      column,
+      texts.length > 0 ? texts : roundedScale(features, slot),
+    ]);
+    return { columns: Object.fromEntries(entries) };
+  }
+  const scales = features?.means.map((_, at) => roundedScale(features, at));
+  const unscaled = kind === 'pixels' ? { mean: 0, deviation: 255 } : undefined;
+  return {
+    format: ownName(dataset)?.format,
+    shape: kind === 'columns' ? [shape[2]] : shape,
+    scaling: scales?.length === 1 ? scales[0] : (scales ?? unscaled),
+  };
+}
+
+function outputWords({ predicts, outputs, targets }: Encoding): object {
+  if (predicts === 'numbers') {
+    return { targets: Object.fromEntries(outputs.map((name, at) => [name, roundedScale(targets, at)])) };
+  }
+  return { classes: outputs.every((name, at) => name === String(at)) ? outputs.length : outputs };
+}
+
+/** Each innermost list and each scale takes one line. */
+function yamlLines(words: object): string[] {
+  const document = new Document(words);
+  visit(document, {
+    Collection(_, node) {
+      node.flow = node.items.every((item) => !isCollection(isPair(item) ? item.value : item));
+    },
+  });
+  return document.toString({ lineWidth: 120 }).trimEnd().split('\n');
+}
+
+/** Throws `CommandRefused`. */
+export function showShape(words: ReadingWords, read: Read, asJson: boolean, terminal: Terminal): number {
+  const { encoding, split, notes } = read;
+  if (encoding === undefined) throw new CommandRefused('--sites describes data of your own: name a file or folder');
+  const { decimal, missing, inputs, channels, ignore, label } = words;
+  const ofTable = { label: encoding.predicts === 'classes' ? encoding.label : undefined, decimal };
+  const vocabulary = 'values' in split.train ? split.train.vocabulary : undefined;
+  const training = {
+    dataset: 'sites',
+    ...(encoding.columns === null ? { label, inputs, channels, ignore } : ofTable),
+    missing,
+    sites: { ...outputWords(encoding), ...inputWords(encoding, words), vocabulary },
+  };
+  for (const note of notes) terminal.words(printable(note));
+  terminal.words('All sites will see these names and scales. Add the categories and classes that only others have.');
+  if (asJson) terminal.result(printableJson({ training }));
+  else for (const line of yamlLines({ training })) terminal.result(printable(line));
+  return exitCodes.pass;
+}

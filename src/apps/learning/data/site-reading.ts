@@ -1,0 +1,66 @@
+/** Reads sites into one packed folder, of which each entry is the packed folder of a site, or says why there is none. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { FolderRequest } from '../../../ml/data/folder-names.ts';
+import { fileEndings, type OwnFormat } from '../../../ml/data/own-options.ts';
+import { packFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
+import { siteNamesIn } from '../../../platform/site-folders.ts';
+import type { FoundFile } from '../../../scenario/services.ts';
+import { readFolder } from './folder-reading.ts';
+
+const bytesMax = 1024 * 1024 * 1024;
+
+function unreadable(error: unknown): string {
+  const { code, path } = error as NodeJS.ErrnoException;
+  if (code === undefined) throw error;
+  return `which cannot be read (${code}): ${path}`;
+}
+
+/** One site may have its table as CSV, and another as Parquet. */
+const formatsFor = (format: OwnFormat): readonly OwnFormat[] =>
+  format === 'csv' || format === 'parquet' ? [format, 'csv', 'parquet'] : [format];
+
+const formatAmong = (names: readonly string[], wanted: OwnFormat): OwnFormat | undefined =>
+  formatsFor(wanted).find((format) => names.some((name) => fileEndings[format].test(name)));
+
+async function readSite(parent: string, request: FolderRequest): Promise<FoundFile | string> {
+  const path = join(parent, request.path);
+  try {
+    const stats = statSync(path);
+    const format = formatAmong(stats.isDirectory() ? readdirSync(path) : [path], request.format) ?? request.format;
+    const isPlainFile = stats.isFile() && format !== 'images' && format !== 'parquet';
+    if (!isPlainFile) return (await readFolder(parent, { ...request, format })) ?? 'which is gone';
+    if (stats.size > bytesMax) return 'which is larger than 1 GiB';
+    return { bytes: packFolder([{ name: request.path, bytes: readFileSync(path) }]), notes: [] };
+  } catch (error) {
+    return unreadable(error);
+  }
+}
+
+/** The packed sites, why they cannot be read, or undefined where `parent` does not have them. */
+export async function readSites(parent: string, request: FolderRequest): Promise<FoundFile | string | undefined> {
+  const root = join(parent, request.path);
+  if (!existsSync(root)) return undefined;
+  const folder = request.holds === 'site' ? parent : root;
+  const [entries, notes]: [FolderEntry[], string[]] = [[], []];
+  const isData = (name: string): boolean => formatAmong([name], request.format) !== undefined;
+  let totalBytes = 0;
+  try {
+    for (const name of request.holds === 'site' ? [request.path] : siteNamesIn(root, isData)) {
+      const site = await readSite(folder, { ...request, path: name });
+      if (typeof site === 'string') {
+        // The bytes enter the id of a run, so they must not depend on where the folder is.
+        const problem = `The site is ${name}, ${site.replace(join(folder, name), () => name)}`;
+        entries.push({ name, bytes: new Uint8Array(), problem });
+        continue;
+      }
+      totalBytes += site.bytes.length;
+      if (totalBytes > 2 * bytesMax) return `which is larger than 2 GiB: ${root}`;
+      entries.push({ name, bytes: site.bytes });
+      notes.push(...site.notes);
+    }
+  } catch (error) {
+    return unreadable(error);
+  }
+  return { bytes: packFolder(entries), notes };
+}

@@ -1,0 +1,218 @@
+/** The key `training.sites`: the shape of data that stay at their sites, and the encoding that follows from it. */
+import * as Schema from 'effect/Schema';
+import { childKey, seedKey } from '../../../kernel/draws.ts';
+import { classesMax, sampleSideMax, vocabularyMax, type Dataset } from '../../../ml/data/dataset.ts';
+import { inputsOf, slotsOf, type Encoding, type Scaling } from '../../../ml/data/encoding.ts';
+import { labelsOf } from '../../../ml/data/labels.ts';
+import { ownFormats, type OwnFormat } from '../../../ml/data/own-options.ts';
+import { textsMax } from '../../../ml/data/table/cells.ts';
+import type { FeatureReading } from '../../../ml/data/table/reading.ts';
+import { categoryText, isMissing, quoted } from '../../../ml/data/table/values.ts';
+import { streamOf } from '../../../ml/streams.ts';
+import { datasetWord, FilePath, imageSideMax, type ReadingWords } from '../../data-sets/words.ts';
+import { between, SectionRefused } from '../../define.ts';
+import { Share } from '../../quantities.ts';
+
+const optional = <Word extends Schema.Top>(word: Word, description: string) =>
+  Schema.optionalKey(word).annotateKey({ description });
+
+const Scale = Schema.Struct({
+  mean: Schema.Finite.annotateKey({ description: 'What is subtracted from a value.' }),
+  deviation: Schema.Finite.check(Schema.isGreaterThan(0)).annotateKey({ description: 'What it is then divided by.' }),
+});
+const Quantity = Schema.Union([Schema.Literal('number'), Scale]);
+const names = (most: number) =>
+  Schema.Array(Schema.Union([Schema.String, Schema.Finite])).check(Schema.isMinLength(2), Schema.isMaxLength(most));
+
+const Shape = Schema.Struct({
+  format: optional(
+    Schema.Literals(ownFormats),
+    "The format of the sites' files; csv beside columns. Without one, the trainer reads the data.",
+  ),
+  columns: optional(
+    Schema.Record(Schema.String, Schema.Union([...Quantity.members, names(textsMax)])),
+    'Of tables, the features in their order: number, { mean, deviation }, or a list of categories.',
+  ),
+  shape: optional(
+    Schema.Array(between(1, sampleSideMax)).check(Schema.isMinLength(1), Schema.isMaxLength(3)),
+    'Of arrays and images: [features], [height, width] or [channels, height, width].',
+  ),
+  scaling: optional(
+    Schema.Union([Scale, Schema.Array(Scale)]),
+    'Of arrays and images: one { mean, deviation }, or one for each channel or feature. Pixels count from 0 to 255.',
+  ),
+  vocabulary: optional(between(1, vocabularyMax), 'The features are token ids below this number.'),
+  classes: optional(
+    Schema.Union([between(2, classesMax), names(classesMax)]),
+    'The names of the classes in their order, or their count if they are the numbers from 0.',
+  ),
+  targets: optional(
+    Schema.Record(Schema.String, Quantity),
+    'In place of classes, the numbers to predict: number or { mean, deviation }.',
+  ),
+  heldOut: optional(Share, 'The share that a site without test data keeps for evaluation; 20% where it is left out.'),
+  samplesMax: optional(
+    between(1, 1_000_000_000_000),
+    'The largest count that one site may report; 10,000,000 where it is left out.',
+  ),
+  folder: optional(
+    FilePath,
+    'For `orrery run`: the folder that has one folder a site; beside a format, sites by default.',
+  ),
+});
+export type Shape = typeof Shape.Type;
+
+/** Only federated rounds have these words. */
+export const siteWords = {
+  dataset: datasetWord('sites'),
+  sites: optional(Shape, 'With dataset: sites, each worker reads only its own data, which have this shape.'),
+} as const;
+
+export type SiteWords = ReadingWords & { readonly sites?: Shape; readonly model: unknown };
+
+/** The quadratic model replaces the data of sites, as it does any data. */
+export const hasSites = ({ dataset, model }: Pick<SiteWords, 'dataset' | 'model'>): boolean =>
+  dataset === 'sites' && model !== 'bowl';
+
+/** Null where the trainer reads the data. */
+export const formatOf = ({ format, columns }: Shape = {}): OwnFormat | null => format ?? (columns ? 'csv' : null);
+
+export const sidesOf = (shape: readonly number[]): Encoding['shape'] => [
+  shape.at(-3) ?? 1,
+  shape.at(-2) ?? 1,
+  shape.at(-1) ?? 1,
+];
+
+function refuse(message: string, ...path: readonly string[]): never {
+  throw new SectionRefused(message, ['sites', ...path]);
+}
+
+function refuseKeys(shape: Shape, keys: readonly (keyof Shape)[], why: string): void {
+  const written = keys.find((key) => shape[key] !== undefined);
+  if (written !== undefined) refuse(why, written);
+}
+
+/** Undefined where the trainer reads the data. Throws `SectionRefused`. */
+export function declaredEncoding(words: SiteWords): Encoding | undefined {
+  const { sites = {} } = words;
+  const format = formatOf(sites);
+  if (format === null) {
+    const why = 'it applies to data that Orrery reads: add columns or format, or leave it to the trainer';
+    refuseKeys(sites, ['shape', 'scaling', 'vocabulary', 'classes', 'targets', 'heldOut'], why);
+    return undefined;
+  }
+  const { predicts, outputs, targets } = outputsOf(words);
+  const isTable = !['numpy', 'safetensors', 'images'].includes(format);
+  const inputs = isTable ? tableInputs(words) : arrayInputs(sites, format === 'images');
+  const { shape, columns, label, features } = inputs;
+  const hasTokens = sites.vocabulary !== undefined;
+  if (hasTokens && features !== null) refuse('token ids are not scaled: remove the scaling', 'vocabulary');
+  return { kind: hasTokens ? 'tokens' : inputs.kind, shape, columns, label, predicts, outputs, features, targets };
+}
+
+function scalingOf(quantities: readonly (typeof Quantity.Type)[]): Scaling {
+  if (quantities.every((quantity) => quantity === 'number')) return null;
+  const scales = quantities.map((quantity) => (quantity === 'number' ? { mean: 0, deviation: 1 } : quantity));
+  return { means: scales.map(({ mean }) => mean), deviations: scales.map(({ deviation }) => deviation) };
+}
+
+function distinctNames(written: readonly (string | number)[], ...path: readonly string[]): string[] {
+  const seen = new Set<string>();
+  for (const name of written.map((one) => categoryText(String(one), 'point'))) {
+    if (isMissing(name)) refuse(`${quoted(name)} marks a missing value: give it another name in the data`, ...path);
+    if (seen.has(name)) refuse(`${quoted(name)} is listed twice`, ...path);
+    seen.add(name);
+  }
+  return written.map(String);
+}
+
+function outputsOf({ sites = {} }: SiteWords): Pick<Encoding, 'predicts' | 'outputs' | 'targets'> {
+  const { classes, targets = {} } = sites;
+  if (classes === undefined) {
+    const outputs = Object.keys(targets);
+    if (outputs.length === 0) refuse('say what is learned, as in classes: [well, ill] or targets: { days: number }');
+    if (outputs.length > classesMax) refuse(`at most ${classesMax} numbers can be predicted`, 'targets');
+    return { predicts: 'numbers', outputs, targets: scalingOf(Object.values(targets)) };
+  }
+  refuseKeys(sites, ['targets'], 'a model learns either classes or targets: remove one of them');
+  const written = typeof classes === 'number' ? [...Array(classes).keys()] : classes;
+  return { predicts: 'classes', outputs: distinctNames(written, 'classes'), targets: null };
+}
+
+type Inputs = Pick<Encoding, 'kind' | 'shape' | 'columns' | 'label' | 'features'>;
+
+const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
+
+function tableInputs({ sites = {}, label = [] }: SiteWords): Inputs {
+  refuseKeys(sites, ['shape', 'scaling'], 'a table has its shape and scaling under columns: remove this key');
+  const written = Object.entries(sites.columns ?? {});
+  if (written.length === 0) refuse('a table needs its columns: `orrery data show FILE --sites` writes them');
+  const learned = sites.targets === undefined ? [label].flat().map(String) : Object.keys(sites.targets);
+  if (sites.targets === undefined && learned.length !== 1) {
+    throw new SectionRefused('name the one column that holds the classes', ['label']);
+  }
+  const columns = written.map(([column, values]): FeatureReading => {
+    if (learned.includes(column)) refuse('this column is learned, so it cannot be a feature', 'columns', column);
+    if (!isList(values)) return { column, kind: 'number', texts: [] };
+    const texts = distinctNames(values, 'columns', column);
+    return { column, kind: texts.length === 2 ? 'two texts' : 'texts', texts };
+  });
+  const slots = written.flatMap(([, values], at) =>
+    Array.from({ length: slotsOf(columns[at]!) }, () => (isList(values) ? 'number' : values)),
+  );
+  if (slots.length > sampleSideMax) refuse(`${slots.length} features are more than ${sampleSideMax}`, 'columns');
+  return {
+    kind: 'columns',
+    shape: [1, 1, slots.length],
+    columns,
+    label: learned.join(', '),
+    features: scalingOf(slots),
+  };
+}
+
+/** A colour image of 1,024 × 1,024 fits. */
+const valuesMax = 4 * 1024 * 1024;
+
+function arrayInputs(sites: Shape, areImages: boolean): Inputs {
+  refuseKeys(sites, ['columns'], 'only tables have columns: write shape');
+  if (sites.shape === undefined) refuse('give the shape of one sample, as in shape: [3, 32, 32]');
+  const shape = sidesOf(sites.shape);
+  const [channels, height, width] = shape;
+  if (channels * height * width > valuesMax) refuse(`a sample has at most ${valuesMax} values`, 'shape');
+  if (areImages) refuseKeys(sites, ['targets', 'vocabulary'], 'images in folders have only pixels and classes');
+  if (areImages && (sites.shape.length < 2 || ![1, 3].includes(channels) || Math.max(height, width) > imageSideMax)) {
+    refuse(`expected [1 or 3, height, width], with sides up to ${imageSideMax}`, 'shape');
+  }
+  const unnamed = { shape, columns: null, label: null };
+  const scales = [sites.scaling ?? ('number' as const)].flat();
+  if (areImages && scales.length === 1) return { ...unnamed, kind: 'pixels', features: scalingOf(scales) };
+  const isFlat = sites.shape.length === 1;
+  const length = isFlat ? width : channels;
+  if (scales.length !== 1 && scales.length !== length) {
+    refuse(`expected one scale, or one for each of ${length} ${isFlat ? 'features' : 'channels'}`, 'scaling');
+  }
+  const features = scalingOf(Array.from({ length }, (_, at) => scales[at % scales.length]!));
+  return { ...unnamed, kind: isFlat ? 'columns' : 'planes', features };
+}
+
+/** A few random samples of the declared shape, on which a model is fitted and checked. Nothing trains on them. */
+export function probeOf(encoding: Encoding, vocabulary: number | undefined): Dataset {
+  const [channels, height, width] = encoding.shape;
+  const classes = encoding.outputs.length;
+  const rows = [...Array(8).keys()];
+  const random = streamOf(childKey(seedKey(0, 0), 'probe of a shape'));
+  const drawn = (each: number, draw = (): number => 2 * random() - 1): Float32Array =>
+    new Float32Array(rows.length * each).map(draw);
+  const hasTargets = encoding.predicts === 'numbers';
+  return {
+    channels,
+    height,
+    width,
+    classes,
+    labels: labelsOf(classes, rows, (row) => (hasTargets ? 0 : row % classes)),
+    ...(hasTargets && { targets: drawn(classes, () => Math.round(random())) }),
+    ...(vocabulary === undefined
+      ? { values: drawn(inputsOf(encoding)) }
+      : { values: drawn(inputsOf(encoding), () => Math.floor(random() * vocabulary)), vocabulary }),
+  };
+}

@@ -1,0 +1,203 @@
+/**
+ * Prepares a training whose data stay at their sites.
+ *
+ * What all nodes share follows from the scenario alone. A site's data then go into the configuration of its worker
+ * only: from `sites.folder` in a run, and from the node key `site` in a deployment.
+ */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
+import { counted, printable } from '../../../kernel/plain-words.ts';
+import { DatasetRefused, encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
+import { fitTo, parseEncoding, type Encoding, type Fit } from '../../../ml/data/encoding.ts';
+import { packedFolderName } from '../../../ml/data/folder-names.ts';
+import { fewOf } from '../../../ml/data/own-samples.ts';
+import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
+import { readSite, type SiteParts } from '../../../ml/data/sites/site-data.ts';
+import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
+import { samplesUnitFor } from '../../../ml/merging/merge.ts';
+import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
+import { ownOptionsOf } from '../../data-sets/words.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
+import type { SiteDefinition } from '../../sites.ts';
+import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenance.ts';
+import { faultOfCount, type SiteData, type SiteRefusal, type Sites } from './site-options.ts';
+import { declaredEncoding, formatOf, hasSites, probeOf, sidesOf, type SiteWords } from './site-shape.ts';
+
+type Words = SiteWords & StartWords & { readonly seed: number };
+type Files = Pick<PrepareInput, 'files' | 'gunzip'>;
+
+const limitsOf = ({ sites }: SiteWords): Pick<Sites, 'heldOut' | 'samplesMax'> => ({
+  heldOut: sites?.heldOut ?? 0.2,
+  samplesMax: sites?.samplesMax ?? 10_000_000,
+});
+
+/** A round can weigh at least this many sites of the largest count, or four times those of the scenario. */
+const fullSitesMin = 64;
+
+export function sitesOf(words: SiteWords, workers: number): Sites {
+  const { heldOut, samplesMax } = limitsOf(words);
+  const samplesUnit = samplesUnitFor(samplesMax * Math.max(fullSitesMin, 4 * workers));
+  return { format: formatOf(words.sites), heldOut, samplesMax, samplesUnit };
+}
+
+type OtherWords = { readonly trainer?: string; readonly aggregate?: unknown; readonly clientTest?: number };
+
+/** Throws `SectionRefused` for options that cannot work with sites. */
+export function refuseBesideSites(words: SiteWords & OtherWords): void {
+  if (formatOf(words.sites) === null && words.trainer === undefined) {
+    const ways = 'write training.sites, as `orrery data show FILE --sites` does, or name a trainer that reads them';
+    throw new SectionRefused(`the shape of the sites' data is unknown: ${ways}`, ['dataset']);
+  }
+  if (words.sites?.heldOut === 1) {
+    throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['sites', 'heldOut']);
+  }
+  if (words.aggregate === 'fltrust') {
+    const why = 'fltrust trains on data at the aggregators, and with dataset: sites they have none';
+    throw new SectionRefused(`${why}: take another rule, such as median`, ['aggregate']);
+  }
+  if (words.clientTest !== undefined) {
+    throw new SectionRefused('sites have their own test data: use training.sites.heldOut', ['clientTest']);
+  }
+}
+
+interface FittedShape extends Fit {
+  readonly probe: Dataset;
+  /** Why the shape could not be matched to the model that the training starts from. */
+  readonly misfit?: string;
+}
+
+/** The shape as the model of `start` or `resume` needs it; undefined where the trainer reads the data. */
+export function fittedShape(words: Words, files: Files['files']): FittedShape | undefined {
+  const own = declaredEncoding(words);
+  if (own === undefined) return undefined;
+  const fit = fitTo(own, encodingIn(earlierMarks(words, files) ?? {}) ?? own);
+  const fitted =
+    typeof fit === 'string'
+      ? { encoding: own, misfit: fit, notes: [`Its weights do not fit these features and classes: ${fit}.`] }
+      : fit;
+  return { ...fitted, probe: probeOf(fitted.encoding, words.sites?.vocabulary) };
+}
+
+/** What a trainer builds its model from. A section that was prepared elsewhere has the encoding already. */
+export function dataForTrainer(words: Words, files: Files['files'], prepared: ValueMap | undefined): TrainerData {
+  const encoding = prepared && parseEncoding(trainedOf(prepared).modelProvenance?.encoding);
+  return (encoding ? probeOf(encoding, words.sites?.vocabulary) : fittedShape(words, files)?.probe) ?? {};
+}
+
+function packedName({ sites }: SiteWords, path: string, holds: 'site' | 'sites'): string | undefined {
+  const format = formatOf(sites);
+  if (format === null) return undefined;
+  const [, height, width] = sidesOf(sites?.shape ?? []);
+  return packedFolderName({ path, format, holds, size: format === 'images' ? { height, width } : undefined });
+}
+
+const folderOf = ({ sites }: SiteWords): string => (sites?.folder ?? 'sites').replace(/\/$/u, '');
+
+/** The data file of a run that has the data of all sites. Deployed nodes do not read it. */
+export const simulatedSitesFile = (words: SiteWords): string | undefined =>
+  hasSites(words) ? packedName(words, folderOf(words), 'sites') : undefined;
+
+function sitesIn(name: string, bytes: Uint8Array): readonly FolderEntry[] {
+  try {
+    return unpackFolder({ name, bytes });
+  } catch (error) {
+    throw error instanceof DatasetRefused ? new SectionRefused(error.message, ['dataset']) : error;
+  }
+}
+
+interface ReadSite {
+  readonly name: string;
+  readonly parts: SiteParts | SiteRefused;
+}
+
+/** By the bytes of the packed sites, which are read for the notes, and again for each run of a process. */
+const lastRead = new WeakMap<Uint8Array, { readonly key: string; readonly sites: readonly ReadSite[] }>();
+
+function readSites(words: Words, encoding: Encoding, bytes: Uint8Array, gunzip: Files['gunzip']): readonly ReadSite[] {
+  const { sites: shape, seed } = words;
+  const form = { format: formatOf(shape)!, encoding, vocabulary: shape?.vocabulary };
+  const reading = { ...form, ...limitsOf(words), options: ownOptionsOf(words), seed, gunzip };
+  const [key, known] = [JSON.stringify(reading), lastRead.get(bytes)];
+  if (known?.key === key) return known.sites;
+  const partsOf = (site: FolderEntry): ReadSite['parts'] => {
+    try {
+      const parts = readSite(site, reading);
+      const fault = faultOfCount(Math.max(parts.train.labels.length, parts.test.labels.length), reading);
+      return fault === undefined ? parts : new SiteRefused(fault);
+    } catch (error) {
+      if (error instanceof SiteRefused) return error;
+      throw error;
+    }
+  };
+  const sites = sitesIn(folderOf(words), bytes).map((site) => ({ name: site.name, parts: partsOf(site) }));
+  lastRead.set(bytes, { key, sites });
+  return sites;
+}
+
+function simulatedSites(words: Words, encoding: Encoding | undefined, input: Files): readonly ReadSite[] | undefined {
+  const bytes = input.files.get(simulatedSitesFile(words) ?? '');
+  return bytes && encoding && readSites(words, encoding, bytes, input.gunzip);
+}
+
+function written(parts: ReadSite['parts'], write: PrepareInput['write']): SiteData | SiteRefusal {
+  if (parts instanceof SiteRefused) return { refused: parts.message };
+  const [samples, testSamples] = [parts.train.labels.length, parts.test.labels.length];
+  const test = testSamples === 0 ? null : write(encodeDataset(parts.test));
+  return { train: write(encodeDataset(parts.train)), test, samples, testSamples };
+}
+
+/** Gives each worker of a run its site. Throws `SectionRefused`. */
+export function dealSites(words: Words, encoding: Encoding | undefined, input: PrepareInput): { ofNodes?: ValueMap } {
+  const sites = simulatedSites(words, encoding, input);
+  if (sites === undefined) return {};
+  const indices = input.indices?.['worker'] ?? [...Array(input.counts['worker']).keys()];
+  const entries = indices.map((index) => {
+    const [worker, site] = [makeNodeId('worker', index), sites[index]];
+    if (site !== undefined) return [worker, { site: written(site.parts, input.write) }] as const;
+    const found = `${folderOf(words)} has ${counted(sites.length, 'site')} (${fewOf(sites.map(({ name }) => name))})`;
+    throw new SectionRefused(`${found}, so ${worker} has none: add a folder, or take fewer workers`, ['sites']);
+  });
+  return { ofNodes: Object.fromEntries(entries) };
+}
+
+function sizeWords({ train, test, notes }: SiteParts): string {
+  const sizes = `${counted(train.labels.length, 'sample')} for training and ${test.labels.length} for testing.`;
+  return [sizes, ...notes].join(' ');
+}
+
+/** Beyond so many sites, only refused ones get a note. */
+const notedSitesMax = 10;
+
+/** Which worker has which site, and what is wrong with it. Throws `SectionRefused`. */
+export function notesOnSites(words: Words, input: Files): readonly string[] {
+  const { encoding, notes = [] } = fittedShape(words, input.files) ?? {};
+  const ofSites = (simulatedSites(words, encoding, input) ?? []).flatMap(({ name, parts }, index) => {
+    const who = `${folderOf(words)}/${name}, the site of ${makeNodeId('worker', index)},`;
+    if (parts instanceof SiteRefused) return [`warning: ${who} is refused: ${parts.message}. ${parts.detail}`.trim()];
+    return index < notedSitesMax ? [`${who} has ${sizeWords(parts)}`] : [];
+  });
+  const ofModel = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
+  return [...ofSites, ...ofModel].map((note) => printable(note));
+}
+
+/** How a deployed worker gets its site. */
+export function siteOfNode(words: Words, node: string): SiteDefinition | undefined {
+  if (!hasSites(words) || parseNodeId(node)?.role !== 'worker') return undefined;
+  if (formatOf(words.sites) === null) return { whyOtherProgram };
+  const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { gunzip, write }) => {
+    const encoding = parseEncoding(trainedOf(prepared).modelProvenance?.encoding)!;
+    const { parts } = readSites(words, encoding, bytes, gunzip)[0]!;
+    if (parts instanceof SiteRefused) return { refused: parts.message, detail: parts.detail };
+    return { options: { site: written(parts, write) }, note: `This site has ${sizeWords(parts)}` };
+  };
+  return { whyOtherProgram, data: { fileOf: (name) => packedName(words, name, 'site')!, read } };
+}
+
+function whyOtherProgram(prepared: ValueMap, { tensors }: Readonly<Record<string, unknown>>): string | undefined {
+  const { model } = trainedOf(prepared);
+  if (model.name !== 'process') return undefined;
+  const keyOf = (tensor: unknown): string => JSON.stringify(tensor, ['name', 'shape']);
+  const own = new Set([tensors].flat().map(keyOf));
+  const lacking = model.tensors.find((tensor) => !own.has(keyOf(tensor)));
+  return lacking && `its trainer has another model, without ${lacking.name} of the shape [${lacking.shape.join(', ')}]`;
+}

@@ -1,0 +1,35 @@
+/** What a section takes from outside beside its files: a program, or the summary of a deployment. */
+import type { ValueMap } from '../kernel/codec.ts';
+import type { KeptAnswers, ProgramRequest } from '../kernel/programs.ts';
+
+interface DataFiles {
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly gunzip: (bytes: Uint8Array) => Uint8Array;
+}
+
+/** What a node needs of a section whose files it does not read. */
+export interface SummaryUse {
+  readonly callsProgram: boolean;
+  /** Whether the node takes the summary even if its own files or program differ. */
+  readonly isBinding?: boolean;
+  /** The options of the prepared section whose blobs it reads. */
+  readonly blobsUnder: readonly string[];
+}
+
+/** A user's process (kernel/programs). */
+export interface ProgramDefinition {
+  /** The key of the section that holds the command. */
+  readonly key: string;
+  readonly command: string;
+  /** The wall-clock limit of one call. */
+  readonly timeoutMs: number;
+  readonly processes: number;
+  /** What a run folder keeps of its replies; by their size if left out. */
+  readonly keeps?: KeptAnswers | undefined;
+  /** Set where the program reads a site for each node of a role. In a run, `folder` has those sites. */
+  readonly sites?: { readonly role: string; readonly folder: string | undefined };
+  /** The first request, from the files or from a section that was prepared elsewhere. Throws `SectionRefused`. */
+  opening(input: DataFiles, prepared?: ValueMap): ProgramRequest;
+  /** Warnings about the head of the first reply, one sentence each. */
+  readonly advise?: (head: Readonly<Record<string, unknown>>) => readonly string[];
+}
