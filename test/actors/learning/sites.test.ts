@@ -63,7 +63,7 @@ test("a trainer's error stays at its site, and the place of the folders changes 
   const [one, moved] = [0, 1].map(() => new SiteProject({ ...readingSites, quorum: '50%' }, sites));
   const { id, trace } = await one!.run();
   expect(await moved!.run()).toMatchObject({ verdict: 'pass', id, trace });
-  const told = (await one!.events('"failure"')).join();
+  const told = JSON.stringify((await one!.events('"sent"')).map((line) => JSON.parse(line).sent));
   expect(told).toContain('the trainer of worker-01 in round 1 failed');
   expect(told).not.toContain('Jane');
   moved!.write('sites/site-1/more.txt', 'more data');
