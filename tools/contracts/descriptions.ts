@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { systems } from '../../src/actors/systems.ts';
 import { openApiOf } from '../../src/apps/peers/openapi.ts';
 import { operations as ofPeer } from '../../src/apps/peers/operations.ts';
+import { shippedOperations } from '../../src/live/client/node-client.ts';
 import { operationsPath } from '../../src/live/node/control/answers.ts';
 import { controlDescription } from '../../src/live/node/control/description.ts';
 import { workOf } from '../../src/live/service/work.ts';
@@ -60,12 +61,12 @@ export const frozenIn = (file: string): OpenApi => JSON.parse(textIn(file)) as O
 
 const asJson = (description: object): OpenApi => JSON.parse(JSON.stringify(description)) as OpenApi;
 
-/** With the operations of all roles that ship. */
+/** With the operations of all roles that ship. Those that a node's process answers itself belong to no role. */
 function nodeApi(): OpenApi {
   const roles = systems.flatMap((system) => system.roles);
   const all = Object.fromEntries(roles.flatMap(({ operations = {} }) => Object.entries(operations)));
-  const description = asJson(controlDescription(workOf(systems), all));
-  for (const name of Object.keys(all)) {
+  const description = asJson(controlDescription(workOf(systems), { ...shippedOperations, ...all }));
+  for (const name of Object.keys({ ...shippedOperations, ...all })) {
     const owners = roles.filter(({ operations = {} }) => name in operations);
     if (owners.some(({ operations }) => operations![name] !== all[name])) {
       throw new Error(`two roles define ${name} differently`);

@@ -47,10 +47,15 @@ export async function invite(role: string, flags: InviteFlags, terminal: Termina
 }
 
 export async function remove(node: string, flags: RegistrarFlags, terminal: Terminal): Promise<number> {
-  const { version } = await withRegistrar(flags, terminal.environment, (client) =>
+  const { version, wasInCommittee } = await withRegistrar(flags, terminal.environment, (client) =>
     client.call('roster.remove', { node }),
   );
   terminal.result(`${node} is removed in version ${version} of the roster.`);
+  if (wasInCommittee) {
+    terminal.words(
+      'Remove no other of its role until a successor votes (members-changed), or the majority may be lost.',
+    );
+  }
   return exitCodes.pass;
 }
 

@@ -40,6 +40,6 @@ export const rosterOperations = {
     about: 'Has the registrar remove a node for good, or withdraw its invitation.',
     changes: true,
     input: Schema.Struct({ node: Name }),
-    result: Schema.Struct({ version: Schema.Int }),
+    result: Schema.Struct({ version: Schema.Int, wasInCommittee: Schema.Boolean }),
   },
 } as const satisfies OperationDefinitions;

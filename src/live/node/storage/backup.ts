@@ -2,7 +2,7 @@
  * A backup of nodes: a folder of mode 0700 whose files have mode 0600.
  *
  *     backup.json   the format, each node with the SHA-256 of its file, and the SHA-256 of that list
- *     NODE.cbor     the node's key, records and vault, as canonical bytes
+ *     NODE.cbor     the node's key, records, vault and signed roster, as canonical bytes
  *     blobs/HEX     the blobs that records name, each under its SHA-256
  *
  * The digests detect damage. They do not protect against a person who can write to the backup.
@@ -49,6 +49,7 @@ const NodeFile = Schema.Struct({
   secret: Schema.Uint8Array,
   records: Values,
   vault: Values,
+  files: Schema.optionalKey(Schema.Record(Schema.String, Schema.Uint8Array)),
   /** Digests in records that only look like the names of blobs. */
   notBlobs: Schema.optionalKey(Schema.Array(Schema.String)),
 });
@@ -125,13 +126,15 @@ function writeFiles(folder: string, nodes: Iterable<NodeToBackUp>, draft: string
   const asStored = (bytes: Uint8Array): Uint8Array => passphrase?.encrypt(bytes) ?? bytes;
   const [listed, written]: [BackedUpNode[], Set<string>] = [[], new Set()];
   for (const {
-    copy: { secret, lives, stored, blobs },
+    copy: { secret, lives, stored, blobs, files },
     ...named
   } of nodes) {
     const digests = new Set<string>();
     forEachBlobRef(stored.records, ({ blob }) => digests.add(blob));
     const notBlobs = [...digests].filter((digest) => !blobs.has(digest));
-    const bytes = asStored(encode({ secret, ...stored, ...(notBlobs.length > 0 && { notBlobs }) }));
+    const bytes = asStored(
+      encode({ secret, ...stored, ...(files && { files }), ...(notBlobs.length > 0 && { notBlobs }) }),
+    );
     write(join(folder, `${named.node}.cbor`), bytes);
     listed.push({ ...named, lives, sha256: sha256(bytes), ...(passphrase && { isEncrypted: true }) });
     for (const blob of [...digests].filter((digest) => blobs.has(digest))) {
@@ -204,7 +207,7 @@ export function readBackedUp(folder: string, { node, lives, sha256: digest, isEn
     const file = blobPath(folder, blob, isEncrypted && content.secret);
     if (!blobs.has(blob)) blobs.set(blob, readChecked(file, blob, isEncrypted && passphraseFor('BACKUP')));
   });
-  return { secret: content.secret, lives, stored, blobs };
+  return { secret: content.secret, lives, stored, blobs, ...(content.files && { files: content.files }) };
 }
 
 export type BackupDescription =

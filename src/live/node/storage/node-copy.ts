@@ -7,6 +7,7 @@ import {
   mkdirSync,
   openSync,
   readdirSync,
+  readFileSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -18,7 +19,7 @@ import { limits } from '../../../kernel/limits.ts';
 import type { Stored } from '../../../kernel/recovery.ts';
 import { gitIgnoreName } from '../../../platform/git-ignore.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
-import { isDraft, publishDraft, syncFolder } from '../../../platform/whole-file.ts';
+import { isDraft, publishDraft, replaceFile, syncFolder } from '../../../platform/whole-file.ts';
 import { identityFileName, openIdentity } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { lockFileName } from './lock.ts';
@@ -36,9 +37,23 @@ export interface NodeCopy {
   readonly stored: Stored;
   /** By SHA-256, at least the blobs that the records name. */
   readonly blobs: ReadonlyMap<string, Uint8Array>;
+  /** Those of `backedUpFiles` that it has. */
+  readonly files?: Readonly<Record<string, Uint8Array>>;
 }
 
-export type StorageCopy = Pick<NodeCopy, 'stored' | 'blobs'>;
+export type StorageCopy = Pick<NodeCopy, 'stored' | 'blobs' | 'files'>;
+
+/** Small files of a node's folder that a backup takes as they are. Each is replaced as a whole when it changes. */
+const backedUpFiles: readonly string[] = ['roster.json'];
+
+function copyFiles(folder: string): Pick<NodeCopy, 'files'> {
+  const files = backedUpFiles.flatMap((name) => {
+    const path = join(folder, name);
+    if (!existsSync(path)) return [];
+    return [[name, new Uint8Array(orRefuseAs(NodeFolderRefused, 'read', path, () => readFileSync(path)))] as const];
+  });
+  return files.length === 0 ? {} : { files: Object.fromEntries(files) };
+}
 
 const recordsPath = (folder: string): string => join(folder, 'records.sqlite');
 /** An attempt takes a fraction of one write of the vault. */
@@ -96,7 +111,12 @@ export function copyStorage(folder: string): StorageCopy {
 
 /** The same with the node's key, which must be the one of `publicKey`. */
 export function copyNode(folder: string, publicKey: Uint8Array): NodeCopy {
-  return { secret: openIdentity(folder, { publicKey }, true), ...copyStorage(folder), lives: countLives(folder) };
+  return {
+    secret: openIdentity(folder, { publicKey }, true),
+    ...copyStorage(folder),
+    ...copyFiles(folder),
+    lives: countLives(folder),
+  };
 }
 
 /**
@@ -142,12 +162,13 @@ const harmless: ReadonlySet<string> = new Set([
 
 /** The names of what a restore writes, but for the finished key. */
 const restoredPattern = /^(?:records\.sqlite(?:\.new)?(?:-\w+)?|vault(?:\.new)?|journal|identity\.pem\.unfinished)$/u;
+const isRestored = (name: string): boolean => restoredPattern.test(name) || backedUpFiles.includes(name);
 
 /** Marks a folder that `lockEmptyFolder` has locked, and removes what an interrupted restore left there. */
 export function beginRestore(folder: string): void {
   orRefuseAs(NodeFolderRefused, 'write', folder, () => {
     writeFileSync(join(folder, restoreMarkName), '', { mode: 0o600 });
-    const leftOver = readdirSync(folder).filter((name) => restoredPattern.test(name));
+    const leftOver = readdirSync(folder).filter(isRestored);
     for (const name of leftOver) rmSync(join(folder, name), { recursive: true });
     syncFolder(folder);
   });
@@ -168,7 +189,7 @@ export function lockEmptyFolder(folder: string): () => void {
   orRefuseAs(NodeFolderRefused, 'make', folder, () => mkdirSync(folder, { recursive: true, mode: 0o700 }));
   const unlock = lockFolder(folder);
   const names = readdirSync(folder);
-  const isLeftOver = (name: string): boolean => name === restoreMarkName || restoredPattern.test(name);
+  const isLeftOver = (name: string): boolean => name === restoreMarkName || isRestored(name);
   const stored = names.includes(restoreMarkName) ? names.filter((name) => !isLeftOver(name)) : names;
   const found = stored.find((name) => !harmless.has(name) && !isDraft(name));
   if (found === undefined) return unlock;
@@ -184,5 +205,9 @@ export async function fillFolder(folder: string, copy: StorageCopy, nextLife: nu
   // A node refuses an empty file of records once it has a journal, so an interrupted restore starts no node.
   orRefuseAs(NodeFolderRefused, 'write', folder, () => writeFileSync(recordsPath(folder), '', { mode: 0o600 }));
   beginJournal(folder, nextLife - 1, true).close();
+  for (const name of backedUpFiles) {
+    const content = copy.files?.[name];
+    if (content !== undefined) replaceFile(join(folder, name), content, { flush: true });
+  }
   await replaceStorage(folder, copy);
 }

@@ -25,6 +25,8 @@ export const nodeFileNames: readonly string[] = [
   'model.safetensors*',
   'settings.json*',
   'control.json*',
+  'roster.json*',
+  'roster-versions.json*',
   'vault.with-*',
   'best-model.safetensors*',
   'metrics.json*',

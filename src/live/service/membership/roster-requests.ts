@@ -6,7 +6,7 @@ import { hostOperations, OperationDeclined } from '../host-operations.ts';
 import { invitationSecondsDefault, invitationText, invitedEntry, newInvitation } from './invitation.ts';
 import type { Membership } from './membership.ts';
 import { idToInvite, standingOf, withEntries, without } from './roster-changes.ts';
-import { entryOf, type SignedRoster } from './signed-roster.ts';
+import { entryOf, roleOf, type SignedRoster } from './signed-roster.ts';
 
 export function rosterRequests(membership: Membership): ServedOperations {
   return hostOperations(rosterOperations, {
@@ -30,7 +30,8 @@ export function rosterRequests(membership: Membership): ServedOperations {
     },
     'roster.remove': ({ node }) => {
       publish(membership, without(rosterToChange(membership), node, membership.signer));
-      return { version: membership.version };
+      const { version, roles } = membership.roster;
+      return { version, wasInCommittee: roles[roleOf({ id: node })]!.needsMajority };
     },
   });
 }
