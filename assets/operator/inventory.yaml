@@ -15,6 +15,13 @@ entries:
     retention: As long as the node exists.
     deletion: Remove the node's folder, and its key in the deployment's keys folder.
   - kind: file
+    names: [roster.json, roster.json.*, roster-versions.json, roster-versions.json.*]
+    holds: The newest signed roster, with the ids, public keys and addresses of all present and former nodes
+    personal: no
+    purpose: It says who belongs to the network, and shows when a roster is rolled back.
+    retention: As long as the node exists.
+    deletion: Remove the node's folder.
+  - kind: file
     names: [records.sqlite, records.sqlite-*, vault, vault.new]
     holds: The records and the vault entries that are listed here
     personal: no

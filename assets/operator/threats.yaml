@@ -17,6 +17,22 @@ boundaries:
         tests:
           test/live/node/transport/connection-gater.test.ts: [is shut for keys that are not in the roster]
           test/live/node/transport/liars.test.ts: [believes nobody about where others are]
+      - id: link-invitation
+        category: spoofing
+        threat: Somebody joins with a used, expired or withdrawn invitation, or returns after a removal.
+        control: The registrar signs one key for an invitation. The keys of invitations and of removed nodes get no link.
+        remaining: Whoever steals an unused invitation can join in the site's place. The site is then refused, and can report it.
+        tests:
+          test/live/service/membership/joining.long.test.ts:
+            - an invitation admits one key, until it expires or is withdrawn, and joining can be repeated
+            - running nodes admit an unforeseen site and cut off a removed one, and a node that was down catches up
+      - id: link-roster
+        category: tampering
+        threat: A peer or a file brings a forged, foreign or earlier roster.
+        control: A signed roster needs the registrar's key and a higher version, and a peer's must keep every removal.
+        remaining: The registrar can admit anyone. A node that reaches only removed peers does not learn of their removal.
+        tests:
+          test/live/service/membership/membership.test.ts: ['refuses the roster of a peer: %s', 'refuses a file: %s']
       - id: link-changed-bytes
         category: tampering
         threat: The network changes a frame, or a peer serves other bytes for a blob.

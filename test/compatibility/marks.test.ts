@@ -50,9 +50,9 @@ describe('a file from the future', () => {
 
   test('a roster', async () => {
     const folder = storedProject();
-    change(folder, 'nodes/roster.json', '{', '{ "format": 2,');
+    change(folder, 'nodes/roster.json', '{', '{ "format": 3,');
     const read = await readRoster(join(folder, 'nodes', 'roster.json'), { counter: [0], 'counter-client': [0, 1] });
-    const message = expect.stringContaining('is 2, and this Orrery reads') as string;
+    const message = expect.stringContaining('is 3, and this Orrery reads') as string;
     expect(read).toMatchObject({ kind: 'refused', problems: [{ path: 'format', message }] });
   });
 

@@ -126,7 +126,7 @@ function methodOf(request: ReturnType<typeof requestsOf>[number], types: Types):
       : `_text(${place})`;
   return [
     `    def ${snakeCase(name)}(${listed(parameters, '    ')}) -> ${result}:`,
-    `        """${summary.replace(/\.?$/u, '.')}${roles ? ` Roles: ${roles.join(', ')}.` : ''}"""`,
+    `        """${summary.replace(/\.?$/u, '.')}${roles?.length ? ` Roles: ${roles.join(', ')}.` : ''}"""`,
     ...(answer
       ? [`        result: ${result} = self.${call}`, '        return result\n']
       : [`        return self.${call}\n`]),

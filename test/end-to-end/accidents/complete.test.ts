@@ -8,9 +8,11 @@ import { fetchingData, writersWithProcesses, writersWithWorkers } from './writer
 import { writers } from './writers.ts';
 
 const ofFramework: Commands = {
-  readers: ['list', 'replay', 'status', 'verify', 'completion'],
+  readers: ['list', 'replay', 'status', 'verify', 'completion', 'node roster', 'node remove'],
   delegates: { ui: 'run' },
 };
+/** They need a running network, and meet their accidents in test/live/service. */
+const triedWithNetwork = ['node join', 'node invite'];
 const lists = [ofFramework, ...commandsOfSystems];
 const readers = lists.flatMap((list) => list.readers ?? []);
 const delegates = Object.fromEntries(lists.flatMap((list) => Object.entries(list.delegates ?? {})));
@@ -24,7 +26,9 @@ test('every command that writes meets accidents', () => {
   const lines = [...writers, ...writersWithWorkers, ...writersWithProcesses, fetchingData].map(({ line }) => line);
   const isTried = (command: string): boolean => lines.some((line) => line.startsWith(`${command} `));
   const isListed = (command: string): boolean =>
-    [...readers, ...Object.keys(delegates)].some((listed) => `${command} `.startsWith(`${listed} `));
+    [...readers, ...triedWithNetwork, ...Object.keys(delegates)].some((listed) =>
+      `${command} `.startsWith(`${listed} `),
+    );
   const commands = commandsOf(createProgram({} as Surroundings, () => {}));
   const advice = 'list each command once: among the readers, delegates or writers of test/apps/SYSTEM/accidents.ts';
   expect(

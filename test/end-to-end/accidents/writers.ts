@@ -33,6 +33,7 @@ export const writers: readonly Writer[] = [
     line: `deploy small.yaml --target ${target} --out network`,
     edit: moreWorkers,
   })),
+  { line: 'deploy small.yaml --target systemd --invite worker --out network' },
   {
     line: 'backup chain --out monday',
     prepare: withChain,

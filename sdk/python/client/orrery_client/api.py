@@ -596,52 +596,6 @@ class ChainPossessionResult(TypedDict):
     proof: bytes
 
 
-class ServerReceiptsClientsItem(TypedDict):
-    client: str
-    unpaidPositions: int
-    hasCredit: bool
-
-
-ServerReceiptsReceiptsItem = TypedDict("ServerReceiptsReceiptsItem", {
-    "client": str,
-    "server": str,
-    "session": str,
-    "from": int,
-    "to": int,
-    "model": str,
-    "serial": int,
-    "first": int,
-    "end": int,
-    "positions": int,
-    "units": int,
-    "amount": int,
-    "inputs": str,
-    "outputs": str,
-    "state": Literal["kept", "waiting", "bounced", "settled"],
-})
-
-
-class ServerReceipts(TypedDict):
-    side: Literal["server"]
-    units: int
-    paid: int
-    clients: List[ServerReceiptsClientsItem]
-    receipts: List[ServerReceiptsReceiptsItem]
-
-
-class ClientReceiptsServersItem(TypedDict):
-    server: str
-    score: int
-    units: int
-    unsignedPositions: int
-    standing: Literal["used", "barred", "convicted"]
-
-
-class ClientReceipts(TypedDict):
-    side: Literal["client"]
-    servers: List[ClientReceiptsServersItem]
-
-
 class InferenceBeginResult(TypedDict):
     request: str
 
@@ -699,6 +653,77 @@ class InferenceModelResult(TypedDict):
     #: Whether each layer has enough servers: two where tokens are verified.
     ready: bool
     route: List[InferenceModelResultRouteItem]
+
+
+class ServerReceiptsClientsItem(TypedDict):
+    client: str
+    unpaidPositions: int
+    hasCredit: bool
+
+
+ServerReceiptsReceiptsItem = TypedDict("ServerReceiptsReceiptsItem", {
+    "client": str,
+    "server": str,
+    "session": str,
+    "from": int,
+    "to": int,
+    "model": str,
+    "serial": int,
+    "first": int,
+    "end": int,
+    "positions": int,
+    "units": int,
+    "amount": int,
+    "inputs": str,
+    "outputs": str,
+    "state": Literal["kept", "waiting", "bounced", "settled"],
+})
+
+
+class ServerReceipts(TypedDict):
+    side: Literal["server"]
+    units: int
+    paid: int
+    clients: List[ServerReceiptsClientsItem]
+    receipts: List[ServerReceiptsReceiptsItem]
+
+
+class ClientReceiptsServersItem(TypedDict):
+    server: str
+    score: int
+    units: int
+    unsignedPositions: int
+    standing: Literal["used", "barred", "convicted"]
+
+
+class ClientReceipts(TypedDict):
+    side: Literal["client"]
+    servers: List[ClientReceiptsServersItem]
+
+
+class RosterListResultNodesItem(TypedDict):
+    id: str
+    standing: Literal["member", "invited", "expired", "removed"]
+    publicKey: Optional[str]
+    addresses: List[str]
+    expires: Optional[str]
+
+
+class RosterListResult(TypedDict):
+    version: int
+    registrar: str
+    nodes: List[RosterListResultNodesItem]
+
+
+class RosterInviteResult(TypedDict):
+    node: str
+    expires: str
+    invitation: str
+
+
+class RosterRemoveResult(TypedDict):
+    version: int
+    wasInCommittee: bool
 
 
 class NodeClient(Connection):
@@ -788,11 +813,6 @@ class NodeClient(Connection):
         result: ChainPossessionResult = self._operate(ChainPossessionResult, "chain.possession", {"account": account})
         return result
 
-    def receipts_status(self) -> Union[ServerReceipts, ClientReceipts]:
-        """What the node has earned, or how it rates its servers. Roles: layer-server, inference-client."""
-        result: Union[ServerReceipts, ClientReceipts] = self._operate(Union[ServerReceipts, ClientReceipts], "receipts.status", {})
-        return result
-
     def inference_begin(self, *, prompt: List[int], tokens_max: int, sampling: InferenceBeginSampling) -> InferenceBeginResult:
         """Begins to generate tokens after a prompt. Declines with busy, contextTooLong or badToken. Roles: inference-client."""
         result: InferenceBeginResult = self._operate(
@@ -817,7 +837,31 @@ class NodeClient(Connection):
         result: InferenceModelResult = self._operate(InferenceModelResult, "inference.model", {})
         return result
 
+    def receipts_status(self) -> Union[ServerReceipts, ClientReceipts]:
+        """What the node has earned, or how it rates its servers. Roles: layer-server, inference-client."""
+        result: Union[ServerReceipts, ClientReceipts] = self._operate(Union[ServerReceipts, ClientReceipts], "receipts.status", {})
+        return result
+
     def receipts_pardon(self, *, server: str) -> ClientReceipts:
         """Forgets the reputation of a server, and its conviction. Declines with unknownServer. Roles: inference-client."""
         result: ClientReceipts = self._operate(ClientReceipts, "receipts.pardon", {"server": server})
+        return result
+
+    def roster_list(self) -> RosterListResult:
+        """The newest roster that this node has."""
+        result: RosterListResult = self._operate(RosterListResult, "roster.list", {})
+        return result
+
+    def roster_invite(self, *, role: str, valid_seconds: Optional[int] = None) -> RosterInviteResult:
+        """Has the registrar make a secret invitation for a role, or replace that of a node that has not joined."""
+        result: RosterInviteResult = self._operate(
+            RosterInviteResult,
+            "roster.invite",
+            {"role": role, **({} if valid_seconds is None else {"validSeconds": valid_seconds})},
+        )
+        return result
+
+    def roster_remove(self, *, node: str) -> RosterRemoveResult:
+        """Has the registrar remove a node for good, or withdraw its invitation."""
+        result: RosterRemoveResult = self._operate(RosterRemoveResult, "roster.remove", {"node": node})
         return result

@@ -143,7 +143,10 @@ export const isSignedFormat = (text: string): boolean =>
 /** One line for each node. */
 export function signedRosterText({ nodes, ...rest }: SignedRoster): string {
   const head = Object.entries(rest).map(([key, value]) => `  "${key}": ${JSON.stringify(value)},\n`);
-  const lines = nodes.map((entry) => `    ${JSON.stringify(entry)}`);
+  const lines = nodes.map(
+    ({ id, publicKey, addresses, invitation, removed }) =>
+      `    ${JSON.stringify({ id, publicKey, addresses, invitation, removed })}`,
+  );
   return `{\n${head.join('')}  "nodes": [\n${lines.join(',\n')}\n  ]\n}\n`;
 }
 

@@ -1,8 +1,14 @@
 /** Sites join and leave a running network, by the commands that their owners use. */
 import { cpSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { fromHex } from '../../../../src/kernel/bytes.ts';
 import { ControlClient } from '../../../../src/live/client/node-client.ts';
+import { startTransport } from '../../../../src/live/node/transport/start-transport.ts';
+import { newLiveBlobStore } from '../../../../src/live/service/incarnation.ts';
+import { peerOf } from '../../../../src/live/service/membership/signed-roster.ts';
+import { simulatedMachine } from '../../../end-to-end/accidents/machines.ts';
 import { patiently } from '../../../support/patience.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { project } from './network.ts';
 import { hub } from './roles.ts';
 
@@ -62,6 +68,10 @@ test('an invitation admits one key, until it expires or is withdrawn, and joinin
   expect(existsSync(at('b/node.yaml'))).toBe(false);
   expect(await refused(joining('live/invitations/site-01', 'a'))).toContain('a/node.yaml exists with other settings');
 
+  writeFileSync(at('site-02.invitation'), 'mine');
+  expect(await refused('node invite site --config live')).toContain('orrery node invite site-02 --out');
+  expect(read('site-02.invitation')).toBe('mine');
+
   await done('node invite site-01 --valid 1s --config live');
   await expect.poll(() => done('node roster --config live'), patiently).toMatch(/site-01 +expired/u);
   // The registrar decides, whatever the file says.
@@ -113,4 +123,37 @@ test('deploy signs an existing roster with its keys, and never signs again', asy
   expect(await refused('deploy net.yaml --target compose --out c --invite site')).toContain('opens no port');
   expect(await refused(`${deploy}2 --invite sight`)).toContain('expected hub, site');
   expect(roster()).toBe(signed);
+});
+
+test('a join that is killed at any write can be repeated', async () => {
+  const { done, at } = await running();
+  for (let change = 0; ; change += 1) {
+    const folder = temporaryFolder();
+    await done(`node invite site --config live --out ${change}.invitation`);
+    const line = `node join ${at(`${change}.invitation`)} --scenario ${at('net.yaml')}`;
+    const killed = await simulatedMachine({ folder, line, accident: { kind: 'kill', change, freeBytes: 0 } });
+    expect(await simulatedMachine({ folder, line })).toMatchObject({ exitCode: 0 });
+    if (killed.exitCode === 0) break;
+  }
+  expect(await done('node roster --config live')).toMatch(/site-08 +member/u);
+});
+
+test('the key of an invitation gets no roster before it is redeemed', async () => {
+  const { read } = await running();
+  const { secret, registrar } = JSON.parse(read('live/invitations/site-00.invitation'));
+  const ignore = (): void => {};
+  const guest = await startTransport({
+    id: 'site-00',
+    secret: fromHex(secret),
+    peers: [peerOf(registrar)],
+    medium: 'tcp',
+    listen: [],
+    protocols: [],
+    blobs: newLiveBlobStore(),
+    events: { arrived: async () => {}, linkUp: ignore, linkDown: ignore, refused: ignore, turnedAway: ignore },
+  });
+  onTestFinished(() => guest.abort());
+  expect(await guest.ask('hub-00', 'roster', { version: 0, signature: '' })).toEqual({
+    refused: 'the application of site-00 is malformed',
+  });
 });

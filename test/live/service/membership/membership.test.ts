@@ -1,0 +1,149 @@
+/** Which rosters a node believes, and what the registrar signs. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { toHex } from '../../../../src/kernel/bytes.ts';
+import { invitedEntry, parseInvitation, type Invitation } from '../../../../src/live/service/membership/invitation.ts';
+import { openMembership } from '../../../../src/live/service/membership/membership.ts';
+import {
+  idToInvite,
+  reconciled,
+  redeemed,
+  withEntries,
+  without,
+} from '../../../../src/live/service/membership/roster-changes.ts';
+import {
+  applicationOf,
+  entryOf,
+  forgottenBy,
+  membersOf,
+  signDocument,
+  signedRosterText,
+  signRoster,
+  type SignedRoster,
+} from '../../../../src/live/service/membership/signed-roster.ts';
+import { rosterText } from '../../../../src/live/service/roster.ts';
+import { ed25519Node } from '../../../../src/platform/ed25519.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
+
+const signerOf = (number: number) => ed25519Node.signerOf(new Uint8Array(32).fill(number));
+const keyOf = (number: number): string => toHex(signerOf(number).publicKey);
+const registrar = signerOf(0);
+const invited = (id: string) => ({ id, invitation: { key: keyOf(9), expires: new Date(1_000).toISOString() } });
+
+const founded = (number: number): SignedRoster =>
+  signRoster(signerOf(number), {
+    version: 1,
+    registrar: 'hub-00',
+    roles: {
+      hub: { unnoticedBy: [], needsAddress: true, needsMajority: true },
+      site: { unnoticedBy: [], needsAddress: false, needsMajority: false },
+    },
+    nodes: [number, 1, 2].map((key, index) => ({ id: `hub-0${index}`, publicKey: keyOf(key) })),
+  });
+const first = founded(0);
+const second = without(first, 'hub-02', registrar);
+
+async function nodeWithSecond() {
+  const folder = temporaryFolder();
+  const place = { id: 'hub-01', roster: join(folder, 'roster.json'), data: join(folder, 'data') };
+  writeFileSync(place.roster, signedRosterText(second));
+  const opened = await openMembership(place);
+  if (opened.kind === 'refused') throw new Error(opened.problems[0]!.message);
+  const membership = opened.membership!;
+  const lines: string[] = [];
+  membership.say = (_level, line) => void lines.push(line);
+  membership.keep();
+  return { place, membership, lines };
+}
+
+const bad: [words: string, text: string][] = [
+  ['rolled back from version 2 to 1', signedRosterText(first)],
+  ['edited or forged', signedRosterText({ ...first, version: 3 })],
+  ['edited or forged', signedRosterText(signRoster(signerOf(2), { ...first, version: 3 }))],
+  ['another network', signedRosterText(signRoster(signerOf(5), { ...founded(5), version: 3 }))],
+];
+const forgetful = signedRosterText(signRoster(registrar, { ...first, version: 3 }));
+
+test.each([...bad, ['contradicts version 2', forgetful], ['no JSON', '{']])(
+  'refuses the roster of a peer: %s',
+  async (words, text) => {
+    const { membership, lines } = await nodeWithSecond();
+    membership.offer('hub-00', text);
+    expect(lines).toEqual([expect.stringMatching(`from hub-00.*${words}`)]);
+    expect(membership.roster).toEqual(second);
+    membership.offer('hub-00', signedRosterText(withEntries(second, [invited('site-00')], registrar)));
+    expect(membership.state).toEqual({ version: 3, nodes: ['hub-00', 'hub-01'], removed: ['hub-02'] });
+  },
+);
+
+test.each([...bad, ['without signature', rosterText(membersOf(first))]])('refuses a file: %s', async (words, text) => {
+  const { place } = await nodeWithSecond();
+  writeFileSync(place.roster, text);
+  expect(await openMembership(place)).toMatchObject({
+    problems: [{ at: { file: place.roster }, message: expect.stringContaining(words) }],
+  });
+});
+
+test('no peer can end a node with the removal of another', async () => {
+  const { membership } = await nodeWithSecond();
+  membership.hearRemoval(entryOf(second, 'hub-02')!.removed);
+  expect(membership.removed.aborted).toBe(false);
+  membership.hearRemoval(entryOf(without(first, 'hub-01', registrar), 'hub-01')!.removed);
+  expect(membership.removed.aborted).toBe(true);
+});
+
+test('a site must prove a key that no node has had, and a committee keeps its majority', () => {
+  const applying = (id: string, key: number, prover: number) => () => {
+    const proof = signDocument(signerOf(prover), applicationOf(keyOf(0), id));
+    return redeemed(second, invited(id), { publicKey: keyOf(key), proof, addresses: [], usesRelay: false }, 999);
+  };
+  expect(applying('site-00', 7, 7)().publicKey).toBe(keyOf(7));
+  expect(applying('site-00', 7, 8)).toThrow('has not proved');
+  expect(applying('site-00', 2, 2)).toThrow('the key of hub-02');
+  expect(applying('hub-03', 7, 7)).toThrow('--listen');
+  expect(idToInvite(second, 'hub')).toBe('hub-03');
+  expect(() => idToInvite(second, 'hub-02')).toThrow('no id is used twice');
+  expect(() => without(second, 'hub-01', registrar)).toThrow('1 of 2 are no majority');
+});
+
+test('nodes on either side of a fork accept the roster that joins the two', () => {
+  const fates = fc.array(fc.constantFrom('invited', 'removed', 7, 8), { maxLength: 4 });
+  const after = (history: readonly (string | number)[]): SignedRoster =>
+    history.reduce<SignedRoster>((roster, fate) => {
+      const entry = {
+        ...invited(idToInvite(roster, 'site')),
+        ...(typeof fate === 'number' && { publicKey: keyOf(fate) }),
+      };
+      const next = withEntries(roster, [entry], registrar);
+      return fate === 'removed' ? without(next, entry.id, registrar) : next;
+    }, first);
+  fc.assert(
+    fc.property(fates, fates, (one, other) => {
+      const sides = [after(one), after(other)] as const;
+      const joined = reconciled(...sides, registrar);
+      expect(sides.flatMap((side) => forgottenBy(joined, side))).toEqual([]);
+      expect(joined.version).toBeGreaterThan(Math.max(...sides.map(({ version }) => version)));
+      const staying = [0, 1, 2, 3].filter((index) => {
+        const both = new Set([one[index], other[index]]);
+        return !both.has('removed') && both.has(7) !== both.has(8);
+      });
+      expect(
+        membersOf(joined)
+          .slice(3)
+          .map(({ id }) => id),
+      ).toEqual(staying.map((index) => `site-0${index}`));
+    }),
+    { numRuns: 30 },
+  );
+});
+
+test('reads the stored roster of format 2, its versions, and its invitation', async () => {
+  const data = join(import.meta.dirname, '../../../compatibility/stored/signed-roster');
+  const invitation = parseInvitation(readFileSync(join(data, 'worker-00.invitation'), 'utf8')) as Invitation;
+  const opened = await openMembership({ id: 'client-00', roster: join(data, 'roster.json'), data });
+  const membership = opened.kind === 'read' ? opened.membership : undefined;
+  expect(membership?.networkKey).toBe(invitation.registrar.publicKey);
+  expect(membership?.roster.nodes).toContainEqual(invitedEntry(invitation));
+});
