@@ -9,8 +9,9 @@ from .pytorch import serve_torch
 from .seeding import seed_imports
 from .serving import serve
 from .torch_state import load_weights, weights_of
+from .trained_model import TrainedModel
 
-__all__ = ["Job", "base_digest", "load_weights", "serve", "serve_torch", "weights_of"]
+__all__ = ["Job", "TrainedModel", "base_digest", "load_weights", "serve", "serve_torch", "weights_of"]
 
 if channel.is_under_orrery:
     seed_imports()

@@ -18,6 +18,7 @@ import type { TrainingMessage } from '../../protocols/learning/training/messages
 import { trainingOptionsOf, type TrainingOptions } from '../../protocols/learning/training/options.ts';
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { redirectsAtOnceMax, rendezvousAvoiding } from '../../protocols/learning/training/rules.ts';
+import { modelReceived } from '../../protocols/learning/training/site-delivery.ts';
 import { CountOrOff, withDefault } from '../../protocols/quantities.ts';
 import { act, defineRole, raise, record, roleSetup, send, type RoleEvent } from '../define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../delays.ts';
@@ -55,8 +56,8 @@ const raiseLeaving = raise<ClientContext, ClientEvent>(() => ({ type: 'Leaving' 
 
 /** The end of the training ends a client's work in every state. */
 const theEnd = {
-  TrainingFinished: { guard: 'isFromCommittee', target: 'done', actions: ['recordEnd', raiseLeaving] },
-  TrainingStopped: { guard: 'isFromCommittee', target: 'done', actions: ['recordEnd', raiseLeaving] },
+  TrainingFinished: { guard: 'isFromCommittee', target: 'done', actions: ['keepModel', 'recordEnd', raiseLeaving] },
+  TrainingStopped: { guard: 'isFromCommittee', target: 'done', actions: ['keepModel', 'recordEnd', raiseLeaving] },
 } as const;
 
 /** Follows a redirect immediately, unless this attempt has reached the redirect limit. */
@@ -164,6 +165,7 @@ function clientChart() {
         follow,
         requestStop,
         recordEnd,
+        keepModel,
         confirmReach,
       },
     })
@@ -269,6 +271,11 @@ const requestStop = act<ClientContext, ClientEvent>(({ context }) => {
 const confirmReach = act<ClientContext, ClientEvent>(({ event }) =>
   event.type === 'ReachProbed' ? { commands: [send(event.from, { kind: 'ReachConfirmed' })] } : {},
 );
+
+const keepModel = act<ClientContext, ClientEvent>(({ event }) => {
+  const isEnd = event.type === 'TrainingFinished' || event.type === 'TrainingStopped';
+  return isEnd && event.message.result !== undefined ? { commands: [modelReceived(event.message.result)] } : {};
+});
 
 const recordEnd = act<ClientContext, ClientEvent>(({ event }) => {
   if (event.type === 'TrainingStopped') {

@@ -10,7 +10,7 @@ function readAlso(reader: ReportReader): ReportReader {
   const total = { method: '', updates: 0, bytes: 0, 'uncompressed bytes': 0, accuracy: null as number | null };
   const refused = new Map<string, { worker: string; updates: number; 'last round': number; 'last reason': string }>();
   const count = ({ kind, data }: SeenObservation): void => {
-    if (kind === 'round-evaluated') total.accuracy = rounded(Number(data['accuracy']), 10_000);
+    if (kind === 'round-evaluated' && 'accuracy' in data) total.accuracy = rounded(Number(data['accuracy']), 10_000);
     if (kind === 'update-compressed') {
       total.method = String(data['method']);
       total.updates += 1;

@@ -3,6 +3,7 @@ import type { SystemOutline } from '../system.ts';
 import { withWeakenedAttacks } from './adversaries/weakened.ts';
 import { withCompression } from './compression-report.ts';
 import { roundReport } from './round-report.ts';
+import { withSites } from './site-report.ts';
 import { trainingWork } from './training-work.ts';
 
 export const learningOutline: SystemOutline = {
@@ -17,7 +18,7 @@ export const learningOutline: SystemOutline = {
     isTrafficInSummary: ({ training }) => (training?.['compression'] ?? null) !== null,
   },
   leadership: { begun: 'leader-elected', ended: 'leader-stepped-down', term: 'term' },
-  report: withCompression(withWeakenedAttacks(roundReport)),
+  report: withCompression(withWeakenedAttacks(withSites(roundReport))),
   work: trainingWork,
   duties: { entrance: 'bootstrap', committee: 'aggregator', front: 'client' },
 };

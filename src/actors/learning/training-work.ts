@@ -2,6 +2,7 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Message } from '../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import type { PooledEvaluation } from '../../protocols/learning/training/site-figures.ts';
 import type { WorkDefinition, WorkState, WorkView } from '../system.ts';
 
 /** The field that holds the round number, by kind of observation or sent message. */
@@ -14,6 +15,7 @@ const roundKeys: Readonly<Record<string, string>> = {
   HeartbeatSent: 'round',
   'client-started': 'round',
   'client-finished': 'rounds',
+  'model-received': 'round',
 };
 
 /** What observations say about whether the training runs. */
@@ -29,16 +31,37 @@ const phaseByKind: Readonly<Record<string, WorkState['phase']>> = {
 class TrainingView implements WorkView {
   #round: number | null = null;
   #accuracy: number | null = null;
+  #metrics: WorkState['metrics'];
   #phase: WorkState['phase'] = 'unknown';
   /** Whether it is a client that follows the training, and so has its rounds from aggregators. */
   #follows = false;
+  /** A site may complete an update after it has received the last model. */
+  #hasModel = false;
 
   observed(kind: string, data: ValueMap): void {
     if (kind === 'client-started') this.#follows = true;
     if (kind === 'client-finished') this.#phase = data['stopped'] === true ? 'stopped' : 'finished';
-    else this.#phase = phaseByKind[kind] ?? this.#phase;
+    else if (!this.#hasModel) this.#phase = phaseByKind[kind] ?? this.#phase;
     if (kind === 'round-evaluated') this.#accuracy = numberOf(data['accuracy']) ?? this.#accuracy;
+    if (kind === 'site-evaluated') this.#show(Object.entries(data['figures'] ?? {}));
+    if (kind === 'evaluation-committed') this.#showPooled(data);
+    if (kind === 'model-received') {
+      this.#phase = 'stopped' in data ? 'stopped' : 'finished';
+      this.#hasModel = true;
+      this.#showPooled((data['evaluation'] ?? {}) as ValueMap);
+    }
     this.#count(kind, data);
+  }
+
+  #showPooled({ loss, accuracy, metrics }: ValueMap): void {
+    this.#show([['loss', loss], ['accuracy', accuracy], ...Object.entries(metrics ?? {})]);
+  }
+
+  #show(figures: readonly (readonly [string, unknown])[]): void {
+    const numbers = figures.filter((entry): entry is [string, number] => Number.isFinite(entry[1]));
+    if (numbers.length === 0) return;
+    this.#metrics = Object.fromEntries(numbers);
+    this.#accuracy = this.#metrics['accuracy'] ?? null;
   }
 
   sent(message: Message): void {
@@ -55,14 +78,20 @@ class TrainingView implements WorkView {
    * A client trusts aggregators' reports. They are read from the messages, because its actor emits no observation for
    * them.
    */
-  heard(from: NodeId, { kind, round, accuracy }: Message): void {
+  heard(from: NodeId, { kind, round, accuracy, evaluation }: Message): void {
     if (kind !== 'RoundReported' || !this.#follows || parseNodeId(from)?.role !== 'aggregator') return;
     this.#round = numberOf(round) ?? this.#round;
-    this.#accuracy = numberOf(accuracy) ?? this.#accuracy;
+    if (evaluation === undefined) this.#accuracy = numberOf(accuracy) ?? this.#accuracy;
+    else this.#show((evaluation as PooledEvaluation).means.map(({ name, mean }) => [name, mean]));
   }
 
   get state(): WorkState {
-    return { phase: this.#phase, round: this.#round, quality: this.#accuracy };
+    return {
+      phase: this.#phase,
+      round: this.#round,
+      quality: this.#accuracy,
+      ...(this.#metrics && { metrics: this.#metrics }),
+    };
   }
 }
 

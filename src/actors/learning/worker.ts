@@ -17,6 +17,7 @@ import { presencePoints, presenceRegion } from './presence.ts';
 import { workerTasks } from './tasks.ts';
 import { firstContext, workerSection, type WorkerContext, type WorkerEvent } from './worker/context.ts';
 import { workerSetup } from './worker/setup.ts';
+import { errandTransitions } from './worker/site-errands.ts';
 import { whySiteDeclines } from './worker/site-limit.ts';
 
 const raiseHeld = raise<WorkerContext, WorkerEvent>(() => ({ type: 'ShardHeld' }));
@@ -99,7 +100,13 @@ const joining = {
   /** Its site's data or count do not fit the scenario. */
   refused: {
     entry: 'tellSiteRefusal',
-    on: { RoundOpened: refusedAgain, JoinAccepted: refusedAgain, Redirected: redirected, SumAsked: {} },
+    on: {
+      RoundOpened: refusedAgain,
+      JoinAccepted: refusedAgain,
+      Redirected: redirected,
+      SumAsked: {},
+      ModelAnnounced: {},
+    },
     after: { tryAgain: { target: 'refused', reenter: true } },
   },
 } as const;
@@ -150,7 +157,8 @@ const working = {
     },
   },
   training: {
-    entry: 'train',
+    entry: ['beginComputing', 'train'],
+    exit: 'endComputing',
     on: {
       ...whileInRound,
       computed: [
@@ -242,6 +250,7 @@ function workerChart() {
     type: 'parallel',
     context: ({ input }) => firstContext(input),
     on: {
+      ...errandTransitions,
       deviceRead: { actions: 'takeReading' },
       ReachProbed: { actions: 'confirmReach' },
       SumAsked: { actions: 'askVaultForAnswer' },

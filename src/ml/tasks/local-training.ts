@@ -33,6 +33,7 @@ import {
 import { permutation, streamOf } from '../streams.ts';
 import { kernelsRunHere } from '../training/kernel-memory.ts';
 import { momentsOf, type OptimizerOptions } from '../training/optimizer.ts';
+import type { TrainerReport } from '../training/trainer-reports.ts';
 import { limitStatistics, samplesOfSteps, type TrainingResult } from '../training/training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import type { TrainInput } from './task-inputs.ts';
@@ -71,6 +72,8 @@ export type TrainResult = {
   readonly numerics?: string;
   /** Where the input has it; null from a trainer that cannot carry it. */
   readonly optimizerState?: NonNullable<Input['optimizerState']> | null;
+  /** Where the input has `isReported`: what the training measured, with a trainer's own metrics. */
+  readonly report?: TrainerReport;
   /** Where the input has `measure`. */
   readonly metrics?: { readonly steps: number; readonly lossRms: number; readonly accuracy: number };
   /** With `measure: 'models'`: the worker's own model, and the data to evaluate it on. */
@@ -214,7 +217,7 @@ function objectiveOf(strategy: Strategy, input: Input, weights: Float32Array, co
 export function finishTraining(
   input: Input,
   given: BegunTraining,
-  trained: TrainingResult & { readonly samples?: number },
+  trained: TrainingResult & TrainerReport,
   context: TaskContext,
 ): TrainResult {
   const begun = { ...given, samples: given.data === null ? (trained.samples ?? given.samples) : given.samples };
@@ -230,6 +233,9 @@ export function finishTraining(
     samples: begun.samples,
     loss,
     ...sent,
+    ...(input.isReported === true && {
+      report: { loss, accuracy, metrics: trained.metrics ?? {}, unmeasured: trained.unmeasured ?? [] },
+    }),
     ...(input.optimizerState !== undefined && { optimizerState }),
   };
   if (measure === undefined) return result;

@@ -69,6 +69,8 @@ export const TrainInput = Schema.Struct({
   heldOut: Schema.optionalKey(number(0, 1)),
   /** Asks for the training metrics, or also for the worker's own model. */
   measure: Schema.optionalKey(Schema.Literals(['training', 'models'])),
+  /** Whether the result has a `report`. */
+  isReported: Schema.optionalKey(Schema.Boolean),
 });
 
 /**
@@ -152,8 +154,11 @@ export const ApplySumInput = Schema.Struct({
 export const EvaluateInput = Schema.Struct({
   model: Model,
   weights: Blob,
-  /** The test set; null for the quadratic model. */
+  /** The test set; null for the quadratic model, and where a site's trainer reads it. */
   test: Schema.NullOr(Blob),
   /** The training seed; only the quadratic model uses it. */
   seed: Seed,
+  /** Of a site: who evaluates, and the model of which round. */
+  worker: Schema.optionalKey(TrainInput.fields.worker),
+  round: Schema.optionalKey(Round),
 });

@@ -14,6 +14,7 @@ import { forwardOperations, inputsOf, parameterCount, type Model } from '../mode
 import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
 import { evaluateLocally, trainLocally } from '../training/local-training.ts';
 import { isPlainSgd } from '../training/optimizer.ts';
+import { evaluateByProcess } from '../training/trainer-calls.ts';
 import { beginTraining, finishTraining } from './local-training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
@@ -74,9 +75,13 @@ export const evaluateTask = defineLearningTask({
   version: 1,
   input: EvaluateInput,
   work: ({ model, test }) => forwardOperations(model) * samplesOf(model, test),
-  run({ model, weights, test, seed }, context) {
+  run({ model, weights, test, seed, worker, round = 0 }, context) {
     const parameters = readVector(model, weights, 'weights', context);
     if (model.name === 'bowl') return { ...evaluateQuadratic(parameters, seed) };
+    if (model.name === 'process' && worker !== undefined) {
+      const data = test === null ? {} : readDataset(model, test, 'test set', context);
+      return evaluateByProcess(model, parameters, data, seed, { worker, round });
+    }
     return { ...evaluateLocally(model, parameters, readDataset(model, test, 'test set', context), seed) };
   },
 });

@@ -52,6 +52,7 @@ import { openNextRound, redivide } from './dividing.ts';
 import { fetchUpdates, letGoOfUpdates } from './exchanging.ts';
 import { beginLeading, endLeading, followMembers, hearMember, leadOn } from './leadership.ts';
 import { ledgerLags, placeList, readCheckpoint, readCohort, writeCheckpoint } from './listing.ts';
+import { noteEvaluation, noteMissedUpdates, runErrand } from './site-errands.ts';
 
 /** Smaller totals stay in the log until the next checkpoint. */
 const heldTotalBytesMax = 4 * 1024 * 1024;
@@ -74,6 +75,7 @@ function followDecided(draft: Draft, before: AggregatorContext): void {
   // `lookAround`.
   const { ledger, workers } = draft.context;
   if (!isLarge(before) || ledger !== before.ledger || workers !== before.workers) openNextRound(draft);
+  runErrand(draft);
   fetchUpdates(draft);
 }
 
@@ -113,6 +115,7 @@ function applyOne(draft: Draft, entry: HeldEntry): void {
   patch(draft, { ledger });
   recordDecided(draft, entry, before);
   recordWorkers(draft, before);
+  if (ledger.evaluation !== before.evaluation) noteEvaluation(draft);
   if (entry.decree.kind === 'roundClosed' && ledger.round > before.round) closeRound(draft);
   letGoOfTotal(draft, entry);
 }
@@ -151,6 +154,7 @@ function recordWorkers({ commands, context }: Draft, before: CheckpointState): v
  * next round.
  */
 function closeRound(draft: Draft): void {
+  noteMissedUpdates(draft);
   letGoOfUpdates(draft);
   const { ledger, agreement, committee } = draft.context;
   // The log holds the model of each round since the last checkpoint.

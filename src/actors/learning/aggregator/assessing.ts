@@ -32,7 +32,7 @@ export const mergedWith = ({ merging }: AggregatorContext, result: Value): Merge
 });
 
 const lacksEvaluation = ({ options }: AggregatorContext, { loss }: Merged): boolean =>
-  options.earlyStopping !== undefined && loss === undefined;
+  options.earlyStopping !== undefined && options.sites === undefined && loss === undefined;
 
 const lacksHistory = ({ options }: AggregatorContext, { history }: Merged): boolean =>
   selectionNeedsMetrics(options) && history === undefined;

@@ -11,6 +11,7 @@ import { diskRegion, seatRegion } from '../../raft/seat.ts';
 import { presenceRegion } from '../presence.ts';
 import { firstContext, hasAllRounds, isOver, leads, type AggregatorContext, type AggregatorEvent } from './context.ts';
 import { aggregatorSetup } from './setup.ts';
+import { siteTransitions } from './site-leading.ts';
 
 export { aggregatorSetup };
 
@@ -78,6 +79,8 @@ const notedUntilBegun = {
 
 /** Chooses the next state from the committed state. */
 const next = [
+  { guard: 'sitesMustEvaluate', target: 'awaitingSites' },
+  { guard: 'deliveryIsDue', target: 'delivering' },
   { guard: 'isStopped', target: 'stopped' },
   { guard: 'isFinished', target: 'evaluatingLast' },
   { guard: 'stopIsAsked', target: 'stopping' },
@@ -96,7 +99,29 @@ const awaitedAnswer = {
 const leading = {
   /** Waits until its whole log is committed: only then does a leader know what earlier terms committed (§8). */
   settling: { on: notedUntilBegun, always: { guard: 'isSettled', target: 'choosing' } },
-  choosing: { always: next },
+  choosing: { entry: 'reportPooled', always: next },
+  /** Sites evaluate the newest model. Unless workers are selected, they train on it meanwhile. */
+  awaitingSites: {
+    on: welcome,
+    always: { guard: 'sitesHaveReported', target: 'committingEvaluation' },
+    after: {
+      roundTimeout: [
+        { guard: 'workContinues', target: 'awaitingSites', reenter: true },
+        { target: 'committingEvaluation' },
+      ],
+    },
+  },
+  committingEvaluation: {
+    entry: 'proposeEvaluation',
+    on: welcome,
+    always: { guard: 'evaluationIsCommitted', target: 'choosing' },
+  },
+  /** Clients hear of the end only when the sites have the model. */
+  delivering: {
+    on: welcome,
+    always: { guard: 'sitesHaveReported', target: 'choosing', actions: 'endDelivery' },
+    after: { roundTimeout: { target: 'choosing', actions: 'endDelivery' } },
+  },
   /** Nothing begins before a client asks. */
   dormant: {
     on: {
@@ -122,7 +147,7 @@ const leading = {
     after: { joinTimeout: { target: 'shorthanded' } },
   },
   shorthanded: {
-    entry: 'noteAbandoned',
+    entry: ['noteAbandoned', 'noteAbsentSites'],
     on: welcome,
     always: [
       { guard: 'stopIsAsked', target: 'stopping' },
@@ -138,7 +163,7 @@ const leading = {
       { guard: 'roundIsComplete', target: 'merging' },
       { guard: 'selectionIsDue', target: 'selecting' },
     ],
-    after: { roundTimeout: { target: 'overdue' } },
+    after: { roundTimeout: [{ guard: 'workContinues', target: 'collecting', reenter: true }, { target: 'overdue' }] },
   },
   overdue: {
     entry: 'requestParts',
@@ -212,7 +237,14 @@ const leading = {
       StopRequested: { actions: 'tellFinished' },
     },
   },
-  stopping: { entry: 'proposeStop', on: welcome, always: { guard: 'isStopped', target: 'stopped' } },
+  stopping: {
+    entry: 'proposeStop',
+    on: welcome,
+    always: [
+      { guard: 'deliveryIsDue', target: 'delivering' },
+      { guard: 'isStopped', target: 'stopped' },
+    ],
+  },
   stopped: {
     entry: 'tellAllStopped',
     on: {
@@ -245,7 +277,8 @@ export function aggregatorChart() {
     type: 'parallel',
     context: ({ input }) => firstContext(input),
     on: {
-      JoinRequested: { actions: 'takeApplicant' },
+      ...siteTransitions,
+      JoinRequested: { actions: ['takeApplicant', 'forgetReceipt'] },
       JoinConfirmed: { actions: 'takeConfirmation' },
       HeartbeatSent: { actions: 'hearHeartbeat' },
       WorkerLeft: { actions: 'letGo' },

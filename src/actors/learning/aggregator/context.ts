@@ -46,6 +46,7 @@ import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 import type { RosterTree } from '../roster-tree.ts';
 import { rosterOf, type Roster } from '../roster.ts';
 import { firstAgreement } from './reseating.ts';
+import type { SiteContext } from './site-context.ts';
 
 /** A worker that asked to take part, on its way into the ledger. */
 export type Applicant = { readonly node: NodeId; readonly attempt: number };
@@ -125,7 +126,7 @@ export type Fetch = {
 /** Two frames by which a worker contradicts itself. */
 export type Proof = { readonly node: NodeId; readonly frames: readonly SignedFrame[] };
 
-export interface AggregatorContext extends WithPresence {
+export interface AggregatorContext extends WithPresence, SiteContext {
   readonly options: TrainingOptions;
   readonly committee: CommitteeOptions;
   readonly publicKeys: { readonly [node: NodeId]: string };

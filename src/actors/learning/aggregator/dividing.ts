@@ -104,7 +104,7 @@ function newlyServed({ context, nowUs }: Draft, node: NodeId, fresh: boolean): S
     given: null,
     opened: null,
     knownRound: 0,
-    pace: null,
+    pace: context.options.firstPace ?? null,
     update: null,
     failure: null,
     previous: null,

@@ -7,6 +7,7 @@
 import { assert, present } from '../../../kernel/assert.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
+import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
 import { earlyEndWords, type Evaluation } from '../../../protocols/learning/training/early-stopping.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
@@ -15,6 +16,7 @@ import { settle } from './agreement.ts';
 import { evaluateTask, reportEvaluation } from './assessing.ts';
 import { leads, patch, step, type AggregatorArguments, type AggregatorContext, type Draft } from './context.ts';
 import { noteStrayRequest } from './reaching.ts';
+import { finishedModelOf } from './site-errands.ts';
 import { firstWeightsTask } from './verifying.ts';
 
 export { evaluateTask };
@@ -100,18 +102,20 @@ export const lastIsEvaluated = ({ context }: AggregatorArguments): boolean =>
 
 // The end.
 
-const finishedMessage = ({ ledger }: AggregatorContext) =>
+const finishedMessage = (context: AggregatorContext) =>
   ({
     kind: 'TrainingFinished',
-    rounds: ledger.round,
-    model: present(ledger.model, 'the model of a finished training'),
+    rounds: context.ledger.round,
+    model: present(context.ledger.model, 'the model of a finished training'),
+    ...defined({ result: finishedModelOf(context) }),
   }) as const;
 
-const stoppedMessage = ({ ledger }: AggregatorContext) =>
+const stoppedMessage = (context: AggregatorContext) =>
   ({
     kind: 'TrainingStopped',
-    round: ledger.round,
-    reason: present(ledger.stopReason, 'the reason of a stop'),
+    round: context.ledger.round,
+    reason: present(context.ledger.stopReason, 'the reason of a stop'),
+    ...defined({ result: finishedModelOf(context) }),
   }) as const;
 
 export const tellAllFinished = step((draft) => {

@@ -100,6 +100,7 @@ import {
   select,
   selectionIsDue,
 } from './selecting.ts';
+import { siteActions, siteGuards } from './site-leading.ts';
 import {
   beginSum,
   isAwaitedAnswer,
@@ -127,6 +128,7 @@ import { lookAround, watchEveryUs } from './watching.ts';
 const selectAgainMs = 1_000;
 
 const guards = {
+  ...siteGuards,
   isReturning: stands('returning'),
   isFollower: stands('follower'),
   isAsking: stands('asking'),
@@ -175,6 +177,7 @@ const guards = {
 };
 
 const actions = {
+  ...siteActions,
   restoreSeat,
   hearCommittee,
   standForElection,
@@ -254,9 +257,14 @@ export function aggregatorSetup() {
       joinTimeout: ({ context }) => periodMs(context.options.joinTimeout),
       // The first round uses `joinTimeout`, because it also distributes the shards.
       roundTimeout: ({ context, event }) => {
-        const { joinTimeout, roundTimeout, resumed } = context.options;
-        const isFirst = context.ledger.round === (resumed?.round ?? 0);
-        return perhapsSooner(periodMs(isFirst ? joinTimeout : roundTimeout), event.dice, 'round overdue early');
+        const { joinTimeout, roundTimeout, resumed, sites, computingMaxUs } = context.options;
+        const isFirst = sites === undefined && context.ledger.round === (resumed?.round ?? 0);
+        const stretchedMs = isFirst && computingMaxUs !== undefined ? periodMs(roundTimeout) : 0;
+        return perhapsSooner(
+          Math.max(stretchedMs, periodMs(isFirst ? joinTimeout : roundTimeout)),
+          event.dice,
+          'round overdue early',
+        );
       },
       watchEvery: ({ context }) => watchEveryUs(context) / 1_000,
       requestAgain: ({ context, event }) =>

@@ -22,6 +22,7 @@ import { watchMembers } from './leadership.ts';
 import { readCheckpoint, readCohort, readParts, writeCheckpoint } from './listing.ts';
 import { watchProbe } from './reaching.ts';
 import { askAgainForRemovals } from './removing.ts';
+import { tendErrand } from './site-errands.ts';
 
 function isSilent({ options }: AggregatorContext, { suspected, pulse, leaving }: ServedWorker, nowUs: Micros): boolean {
   const { suspectAt, deviationMin, heartbeatEvery } = options;
@@ -77,6 +78,7 @@ export const lookAround = step((draft) => {
   // A new list holds for this leader at once, as it does for each member that receives it.
   redivide(draft, before);
   openNextRound(draft);
+  tendErrand(draft);
   askAgainForRemovals(draft);
   dropRemovedWorkers(draft);
   cutShares(draft);

@@ -19,6 +19,7 @@ import {
   type WorkerEvent,
 } from './context.ts';
 import { failureWords, storePrivately, trainPrivately } from './privacy.ts';
+import { signOfWork } from './site-errands.ts';
 import { selectionMetrics, trainingInput, trainTask } from './training.ts';
 
 export { trainTask };
@@ -127,7 +128,10 @@ export const beat = act<WorkerContext, WorkerEvent>(({ context }) => {
   const next = { ...context, heartbeats: context.heartbeats + 1, unheard: context.unheard + 1 };
   const told = tellFailure(next);
   const heartbeat = send(toAggregator(context), heartbeatOf(context));
-  return { wholeContext: told.context, commands: [heartbeat, ...told.commands, ...repeatedDeviceReport(context)] };
+  return {
+    wholeContext: told.context,
+    commands: [heartbeat, ...told.commands, ...repeatedDeviceReport(context), ...signOfWork(context)],
+  };
 });
 
 /**

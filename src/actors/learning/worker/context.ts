@@ -5,6 +5,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
 import type { Kept } from '../../../ml/tasks/local-training.ts';
 import type { SectionDefinition } from '../../../protocols/define.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
@@ -15,6 +16,8 @@ import { onlyWithinRounds } from '../../../protocols/learning/training/idle-keys
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
 import { trainingOptionsOf, type TrainingOptions } from '../../../protocols/learning/training/options.ts';
 import { resumedStateOf } from '../../../protocols/learning/training/resumed.ts';
+import type { Figures, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
+import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
 import type { Pace, Transfer } from '../../../protocols/learning/training/transfers.ts';
 import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
 import type { GuardArguments, RoleEvent } from '../../define.ts';
@@ -54,6 +57,8 @@ export type TrainedRound = {
   readonly basis?: Basis;
   /** The metrics for the `client-trained` observation. */
   readonly figures: Readonly<Record<string, number>>;
+  /** Of a site: the figures that go with its evaluation of this round. */
+  readonly measured?: Figures;
   /** Models that remain to be evaluated; always empty on disk. */
   readonly toEvaluate: readonly { readonly name: string; readonly weights: BlobRef; readonly test: BlobRef | null }[];
 };
@@ -70,6 +75,14 @@ export function hostSettingsOf(config: ValueMap): HostSettings {
   const { trainingRun, epsilonMax } = config as HostSettings & { readonly trainingRun?: { readonly number: number } };
   return { ...(trainingRun && { trainingNumber: trainingRun.number }), ...(epsilonMax && { epsilonMax }) };
 }
+
+/** A site's evaluation of the model of a round, for the aggregator that asked last. */
+export type SiteEvaluation = {
+  readonly round: number;
+  readonly asker: NodeId;
+  readonly phase: 'computing' | 'interrupted' | 'done';
+  readonly report: SiteReport;
+};
 
 export interface WorkerContext extends WithPresence, HostSettings {
   readonly options: TrainingOptions;
@@ -116,6 +129,12 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly heartbeats: number;
   /** Only with `selection.devices`. */
   readonly device?: DeviceReport;
+  /** Only where rounds wait for workers that compute. */
+  readonly isTraining?: boolean;
+  /** Only of a site: its newest evaluation, the model that it has asked for, and the round of its finished model. */
+  readonly evaluation?: SiteEvaluation;
+  readonly wanted?: Errand & { readonly untilUs: Micros };
+  readonly keptRound?: number;
 }
 
 export type WorkerEvent = RoleEvent<MembershipMessage | TrainingMessage | SecureSumMessage, Leaving | ShardHeld>;
@@ -126,11 +145,12 @@ export type ShardHeld = { readonly type: 'ShardHeld' };
 
 export function firstContext(input: StartInput): WorkerContext {
   const { leaveAfterRound } = input.config[workerSection.key] as { leaveAfterRound: number | null };
+  const options = trainingOptionsOf(input.config);
   const presence = firstPresence(input);
   const kept = resumedStateOf(input.config, presence.self) as WorkerState | undefined;
   return {
     presence,
-    options: trainingOptionsOf(input.config),
+    options,
     leaveAfterRound,
     aggregator: null,
     avoided: [],
@@ -144,7 +164,7 @@ export function firstContext(input: StartInput): WorkerContext {
     samples: 0,
     failure: null,
     submitted: null,
-    pace: null,
+    pace: options.firstPace ?? null,
     unheard: 0,
     wondering: false,
     answered: 0,

@@ -67,6 +67,7 @@ import {
   takeMasked,
   trainOnOpened,
 } from './privacy.ts';
+import { errandActions, isSiteEvaluation } from './site-errands.ts';
 import { isSiteRefused, noteSiteRefusal, tellSiteRefusal } from './site-refusal.ts';
 import {
   evaluate,
@@ -178,6 +179,7 @@ const guards = {
   hasModelToEvaluate,
   isEvaluation,
   hasStateToSave,
+  isSiteEvaluation,
   isSaveOfRound,
   mayTrainAgain: ({ context, event }: WorkerArguments) =>
     isTrainingOfRound({ context, event }) && event.type === 'computeFailed' && event.reason === deviceFailed,
@@ -189,6 +191,7 @@ const guards = {
 };
 
 const actions = {
+  ...errandActions,
   noteSiteRefusal,
   tellSiteRefusal,
   takeRecords,

@@ -11,6 +11,7 @@ import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
+import { figuresOf } from '../../../protocols/learning/training/site-figures.ts';
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import { act, compute, record, save, type Effects, type IssuedCommand } from '../../define.ts';
 import {
@@ -43,6 +44,8 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     ...(strategy && { strategy, ...(kept && { kept: ofTraining }), ...(broadcast && { broadcast }) }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
     ...(measure && { measure }),
+    // DP-SGD measures nothing of its batches.
+    ...(options.sites && options.privacy?.mechanism !== 'dp-sgd' && { isReported: true }),
   };
 }
 
@@ -76,7 +79,7 @@ function weigh(
 export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computed') return {};
   const { options, round, weights, opened } = context;
-  const { update, samples, loss, kept = null, metrics, own, numerics } = event.result as unknown as TrainResult;
+  const { update, samples, loss, kept = null, metrics, own, numerics, report } = event.result as unknown as TrainResult;
   const shared = present(weights, 'the model of the round');
   const test = options.sites === undefined ? (own?.test ?? null) : siteDataOf(options).test;
   const hasTest = test !== null || !options.sites?.format;
@@ -90,8 +93,9 @@ export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) 
   const figures = finite({ rate: hyperparametersOf(options, round).rate, loss, ...metrics });
   const basis = options.secureAggregation && { basis: basisOf(context) };
   const tag = numerics === undefined ? {} : { numerics };
+  const measured = report && { measured: figuresOf(report, samples) };
   const { weight, commands } = weigh(context, samples);
-  const trained = { round, update, samples: weight, kept, figures, toEvaluate, ...basis, ...tag };
+  const trained = { round, update, samples: weight, kept, figures, toEvaluate, ...basis, ...tag, ...measured };
   return { context: opened === undefined ? { trained } : { trained, opened: null }, commands };
 });
 

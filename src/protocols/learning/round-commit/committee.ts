@@ -104,16 +104,22 @@ export const committeeLog: LogContents<RoundCommitState> = {
   }),
   describeCheckpoint: ({ round }) => ({ round }),
 
-  split({ round, model, modelBefore, stopReason, workers, list, carried, selection, earlyEnd }) {
+  split({ round, model, modelBefore, stopReason, workers, list, carried, selection, earlyEnd, evaluation, bestModel }) {
     return {
-      header: { round, model, modelBefore, stopReason, ...defined({ list, carried, selection, earlyEnd }) },
+      header: {
+        round,
+        model,
+        modelBefore,
+        stopReason,
+        ...defined({ list, carried, selection, earlyEnd, evaluation, bestModel }),
+      },
       rows: rowsOf(workers),
     };
   },
   joined(place, { header, rows }) {
-    const { round, model, modelBefore, stopReason, list, carried, selection, earlyEnd } =
+    const { round, model, modelBefore, stopReason, list, carried, selection, earlyEnd, evaluation, bestModel } =
       header as unknown as CheckpointState;
-    const optional = defined({ list, carried, selection, earlyEnd });
+    const optional = defined({ list, carried, selection, earlyEnd, evaluation, bestModel });
     return { ...place, round, model, modelBefore, workers: workersIn(rows), stopReason, ...optional };
   },
 };

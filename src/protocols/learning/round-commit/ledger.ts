@@ -22,7 +22,9 @@ export function applyEntry(
   { index, term, decree, model, state, broadcast }: HeldEntry,
 ): CheckpointState {
   const next = { ...ledger, index, term };
-  if (ledger.stopReason !== null) return next;
+  // Sites still come and go after a stop, since each of them gets the model.
+  const isOfSites = ledger.evaluation !== undefined && ['workersAdmitted', 'workerRemoved'].includes(decree.kind);
+  if (ledger.stopReason !== null && !isOfSites) return next;
   switch (decree.kind) {
     case 'termBegun':
       return next;
@@ -43,6 +45,13 @@ export function applyEntry(
       const handedOn = defined({ state, broadcast, history, best, clip });
       const carried = ledger.carried === undefined && Object.keys(handedOn).length === 0 ? undefined : handedOn;
       return { ...next, round, model, modelBefore: ledger.model, ...defined({ carried, earlyEnd }) };
+    }
+    case 'roundEvaluated': {
+      const { evaluation, best, earlyEnd } = decree;
+      const { round, model: weights } = ledger;
+      if (weights === null || evaluation.round !== round || ledger.evaluation?.round === round) return next;
+      const improved = best?.round === round && { carried: { ...ledger.carried, best }, bestModel: { round, weights } };
+      return { ...next, evaluation, ...improved, ...defined({ earlyEnd }) };
     }
     case 'trainingStopped': {
       // No round follows, and a checkpoint's header cannot fit both these fields and the reason.

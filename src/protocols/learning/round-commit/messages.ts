@@ -20,6 +20,8 @@ import {
 } from '../../raft/messages.ts';
 import { largestModel, largestState, largestSum } from '../training/blob-sizes.ts';
 import { BestSchema, EarlyEndSchema, EvaluationSchema } from '../training/early-stopping.ts';
+import { PooledEvaluationSchema } from '../training/site-figures.ts';
+import { FinishedModelSchema } from '../training/site-messages.ts';
 import { CarriedSchema, optionalClip, SelectionSchema, serverStateFields } from './carried.ts';
 import { orList, workersPerCheckpointMax, workersPerFrameMax } from './sizes.ts';
 
@@ -94,6 +96,13 @@ export const LogCommandSchema = Schema.Union([
     attendance: CountSchema,
     admitted: CountSchema,
     ...roundFindings,
+  }),
+  /** What the sites found of the newest model. */
+  Schema.Struct({
+    kind: Schema.Literal('roundEvaluated'),
+    evaluation: PooledEvaluationSchema,
+    best: roundFindings.best,
+    earlyEnd: roundFindings.earlyEnd,
   }),
   /** The training ends before its last round. */
   Schema.Struct({ kind: Schema.Literal('trainingStopped'), reason: Schema.String.check(Schema.isMaxLength(512)) }),
@@ -183,6 +192,9 @@ const checkpointFields = {
   carried: Schema.optionalKey(CarriedSchema),
   /** The newest selection, which may be of a round that is closed. */
   selection: Schema.optionalKey(SelectionSchema),
+  /** Only with sites: their newest evaluation, and the model that early stopping found best. */
+  evaluation: Schema.optionalKey(PooledEvaluationSchema),
+  bestModel: FinishedModelSchema.fields.best,
   earlyEnd: Schema.optionalKey(EarlyEndSchema),
 };
 

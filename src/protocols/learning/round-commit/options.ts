@@ -7,6 +7,7 @@ import type { RaftOptions } from '../../raft/member.ts';
 import { membersMax } from '../../raft/messages.ts';
 import { raftOptionFields } from '../../raft/options.ts';
 import { majorityOf } from '../../raft/rules.ts';
+import type { TimeoutOptions } from '../training/timeouts.ts';
 
 /** `config.committee` of every role that speaks the protocol. */
 export interface CommitteeOptions extends RaftOptions {
@@ -80,5 +81,9 @@ function adviseCommittee(section: ValueMap, counts: PrepareInput['counts']): rea
 
 /** The options of a node's configuration. */
 export function committeeOptionsOf(config: ValueMap): CommitteeOptions {
-  return config['committee'] as unknown as CommitteeOptions;
+  const options = config['committee'] as unknown as CommitteeOptions;
+  const { electionAllowanceUs = 0 } = (config['training'] ?? {}) as TimeoutOptions;
+  return electionAllowanceUs === 0
+    ? options
+    : { ...options, electionTimeout: options.electionTimeout + electionAllowanceUs };
 }

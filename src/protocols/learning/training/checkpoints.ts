@@ -96,7 +96,16 @@ class TrainingCheckpoints implements CheckpointWatch {
     this.#workers.set(worker, { round: held.round, value, blobs });
   }
 
+  /** Sites evaluate a model after its round, so only then is it known to be the best. */
+  #noteEvaluation(data: ValueMap): void {
+    const closed = this.#closed;
+    if (closed === undefined || closed.round !== data['round'] || !isBestRound(data)) return;
+    this.#closed = { ...closed, value: data['carried'] as ValueMap };
+    this.#best = this.#closed;
+  }
+
   observe({ kind, node, data, honest }: Observation): boolean {
+    if (kind === 'evaluation-committed' && honest) this.#noteEvaluation(data);
     if (kind === 'update-counted') this.#taken.set(String(data['worker']), Number(data['round']));
     if (kind !== 'worker-state-kept' && kind !== 'round-closed') return false;
     const { round, weights } = data;

@@ -7,12 +7,19 @@ import { CountSchema, SectionRefused } from '../../define.ts';
 import { switchable } from '../../quantities.ts';
 
 const about = (text: string): { description: string } => ({ description: text });
-const MetricSchema = Schema.Literals(['loss', 'accuracy']);
+const ownForm = "a trainer's metric such as metrics.auc";
+const OwnMetric = Schema.String.annotate({ expected: ownForm }).check(
+  Schema.isPattern(/^metrics\.[\w@./+ -]{1,70}$/u, { expected: ownForm }),
+);
+const MetricSchema = Schema.Union([Schema.Literals(['loss', 'accuracy']), OwnMetric]);
 const NotNegative = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0));
 
 const EarlyStoppingWords = Schema.Struct({
   metric: Schema.optionalKey(MetricSchema).annotateKey(
     about('What is watched on the test set; the loss unless it is set.'),
+  ),
+  better: Schema.optionalKey(Schema.Literals(['higher', 'lower'])).annotateKey(
+    about("Which way a trainer's own metric improves."),
   ),
   patience: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))).annotateKey(
     about('Rounds without improvement after which the training finishes.'),
@@ -37,7 +44,14 @@ export const EarlyEndSchema = Schema.Literals(['target', 'patience']);
 export type EarlyEnd = typeof EarlyEndSchema.Type;
 
 /** Throws `SectionRefused` for options that could never end a training or are ambiguous. */
-export function refuseEndless({ metric, patience, target }: EarlyStopping): void {
+export function refuseEndless({ metric, better, patience, target }: EarlyStopping): void {
+  const isOwn = metric?.startsWith('metrics.') === true;
+  if (isOwn && better === undefined) {
+    throw new SectionRefused(`${metric} needs better: higher or better: lower beside it`, ['earlyStopping', 'metric']);
+  }
+  if (!isOwn && better !== undefined) {
+    throw new SectionRefused("applies only to a trainer's own metric: leave it out", ['earlyStopping', 'better']);
+  }
   if (patience === undefined && target === undefined) {
     throw new SectionRefused('early stopping needs a patience, a target or both, as in patience: 5', ['earlyStopping']);
   }
@@ -52,17 +66,26 @@ export function refuseEndless({ metric, patience, target }: EarlyStopping): void
 }
 
 /** The best evaluation after one more round, and why that round is the last, if it is. */
-export function progressAfter(
-  { metric = 'loss', patience, minDelta = 0, target }: EarlyStopping,
+export function progressOf(
+  { metric = 'loss', better, patience, minDelta = 0, target }: EarlyStopping,
   before: Best | undefined,
   round: number,
-  evaluation: Evaluation,
+  score: number,
 ): { readonly best: Best; readonly earlyEnd?: EarlyEnd } {
-  const score = evaluation[metric];
-  const gainOver = (other: number): number => (metric === 'loss' ? other - score : score - other);
+  const gainOver = (other: number): number => (metric === 'loss' || better === 'lower' ? other - score : score - other);
   const best = before?.metric === metric && gainOver(before.score) <= minDelta ? before : { metric, round, score };
   if (target !== undefined && gainOver(target) >= 0) return { best, earlyEnd: 'target' };
   return patience !== undefined && round - best.round >= patience ? { best, earlyEnd: 'patience' } : { best };
+}
+
+/** The same by the evaluation of a test set. */
+export function progressAfter(
+  options: EarlyStopping,
+  before: Best | undefined,
+  round: number,
+  { accuracy, loss }: Evaluation,
+): ReturnType<typeof progressOf> {
+  return progressOf(options, before, round, options.metric === 'accuracy' ? accuracy : loss);
 }
 
 export function earlyEndWords(end: EarlyEnd, { metric = 'loss', patience = 0, target }: EarlyStopping = {}): string {

@@ -16,6 +16,8 @@ import {
 } from '../../define.ts';
 import { DeviceReportSchema } from '../../device-policy/rules.ts';
 import { largestModel, largestShard } from './blob-sizes.ts';
+import { PooledEvaluationSchema } from './site-figures.ts';
+import { FinishedModelSchema, siteMessages } from './site-messages.ts';
 
 const BlobNameSchema = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
 const wordsMax = 512;
@@ -44,21 +46,38 @@ const trainingStarted = defineMessage('TrainingStarted', { attempt: CountSchema,
 export type TrainingFollowed = Writable<typeof trainingFollowed.Type>;
 const trainingFollowed = defineMessage('TrainingFollowed', { sequence: CountSchema }, ['sequence']);
 
-/** Aggregator to followers: a round was committed and evaluated. */
+/** Aggregator to followers: a round was committed and evaluated. Where sites measure no accuracy, that is 0. */
 export type RoundReported = Writable<typeof roundReported.Type>;
-const roundReported = defineMessage('RoundReported', { round: CountSchema, accuracy: Schema.Finite }, ['round']);
+const roundReported = defineMessage(
+  'RoundReported',
+  { round: CountSchema, accuracy: Schema.Finite, evaluation: Schema.optionalKey(PooledEvaluationSchema) },
+  ['round'],
+);
+
+/** Only of a training of sites. */
+const result = Schema.optionalKey(FinishedModelSchema);
 
 export type TrainingFinished = Writable<typeof trainingFinished.Type>;
-const trainingFinished = defineMessage('TrainingFinished', { rounds: CountSchema, model: BlobRefSchema }, ['rounds'], {
-  largestBlob: largestModel,
-});
+const trainingFinished = defineMessage(
+  'TrainingFinished',
+  { rounds: CountSchema, model: BlobRefSchema, result },
+  ['rounds'],
+  {
+    largestBlob: largestModel,
+  },
+);
 
 /** Client to aggregator: end the training after the round that is being committed, if any. */
 export type StopRequested = Writable<typeof stopRequested.Type>;
 const stopRequested = defineMessage('StopRequested', { attempt: CountSchema }, ['attempt']);
 
 export type TrainingStopped = Writable<typeof trainingStopped.Type>;
-const trainingStopped = defineMessage('TrainingStopped', { round: CountSchema, reason: WordsSchema }, ['round']);
+const trainingStopped = defineMessage(
+  'TrainingStopped',
+  { round: CountSchema, reason: WordsSchema, result },
+  ['round'],
+  { largestBlob: largestModel },
+);
 
 /** Worker to aggregator: let me take part. `holding` names the shard that it has on its disk. */
 export type JoinRequested = Writable<typeof joinRequested.Type>;
@@ -200,5 +219,6 @@ export const trainingMessages = [
   updateReceived,
   workerLeft,
   deviceReported,
+  ...siteMessages,
 ];
 export type TrainingMessage = Writable<MessageIn<typeof trainingMessages>>;

@@ -56,6 +56,7 @@ import {
 import { notesOnResume, resumeFiles, resumeWords, withResumed } from './resume.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { quorumOf } from './rules.ts';
+import { refuseUnmeasurable, siteMetricsAdvice, siteMetricsWords, whyMetricsLeak } from './site-metrics.ts';
 import { hasSites, siteWords } from './site-shape.ts';
 import { refuseBesideSites, simulatedSitesFile, siteOfNode } from './sites.ts';
 import {
@@ -68,6 +69,7 @@ import {
   vectorsOfUpdate,
   type StrategyOptions,
 } from './strategy.ts';
+import { timeoutWords, withDefaultTimeouts, withStretchedTimeouts, type TimeoutOptions } from './timeouts.ts';
 import { trainerProgram, trainerWords } from './trainer.ts';
 import { prepareWeighing, weighingAdvice, withShareOfRound } from './weighing.ts';
 
@@ -90,6 +92,8 @@ const TrainingWords = Schema.Struct({
   joinTimeout: withDefault(DurationUsOrOff, '10s').annotateKey(
     about('How long the first round waits for all workers.'),
   ),
+  ...timeoutWords,
+  ...siteMetricsWords,
   ...participationWords,
   ...earlyStoppingWords,
   ...resumeWords,
@@ -127,6 +131,7 @@ export type TrainingOptions = Omit<
   StrategyOptions &
   ParticipationOptions &
   ResumeOptions &
+  TimeoutOptions &
   PrivateOptions &
   CompressionOptions & { readonly aggregate: AggregationRule };
 
@@ -164,6 +169,7 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
   if (hasSites(words)) refuseBesideSites(words);
   refuseUnservable(words, workersPerRound(words, workers));
   if (words.earlyStopping !== undefined) refuseEndless(words.earlyStopping);
+  refuseUnmeasurable(words);
   if (words.heartbeatEvery === null && words.suspectAt !== null) {
     throw new SectionRefused('without heartbeats every worker would be suspected: set suspectAt: off too', [
       'heartbeatEvery',
@@ -231,6 +237,7 @@ export const trainingSection: SectionDefinition = {
   about: 'What is trained, by whom, and in how many rounds.',
   schema: TrainingWords,
   sizes: ['rounds'],
+  withDefaults: withDefaultTimeouts,
   files: (section) => [...sharedFiles(section), simulatedSitesFile(section as unknown as Words) ?? []].flat(),
   filesOfNode: sharedFiles,
   siteOf: (section, node) => siteOfNode(section as unknown as Words, node),
@@ -251,12 +258,16 @@ export const trainingSection: SectionDefinition = {
   notesOnFiles: (section, input) =>
     [notesOnData, notesOnResume, notesOnDelta].flatMap((notesOf) => notesOf(section as unknown as Words, input)),
   program: (section) => trainerProgram(section as unknown as Words),
-  prepare: (section, input) => withResumed(prepareTraining(section, input), input),
+  prepare: (section, input) => withResumed(withStretchedTimeouts(prepareTraining(section, input), input.counts), input),
   idleKeys: idleTrainingKeys,
   advise: (section, counts) => {
     const words = section as unknown as Words;
     const perRound = workersPerRound(words, counts['worker'] ?? 0);
-    const ofPrivacy = [...privateAdvice(words), ...deltaAdvice(words, counts['worker'] ?? 0)];
+    const ofPrivacy = [
+      ...privateAdvice(words),
+      ...siteMetricsAdvice(words),
+      ...deltaAdvice(words, counts['worker'] ?? 0),
+    ];
     const ofRule = [...aggregationAdvice(words, perRound), ...weighingAdvice(words)];
     return [...learningAdvice(words), ...partitionAdvice(words), ...strategyAdvice(words), ...ofRule, ...ofPrivacy];
   },
@@ -266,5 +277,5 @@ export const trainingSection: SectionDefinition = {
       ? 'DP-SGD runs only on the WebAssembly kernels'
       : undefined,
   simulatedKeys: { saveEvery: 'live nodes continue from their own records, and keep no models of earlier rounds' },
-  undeployable: (section) => whyUndeployable(section as unknown as Words),
+  undeployable: (section) => whyUndeployable(section as unknown as Words) ?? whyMetricsLeak(section),
 };

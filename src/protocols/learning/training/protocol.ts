@@ -20,6 +20,7 @@ import {
 } from './invariants.ts';
 import { trainingMessages } from './messages.ts';
 import { trainingSection, type TrainingOptions } from './options.ts';
+import { everySiteServed, onlyFinalModel, siteDelivery, siteRecords } from './site-delivery.ts';
 
 export const trainingProtocol = defineProtocol({
   name: 'training',
@@ -51,6 +52,7 @@ export const trainingProtocol = defineProtocol({
     'worker-device-changed': 'with selection.devices: a worker has a new report of its device',
     'shard-stored': 'a worker has its shard on disk',
     ...commonRecords,
+    ...siteRecords,
     'client-trained': 'with clientMetrics: samples, loss and accuracy of a worker on its own data in a round',
     'worker-state-kept': 'what a worker keeps for its next round, such as personal layers',
     'update-compressed': 'a worker compressed its update of a round: the method, its bytes, and those of float32',
@@ -61,7 +63,7 @@ export const trainingProtocol = defineProtocol({
     'client-finished': 'a client learned of the end of the training',
   },
   section: trainingSection,
-  invariants: [oneModelPerRound, committedRoundsOnlyGrow],
+  invariants: [oneModelPerRound, committedRoundsOnlyGrow, onlyFinalModel],
   phrases: [
     closedWithoutFullAttendance,
     trainingFinished,
@@ -71,6 +73,7 @@ export const trainingProtocol = defineProtocol({
     workerReturned,
     workerResumed,
     updateMissedRound,
+    everySiteServed,
   ],
   measures: [
     ...learnerMeasures,
@@ -93,5 +96,7 @@ export const trainingProtocol = defineProtocol({
     stopped: { kind: 'training-stopped', words: stoppedWords },
     modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingOptions, weights),
     isBest: isBestRound,
+    evaluatedKind: 'evaluation-committed',
+    delivery: siteDelivery,
   },
 });

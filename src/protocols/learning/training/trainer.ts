@@ -21,13 +21,13 @@ import { loadParts } from './data.ts';
 import { resumeFiles } from './resume.ts';
 import { formatOf, hasSites, type SiteWords } from './site-shape.ts';
 import { dataForTrainer } from './sites.ts';
+import { trainerTimeoutOf } from './timeouts.ts';
 
 const commandForm = 'a command in one line, such as "python train.py"';
 const Command = Schema.String.annotate({ expected: commandForm }).check(
   Schema.isPattern(/^[^\s\p{Cc}][^\p{Cc}]{0,4095}$/u, { expected: commandForm }),
 );
 
-const defaultTimeoutUs = 120_000_000;
 const timeoutUsMax = 86_400_000_000;
 
 export const trainerWords = {
@@ -38,7 +38,7 @@ export const trainerWords = {
     description: 'Texts, numbers and booleans by name, which the trainer gets with every call.',
   }),
   trainerTimeout: Schema.optionalKey(DurationUs).annotateKey({
-    description: 'The real time that one call of the trainer may take; 120s where it is left out.',
+    description: 'The real time that one call of the trainer may take; 120s, or 2h with sites or a bandwidth.',
   }),
   trainerAnswers: Schema.optionalKey(Schema.Literals(['whole', 'checksums'])).annotateKey({
     description: 'What a simulated run keeps of the trained weights; left out, they are whole up to 256 MiB.',
@@ -92,7 +92,8 @@ function refuseWithoutNoise(reply: ProgramReply, privacy: TrainerWords['privacy'
 
 /** The trainer as a program. The quadratic surrogate model replaces it, as it does any model. */
 export function trainerProgram(words: TrainerWords): ProgramDefinition | undefined {
-  const { trainer: command, trainerTimeout = defaultTimeoutUs, trainerProcesses: processes = 1, model, seed } = words;
+  const { trainer: command, trainerProcesses: processes = 1, model, seed } = words;
+  const trainerTimeout = trainerTimeoutOf(words);
   if (command === undefined || model === 'bowl') return undefined;
   return {
     key: 'trainer',

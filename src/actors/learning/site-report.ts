@@ -1,0 +1,87 @@
+/** What the report of a training of sites says of each: its own figures, and what went wrong with it. */
+import { inIdOrder } from '../../kernel/ids.ts';
+import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
+import type { ReportDefinition, ReportReader, SeenObservation } from '../system.ts';
+
+const warningKinds: ReadonlySet<string> = new Set([
+  'figures-refused',
+  'site-missed',
+  'sites-absent',
+  'metric-missing',
+  'delivery-overdue',
+]);
+const warningsMax = 20;
+const figuresMax = 8;
+
+type Evaluated = {
+  readonly round: number;
+  readonly samples: number;
+  readonly figures: Readonly<Record<string, number>>;
+};
+
+function tableOfSites(latest: ReadonlyMap<string, Evaluated>): Table {
+  const all = [...new Set([...latest.values()].flatMap(({ figures }) => Object.keys(figures)))];
+  const names = all
+    .filter((name) => !name.startsWith('train.'))
+    .sort()
+    .slice(0, figuresMax);
+  const rows = inIdOrder([...latest.keys()]).map((site): Cell[] => {
+    const { round, samples, figures } = latest.get(site)!;
+    return [
+      site,
+      round,
+      samples,
+      ...names.map((name) => (typeof figures[name] === 'number' ? Number(figures[name].toPrecision(4)) : null)),
+    ];
+  });
+  return { columns: ['site', 'round', 'samples', ...names], rows };
+}
+
+function readAlso(reader: ReportReader): ReportReader {
+  const latest = new Map<string, Evaluated>();
+  const warnings = new Map<string, number>();
+  const note = ({ node, kind, data }: SeenObservation): void => {
+    const { warning, figures } = data;
+    if (kind === 'site-evaluated' && figures) latest.set(node, data as Evaluated);
+    if (!warningKinds.has(kind) || typeof warning !== 'string') return;
+    if (warnings.has(warning) || warnings.size < warningsMax) warnings.set(warning, (warnings.get(warning) ?? 0) + 1);
+  };
+  return {
+    observation(observation) {
+      note(observation);
+      reader.observation(observation);
+    },
+    tables: () => ({
+      ...reader.tables(),
+      'site-figures': tableOfSites(latest),
+      'site-warnings': tableOf(
+        ['times', 'warning'],
+        Array.from(warnings, ([warning, times]) => ({ warning, times })),
+      ),
+    }),
+    spans: (endUs) => reader.spans(endUs),
+  };
+}
+
+/** The same report with sections on sites. */
+export function withSites(report: ReportDefinition): ReportDefinition {
+  return {
+    ...report,
+    listings: [
+      {
+        title: 'Sites',
+        lead: 'The last model that each site evaluated on its own data.',
+        data: 'site-figures',
+        isInSummary: true,
+      },
+      {
+        title: 'Warnings about sites',
+        lead: 'What live nodes would write into their logs.',
+        data: 'site-warnings',
+        isInSummary: true,
+      },
+      ...(report.listings ?? []),
+    ],
+    read: () => readAlso(report.read()),
+  };
+}

@@ -1,0 +1,81 @@
+/** What is observed of the sites' errands, and the files and properties of a delivered model. */
+import type { RecordCommand } from '../../../kernel/contract.ts';
+import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
+import type { DeliveryDefinition } from '../../delivery.ts';
+import { shownEvaluation } from './site-figures.ts';
+import type { FinishedModel } from './site-messages.ts';
+
+export const siteRecords = {
+  'site-evaluated': "a site's own figures of a round: of the committed model on held-out data, and of its training",
+  'figures-refused': "a site's figures of a round are absurd or missing, and do not count",
+  'evaluation-committed': "a member learned the pooled figures of a round's model",
+  'metric-missing': 'too few sites reported the metric of early stopping in a round',
+  'model-received': 'a site or client has the model of a finished or stopped training',
+  'site-missed': 'a round or its evaluation ended without a site that seems alive',
+  'sites-absent': 'the first round has waited in vain for some sites',
+  'delivery-overdue': 'the leader ends the training, although a site that seems alive lacks the model',
+} as const;
+
+export function figuresRefused(round: number, worker: string, reason: string): RecordCommand {
+  const warning = `the figures of ${worker} do not count: ${reason}`;
+  return { type: 'record', kind: 'figures-refused', data: { round, worker, warning } };
+}
+
+export function modelReceived({ round, weights, best, evaluation, stopped }: FinishedModel): RecordCommand {
+  const data = {
+    round,
+    weights: weights.blob,
+    ...(best && { best: best.weights.blob, bestRound: best.round }),
+    ...(evaluation && { evaluation: shownEvaluation(evaluation) }),
+    ...(stopped !== undefined && { stopped }),
+  };
+  return { type: 'record', kind: 'model-received', data };
+}
+
+export const siteDelivery: DeliveryDefinition = {
+  kind: 'model-received',
+  bestField: 'best',
+  isFor: (role, { sites }) => sites !== undefined && (role === 'worker' || role === 'client'),
+  metrics: ({ round, bestRound, stopped, evaluation }) => ({ format: 1, round, bestRound, stopped, evaluation }),
+};
+
+type Newest = { round: number; weights: string; isDelivered: boolean };
+
+export const onlyFinalModel: Property<Newest> = {
+  name: 'sites receive only the final model',
+  kind: 'always',
+  watches: ['round-closed', 'model-received'],
+  start: () => ({ round: 0, weights: '', isDelivered: false }),
+  observe(state, observation) {
+    const { kind, node, data } = observation;
+    const [round, weights] = [Number(data['round']), String(data['weights'])];
+    const broken = (words: string) => violated(words, factOf(observation, words));
+    if (kind === 'model-received') {
+      state.isDelivered = true;
+      if (round === state.round && weights === state.weights) return satisfied;
+      return broken(`${node} received another model than that of round ${state.round}`);
+    }
+    if (round <= state.round) return irrelevant;
+    Object.assign(state, { round, weights });
+    return state.isDelivered ? broken(`round ${round} was closed after a model was delivered`) : irrelevant;
+  },
+};
+
+type Standings = { sites: { [site: string]: 'lacking' | 'served' | 'removed' } };
+
+/** Judged when the run ends, because a site may be admitted after the others have their model. */
+export const everySiteServed: Property<Standings> = {
+  name: 'every site has the model',
+  kind: 'eventually',
+  watches: ['worker-admitted', 'worker-removed', 'model-received', 'world-run-ended'],
+  start: () => ({ sites: {} }),
+  observe({ sites }, { kind, node, data }) {
+    const worker = String(data['worker']);
+    if (kind === 'model-received') sites[node] = 'served';
+    else if (kind === 'worker-removed') sites[worker] = 'removed';
+    else if (kind === 'worker-admitted' && sites[worker] !== 'served') sites[worker] = 'lacking';
+    const lacking = Object.keys(sites).filter((site) => sites[site] === 'lacking');
+    if (lacking.length > 0) return { ...unmet, because: `no model has reached ${lacking.sort().join(', ')}` };
+    return kind === 'world-run-ended' && Object.values(sites).includes('served') ? satisfied : unmet;
+  },
+};

@@ -1,0 +1,134 @@
+/**
+ * The figures that sites report of a model, and how they are pooled: each as a mean over the sites that report it,
+ * weighted by their counts of samples.
+ */
+import * as Schema from 'effect/Schema';
+import { compareText } from '../../../kernel/ids.ts';
+import { OwnMetrics, type TrainerReport } from '../../../ml/training/trainer-reports.ts';
+import { CountSchema, listOf } from '../../define.ts';
+import { defined } from '../round-commit/carried.ts';
+import { faultOfCount, type Sites } from './site-options.ts';
+
+/** No sum of such figures overflows, whatever their weights. */
+const magnitudeMax = 1e15;
+/** Pooled figures of one round. A frame holds the entries of eight rounds. */
+const figuresMax = 40;
+const ofTraining = 'train.';
+const optionalFigure = Schema.optionalKey(Schema.Finite);
+const Name = Schema.String.check(Schema.isPattern(/^[\w@./+ -]{1,70}$/u));
+
+/** What a site measured on so many samples. */
+export type Figures = typeof FiguresSchema.Type;
+const FiguresSchema = Schema.Struct({
+  samples: CountSchema,
+  loss: optionalFigure,
+  accuracy: optionalFigure,
+  metrics: Schema.optionalKey(OwnMetrics),
+});
+
+/** Of a round's model on held-out data, and of the site's training in that round. It is empty if none may leave. */
+export type SiteReport = typeof SiteReportSchema.Type;
+export const SiteReportSchema = Schema.Struct({
+  test: Schema.optionalKey(FiguresSchema),
+  training: Schema.optionalKey(FiguresSchema),
+  hasFailed: Schema.optionalKey(Schema.Literal(true)),
+});
+
+type Total = typeof TotalSchema.Type;
+const TotalSchema = Schema.Struct({ name: Name, sum: Schema.Finite, samples: CountSchema, sites: CountSchema });
+
+/** `sites` evaluated the model on `samples`, and `failed` others could not. */
+const counts = { sites: CountSchema, samples: CountSchema, failed: CountSchema } as const;
+
+/** The sums of some sites' reports. */
+export type Pool = typeof PoolSchema.Type;
+export const PoolSchema = Schema.Struct({ ...counts, totals: listOf(TotalSchema, figuresMax) });
+
+/** The committed evaluation of a round's model. */
+export type PooledEvaluation = typeof PooledEvaluationSchema.Type;
+export const PooledEvaluationSchema = Schema.Struct({
+  round: CountSchema,
+  ...counts,
+  means: listOf(Schema.Struct({ name: Name, mean: Schema.Finite }), figuresMax),
+});
+
+/** The figures that a trainer or a built-in model has really measured. */
+export function figuresOf({ loss, accuracy, metrics, unmeasured = [] }: TrainerReport, samples: number): Figures {
+  return {
+    samples,
+    ...(Number.isFinite(loss) && !unmeasured.includes('loss') && { loss }),
+    ...(Number.isFinite(accuracy) && !unmeasured.includes('accuracy') && { accuracy }),
+    ...(metrics && { metrics }),
+  };
+}
+
+const entriesOf = ({ loss, accuracy, metrics }: Figures): [string, number][] =>
+  Object.entries({ ...metrics, ...defined({ loss, accuracy }) });
+
+/** All figures of a report by name. Those of the training begin with `train.`. */
+export function byName({ test, training }: SiteReport): Record<string, number> {
+  const trained = (training ? entriesOf(training) : []).map(([name, figure]) => [ofTraining + name, figure] as const);
+  return Object.fromEntries([...(test ? entriesOf(test) : []), ...trained]);
+}
+
+/** Why figures do not count; undefined if they do. An accuracy below 0 is the R² of a bad regression. */
+export function faultOfFigures(figures: Figures, sites: Sites): string | undefined {
+  const absurd = entriesOf(figures).find(
+    ([name, figure]) => Math.abs(figure) > magnitudeMax || (name === 'accuracy' && figure > 1),
+  );
+  return absurd === undefined ? faultOfCount(figures.samples, sites) : `its ${absurd[0]} is ${absurd[1]}`;
+}
+
+export function poolOf(report: SiteReport): Pool {
+  const { test, training, hasFailed } = report;
+  const trained = training ? byName({ training }) : {};
+  const totals = Object.entries(byName(report)).map(([name, figure]): Total => {
+    const { samples } = Object.hasOwn(trained, name) ? training! : test!;
+    return { name, sum: figure * samples, samples, sites: 1 };
+  });
+  return { sites: test ? 1 : 0, samples: test?.samples ?? 0, failed: hasFailed ? 1 : 0, totals };
+}
+
+const isCommon = ({ name }: Total): number => Number(name === 'loss' || name === 'accuracy');
+const isOfTraining = ({ name }: Total): number => Number(name.startsWith(ofTraining));
+
+/** Names that more sites report come first, so one site's inventions displace none of them. */
+const byImportance = (a: Total, b: Total): number =>
+  isCommon(b) - isCommon(a) || b.sites - a.sites || isOfTraining(a) - isOfTraining(b) || compareText(a.name, b.name);
+
+export function joinPools(pools: readonly Pool[]): Pool {
+  const sumOf = <Key extends string>(rows: readonly Record<Key, number>[], key: Key): number =>
+    rows.reduce((sum, row) => sum + row[key], 0);
+  const all = pools.flatMap(({ totals }) => totals);
+  const totals = [...Map.groupBy(all, ({ name }) => name)].map(([name, alike]) => ({
+    name,
+    sum: sumOf(alike, 'sum'),
+    samples: sumOf(alike, 'samples'),
+    sites: sumOf(alike, 'sites'),
+  }));
+  return {
+    sites: sumOf(pools, 'sites'),
+    samples: sumOf(pools, 'samples'),
+    failed: sumOf(pools, 'failed'),
+    totals: totals.sort(byImportance).slice(0, figuresMax),
+  };
+}
+
+export function evaluationOf(round: number, { totals, ...counted }: Pool): PooledEvaluation {
+  const means = totals.map(({ name, sum, samples }) => ({ name, mean: sum / samples }));
+  return { round, ...counted, means: means.filter(({ mean }) => Number.isFinite(mean)) };
+}
+
+/** An evaluation as observations and metrics.json have it. */
+export type ShownEvaluation = Figures & { readonly round: number; readonly sites: number };
+
+export function shownEvaluation({ round, sites, samples, means }: PooledEvaluation): ShownEvaluation {
+  const { loss, accuracy, ...metrics } = Object.fromEntries(means.map(({ name, mean }) => [name, mean]));
+  return {
+    round,
+    sites,
+    samples,
+    ...defined({ loss, accuracy }),
+    metrics,
+  };
+}

@@ -1,0 +1,47 @@
+/**
+ * Messages by which sites evaluate each committed model, and receive the last one.
+ *
+ * A member announces a model to its sites until they answer, and a site asks for the weights only if it lacks them.
+ * An announcement never overtakes a model, so a slow line carries no second copy.
+ */
+import * as Schema from 'effect/Schema';
+import { BlobRefSchema, CountSchema, defineMessage } from '../../define.ts';
+import { largestModel } from './blob-sizes.ts';
+import { PooledEvaluationSchema, PoolSchema, SiteReportSchema } from './site-figures.ts';
+
+/** What is asked of the sites: to evaluate the model of a round, or to keep it as the training's result. */
+export type Errand = Schema.Struct.Type<typeof errand>;
+const errand = { round: CountSchema, purpose: Schema.Literals(['evaluate', 'keep']) } as const;
+const key = ['round', 'purpose'];
+
+/** The result of a training. `stopped` says why it ended before its last round. */
+export type FinishedModel = typeof FinishedModelSchema.Type;
+export const FinishedModelSchema = Schema.Struct({
+  round: CountSchema,
+  weights: BlobRefSchema,
+  best: Schema.optionalKey(Schema.Struct({ round: CountSchema, weights: BlobRefSchema })),
+  evaluation: Schema.optionalKey(PooledEvaluationSchema),
+  stopped: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(512))),
+});
+
+const withModel = { largestBlob: largestModel, exact: true };
+const urgent = { isUrgent: () => true, exact: true };
+
+export const siteMessages = [
+  defineMessage('ModelAnnounced', errand, key),
+  defineMessage('ModelWanted', errand, key),
+  defineMessage('EvaluationRequested', { round: CountSchema, weights: BlobRefSchema }, ['round'], withModel),
+  defineMessage('ModelDelivered', { result: FinishedModelSchema }, [], withModel),
+  /** Site to member: the errand is done. */
+  defineMessage('SiteReported', { ...errand, report: SiteReportSchema }, key, urgent),
+  /** Leader to member, and the answer. `version` is that of the list of serving members. */
+  defineMessage('PoolRequested', errand, key, urgent),
+  defineMessage(
+    'PoolOffered',
+    { ...errand, term: CountSchema, version: CountSchema, complete: Schema.Boolean, pool: PoolSchema },
+    key,
+    urgent,
+  ),
+  /** Worker to member, and from there to the leader: it still computes on the model of this round. */
+  defineMessage('WorkContinued', { round: CountSchema }, ['round'], urgent),
+] as const;

@@ -1,0 +1,52 @@
+/** Whether the figures that a site measures may leave it. Neither masks nor noise cover them. */
+import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../define.ts';
+import type { EarlyStopping } from './early-stopping.ts';
+
+export const siteMetricsWords = {
+  siteMetrics: Schema.optionalKey(Schema.Literals(['shared', 'local'])).annotateKey({
+    description: 'Whether sites send their metrics to the committee; local with privacy, and otherwise shared.',
+  }),
+} as const;
+
+type Words = Schema.Struct.Type<typeof siteMetricsWords> & {
+  readonly dataset?: string;
+  readonly privacy?: unknown;
+  readonly secureAggregation?: unknown;
+  readonly earlyStopping?: EarlyStopping;
+};
+
+export const sharesMetrics = ({ siteMetrics, privacy }: Words): boolean =>
+  siteMetrics === undefined ? privacy === undefined : siteMetrics === 'shared';
+
+/** Throws `SectionRefused`. */
+export function refuseUnmeasurable(words: Words): void {
+  const { dataset, siteMetrics, earlyStopping } = words;
+  if (dataset === 'sites') {
+    if (earlyStopping === undefined || sharesMetrics(words)) return;
+    const cause = siteMetrics === undefined ? 'privacy' : 'siteMetrics: local';
+    const why = `early stopping needs the sites' metrics, and with ${cause} none leave a site`;
+    throw new SectionRefused(`${why}: leave it out, and choose the number of rounds`, ['earlyStopping']);
+  }
+  if (siteMetrics !== undefined) throw new SectionRefused('needs dataset: sites', ['siteMetrics']);
+  if (earlyStopping?.metric?.startsWith('metrics.') !== true) return;
+  throw new SectionRefused("a trainer's own metric needs dataset: sites", ['earlyStopping', 'metric']);
+}
+
+export function siteMetricsAdvice({ dataset, siteMetrics, privacy, secureAggregation }: Words): string[] {
+  if (dataset !== 'sites' || siteMetrics !== undefined) return [];
+  if (privacy !== undefined) {
+    const remedy = 'Write siteMetrics: local to confirm that, or shared to pool them in a simulation.';
+    return [`training.privacy adds no noise to metrics, so each site keeps its own. ${remedy}`];
+  }
+  if (secureAggregation === undefined) return [];
+  const remedy = 'Write siteMetrics: shared to confirm that, or local to keep them at the sites.';
+  return [
+    `training.secureAggregation masks only updates: an aggregator sees each site's metrics and counts. ${remedy}`,
+  ];
+}
+
+export const whyMetricsLeak = (words: Words): string | undefined =>
+  words.privacy !== undefined && sharesMetrics(words)
+    ? 'training.siteMetrics: shared sends figures without noise, which the ε of training.privacy does not cover: leave it out'
+    : undefined;

@@ -1,0 +1,112 @@
+/**
+ * Default time-outs that follow from the size of the model and from the bandwidth.
+ *
+ * The plain defaults suit a small model in a simulation. With `dataset: sites` or a `bandwidth`, each time-out that the
+ * scenario does not state is stretched by an allowance. No formula knows how long a site trains, so a stretched round
+ * also waits while a worker says that it computes.
+ */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
+import { BitsPerSecond } from '../../quantities.ts';
+import type { DefaultsInput } from '../../section-defaults.ts';
+import { largestModel, largestSum } from './blob-sizes.ts';
+import type { Pace } from './transfers.ts';
+
+/** The keys above each time-out. */
+const places = {
+  roundTimeout: ['training'],
+  joinTimeout: ['training'],
+  resendAfter: ['training'],
+  deviationMin: ['training'],
+  trainerTimeout: ['training'],
+  stepTimeout: ['training', 'secureAggregation'],
+  electionTimeout: ['committee'],
+} as const;
+type Timeout = keyof typeof places;
+const timeouts = Object.keys(places) as Timeout[];
+
+export const timeoutWords = {
+  bandwidth: Schema.optionalKey(BitsPerSecond).annotateKey({
+    description:
+      'The slowest line, from which default time-outs follow; for sites 20 Mbit/s, or that of a slower network.',
+  }),
+  stretched: Schema.optionalKey(Schema.Array(Schema.Literals(timeouts))).annotateKey({
+    description: 'The time-outs that grow with the model; with sites or a bandwidth, all that are not written.',
+  }),
+} as const;
+
+type Words = Schema.Struct.Type<typeof timeoutWords> & { readonly trainerTimeout?: Micros };
+
+export type TimeoutOptions = {
+  /** How long one round may wait for workers that say that they compute. */
+  readonly computingMaxUs?: Micros;
+  /** What is expected of a transfer before one was measured. */
+  readonly firstPace?: Pace;
+  readonly electionAllowanceUs?: Micros;
+};
+
+const assumedBitsPerSecond = 20_000_000;
+/** How fast a node is assumed to hash, copy and save a blob. It may be silent for that long. */
+const handledBytesPerSecond = 100_000_000;
+const allowanceSecondsMax = 7 * 86_400;
+
+export function withDefaultTimeouts(section: ValueMap, { isWritten, bandwidthBitsPerSecond }: DefaultsInput): ValueMap {
+  if (section['dataset'] !== 'sites' && (section['bandwidth'] ?? section['stretched']) === undefined) return section;
+  return {
+    bandwidth: Math.min(assumedBitsPerSecond, bandwidthBitsPerSecond),
+    stretched: timeouts.filter((name) => !isWritten([...places[name], name])),
+    ...section,
+  };
+}
+
+export const trainerTimeoutOf = ({ trainerTimeout, stretched }: Words): Micros =>
+  trainerTimeout ?? (stretched?.includes('trainerTimeout') === true ? 7_200 : 120) * microsPerSecond;
+
+/** In the worst case all transfers of a round share one line, that of the coordinator. */
+function allowancesInSeconds(
+  training: ValueMap,
+  bandwidth: number,
+  { worker = 0, aggregator = 1 }: PrepareInput['counts'],
+) {
+  const bytes = largestModel({ training });
+  const handling = bytes / handledBytesPerSecond;
+  const toAllWorkers = worker * ((8 * bytes) / bandwidth + handling);
+  const amongMembers = ((aggregator - 1) * 8 * largestSum({ training })) / bandwidth;
+  return {
+    roundTimeout: 10 + 3 * toAllWorkers + 2 * amongMembers,
+    joinTimeout: 20 + 4 * handling,
+    resendAfter: toAllWorkers,
+    deviationMin: 1 + handling / 2,
+    stepTimeout: 8 + toAllWorkers,
+    electionTimeout: 0.7 + handling,
+  };
+}
+
+/** Adds the allowances to a prepared section. Throws `SectionRefused`. */
+export function withStretchedTimeouts(training: ValueMap, counts: PrepareInput['counts']): ValueMap {
+  const { stretched, bandwidth = assumedBitsPerSecond }: Words = training;
+  if (stretched === undefined) return training;
+  if (bandwidth === 0) throw new SectionRefused('a bandwidth must be greater than 0', ['bandwidth']);
+  const seconds = allowancesInSeconds(training, bandwidth, counts);
+  const allowanceUs = (name: keyof typeof seconds): Micros =>
+    stretched.includes(name) ? Math.ceil(Math.min(allowanceSecondsMax, seconds[name]) * 1_000) * 1_000 : 0;
+  const longer = (within: ValueMap, name: keyof typeof seconds): ValueMap =>
+    typeof within[name] === 'number' ? { ...within, [name]: within[name] + allowanceUs(name) } : within;
+  const masks = training['secureAggregation'] as ValueMap | undefined;
+  const smoothedUs = allowanceUs('resendAfter');
+  const derived: TimeoutOptions = {
+    // A round has one evaluation and one training.
+    ...(stretched.includes('roundTimeout') && { computingMaxUs: 2 * trainerTimeoutOf(training) }),
+    ...(smoothedUs > 0 && {
+      firstPace: { bytes: largestModel({ training }), smoothedUs, deviationUs: smoothedUs / 4 },
+    }),
+    electionAllowanceUs: allowanceUs('electionTimeout'),
+  };
+  return {
+    ...(['roundTimeout', 'joinTimeout', 'deviationMin'] as const).reduce(longer, training),
+    ...(masks && { secureAggregation: longer(masks, 'stepTimeout') }),
+    ...derived,
+  };
+}
