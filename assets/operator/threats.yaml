@@ -21,7 +21,7 @@ boundaries:
         category: spoofing
         threat: Somebody joins with a used, expired or withdrawn invitation, or returns after a removal.
         control: The registrar signs one key for an invitation. The keys of invitations and of removed nodes get no link.
-        remaining: Whoever steals an unused invitation can join in the site's place. The site is then refused, and can report it.
+        remaining: The thief of an unused invitation can join in the site's place. The site is then refused, and can report it.
         tests:
           test/live/service/membership/joining.long.test.ts:
             - an invitation admits one key, until it expires or is withdrawn, and joining can be repeated

@@ -17,7 +17,8 @@ function verbOf(line: string): string[] {
   let selected: string[] = [];
   for (const command of commandsOf(program)) {
     command.exitOverride().configureOutput({ writeErr: () => {} });
-    if (command.commands.length === 0) command.action(() => void (selected = pathOf(command)));
+    const runsItself = command.commands.length === 0 || pathOf(command).join(' ') === 'node';
+    if (runsItself) command.action(() => void (selected = pathOf(command)));
   }
   program.parse(
     line
