@@ -21,6 +21,14 @@ function project(manifest: object | string = installed): string {
   return folder;
 }
 
+test('the template lora keeps a file that exists, and has no bug to plant', async () => {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, 'train.py'), 'mine');
+  expect((await init(folder, '--template', 'lora', '--with-bug')).exitCode).toBe(2);
+  expect((await init(folder, '--template', 'lora')).stdout).toBe('init=done template=lora written=7 kept=1\n');
+  expect(read(folder, 'train.py')).toBe('mine');
+});
+
 test.each(templateNames)('the template %s is complete, and its bug changes only the roles', async (template) => {
   const [plain, buggy] = [project(), project()];
   const { stdout, stderr } = await init(plain, '--template', template);

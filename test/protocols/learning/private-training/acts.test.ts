@@ -100,11 +100,11 @@ function preparedSum(about: ValueMap = {}) {
     about: { model: basis.model, broadcast: '', ...about },
   };
   const { transcript } = finish(leader.call(inviteWorkers, { options, sum, rate: 1 }), true) as { transcript: BlobRef };
-  const mask = (worker: string, delta: Float32Array, privacy: PrivacyOptions | null) => ({
+  const mask = (worker: string, delta: Float32Array, privacy: PrivacyOptions | null, addsWholeNoise = false) => ({
     worker,
     update: workers
       .get(worker)!
-      .call(maskUpdate, { ...basis, update: store.put(bytesOfFloats(delta)), samples: 10, privacy }),
+      .call(maskUpdate, { ...basis, update: store.put(bytesOfFloats(delta)), samples: 10, privacy, addsWholeNoise }),
   });
   const add = (updates: ReturnType<typeof mask>[]) =>
     (addMaskedTask.run({ options, transcript, updates }, blobs) as { sum: BlobRef }).sum;
@@ -134,6 +134,12 @@ function preparedSum(about: ValueMap = {}) {
 
 const filled = (value: number) => new Float32Array(dimensions).fill(value);
 const rms = (values: Float32Array) => Math.sqrt(values.reduce((sum, value) => sum + value * value, 0) / values.length);
+
+test("a site with its owner's limit adds the whole noise, although all others add none", () => {
+  const { mask, merge } = preparedSum();
+  const updates = ids('worker', 7).map((worker, index) => mask(worker, filled(0), { ...dpFedAvg, mock: index > 0 }, true));
+  expect(rms(merge(updates, { clip: 2, expected: 6 }).mean)).toBeCloseTo((2 * 3) / 6, 1);
+});
 
 describe('masks', () => {
   test('stay on the part of each aggregator, and on the sum of all parts until the shares come', () => {

@@ -375,6 +375,20 @@ describe('one vector in a round', () => {
     expect(totalsOf(parties.run())).toEqual([{ survivors: workers(5), total: parties.totalOf(workers(5)) }]);
   });
 
+  it('masks the same round once more in a later training, and never returns to an earlier one', () => {
+    const parties = before('confirm');
+    const restartIn = (training: number): void => {
+      for (const vault of parties.vaults.values()) vault.crash();
+      parties.training = training;
+    };
+    restartIn(2);
+    expect(totalsOf(parties.run())).toEqual([{ survivors: workers(5), total: parties.totalOf(workers(5)) }]);
+    restartIn(2);
+    expect(parties.ask('worker-00', 'keys', encode(parties.sum))).toBe('alreadyMasked');
+    restartIn(1);
+    expect(parties.ask('worker-00', 'keys', encode(parties.sum))).toBe('earlierTraining');
+  });
+
   it('joins again with fresh keys if it restarted before masking', () => {
     const parties = before('mask');
     const { keys } = parties.answers;

@@ -76,6 +76,7 @@ export class Parties {
   readonly asked: { [stage in Stage]?: Bodies } = {};
   readonly refusals: string[] = [];
   sum: Sum;
+  training = 1;
   transcript: BlobRef | undefined;
   /** The reason with which writes to disks fail. */
   diskFault: string | undefined;
@@ -151,7 +152,7 @@ export class Parties {
       step,
       body: body instanceof Uint8Array ? this.blobs.put(body) : body,
     } as const;
-    const input = { options: this.options, self: client, length: this.sum.length, request };
+    const input = { options: this.options, self: client, length: this.sum.length, request, training: this.training };
     return this.#run(client, answerRequest.call(input)) as ClientAnswer | string;
   }
 

@@ -1,0 +1,39 @@
+/** Differential privacy in simulated trainings whose data stay at their sites. */
+import { expect, test } from 'vitest';
+import { patients, readingSites, SiteProject, tableSites } from '../../support/site-project.ts';
+
+const tables = [patients(40), patients(120), patients(400)];
+
+test.each([
+  { privacy: { mechanism: 'dp-sgd', epsilon: 4 } },
+  { privacy: { mechanism: 'dp-sgd', epsilon: 4 }, secureAggregation: {} },
+  { privacy: { mechanism: 'dp-fedavg', epsilon: 4 } },
+])('sites of any size spend what the plan and the artifact say: %j', async (training) => {
+  const project = new SiteProject({ ...tableSites, ...training }, tables);
+  expect(await project.run('--twice')).toMatchObject({ verdict: 'pass', rounds: 2 });
+  const json = async (...words: string[]) => JSON.parse((await project.orrery('privacy', ...words, '--json')).stdout);
+  const { epsilon, guarantees, notPrivateBecause } = JSON.parse(project.read('run/artifact.json'));
+  expect(epsilon).toBeCloseTo(4, 1);
+  expect(notPrivateBecause).toEqual(["a simulated run's noise follows from its seed"]);
+  expect((await json('spent', 'run')).workers).toMatchObject(tables.map(() => ({ charges: 2, spent: epsilon })));
+  const plan = await json('plan', 'small.yaml', '--set', 'training.sites.folder=nowhere');
+  expect(plan.guarantees).toEqual(guarantees);
+  const verified = await project.orrery('privacy', 'verify', 'run/artifact.json', '--model', 'run/model.safetensors');
+  expect(verified.stdout).toContain('for one row in this training');
+});
+
+test('sites stop at their budget', async () => {
+  const privacy = { mechanism: 'dp-sgd', epsilon: 1.5, noiseMultiplier: 4, samplingRate: 1 };
+  const project = new SiteProject({ ...tableSites, privacy, localEpochs: 1, rounds: 5 }, tables, { expect: [{ sometimes: 'release-refused' }] });
+  expect(await project.run()).toMatchObject({ rounds: 2 });
+  expect((await project.events('training-stopped'))[0]).toContain('the privacy budget is spent');
+});
+
+test('a trainer without noise of its own can take dp-fedavg, but not dp-sgd', async () => {
+  const sites = [10, 20, 30].map((count) => ({ count, weight: 0.5 }));
+  const project = new SiteProject({ ...readingSites, privacy: { mechanism: 'dp-fedavg', epsilon: 4 } }, sites);
+  expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2 });
+  expect(project.lastWeight()).not.toBeCloseTo(0.5, 3);
+  const refused = await project.orrery('run', 'small.yaml', '--set', 'training.privacy.mechanism=dp-sgd');
+  expect(refused).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('use serve_torch with Opacus') });
+});

@@ -1,0 +1,94 @@
+/** Frozen tensors that stay at their nodes: in a model file, a NumPy trainer, and the template lora. */
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
+import { needs, python } from '../support/python.ts';
+import { patients, SiteProject, tableSites } from '../support/site-project.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+
+const modelOf = ({ folder }: SiteProject) => readSafetensors(readFileSync(join(folder, 'run/model.safetensors')));
+
+/** The sizes of the models and updates that messages carried. */
+async function sentBytes(project: SiteProject): Promise<number[]> {
+  const lines = [...(await project.events('RoundOpened')), ...(await project.events('UpdateSubmitted'))];
+  const sizes = lines.join().matchAll(/"blob":"\w+","bytes":(\d+)/gu);
+  return [...new Set(Array.from(sizes, ([, bytes]) => Number(bytes)))];
+}
+
+const modelFile = (base: string): string => `
+function fit({ table, level }, { y, size }) {
+  const error = level[0] + table[999] - y.reduce((sum, label) => sum + label) / size;
+  return { loss: error * error, predictions: new Float32Array(2 * size), gradients: { level: [2 * error] } };
+}
+const firstWeights = (_, random) => ({
+  table: { shape: [1000], kind: 'frozen', values: Array.from({ length: 1000 }, () => random()) },
+  level: { shape: [1], values: [0] },
+});
+export default { ${base} firstWeights, gradients: fit, evaluate: fit };`;
+
+test('a model file with a base learns the same, and sends only its trained weight', async () => {
+  const runWith = async (base: string): Promise<SiteProject> => {
+    const project = new SiteProject({ ...tableSites, model: './model.mjs' }, [patients(40), patients(80)]);
+    project.write('model.mjs', modelFile(base));
+    const run = await project.run();
+    expect(run, run.stderr).toMatchObject({ verdict: 'pass' });
+    return project;
+  };
+  const [whole, based] = [await runWith(''), await runWith("base: 'table',")];
+  expect([await sentBytes(whole), await sentBytes(based)]).toEqual([[4_004], [4]]);
+  expect(modelOf(based).tensors).toEqual([modelOf(whole).tensors[0]]);
+  const sets = ['--set', 'training.start=run/model.safetensors', '--set', 'training.seed=2'];
+  expect((await based.orrery('run', 'small.yaml', ...sets)).stderr).toContain('it needs the base "table"');
+});
+
+const numpyTrainer = `from orrery_trainer import serve
+import json, numpy as np
+level = json.load(open("own.json"))["level"]
+metrics = {"loss": 1, "samples": 5}
+serve(
+    lambda job: {"table": np.full(1_000_000, level), "w": np.zeros(1)},
+    lambda w, job: ({**w, "w": w["w"] + w["table"][-1]}, metrics),
+    lambda w, job: metrics,
+    kinds={"table": "frozen"}, base="table",
+)`;
+
+test('a site with another base is refused by name, and the others go on', async (context) => {
+  needs(context, 'numpy');
+  const training = { trainer: `"${python}" train.py`, sites: { folder: 'sites' }, quorum: '60%' };
+  const project = new SiteProject(training, [2, 7, 2].map((level) => ({ level })));
+  project.write('train.py', numpyTrainer);
+  expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2 });
+  expect([project.lastWeight(), await sentBytes(project)]).toEqual([4, [4]]);
+  expect((await project.events('HeartbeatSent')).join()).toMatch(/worker-01 in round 1 has the base/u);
+});
+
+const withPeft = `from orrery_trainer import base_digest
+from peft import PeftModel
+from model import *
+print(base_digest(make_model()))
+tokens = tokenizer(open("sites/east/notes.txt").readlines()[4].strip(), return_tensors="pt").input_ids
+base = AutoModelForCausalLM.from_pretrained(BASE)
+print(base(tokens, labels=tokens).loss.item())
+print(PeftModel.from_pretrained(base, "adapter")(tokens, labels=tokens).loss.item())`;
+
+test('the template lora tunes distilgpt2, and peft loads the result (needs Hugging Face)', async (context) => {
+  needs(context, 'peft');
+  const project = new SiteProject({}, []);
+  await project.orrery('init', '--template', 'lora');
+  project.write('small.yaml', project.read('lora.yaml'));
+  const run = await project.run('--set', `training.trainer=${python} train.py`);
+  expect(run, run.stderr).toMatchObject({ verdict: 'pass', rounds: 3 });
+  console.log(run.stderr);
+  // Six layers have matrices of 8 × 768 and 2,304 × 8.
+  expect(await sentBytes(project)).toEqual([4 * 6 * 8 * (768 + 2_304)]);
+  const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
+  const output = (...words: string[]): string =>
+    execFileSync(python, ['-B', ...words], { cwd: project.folder, env, encoding: 'utf8', stdio: 'pipe' });
+  expect(output('predict.py', 'run/model.safetensors', 'The patient', '--adapter', 'adapter')).toMatch(/^The patient./u);
+  const [digest, before, after] = output('-c', withPeft).split('\n');
+  console.log(before, after);
+  expect(modelOf(project).metadata).toMatchObject({ 'orrery.base': 'distilbert/distilgpt2', 'orrery.base.sha256': digest });
+  expect(Number(after)).toBeLessThan(Number(before) - 0.3);
+});

@@ -1,0 +1,53 @@
+/** DP-SGD in a PyTorch trainer, beside Opacus's own engine and accountant. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { epsilonOf } from '../../src/protocols/personal-data/budget.ts';
+import { needs, python } from '../support/python.ts';
+import { patients, SiteProject, tableSites } from '../support/site-project.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+
+test('clipping, noise, sampling and ε are those of Opacus, and unsound loops are refused', (context) => {
+  needs(context, 'opacus');
+  const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
+  const script = join(import.meta.dirname, 'opacus-checks.py');
+  const found = JSON.parse(execFileSync(python, ['-B', script], { env, encoding: 'utf8', stdio: 'pipe' }));
+  expect(Math.max(...found.fromOpacus)).toBeLessThan(1e-5);
+  expect(found.isBatched).toEqual([true, true, false]);
+  expect(Math.max(...found.influences)).toBeLessThanOrEqual(2);
+  for (const { deviation, pOfNormal } of found.noises) {
+    expect(Math.abs(deviation - 1)).toBeLessThan(0.01);
+    expect(pOfNormal).toBeGreaterThan(0.01);
+  }
+  expect(found.sampleSizes).toEqual({ mean: expect.closeTo(20, 1), variance: expect.closeTo(16, 0) });
+  expect(found).toMatchObject({ sameSecret: 0, otherLoop: expect.closeTo(0, 3) });
+  expect(found.otherSecret).toBeGreaterThan(1);
+  expect(found.reply).toMatchObject({ loss: null, samples: 24, privacy: { steps: 40 } });
+  expect(found.reply).not.toHaveProperty('metrics');
+  // Opacus adds an error bound of 0.01.
+  expect(epsilonOf([found.reply.privacy], 1e-5)).toBeCloseTo(found.epsilon - 0.01, 2);
+  const rule = expect.stringContaining('job.batches() once');
+  expect(found.refusals).toEqual({
+    ownBatches: rule,
+    twoPasses: rule,
+    earlyEnd: rule,
+    byHand: expect.stringContaining('0.bias changed outside of a noisy step'),
+    scheduler: expect.stringContaining('settings must stay'),
+    batchNorm: expect.stringContaining('use GroupNorm'),
+  });
+});
+
+test('an unchanged trainer learns behind masks, and the artifact says who added the noise', async (context) => {
+  needs(context, 'opacus');
+  const privacy = { mechanism: 'dp-sgd', epsilon: 4 };
+  const training = { trainer: `"${python}" train.py`, model: undefined, privacy, secureAggregation: {}, siteMetrics: 'shared' };
+  const project = new SiteProject({ ...tableSites, ...training }, [200, 300, 500].map(patients), {
+    expect: [{ eventually: 'training finished' }, { eventually: { accuracy: '>= 0.9' } }],
+  });
+  project.write('train.py', 'import orrery_trainer, torch\norrery_trainer.serve_torch(lambda job: torch.nn.Linear(job.inputs, job.classes))');
+  const run = await project.run();
+  expect(run, run.stderr).toMatchObject({ verdict: 'pass', rounds: 2 });
+  expect(run.stderr).toContain('The trainer added the noise.');
+  expect(project.read('run/artifact.json')).toContain('trainer sampled, clipped and added the noise');
+  expect((await project.orrery('privacy', 'spent', 'run')).stdout).toMatch(/worker-02 +2 +ε = 4/u);
+});
