@@ -341,6 +341,10 @@ export interface RunWithModel {
   /** The most observations of the artifact's `kind` that one node made. */
   readonly mostOfOneNode: number;
   readonly isSimulated: boolean;
+  /** Whether a peer has stated other settings than those of the section. */
+  readonly hasOtherSettings?: boolean;
+  /** Whether an earlier training of the network made a model without an artifact. */
+  readonly followsUnprotected?: boolean;
   /** The end of the run, from 1970; the virtual time of a simulated one. */
   readonly atUs: number;
 }

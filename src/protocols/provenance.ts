@@ -23,6 +23,8 @@ export interface NodeProvenance {
   /** The section with which the node runs. It is adapted to the records where they need that. */
   readonly section: ValueMap;
   readonly warnings: readonly string[];
+  /** Whether a peer has stated other privacy settings since the node began. */
+  readonly hasOtherSettings?: boolean;
   stored(): Value;
   /** What the node tells its peers. */
   statement(): Value;

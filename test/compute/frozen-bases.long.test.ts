@@ -57,11 +57,14 @@ serve(
 test('a site with another base is refused by name, and the others go on', async (context) => {
   needs(context, 'numpy');
   const training = { trainer: `"${python}" train.py`, sites: { folder: 'sites' }, quorum: '60%' };
-  const project = new SiteProject(training, [2, 7, 2].map((level) => ({ level })));
+  const project = new SiteProject(
+    training,
+    [2, 7, 2].map((level) => ({ level })),
+  );
   project.write('train.py', numpyTrainer);
   expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2 });
   expect([project.lastWeight(), await sentBytes(project)]).toEqual([4, [4]]);
-  expect((await project.events('HeartbeatSent')).join()).toMatch(/worker-01 in round 1 has the base/u);
+  expect((await project.events('HeartbeatSent')).join()).toMatch(/worker-01 in round 1 has another base/u);
 });
 
 const withPeft = `from orrery_trainer import base_digest
@@ -86,9 +89,14 @@ test('the template lora tunes distilgpt2, and peft loads the result (needs Huggi
   const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
   const output = (...words: string[]): string =>
     execFileSync(python, ['-B', ...words], { cwd: project.folder, env, encoding: 'utf8', stdio: 'pipe' });
-  expect(output('predict.py', 'run/model.safetensors', 'The patient', '--adapter', 'adapter')).toMatch(/^The patient./u);
+  expect(output('predict.py', 'run/model.safetensors', 'The patient', '--adapter', 'adapter')).toMatch(
+    /^The patient./u,
+  );
   const [digest, before, after] = output('-c', withPeft).split('\n');
   console.log(before, after);
-  expect(modelOf(project).metadata).toMatchObject({ 'orrery.base': 'distilbert/distilgpt2', 'orrery.base.sha256': digest });
+  expect(modelOf(project).metadata).toMatchObject({
+    'orrery.base': 'distilbert/distilgpt2',
+    'orrery.base.sha256': digest,
+  });
   expect(Number(after)).toBeLessThan(Number(before) - 0.3);
 });

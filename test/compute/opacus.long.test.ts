@@ -40,11 +40,20 @@ test('clipping, noise, sampling and ε are those of Opacus, and unsound loops ar
 test('an unchanged trainer learns behind masks, and the artifact says who added the noise', async (context) => {
   needs(context, 'opacus');
   const privacy = { mechanism: 'dp-sgd', epsilon: 4 };
-  const training = { trainer: `"${python}" train.py`, model: undefined, privacy, secureAggregation: {}, siteMetrics: 'shared' };
+  const training = {
+    trainer: `"${python}" train.py`,
+    model: undefined,
+    privacy,
+    secureAggregation: {},
+    siteMetrics: 'shared',
+  };
   const project = new SiteProject({ ...tableSites, ...training }, [200, 300, 500].map(patients), {
     expect: [{ eventually: 'training finished' }, { eventually: { accuracy: '>= 0.9' } }],
   });
-  project.write('train.py', 'import orrery_trainer, torch\norrery_trainer.serve_torch(lambda job: torch.nn.Linear(job.inputs, job.classes))');
+  project.write(
+    'train.py',
+    'import orrery_trainer, torch\norrery_trainer.serve_torch(lambda job: torch.nn.Linear(job.inputs, job.classes))',
+  );
   const run = await project.run();
   expect(run, run.stderr).toMatchObject({ verdict: 'pass', rounds: 2 });
   expect(run.stderr).toContain('The trainer added the noise.');

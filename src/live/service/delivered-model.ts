@@ -1,6 +1,6 @@
 /** Writes a finished model that a live node has received into its folder, with its metrics and its artifact. */
 import { hash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { publishDraft, replaceThrough, writing } from '../../platform/whole-file.ts';
@@ -13,6 +13,7 @@ export interface DeliveredModel {
   readonly job: string;
   /** The data of the observation that reported the model. */
   readonly data: ValueMap;
+  readonly hasOtherSettings?: boolean;
   readonly fileOf: (blob: string) => Uint8Array | undefined;
 }
 
@@ -36,7 +37,16 @@ function put(folder: string, name: string, content: Uint8Array | undefined): voi
   if (content !== undefined) replaceThrough(`${path}.unfinished`, path, writing(content, { flush: true }));
 }
 
-function artifactOf({ outcome, section, job, data }: DeliveredModel, model: Uint8Array): Uint8Array | undefined {
+/** Whether a finished training of the node's network has a model without an artifact. */
+function hasUnprotectedModel(folder: string): boolean {
+  const models = join(folder, 'models');
+  const has = (training: string, name: string): boolean => existsSync(join(models, training, name));
+  const trainings = existsSync(models) ? readdirSync(models) : [];
+  return trainings.some((training) => has(training, 'model.safetensors') && !has(training, 'artifact.json'));
+}
+
+function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array): Uint8Array | undefined {
+  const { outcome, section, job, data, hasOtherSettings = false } = delivered;
   if (outcome.artifact?.isWanted(section) !== true) return undefined;
   const { document } = outcome.artifact.make(section, {
     job,
@@ -44,6 +54,8 @@ function artifactOf({ outcome, section, job, data }: DeliveredModel, model: Uint
     round: Number(data[outcome.roundField]),
     mostOfOneNode: 0,
     isSimulated: false,
+    hasOtherSettings,
+    followsUnprotected: hasUnprotectedModel(folder),
     atUs: Date.now() * 1_000,
   });
   return jsonOf(document);
@@ -59,7 +71,7 @@ export function writeDelivered(folder: string, delivered: DeliveredModel): strin
   const best = data[bestField];
   // A restarted node receives its model again, and the artifact keeps its first date.
   const hasArtifact = existsSync(join(folder, 'artifact.json')) && holds(path, model);
-  if (!hasArtifact) put(folder, 'artifact.json', artifactOf(delivered, model));
+  if (!hasArtifact) put(folder, 'artifact.json', artifactOf(folder, delivered, model));
   put(folder, 'metrics.json', jsonOf(metrics(data)));
   put(folder, 'best-model.safetensors', typeof best === 'string' ? fileOf(best) : undefined);
   put(folder, 'model.safetensors', model);

@@ -34,6 +34,7 @@ import { refusalAt } from './membership/roster-store.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
 import { needsOf, type LoadedScenario } from './node-needs.ts';
 import { readSupplies } from './node-supplies.ts';
+import { whyUnwilling, withOwnersLimits } from './owners-limits.ts';
 import { readProxyFile } from './proxy-settings.ts';
 import { readRoster, type RosterRead } from './roster.ts';
 import { readNetworkKey } from './secret-file.ts';
@@ -132,8 +133,8 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     };
     const attached = attachedFor(casting, [id], data.files);
     const network: LiveNetwork = { ...casting, attached, medium: 'tcp', now: wallClock(), code: codeId() };
-    const specification = specificationOf(network, id);
-    const unfit = await whyUnfit(loaded, specification);
+    const specification = withOwnersLimits(specificationOf(network, id), configuration);
+    const unfit = (await whyUnfit(loaded, specification)) ?? whyUnwilling(specification, configuration);
     if (unfit !== null) return refused({ at: { file }, path: '', message: unfit });
     const notes = [...loaded.notes, ...data.notes, ...own.notes, ...unappliedKeyNotes(loaded, 'deployment')];
     const run = networkId(

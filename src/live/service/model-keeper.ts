@@ -87,12 +87,20 @@ export class ModelKeeper {
     const outcome = this.#outcome!;
     if (entry.entry !== 'observed' || entry.kind !== outcome.delivery!.kind) return;
     const { folder, log, named, job = 'training' } = this.#parts;
+    const { hasOtherSettings = false } = this.#parts.provenance ?? {};
     const fileOf = (blob: string): Uint8Array | undefined => {
       const weights = named(blob);
       return weights && this.#fileOf(blob, weights);
     };
     try {
-      const file = writeDelivered(folder, { outcome, section: this.#section, job, data: entry.data, fileOf });
+      const file = writeDelivered(folder, {
+        outcome,
+        section: this.#section,
+        job,
+        data: entry.data,
+        fileOf,
+        hasOtherSettings,
+      });
       log.say('info', `the finished model is in ${file}`);
     } catch (error) {
       const remedy = 'Mend that and restart the node, which then receives it again';

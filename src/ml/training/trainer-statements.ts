@@ -16,7 +16,10 @@ export type TrainerPrivacy = {
 };
 
 /** The first of the wanted settings that the key `privacy` of a reply does not repeat. */
-export function unconfirmedSetting({ head }: ProgramReply, wanted: Partial<TrainerPrivacy>): string | undefined {
+export function unconfirmedSetting(
+  { head }: Pick<ProgramReply, 'head'>,
+  wanted: Partial<TrainerPrivacy>,
+): string | undefined {
   const stated: Record<string, unknown> = Object(head['privacy']);
   return Object.entries(wanted).find(([key, value]) => key !== 'secret' && stated[key] !== value)?.[0];
 }
@@ -27,10 +30,16 @@ export function requireNoise(reply: ProgramReply, wanted: TrainerPrivacy, who: s
   if (key !== undefined) throw new TaskRefused(`${who} did not confirm the ${key} of DP-SGD`);
 }
 
+function statedBase(head: ProgramReply['head']): Base | undefined {
+  return Schema.is(Base)(head['base']) ? head['base'] : undefined;
+}
+
+export const hasBase = (head: ProgramReply['head'], wanted: Base | undefined): boolean =>
+  statedBase(head)?.sha256 === wanted?.sha256;
+
 /** Throws `TaskRefused`. */
 export function requireBase({ head }: ProgramReply, wanted: Base | undefined, who: string): void {
-  const found = Schema.is(Base)(head['base']) ? head['base'] : undefined;
-  if (found?.sha256 === wanted?.sha256) return;
-  const remedy = 'load the same frozen weights, in the same precision, at every node';
-  throw new TaskRefused(`${who} has ${baseWords(found)}, and the training has ${baseWords(wanted)}: ${remedy}`);
+  if (hasBase(head, wanted)) return;
+  const found = `it has ${baseWords(statedBase(head))}, and the training has ${baseWords(wanted)}`;
+  throw new TaskRefused(`${who} has another base: ${found}. Load the same weights, in the same precision, everywhere`);
 }

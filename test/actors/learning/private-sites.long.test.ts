@@ -23,9 +23,12 @@ test.each([
 });
 
 test('sites stop at their budget', async () => {
-  const privacy = { mechanism: 'dp-sgd', epsilon: 1.5, noiseMultiplier: 4, samplingRate: 1 };
-  const project = new SiteProject({ ...tableSites, privacy, localEpochs: 1, rounds: 5 }, tables, { expect: [{ sometimes: 'release-refused' }] });
-  expect(await project.run()).toMatchObject({ rounds: 2 });
+  const privacy = { mechanism: 'dp-sgd', epsilon: 1.5, noiseMultiplier: 4, samplingRate: '100%' };
+  const project = new SiteProject({ ...tableSites, privacy, localEpochs: 1, rounds: 5 }, tables, {
+    expect: [{ sometimes: 'release-refused' }],
+  });
+  const run = await project.run();
+  expect(run, run.stderr).toMatchObject({ rounds: 2 });
   expect((await project.events('training-stopped'))[0]).toContain('the privacy budget is spent');
 });
 

@@ -11,13 +11,23 @@ import { trainPrivatelyTask } from '../../../src/protocols/learning/private-trai
 const blobs = blobsForActs(new BlobStore(sha256Node));
 const settings = { clip: 2, noiseMultiplier: 1.5, samplingRate: 0.1, steps: 10 };
 const confirmed = { mechanism: 'dp-sgd', ...settings };
-const tensors = [{ name: 'a', shape: [1] }, { name: 'mean', shape: [1], trainable: false }];
+const tensors = [
+  { name: 'a', shape: [1] },
+  { name: 'mean', shape: [1], trainable: false },
+];
 
 function train(stated: object | undefined, more: object = {}): TrainResult {
   const input = {
     model: { name: 'process', tensors, inputs: 1, classes: 1 },
     weights: blobs.write(new Uint8Array(8)),
-    shard: null, seed: 1, worker: 'worker-00', round: 1, epochs: 1, batch: 1, rate: 1, momentum: 0,
+    shard: null,
+    seed: 1,
+    worker: 'worker-00',
+    round: 1,
+    epochs: 1,
+    batch: 1,
+    rate: 1,
+    momentum: 0,
     privacy: { ...settings, ...more, entropy: blobs.write(new Uint8Array(32).fill(0xab)) },
   };
   const head = { loss: 0.731, samples: 40, metrics: { auc: 0.731 }, privacy: stated };
@@ -38,6 +48,8 @@ test('only the trained tensors and the count of a confirmed reply are released',
 
 test('a trainer that does not confirm each setting releases nothing', () => {
   expect(() => train(undefined)).toThrow('worker-00 in round 1 did not confirm the mechanism');
-  for (const key of Object.keys(confirmed)) expect(() => train({ ...confirmed, [key]: 11 })).toThrow(`confirm the ${key}`);
+  for (const key of Object.keys(confirmed)) {
+    expect(() => train({ ...confirmed, [key]: 11 })).toThrow(`confirm the ${key}`);
+  }
   expect(() => train(confirmed, { rowsOfPersons: [1, 2] })).toThrow('a person has several');
 });

@@ -201,7 +201,7 @@ export const recordFailure = act<WorkerContext, WorkerEvent>(({ context, event }
 export const giveUpRound = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'computeFailed' && event.type !== 'vaultRefused') return {};
   const told = tellFailure(
-    isPrivate(context) || context.options.sites !== undefined || event.type === 'vaultRefused'
+    isPrivate(context) || context.options.sites !== undefined
       ? { ...context, opened: null, failure: wordsOf(failureWords(event)) }
       : { ...context, failure: wordsOf(event.reason) },
   );

@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../../kernel/plain-words.ts';
-import { CountSchema, DigestSchema, type ArtifactDefinition } from '../../define.ts';
+import { CountSchema, DigestSchema, type ArtifactDefinition, type RunWithModel } from '../../define.ts';
 import { boundWords, Delta, Epsilon, epsilonOf, type Charge } from '../../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';
 import { described } from '../../quantities.ts';
@@ -90,9 +90,10 @@ export function privateTermsOf(options: PrivateTraining): PrivateTerms {
   return terms;
 }
 
-/** Assumptions that also change how ε is printed. The frozen schema has no fields for them. */
+/** Assumptions that stand for fields which the frozen schema lacks. */
 const caveats = {
   row: "a person has one row at one site: the unit is a row, or an example of the site's trainer",
+  unnoised: 'what an earlier training of this network revealed without noise is not protected',
   trainer: "each worker's trainer sampled, clipped and added the noise, and Orrery checked only its confirmation",
 } as const;
 
@@ -162,7 +163,7 @@ function guaranteesUnder(terms: PrivateTerms, rounds: number): readonly Guarante
   return [...(sharesPersons ? [ofPerson] : []), ofWorker, ...(samplingRate < 1 ? [ofOutsider()] : [])];
 }
 
-export interface FinishedTraining {
+export interface FinishedTraining extends Pick<RunWithModel, 'hasOtherSettings' | 'followsUnprotected'> {
   readonly job: string;
   /** The SHA-256 of the model's file. */
   readonly modelDigest: string;
@@ -186,7 +187,8 @@ function whyNotPrivate({ privacy, isEnrolled, isAtSites, origin }: PrivateTerms,
 }
 
 export function artifactOf(options: PrivateTraining, finished: FinishedTraining): Artifact {
-  return artifactUnder(privateTermsOf(options), options.model.name, finished, []);
+  const doubt = 'nodes had different privacy settings, for which only `orrery privacy artifact` accounts';
+  return artifactUnder(privateTermsOf(options), options.model.name, finished, finished.hasOtherSettings ? [doubt] : []);
 }
 
 /** `doubts` are further reasons why the model is not private. */
@@ -202,7 +204,11 @@ export function artifactUnder(
     origin,
   } = terms;
   const rounds = Math.max(round - origin.earlierRounds, charges);
-  const guarantees = guaranteesUnder(terms, rounds);
+  const history = finished.followsUnprotected ? [caveats.unnoised] : [];
+  const guarantees = guaranteesUnder(terms, rounds).map((guarantee) => ({
+    ...guarantee,
+    assumes: [...history, ...guarantee.assumes],
+  }));
   const notPrivateBecause = [...doubts, ...whyNotPrivate(terms, isSimulated)];
   return withHash({
     schema: artifactSchemaId,

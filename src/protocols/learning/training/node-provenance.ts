@@ -53,6 +53,7 @@ export interface ProvenanceParts {
 export class TrainingProvenance implements NodeProvenance {
   readonly section: ValueMap;
   readonly warnings: readonly string[];
+  hasOtherSettings = false;
   readonly #parts: ProvenanceParts;
   readonly #data: Statement['data'];
   readonly #periods: Period[] = [];
@@ -86,6 +87,10 @@ export class TrainingProvenance implements NodeProvenance {
     const warnings = statement === undefined ? [] : this.#differences(peer, statement);
     const { role, terms: own } = this.#parts;
     const peerRole = parseNodeId(peer)?.role;
+    if (peerRole === 'aggregator' && own !== null) {
+      const differs = ({ terms }: Period): boolean => !areEqual(terms?.privacy ?? null, own.privacy);
+      this.hasOtherSettings ||= (statement?.periods ?? [unrecorded]).some(differs);
+    }
     const isContributor = peerRole === 'worker' || peerRole === 'aggregator';
     if (role !== 'aggregator' || own === null || !isContributor) return { isAccepted: true, warnings };
     if (statement === undefined && own.privacy !== null) {

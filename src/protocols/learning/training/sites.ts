@@ -15,7 +15,9 @@ import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.t
 import { readSite, type SiteParts } from '../../../ml/data/sites/site-data.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
+import { baseWords } from '../../../ml/models/base.ts';
 import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
+import { hasBase, unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { ownOptionsOf } from '../../data-sets/words.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
 import type { SiteDefinition } from '../../sites.ts';
@@ -193,11 +195,14 @@ export function siteOfNode(words: Words, node: string): SiteDefinition | undefin
   return { whyOtherProgram, data: { fileOf: (name) => packedName(words, name, 'site')!, read } };
 }
 
-function whyOtherProgram(prepared: ValueMap, { tensors }: Readonly<Record<string, unknown>>): string | undefined {
+function whyOtherProgram(prepared: ValueMap, head: Readonly<Record<string, unknown>>): string | undefined {
   const { model } = trainedOf(prepared);
   if (model.name !== 'process') return undefined;
+  if (!hasBase(head, model.base)) return `its trainer has another base, and the training has ${baseWords(model.base)}`;
+  const { mechanism } = (prepared['privacy'] ?? {}) as ValueMap;
+  if (mechanism === 'dp-sgd' && unconfirmedSetting({ head }, { mechanism })) return 'its trainer cannot run dp-sgd';
   const keyOf = (tensor: unknown): string => JSON.stringify(tensor, ['name', 'shape']);
-  const own = new Set([tensors].flat().map(keyOf));
+  const own = new Set([head['tensors']].flat().map(keyOf));
   const lacking = model.tensors.find((tensor) => !own.has(keyOf(tensor)));
   return lacking && `its trainer has another model, without ${lacking.name} of the shape [${lacking.shape.join(', ')}]`;
 }

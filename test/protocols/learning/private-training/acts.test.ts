@@ -137,7 +137,9 @@ const rms = (values: Float32Array) => Math.sqrt(values.reduce((sum, value) => su
 
 test("a site with its owner's limit adds the whole noise, although all others add none", () => {
   const { mask, merge } = preparedSum();
-  const updates = ids('worker', 7).map((worker, index) => mask(worker, filled(0), { ...dpFedAvg, mock: index > 0 }, true));
+  const updates = ids('worker', 7).map((worker, index) =>
+    mask(worker, filled(0), { ...dpFedAvg, mock: index > 0 }, true),
+  );
   expect(rms(merge(updates, { clip: 2, expected: 6 }).mean)).toBeCloseTo((2 * 3) / 6, 1);
 });
 

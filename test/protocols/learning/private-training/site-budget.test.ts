@@ -1,23 +1,47 @@
 /** A site's account across trainings, in a vault that restarts after every round. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { whySiteDeclines } from '../../../../src/actors/learning/worker/site-limit.ts';
+import { defineAct } from '../../../../src/crypto/acts.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
 import { Vault } from '../../../../src/crypto/vault.ts';
 import { blobsForActs } from '../../../../src/host/vault-ports.ts';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
+import type { VaultCall } from '../../../../src/kernel/vault.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { resetSiteAccount, siteAccountHandle, siteAccountIn, type SiteUse } from '../../../../src/protocols/learning/private-training/site-budget.ts';
+import {
+  resetSiteAccount,
+  siteAccountHandle,
+  siteAccountIn,
+  type SiteUse,
+} from '../../../../src/protocols/learning/private-training/site-budget.ts';
 import { chargeSite } from '../../../../src/protocols/learning/private-training/worker-acts.ts';
 import { personalHandles } from '../../../../src/protocols/personal-data/store.ts';
 
 /** At δ = 0.00001 the Gaussian mechanism gives ε = 0.93, 1.36, 1.70 and 1.99 for one to four of these rounds. */
-const privacy = { mechanism: 'dp-sgd', epsilon: 1.5, delta: 1e-5, clip: 1, noiseMultiplier: 4, samplingRate: 1, steps: 1 } as const;
+const privacy = {
+  mechanism: 'dp-sgd',
+  epsilon: 1.5,
+  delta: 1e-5,
+  clip: 1,
+  noiseMultiplier: 4,
+  samplingRate: 1,
+  steps: 1,
+} as const;
+
+const reset = defineAct('test/reset', (_, vault) => resetSiteAccount(vault));
+const put = defineAct('test/put', (entries: ValueMap, vault) => {
+  for (const [handle, value] of Object.entries(entries)) vault.put(handle, value, 'disk');
+  return null;
+});
 
 function newSite() {
   const blobs = blobsForActs(new BlobStore(sha256Node));
-  const vault = new Vault({ name: 'site', acts: [chargeSite] }, { primitives: standInPrimitives, blobs, random: (bytes) => new Uint8Array(bytes) });
+  const vault = new Vault(
+    { name: 'site', acts: [chargeSite, reset, put] },
+    { primitives: standInPrimitives, blobs, random: (bytes) => new Uint8Array(bytes) },
+  );
   function round(use: Partial<SiteUse> = {}): string {
     const call = chargeSite.call({ privacy, training: 1, epsilonMax: null, ...use });
     const event = vault.run({ type: 'vault', ticket: null, calls: [call] });
@@ -29,8 +53,15 @@ function newSite() {
 
 test("a scenario's ε limits its training, and the owner's all trainings together", () => {
   const { round } = newSite();
-  expect([1, 1, 1, 2, 2, 3, 1].map((training) => round({ training, epsilonMax: 1.8 }))).toEqual(
-    ['paid', 'paid', 'spentBudget', 'paid', 'spentSiteBudget', 'spentSiteBudget', 'earlierTraining']);
+  expect([1, 1, 1, 2, 2, 3, 1].map((training) => round({ training, epsilonMax: 1.8 }))).toEqual([
+    'paid',
+    'paid',
+    'spentBudget',
+    'paid',
+    'spentSiteBudget',
+    'spentSiteBudget',
+    'earlierTraining',
+  ]);
   expect(round({ training: 3, epsilonMax: 2.1 })).toBe('paid');
 });
 
@@ -57,17 +88,21 @@ test('a training without noise is remembered, and a row pays double under dp-fed
   const { vault, round } = newSite();
   round({ privacy: null });
   round({ training: 2, privacy: { ...privacy, mechanism: 'dp-fedavg', noiseMultiplier: 8 } });
-  expect(vault.transact(siteAccountIn)).toMatchObject({ hasUnnoised: true, charges: [{ noiseMultiplier: 4, steps: 1 }] });
+  expect(vault.transact(siteAccountIn)).toMatchObject({
+    hasUnnoised: true,
+    charges: [{ noiseMultiplier: 4, steps: 1 }],
+  });
 });
 
 test('a restored account waits for its owner, a reset refunds nothing, and an unreadable one pays nothing', () => {
   const { vault, round } = newSite();
   round();
-  vault.transact((entries) => entries.put(personalHandles.restored, '2030-01-01T00:00:00Z', 'disk'));
+  const run = (call: VaultCall) => vault.run({ type: 'vault', ticket: null, calls: [call] });
+  run(put.call({ [personalHandles.restored]: '2030-01-01T00:00:00Z' }));
   expect(round()).toBe('restoredAccount');
-  expect(vault.transact(resetSiteAccount)).toBe(true);
+  expect(run(reset.call({}))).toMatchObject({ results: [true] });
   expect([round(), round()]).toEqual(['paid', 'spentSiteBudget']);
-  vault.transact((entries) => entries.put(siteAccountHandle, { ...siteAccountIn(entries), format: 2 }, 'disk'));
+  run(put.call({ [siteAccountHandle]: { ...vault.transact(siteAccountIn), format: 2 } }));
   expect(round({ epsilonMax: 'off' })).toBe('unreadableAccount');
 });
 

@@ -5,6 +5,7 @@ import { deploymentProblems } from '../../../../live/service/honoured.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import { SectionRefused } from '../../../../protocols/define.ts';
+import { isAtSites } from '../../../../protocols/learning/private-training/options.ts';
 import { rowFormOf, type RowForm } from '../../../../protocols/learning/private-training/personal-rows.ts';
 import { trainingSection } from '../../../../protocols/learning/training/options.ts';
 import { readDataFiles } from '../../../../scenario/data/data-files.ts';
@@ -48,7 +49,9 @@ export async function loadTraining(
   }
   const problems = use === 'deployed' ? deploymentProblems(loaded) : [];
   if (problems.length > 0) throw refused(problems);
-  const data = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment));
+  // An aggregator needs the data of no site.
+  const reader = isAtSites(scenario.sections[key]!) ? { node: 'aggregator-00' } : {};
+  const data = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment), reader);
   if (data.kind === 'refused') throw refused(data.problems);
   for (const note of [...loaded.notes, ...data.notes]) if (note.startsWith('warning: ')) terminal.words(note);
   try {
