@@ -1,10 +1,10 @@
-import { getHeapStatistics } from 'node:v8';
 /**
  * Collects a thread's garbage by the amount of blobs that have passed through it.
  *
  * V8's own schedule suits neither kind of buffer. It does not count shared ones, so they pile up. It counts the others
  * against the limit of the old generation, so it marks the whole heap for buffers that died young.
  */
+import { getHeapStatistics } from 'node:v8';
 import { limits } from '../kernel/limits.ts';
 import { collectGarbage, collectYoungGarbage } from '../platform/memory.ts';
 import type { NamedBlob } from './thread-messages.ts';

@@ -1,7 +1,14 @@
+/**
+ * The module that a compute thread runs: it checks that the kernels can run and then computes tasks.
+ *
+ * The tasks are those of the built-in roles and of the role files that the scenario names. compute/threads is
+ * the other side.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import { present } from '../kernel/assert.ts';
 import { BlobStore, forEachBlobRef, type BlobRef } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
+import { isSharedBlob } from '../kernel/shared-bytes.ts';
 import { BackendUnavailable } from '../kernel/tasks.ts';
 import { UserMistake } from '../kernel/user-calls.ts';
 import { availableMemoryBytes, collectGarbage } from '../platform/memory.ts';
@@ -12,13 +19,6 @@ import { importKnownFiles } from '../scenario/role-files.ts';
 import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import { startBackends } from './backends.ts';
 import { BlobGarbage, collectSoonAfter, computeThreadIntervals } from './blob-garbage.ts';
-/**
- * The module that a compute thread runs: it checks that the kernels can run and then computes tasks.
- *
- * The tasks are those of the built-in roles and of the role files that the scenario names. compute/threads is
- * the other side.
- */
-import { isSharedBlob } from '../kernel/shared-bytes.ts';
 import { demandBlob } from './blobs-on-demand.ts';
 import { runTask } from './inline-runner.ts';
 import {

@@ -1,3 +1,10 @@
+/**
+ * Runs the tasks that call a user's program, beside the runner of all other tasks.
+ *
+ * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An
+ * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
+ * The task's own arithmetic around the call is done on this thread.
+ */
 import type { Job, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import { present } from '../kernel/assert.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/blobs.ts';
@@ -12,13 +19,6 @@ import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { Program } from '../scenario/programs.ts';
 import { startBackends } from './backends.ts';
-/**
- * Runs the tasks that call a user's program, beside the runner of all other tasks.
- *
- * A program need not repeat itself, so each answer is kept under the digest of the task's input and of the program. An
- * input that comes again, from a node that restarted or in a replay, gets the same answer; a fault is an answer too.
- * The task's own arithmetic around the call is done on this thread.
- */
 import { collectSoonAfter } from './blob-garbage.ts';
 import { runTask } from './inline-runner.ts';
 import { ThreadFailure } from './thread-messages.ts';

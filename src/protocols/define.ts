@@ -287,6 +287,8 @@ export interface SectionDefinition {
   readonly simulatedKeys?: Readonly<Record<string, string>>;
   /** Why WebGPU cannot do the training of a prepared section, although it could train its `model`. */
   readonly whyNotAccelerated?: (prepared: ValueMap) => string | undefined;
+  /** The least memory that a simulation of a prepared section takes. `orrery run` refuses it on a smaller machine. */
+  readonly simulationBytesMin?: (prepared: ValueMap, counts: PrepareInput['counts']) => number;
   /** The keys that have no effect beside certain other values. */
   readonly idleKeys?: readonly IdleKeys[];
   /** Other warnings about a valid section, one sentence each. One that begins with a key's path gets its line. */

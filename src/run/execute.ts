@@ -37,12 +37,15 @@ import type { SimWorldOptions, WireForm } from '../simulator/world-options.ts';
 import { SimWorld, type Progress } from '../simulator/world.ts';
 import { withCorruptionRemark } from './corruption-remark.ts';
 import { JudgedRun, type FinishedRun, type JudgedRunPorts } from './judged-run.ts';
+import { requireMemory } from './machine-memory.ts';
 import type { RunRecorder, RunWatch } from './recorder.ts';
 import type { RunProgress } from './result.ts';
 import type { StartSlot } from './warm-starts.ts';
 
 /** What a run takes from its surroundings. */
 export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
+  /** The memory of the machine, where it is known. */
+  readonly memoryBytes?: number;
   /**
    * SHA-256; defaults to the pure implementation, for platforms without a native one, such as a browser. Results are
    * equal.
@@ -193,6 +196,7 @@ class RunningScenario {
     this.#blobs = new BlobStore(sha256);
     const saved = ports.start?.saved;
     this.#prepared = saved?.prepared ?? prepare(scenario, registry, { ...ports, sha256, publicKeyOf }, this.#blobs);
+    if (ports.memoryBytes !== undefined) requireMemory(scenario, registry, this.#prepared, ports.memoryBytes);
     const { watch, witness, digest } = ports;
     this.#judged = new JudgedRun(scenario, registry, this.#prepared, {
       sha256,

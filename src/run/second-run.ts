@@ -1,3 +1,10 @@
+/**
+ * The second run of `--twice`: a fresh process, an empty cache, one compute thread, every input
+ * stepped twice. A run that depends on anything besides its scenario and seed shows a difference.
+ *
+ * The process stays in this one's group, so that a terminal's Ctrl-C reaches both; a second run that
+ * was interrupted has shown nothing, and is never taken for a difference.
+ */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,13 +13,6 @@ import type { Finding } from '../judge/verdict.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { guardProcess, temporaryPlace } from '../platform/guard.ts';
 import { sha256Node } from '../platform/sha256.ts';
-/**
- * The second run of `--twice`: a fresh process, an empty cache, one compute thread, every input
- * stepped twice. A run that depends on anything besides its scenario and seed shows a difference.
- *
- * The process stays in this one's group, so that a terminal's Ctrl-C reaches both; a second run that
- * was interrupted has shown nothing, and is never taken for a difference.
- */
 import { programOf, trustVariable } from '../scenario/programs.ts';
 import { findingOfDifference } from './difference.ts';
 import { openRunFolder, type OpenRun } from './folder/open.ts';

@@ -4,7 +4,7 @@
  * The folder is claimed first, so that one that cannot be written is reported before anything is computed; after that,
  * the folder is either finished or removed.
  */
-import { availableParallelism } from 'node:os';
+import { availableParallelism, totalmem } from 'node:os';
 import { ProgramRunner } from '../compute/program-runner.ts';
 import { borrowThreads, cachedRunners } from '../compute/task-runners.ts';
 import { useStepper } from '../host/step.ts';
@@ -49,6 +49,7 @@ export async function simulateScenario(
     const notes = folder === undefined ? [] : keepInputs(folder, scenario, registry, options);
     const execution = await execute(scenario, registry, {
       files: options.files,
+      memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
       gunzip: gunzipData,
       sha256: sha256Node,
       signatures: ed25519Node,

@@ -85,7 +85,10 @@ function folded(value: i64): i64 {
 /** The modulo bias is small: two of the 2^32 words map to each factor, except for four factors with three. */
 /* inline */
 function term(value: f64, word: u32): i64 {
-  return folded(folded(<i64>value) * <i64>(1 + (word % 0x7ffffffe)));
+  // word mod (prime − 1), without a division: a subtraction that wraps around gives the greater number.
+  const once = min<u32>(word, word - 0x7ffffffe);
+  const factor = 1 + min<u32>(once, once - 0x7ffffffe);
+  return folded(folded(<i64>value) * <i64>factor);
 }
 
 /**

@@ -1,5 +1,3 @@
-import { assert, assertInteger } from '../../kernel/assert.ts';
-import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 /**
  * Fingerprints of sums: whether a total is the sum of its parts, without holding the parts.
  *
@@ -9,6 +7,8 @@ import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
  * 2^−31; a single wrong coordinate is always seen, except for an error that is a multiple of p. The
  * factors are not secret, so this detects accidental errors, but not an adversary who exploits the factors.
  */
+import { assert, assertInteger } from '../../kernel/assert.ts';
+import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { packingWorkspace, stripCoordinates } from './packing-workspace.ts';
 
 /** The Mersenne prime 2^31 − 1. */

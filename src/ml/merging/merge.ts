@@ -33,7 +33,9 @@ export type DeltaFault = 'nonFiniteUpdate' | 'overflowingUpdate';
 
 /** The first coordinate that no merge accepts; −1 when there is none. */
 function firstUnmergeable(delta: Float32Array): number {
-  for (let index = 0; index < delta.length; index += 1) if (!isMergeable(delta[index]!)) return index;
+  for (let index = 0, count = delta.length | 0; index < count; index += 1) {
+    if (!isMergeable(delta[index]!)) return index;
+  }
   return -1;
 }
 
@@ -110,7 +112,7 @@ export function sumUpdates(
 
 /** sums += round(delta · factor). Throws `UpdateRefused`. */
 function addScaled(sums: Float64Array, { worker, delta }: WeightedUpdate, factor: number): void {
-  for (let index = 0; index < sums.length; index += 1) {
+  for (let index = 0, count = sums.length | 0; index < count; index += 1) {
     const coordinate = delta[index]!;
     if (!(Math.abs(coordinate) < coordinateMax)) refuseCoordinate(worker, index, coordinate);
     // Adding 1/2 is inexact from 2^52, where the product is an integer already; it is then off by 1 at most.
@@ -186,7 +188,7 @@ export function isReachable({ sums, samples, samplesUnit }: PartialSum): boolean
   const whole = coordinateMax * scale * samples;
   // The reach is below 2^53. With a unit, rounding may take a sum to the limit itself.
   const reach = samplesUnit === undefined ? whole : whole / samplesUnit + 1;
-  for (let index = 0; index < sums.length; index += 1) {
+  for (let index = 0, count = sums.length | 0; index < count; index += 1) {
     const sum = sums[index]!;
     if (!(sum > -reach && sum < reach)) return false;
   }
@@ -208,7 +210,7 @@ export function addInPlace(total: PartialSum, part: PartialSum): PartialSum {
 
 /** into += others; false as soon as a sum may be inexact. */
 function addExactly(into: Float64Array, others: Float64Array): boolean {
-  for (let index = 0; index < into.length; index += 1) {
+  for (let index = 0, count = into.length | 0; index < count; index += 1) {
     const sum = into[index]! + others[index]!;
     if (!(Math.abs(sum) <= Number.MAX_SAFE_INTEGER)) return false;
     into[index] = sum;
@@ -225,7 +227,9 @@ export function applySum(
   assert(samples > 0, 'a merge holds at least one update');
   assert(sums.length === weights.length, `${sums.length} sums do not fit ${weights.length} weights`);
   const divisor = (scale * samples) / samplesUnit; // Exact, because scale and unit are powers of two.
-  for (let index = 0; index < merged.length; index += 1) merged[index] = weights[index]! + sums[index]! / divisor;
+  for (let index = 0, count = merged.length | 0; index < count; index += 1) {
+    merged[index] = weights[index]! + sums[index]! / divisor;
+  }
   return merged;
 }
 

@@ -1,4 +1,3 @@
-import { present } from '../../kernel/assert.ts';
 /**
  * A model's parameter blob as model.safetensors, and back.
  *
@@ -14,6 +13,7 @@ import { present } from '../../kernel/assert.ts';
  * - `orrery.personal`: present if the model has learned from enrolled rows or the data of sites.
  * - `orrery.base`, `orrery.base.sha256`: the frozen tensors that the model needs, and the file lacks.
  */
+import { present } from '../../kernel/assert.ts';
 import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { baseMarks, baseWords, type Base } from './base.ts';

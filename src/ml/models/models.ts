@@ -1,5 +1,3 @@
-import * as Schema from 'effect/Schema';
-import { compareText } from '../../kernel/ids.ts';
 /**
  * Models as data: which named tensors a model has, and their layout in one parameter blob.
  *
@@ -7,6 +5,8 @@ import { compareText } from '../../kernel/ids.ts';
  * is exactly the data section of model.safetensors: tensors in name order, float32 little-endian,
  * row-major, no padding. So the SHA-256 that names the blob is the model's hash.
  */
+import * as Schema from 'effect/Schema';
+import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { classesMax, type Dataset } from '../data/dataset.ts';
 import { Base } from './base.ts';

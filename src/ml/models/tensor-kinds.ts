@@ -80,11 +80,17 @@ export function settleChunk(
   after: Float32Array,
   update: () => ArrayLike<number>,
 ): void {
+  let change: ArrayLike<number> | undefined;
   for (const tensor of untrained) {
     const offset = Math.max(0, tensor.offset - first);
     const length = Math.min(after.length, tensor.offset + tensor.length - first) - offset;
     if (length <= 0) continue;
-    settleTensor({ ...tensor, offset, length }, before, after, tensor.kind === 'counter' ? update() : undefined);
+    settleTensor(
+      { ...tensor, offset, length },
+      before,
+      after,
+      tensor.kind === 'frozen' ? undefined : (change ??= update()),
+    );
   }
 }
 

@@ -1,15 +1,23 @@
-import type { BlobRef } from '../../kernel/blobs.ts';
 /**
  * The sums of a large model, one chunk of coordinates at a time.
  *
  * A whole sum takes eight bytes a weight, and each pass over it misses the processor's cache. Here each chunk is added,
  * fingerprinted, packed and applied before the next. The results are those of whole sums, bit for bit.
  */
+import type { BlobRef } from '../../kernel/blobs.ts';
 import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { combineFingerprints, fingerprintOf } from '../merging/fingerprint.ts';
-import { addInPlace, applySum, meanOf, sumUpdates, type PartialSum, type WeightedUpdate } from '../merging/merge.ts';
+import {
+  addInPlace,
+  applySum,
+  meanOf,
+  requireMergeable,
+  sumUpdates,
+  type PartialSum,
+  type WeightedUpdate,
+} from '../merging/merge.ts';
 import { packChunks, packedSumBytesMax, PackedSumRefused, unpackChunks } from '../merging/packed-sums.ts';
 import { parameterCount, tensorsOf, type Model } from '../models/models.ts';
 import { settleChunk, tieTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
@@ -39,53 +47,96 @@ export type WrittenSum = { readonly sum: BlobRef; readonly samples: number; read
 const samplesOf = (parts: readonly { readonly samples: number }[]): number =>
   parts.reduce((sum, { samples }) => sum + samples, 0);
 
-/** Adds at least one update. Throws `UpdateRefused`. */
-export function writeSumOfUpdates(updates: readonly WeightedUpdate[], input: Round, context: TaskContext): WrittenSum {
+/** The chunks of the sum of some updates. Each overwrites the one before. Throws `UpdateRefused`. */
+function* chunksOfSum(updates: readonly WeightedUpdate[], samplesUnit: number | undefined): Generator<PartialSum> {
   const { length } = updates[0]!.delta;
   const room = new Float64Array(chunkCoordinates);
-  const fingerprints: number[] = [];
-  function* chunks(): Generator<Float64Array> {
+  try {
     for (let first = 0; first < length; first += chunkCoordinates) {
       const count = Math.min(chunkCoordinates, length - first);
       const cut = updates.map((update) => ({ ...update, delta: update.delta.subarray(first, first + count) }));
-      const { sums } = sumUpdates(cut, count, input.samplesUnit, room.subarray(0, count));
+      yield sumUpdates(cut, count, samplesUnit, room.subarray(0, count));
+    }
+  } catch (error) {
+    updates.forEach(requireMergeable); // Names a coordinate by its place in the whole update.
+    throw error;
+  }
+}
+
+/** Adds at least one update. Throws `UpdateRefused`. */
+export function writeSumOfUpdates(updates: readonly WeightedUpdate[], input: Round, context: TaskContext): WrittenSum {
+  const fingerprints: number[] = [];
+  function* chunks(): Generator<Float64Array> {
+    let first = 0;
+    for (const { sums } of chunksOfSum(updates, input.samplesUnit)) {
       fingerprints[first / chunkCoordinates] ??= fingerprintOf(sums, input.seed, input.round, first);
+      first += chunkCoordinates;
       yield sums;
     }
   }
-  const sum = writeChunks(chunks, length, input, context, updates);
+  const sum = writeChunks(chunks, updates[0]!.delta.length, input, context, updates);
   return { sum, samples: samplesOf(updates), fingerprint: combineFingerprints(fingerprints) };
+}
+
+interface Basis {
+  readonly model: Model;
+  readonly weights: BlobRef;
+  readonly samplesUnit?: number;
+}
+
+interface NextWeights {
+  /** Applies the mean of the chunk that begins at coordinate `first`. */
+  apply(total: PartialSum, first: number): void;
+  write(): BlobRef;
+}
+
+function nextWeights({ model, weights }: Basis, context: TaskContext): NextWeights {
+  const untrained = untrainedTensorsOf(model);
+  const before = readVector(model, weights, 'weights', context);
+  const after = floatsOfBytes(allocateBlob(before.byteLength));
+  return {
+    apply(total, first) {
+      const earlier = before.subarray(first, first + chunkCoordinates);
+      const merged = applySum(earlier, total, after.subarray(first, first + chunkCoordinates));
+      settleChunk(untrained, first, earlier, merged, () => meanOf(total));
+    },
+    write: () => context.write(bytesOfFloats(untrained.length > 0 ? tieTensors(tensorsOf(model), after) : after)),
+  };
+}
+
+/** The model after the mean of at least one update. Throws `UpdateRefused`. */
+export function applyUpdates(updates: readonly WeightedUpdate[], input: Basis, context: TaskContext): BlobRef {
+  const next = nextWeights(input, context);
+  let first = 0;
+  for (const total of chunksOfSum(updates, input.samplesUnit)) {
+    next.apply(total, first);
+    first += chunkCoordinates;
+  }
+  return next.write();
 }
 
 /** Adds at least one packed sum, and applies the mean to the model. */
 export function applySums(
   parts: readonly NamedSum[],
-  input: Round & { readonly model: Model; readonly weights: BlobRef },
+  input: Round & Basis,
   context: TaskContext,
 ): WrittenSum & { readonly weights: BlobRef } {
-  const { model } = input;
-  const length = parameterCount(model);
-  const untrained = untrainedTensorsOf(model);
-  const before = readVector(model, input.weights, 'weights', context);
-  const after = floatsOfBytes(allocateBlob(before.byteLength));
+  const length = parameterCount(input.model);
+  const next = nextWeights(input, context);
   const fingerprints: number[] = [];
   function* chunks(): Generator<Float64Array> {
     const readers = parts.map((part) => readChunks(part, length, input, context));
     for (let first = 0; first < length; first += chunkCoordinates) {
       const total = readers.map((reader) => reader.next().value!).reduce(addInPlace);
-      const earlier = before.subarray(first, first + chunkCoordinates);
-      const merged = applySum(earlier, total, after.subarray(first, first + chunkCoordinates));
-      settleChunk(untrained, first, earlier, merged, () => meanOf(total));
+      next.apply(total, first);
       fingerprints[first / chunkCoordinates] ??= fingerprintOf(total.sums, input.seed, input.round, first);
       yield total.sums;
     }
   }
-  // A sum has one encoding, so a single part is the total.
+  // A sum has one encoding, so a single part is the total, and its chunks are only applied.
   if (parts.length === 1) Array.from(chunks());
   const sum = parts.length === 1 ? parts[0]!.sum : writeChunks(chunks, length, input, context, parts);
-  if (untrained.length > 0) tieTensors(tensorsOf(model), after);
-  const weights = context.write(bytesOfFloats(after));
-  return { weights, sum, samples: samplesOf(parts), fingerprint: combineFingerprints(fingerprints) };
+  return { weights: next.write(), sum, samples: samplesOf(parts), fingerprint: combineFingerprints(fingerprints) };
 }
 
 /** Each chunk overwrites the one before. */

@@ -9,12 +9,14 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
+import { greatestMagnitudeOf } from '../compression/workspace.ts';
 import { bytesOfFloats } from '../floats.ts';
 import { fingerprintOf } from '../merging/fingerprint.ts';
 import {
   addInPlace,
   applySum,
   faultOfDelta,
+  isMergeable,
   meanOf,
   requireMergeable,
   sumUpdates,
@@ -26,7 +28,8 @@ import {
 import { parameterCount, type Model } from '../models/models.ts';
 import { settleModel } from '../models/tensor-kinds.ts';
 import { refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
-import { applySums, isChunked, writeSumOfUpdates, type WrittenSum } from './chunked-sums.ts';
+import { kernelsRunHere } from '../training/kernel-memory.ts';
+import { applySums, applyUpdates, isChunked, writeSumOfUpdates, type WrittenSum } from './chunked-sums.ts';
 import { operationsOfCoding, readUpdate, updateOrFault, type UpdateForm } from './compressed-updates.ts';
 import { aggregateByRule, aggregateReports, workOfRule } from './rule-merging.ts';
 import { lastAggregateOf, stepServer, type NextModel, type StepInput } from './server-step.ts';
@@ -94,12 +97,15 @@ function readSome(input: WithUpdates, context: TaskContext): { read: WeightedUpd
   return { read, unreadable };
 }
 
+const hasSimd = kernelsRunHere();
+
 /** Which updates may be merged and which may not, each in the order given. */
 function inspectUpdates(updates: readonly WeightedUpdate[]): { fit: WeightedUpdate[]; refused: RefusedUpdate[] } {
   const fit: WeightedUpdate[] = [];
   const refused: RefusedUpdate[] = [];
   for (const update of updates) {
-    const reason = faultOfDelta(update.delta);
+    const isFit = isChunked(update.delta.length) && hasSimd && isMergeable(greatestMagnitudeOf(update.delta));
+    const reason = isFit ? undefined : faultOfDelta(update.delta);
     if (reason === undefined) fit.push(update);
     else refused.push({ worker: update.worker, reason });
   }
@@ -200,6 +206,7 @@ export const mergeTask = defineLearningTask({
       samples,
       delta: readUpdate(input, update, `update of ${worker}`, context),
     }));
+    if (rule.name === 'mean' && isAppliedInChunks(input)) return { weights: applyUpdates(updates, input, context) };
     if (rule.name === 'mean') return applyMean(input, sumUpdates(updates, lengthOf(input), input.samplesUnit), context);
     return applyRule(rule, input, updates, context);
   },

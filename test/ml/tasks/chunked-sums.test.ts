@@ -9,7 +9,14 @@ import { sumUpdates } from '../../../src/ml/merging/merge.ts';
 import { packSum } from '../../../src/ml/merging/packed-sums.ts';
 import { parameterCount } from '../../../src/ml/models/models.ts';
 import { chunkCoordinates, isChunked } from '../../../src/ml/tasks/chunked-sums.ts';
-import { applySumTask, mergeSumsTask, mergeTask, sumUpdatesTask } from '../../../src/ml/tasks/merging-tasks.ts';
+import {
+  applyMean,
+  applySumTask,
+  inspectUpdatesTask,
+  mergeSumsTask,
+  mergeTask,
+  sumUpdatesTask,
+} from '../../../src/ml/tasks/merging-tasks.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 
 /** Every tensor crosses the end of a chunk. */
@@ -48,7 +55,12 @@ describe('sums in chunks', () => {
     const unit: ValueMap = samplesUnit === undefined ? {} : { samplesUnit };
     const { sums, samples } = sumUpdates(updates, length, samplesUnit);
     const total = blobs.put(packSum({ sums, samples: samplesUnit === undefined ? samples : 1 }));
-    const whole = run(mergeTask, { ...unit, before: null, rule: { name: 'mean' }, updates: named(updates) });
+    const whole = applyMean(
+      { model, weights },
+      { sums, samples, samplesUnit },
+      { read: (ref) => blobs.get(ref), write: (bytes) => blobs.put(bytes) },
+    );
+    expect(run(mergeTask, { ...unit, before: null, rule: { name: 'mean' }, updates: named(updates) })).toEqual(whole);
     const applied = { ...whole, fingerprint: fingerprintOf(sums, 5, 2) };
     for (const groups of [[updates], [updates.slice(0, 2), updates.slice(2)]]) {
       const parts = groups.map((group, index) => ({
@@ -62,6 +74,7 @@ describe('sums in chunks', () => {
 
   it('leave out an update whose last chunk is unfit', () => {
     const unfit = { worker: 'worker-00', samples: 1, delta: vector(1).fill(NaN, -1) };
+    expect(run(inspectUpdatesTask, { updates: named([unfit, updates[0]!]) })['counted']).toEqual(['worker-16']);
     expect(run(sumUpdatesTask, { updates: named([unfit, ...updates]) })).toEqual({
       ...run(sumUpdatesTask, { updates: named(updates) }),
       refused: [{ worker: 'worker-00', reason: 'nonFiniteUpdate' }],

@@ -1,5 +1,3 @@
-import type { BlobRef } from '../../../kernel/blobs.ts';
-import { buggify } from '../../../kernel/buggify.ts';
 /**
  * An aggregator as a member of the committee: what it receives, saves and proposes there, and what it does once an
  * entry is committed.
@@ -7,7 +5,8 @@ import { buggify } from '../../../kernel/buggify.ts';
  * The protocol itself is protocols/learning/round-commit. Everything committed in a step is applied in that step: the
  * ledger advances, rounds open, checkpoints are taken.
  */
-import { limits } from '../../../kernel/limits.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { buggify } from '../../../kernel/buggify.ts';
 import { defined, serverStateOf, type ServerState } from '../../../protocols/learning/round-commit/carried.ts';
 import {
   askStandings,
@@ -39,6 +38,7 @@ import { record } from '../../define.ts';
 import { reportEvaluation } from './assessing.ts';
 import {
   adopt,
+  hasLargeModel,
   isLarge,
   leads,
   patch,
@@ -158,7 +158,7 @@ function closeRound(draft: Draft): void {
   letGoOfUpdates(draft);
   const { ledger, agreement, committee } = draft.context;
   // The log holds the model of each round since the last checkpoint.
-  const every = (ledger.model?.bytes ?? 0) > limits.blobBytesMax ? 1 : committee.checkpointEvery;
+  const every = hasLargeModel(draft.context) ? 1 : committee.checkpointEvery;
   const isTime = ledger.round % every === 0 || buggify(draft.dice, 'checkpoint each round');
   if (isTime && agreement.savingCheckpoint === null) {
     if (isLarge(draft.context) || ledger.workers.length > workersPerCheckpointMax) writeCheckpoint(draft);

@@ -179,7 +179,7 @@ export const makePart = step((draft) => {
       compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates }),
     );
   }
-  const task = options.aggregate.name === 'mean' ? sumTask : inspectTask;
+  const task = needsEachUpdate(context) ? inspectTask : sumTask;
   const form = { model: options.model, ...updateFields(options), ...compressionField(options) };
   draft.commands.push(compute(task, making.key, { ...form, seed: options.seed, round, updates }));
 });

@@ -10,6 +10,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
 import type { Dice } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
 import { Merger } from '../../../kernel/merging.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { leastUpdates, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
@@ -302,9 +303,16 @@ export const updateBytesOf = ({ ledger, options }: AggregatorContext): number =>
   (options.secureAggregation === undefined
     ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options)
     : maskedBytesOf(options));
-/** Whether members exchange single updates, because the rule compares them. */
-export const needsEachUpdate = ({ options }: AggregatorContext): boolean =>
-  options.aggregate.name !== 'mean' && options.secureAggregation === undefined;
+/** Whether the model is so large that each copy counts. */
+export const hasLargeModel = ({ ledger }: AggregatorContext): boolean =>
+  (ledger.model?.bytes ?? 0) > limits.blobBytesMax;
+/** A single aggregator has nobody to send a sum to, so it spares a large model the packing and checking of one. */
+export const mergesAlone = (context: AggregatorContext): boolean =>
+  context.committee.quorum === 1 && hasLargeModel(context);
+/** Whether the leader merges single updates, as a rule that compares them needs. */
+export const needsEachUpdate = (context: AggregatorContext): boolean =>
+  (context.options.aggregate.name !== 'mean' || mergesAlone(context)) &&
+  context.options.secureAggregation === undefined;
 /** With fewer workers, too few groups of a secure sum reach their threshold; 0 without secure sums. */
 export const fewestMasked = ({ options: { secureAggregation, aggregate } }: AggregatorContext): number =>
   secureAggregation === undefined ? 0 : secureAggregation.threshold * leastUpdates(aggregate);

@@ -18,6 +18,7 @@ import { reject, send } from '../../define.ts';
 import { rowOf, withoutRow, withRow } from '../roster.ts';
 import {
   leads,
+  mergesAlone,
   needsEachUpdate,
   patch,
   step,
@@ -46,7 +47,8 @@ export function hold(draft: Draft, round: number, update: BlobRef): void {
 /** Releases the updates of rounds that are over. */
 export function letGoOfUpdates(draft: Draft): void {
   const { held, ledger } = draft.context;
-  const kept = held.filter(({ round }) => round > ledger.round - decidedRoundsKept);
+  const roundsKept = mergesAlone(draft.context) ? 0 : decidedRoundsKept;
+  const kept = held.filter(({ round }) => round > ledger.round - roundsKept);
   if (kept.length < held.length) patch(draft, { held: kept });
 }
 

@@ -208,7 +208,7 @@ export const merge = step((draft) => {
     patch(draft, { summing: null, merging: { key, parts, evidence } });
     const input = { ...common, before: ledger.modelBefore, ...totalsFields(context, evidence) };
     draft.commands.push(compute(mergeTotalsTask.name, key, input));
-  } else if (options.aggregate.name === 'mean') {
+  } else if (!needsEachUpdate(context)) {
     const sums = parts.flatMap(({ node, sum, samples }) => (sum === null ? [] : [{ member: node, sum, samples }]));
     draft.commands.push(compute(mergeSumsTask, key, { ...common, seed: options.seed, round, parts: sums }));
   } else {

@@ -1,3 +1,10 @@
+/**
+ * A node's keyed records in SQLite, with the blobs that they name.
+ *
+ * Saves of one turn of the event loop share a commit, because a commit waits for the disk and costs the same
+ * for one record as for a hundred. The commit is synchronous: between a save and its answer the node could do
+ * nothing that depends on it anyway. A save for which there is no room fails alone.
+ */
 import type { DatabaseSync } from 'node:sqlite';
 import { assert } from '../../../kernel/assert.ts';
 import { diskBytesFor, namesBlobs } from '../../../kernel/blobs.ts';
@@ -6,13 +13,6 @@ import type { RecordChange } from '../../../kernel/contract.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
-/**
- * A node's keyed records in SQLite, with the blobs that they name.
- *
- * Saves of one turn of the event loop share a commit, because a commit waits for the disk and costs the same
- * for one record as for a hundred. The commit is synchronous: between a save and its answer the node could do
- * nothing that depends on it anyway. A save for which there is no room fails alone.
- */
 import { chunksOf, freeChunks, isKeptInChunks, joinChunks, surveyBlobs, type BlobRow } from './blob-chunks.ts';
 import { checksumOf } from './checksum.ts';
 import { blobsNamedBy, type ReadBlob, type RecordStore, type Restored } from './node-folder.ts';

@@ -1,14 +1,14 @@
+/**
+ * Transfers blobs between nodes: the request has name and length, the answer the bytes in chunks.
+ *
+ * The requesting node checks the digest, so that a peer can withhold a blob but not change it.
+ */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Stream } from '@libp2p/interface';
 import { isBlobRef, type BlobRef, type BlobStore } from '../../../kernel/blobs.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-/**
- * Transfers blobs between nodes: the request has name and length, the answer the bytes in chunks.
- *
- * The requesting node checks the digest, so that a peer can withhold a blob but not change it.
- */
 import { limits as allLimits } from '../../../kernel/limits.ts';
 import { allocateBlob } from '../../../kernel/shared-bytes.ts';
 import { joinPieces, piecesOf, resume } from './framing.ts';

@@ -5,6 +5,7 @@
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
@@ -133,6 +134,10 @@ function prepareLearner(words: LearnerWords, role: string, input: PrepareInput):
     if (tooLong !== undefined) throw new SectionRefused(tooLong, ['localSteps']);
   };
   const learning = prepareLearning(words, { ...input, counts: { worker: count } }, refuseLongRounds);
+  if (learning.start !== null && learning.start.bytes > limits.blobBytesMax) {
+    const sizes = `the model has ${learning.start.bytes / 4} weights, and this way of training takes ${limits.blobBytesMax / 4}`;
+    throw new SectionRefused(`${sizes}: use federated rounds, or a smaller model`, []);
+  }
   const indices = input.indices?.[role];
   const last = indices?.at(-1) ?? count - 1;
   const learners = { role, count, ...(indices !== undefined && last >= count && { indices }) };

@@ -81,20 +81,23 @@ export function largestBodyOf(
   );
 }
 
+/** A vault masks a whole vector in one step, and holds several copies of it meanwhile. */
+const maskedBytesMax = 1024 * 1024 * 1024;
+
 function refuseLargeBlobs(options: SecureSumOptions, length: number): void {
-  const beyond = (bytes: number): string =>
-    `${Math.ceil(bytes / 1_048_576)} MiB, and a blob holds ${limits.blobBytesMax / 1_048_576}`;
+  const beyond = (bytes: number, bytesMax: number): string =>
+    `${Math.ceil(bytes / 1_048_576)} MiB, and a blob holds ${bytesMax / 1_048_576}`;
   const [sums, body] = [options.groups * length * wordBytes, largestBodyOf(options, length)];
-  if (sums > limits.blobBytesMax) {
+  if (sums > maskedBytesMax) {
     refuse(
       'groups',
-      `the masked sums of ${options.groups} groups take ${beyond(sums)}: use fewer groups or a smaller model`,
+      `the masked sums of ${options.groups} groups take ${beyond(sums, maskedBytesMax)}: use fewer groups or a smaller model`,
     );
   }
   if (body > limits.blobBytesMax) {
     refuse(
       'protocol',
-      `the shares of one worker could take ${beyond(body)}: raise threshold − colluders, or use secagg`,
+      `the shares of one worker could take ${beyond(body, limits.blobBytesMax)}: raise threshold − colluders, or use secagg`,
     );
   }
 }

@@ -61,3 +61,10 @@ export const largestSum = boundBy((learned) =>
     ? packedSumBytesMax(numbersOfUpdate(learned))
     : Math.max(learned.secureAggregation.groups * maskedBytesOf(learned), tablesBytesMax),
 );
+
+/** What a simulation holds at the end of a round: an update of each worker, and the first, last and next model. */
+export function simulatedBlobBytes(learned: Learned, workers: number): number {
+  const plainBytes = learned.compressedBytes ?? 4 * numbersOfUpdate(learned);
+  const updateBytes = learned.secureAggregation === undefined ? plainBytes : maskedBytesOf(learned);
+  return workers * updateBytes + 3 * 4 * parameterCount(learned.model);
+}

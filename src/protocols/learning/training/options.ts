@@ -33,6 +33,7 @@ import {
   refuseUnservable,
   ruleOf,
 } from './aggregation.ts';
+import { simulatedBlobBytes } from './blob-sizes.ts';
 import { prepareCompression, type CompressionOptions } from './compression.ts';
 import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
 import { idleTrainingKeys } from './idle-keys.ts';
@@ -259,6 +260,8 @@ export const trainingSection: SectionDefinition = {
     [notesOnData, notesOnResume, notesOnDelta].flatMap((notesOf) => notesOf(section as unknown as Words, input)),
   program: (section) => trainerProgram(section as unknown as Words),
   prepare: (section, input) => withResumed(withStretchedTimeouts(prepareTraining(section, input), input.counts), input),
+  simulationBytesMin: (prepared, { worker = 0 }) =>
+    simulatedBlobBytes(prepared as unknown as TrainingOptions, workersPerRound(prepared as unknown as Words, worker)),
   idleKeys: idleTrainingKeys,
   advise: (section, counts) => {
     const words = section as unknown as Words;

@@ -51,8 +51,8 @@ describe('options', () => {
     expect(() => optionsOf(coded, 40, 2_000_000)).toThrow(
       'the shares of one worker could take 612 MiB, and a blob holds 256',
     );
-    expect(() => optionsOf({ groups: 20 }, 40, 2_000_000)).toThrow(
-      'the masked sums of 20 groups take 306 MiB, and a blob holds 256',
+    expect(() => optionsOf({ groups: 20 }, 40, 8_000_000)).toThrow(
+      'the masked sums of 20 groups take 1221 MiB, and a blob holds 1024',
     );
   });
 });
