@@ -1,6 +1,3 @@
-import { compareText } from '../../kernel/ids.ts';
-import { classesMax, DatasetRefused, type NamedFile } from './dataset.ts';
-import type { Gunzip } from './datasets.ts';
 /**
  * Tables from CSV files as spreadsheets, pandas, R and the archives of data sets write them.
  *
@@ -28,6 +25,9 @@ import type { Gunzip } from './datasets.ts';
  * - totals: a row that begins or ends with a word such as `Total` or `Subtotal`, and holds the sums of the rows above
  *   it, is left out and reported.
  */
+import { compareText } from '../../kernel/ids.ts';
+import { classesMax, DatasetRefused, type NamedFile } from './dataset.ts';
+import type { Gunzip } from './datasets.ts';
 import { areHardlyClasses, byteClassesMax, labelsOf, type LabelArray } from './labels.ts';
 import { notesOnNegativeLabels } from './negative-labels.ts';
 import type { OwnOptions } from './own-options.ts';

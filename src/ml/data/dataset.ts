@@ -1,6 +1,3 @@
-import { assert } from '../../kernel/assert.ts';
-import { concatBytes } from '../../kernel/bytes.ts';
-import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 /**
  * Labelled samples in two binary layouts: the encoding of datasets, shards and test sets.
  *
@@ -15,6 +12,9 @@ import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
  * 4: the values of version 2 are token ids, and the first four of its eight bytes are the u32 vocabulary size.
  * 8: 32 bytes of salt come last. Above 256 classes, a label is a u16.
  */
+import { assert } from '../../kernel/assert.ts';
+import { concatBytes } from '../../kernel/bytes.ts';
+import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { bytesOfLabels, bytesPerLabel, labelsOfBytes, newLabels, type LabelArray } from './labels.ts';
 
 interface LabelledSamples {

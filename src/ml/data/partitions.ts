@@ -1,10 +1,3 @@
-import * as Schema from 'effect/Schema';
-import { assert } from '../../kernel/assert.ts';
-import { childKey, drawWord, purposes, seedKey, type DrawKey } from '../../kernel/draws.ts';
-import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { permutation, streamOf } from '../streams.ts';
-import { DatasetRefused, type Labels } from './dataset.ts';
-import { ownersByDirichlet } from './dirichlet-partition.ts';
 /**
  * Partitions: by which rule training samples are divided among workers.
  *
@@ -21,6 +14,13 @@ import { ownersByDirichlet } from './dirichlet-partition.ts';
  *
  * `given` is not a rule: the data name the client of each sample, and a sample never moves to another worker.
  */
+import * as Schema from 'effect/Schema';
+import { assert } from '../../kernel/assert.ts';
+import { childKey, drawWord, purposes, seedKey, type DrawKey } from '../../kernel/draws.ts';
+import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { permutation, streamOf } from '../streams.ts';
+import { DatasetRefused, type Labels } from './dataset.ts';
+import { ownersByDirichlet } from './dirichlet-partition.ts';
 import type { LabelArray } from './labels.ts';
 import { ownersByHash, rankWords } from './sharding.ts';
 

@@ -1,6 +1,6 @@
+/** Converts a data set from one encoding to another. `whyUnmatched` must have found no reason against it. */
 import { DatasetRefused, type Dataset, type DatasetSplit, type Scale } from './dataset.ts';
 import { inputsOf, isSame, placedColumns, type Encoding, type Scaling } from './encoding.ts';
-/** Converts a data set from one encoding to another. `whyUnmatched` must have found no reason against it. */
 import { labelsOf } from './labels.ts';
 
 /** Where a value comes from: that of `slot`, or one minus it. Null stands for a category that no row has. */

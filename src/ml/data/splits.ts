@@ -1,6 +1,6 @@
+/** Splits of data that come as one set: a fifth is for testing. */
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { permutation, streamOf } from '../streams.ts';
-/** Splits of data that come as one set: a fifth is for testing. */
 import type { LabelArray } from './labels.ts';
 
 /** Indices of both parts, ascending. */

@@ -1,10 +1,10 @@
-import { DatasetRefused, type DatasetSplit, type NumberDataset, type Scale } from './dataset.ts';
 /**
  * Tables of numbers as datasets: split, then each feature brought to mean 0 and deviation 1.
  *
  * Mean and (population) deviation are those of the training rows, so that nothing of the test set is
  * known in training. A feature that never changes in training is 0 in both sets.
  */
+import { DatasetRefused, type DatasetSplit, type NumberDataset, type Scale } from './dataset.ts';
 import { labelsOf, type LabelArray } from './labels.ts';
 import type { Split } from './splits.ts';
 

@@ -1,3 +1,9 @@
+/**
+ * Reads the rows of persons from a CSV file into the layout of a scenario's data set.
+ *
+ * Columns, categories, classes and scaling all come from that public data set, so no person's rows change how another's
+ * are encoded.
+ */
 import { present } from '../../../kernel/assert.ts';
 import {
   DatasetRefused,
@@ -8,12 +14,6 @@ import {
   type NamedFile,
 } from '../../../ml/data/dataset.ts';
 import { findDataset, type Gunzip } from '../../../ml/data/datasets.ts';
-/**
- * Reads the rows of persons from a CSV file into the layout of a scenario's data set.
- *
- * Columns, categories, classes and scaling all come from that public data set, so no person's rows change how another's
- * are encoded.
- */
 import { labelsOf } from '../../../ml/data/labels.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { scaledRows } from '../../../ml/data/standardised-features.ts';

@@ -1,7 +1,7 @@
+/** The built-in kinds of job: their contracts, batches and first states. */
 import { assert } from '../../../kernel/assert.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { featuresPerSample, type Dataset, type PixelDataset } from '../../../ml/data/dataset.ts';
-/** The built-in kinds of job: their contracts, batches and first states. */
 import { byteClassesMax } from '../../../ml/data/labels.ts';
 import { between, permutation, streamOf, type Stream } from '../../../ml/streams.ts';
 import { rememberedByIdentity, rememberedByText } from '../../remembered.ts';

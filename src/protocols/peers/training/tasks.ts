@@ -1,3 +1,4 @@
+/** The tasks of training between peers. They combine those of src/ml. */
 import { ActRefused } from '../../../crypto/acts.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
@@ -12,7 +13,6 @@ import {
   type DatasetSplit,
 } from '../../../ml/data/dataset.ts';
 import { drawDigits } from '../../../ml/data/digits.ts';
-/** The tasks of training between peers. They combine those of src/ml. */
 import { byteClassesMax } from '../../../ml/data/labels.ts';
 import { splitOwnSamples } from '../../../ml/data/own-samples.ts';
 import { ownersByHash } from '../../../ml/data/sharding.ts';
