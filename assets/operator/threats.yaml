@@ -529,6 +529,15 @@ boundaries:
           test/protocols/personal-data/store.test.ts: ['rows open only for their own person, under a standing consent and with the key']
           test/protocols/learning/private-training/acts.test.ts: ['are not used for another purpose, and damaged ones not at all']
           test/apps/peers/operations.long.test.ts: ['chats in each mode, and leaves no text in any file']
+      - id: site-rows-leave
+        category: data disclosure
+        threat: Rows of a site reach another node, as data or in the words of an error.
+        control: Only the site's worker reads them. A refusal quotes only the scenario, and a trainer's error is cut off.
+        remaining: Updates, counts and metrics tell about the rows, unless masks and noise cover them.
+        tests:
+          test/actors/learning/sites.test.ts:
+            - a trainer's error stays at its site, and the place of the folders changes neither id nor trace
+          test/deploy/sites.long.test.ts: ['live sites give the model of the simulator, and no row reaches the disk of any node']
       - id: person-unaware
         category: unawareness
         threat: A person does not know what is stored, or cannot see or withdraw it.

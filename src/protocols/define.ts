@@ -396,6 +396,8 @@ export interface RunOutcome {
   readonly isExclusive?: boolean;
   /** The observation kind that reports an early stop, and a function that describes it. */
   readonly stopped?: { readonly kind: string; readonly words: (data: ValueMap) => string };
+  /** An observation kind whose field `warning` the summary of a run repeats, because the run may pass in spite of it. */
+  readonly warned?: string;
 }
 
 export interface ProtocolDefinition {

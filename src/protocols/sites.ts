@@ -14,6 +14,8 @@ interface SitePorts {
 }
 
 export interface SiteDefinition {
+  /** The options with which a node only tells the others why it takes no part. */
+  readonly refusing: (reason: string) => ValueMap;
   /** Left out where the section's program reads the site. */
   readonly data?: {
     /** The name of the data file that stands for a site of this name. */

@@ -84,7 +84,7 @@ export async function concludeRun(
     verdict,
     report: reportOf(scenario, execution, verdict, shown),
     folder: shown,
-    notes: [...notesOnInputs, ...notes],
+    notes: [...notesOnInputs, ...(execution.outcome.warnings ?? []), ...notes],
     expectations: expectationResults(scenario, registry, execution),
     ...(execution.calls && { calls: execution.calls }),
     stopReason: execution.stopReason,

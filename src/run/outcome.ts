@@ -30,6 +30,8 @@ export interface Outcome {
   readonly modelHash: string | null;
   /** The final model as a file; null when its bytes are gone or no role in the run can write it. */
   readonly modelFile: Uint8Array | null;
+  /** What the model lacks although the run may have passed, a sentence each. */
+  readonly warnings?: readonly string[];
   /** Makes the artifact of the final model; missing where the scenario asks for none. */
   readonly artifact?: (run: Omit<RunWithModel, 'round' | 'mostOfOneNode'>) => RunArtifact;
 }
@@ -48,6 +50,8 @@ function figuresOf(scorer: Scorer, observations: readonly Observation[]): Readon
   }
 }
 
+const warningsMax = 20;
+
 export class OutcomeWatch {
   readonly #protocol: ProtocolDefinition | undefined;
   readonly #section: ValueMap;
@@ -63,6 +67,7 @@ export class OutcomeWatch {
   /** By node, the observations of the artifact's kind. */
   readonly #counts = new Map<string, number>();
   readonly #scored: { readonly scorer: Scorer; readonly kept: Observation[] }[] = [];
+  readonly #warnings = new Set<string>();
   #opened: number | null = null;
   #finished: number | null = null;
   #model: string | null = null;
@@ -91,6 +96,7 @@ export class OutcomeWatch {
       ...this.#measures.keys(),
       this.#progress?.opened,
       outcome?.kind,
+      outcome?.warned,
       outcome?.stopped?.kind,
       this.#artifact?.kind,
     ]);
@@ -117,6 +123,9 @@ export class OutcomeWatch {
     }
     const outcome = this.#protocol?.outcome;
     if (outcome?.stopped?.kind === kind) this.#stopped ??= factOf(observation, outcome.stopped.words(data));
+    if (outcome?.warned === kind && this.#warnings.size < warningsMax) {
+      this.#warnings.add(`warning: ${String(data['warning'])}.`);
+    }
     if (outcome?.kind !== kind) return;
     const round = data[outcome.roundField];
     const model = data[outcome.modelField];
@@ -161,6 +170,7 @@ export class OutcomeWatch {
     const counted = { round: this.#finished ?? 0, mostOfOneNode: Math.max(0, ...this.#counts.values()) };
     return {
       ...(artifact && { artifact: (run) => artifact.make(section, { ...run, ...counted }) }),
+      ...(this.#warnings.size > 0 && { warnings: [...this.#warnings] }),
       rounds: this.#finished,
       quality: this.#latest[this.#quality] ?? null,
       measures: this.#latest,

@@ -115,6 +115,15 @@ function howToBring(item: DataItem, { target, out }: DeployFlags): readonly [bef
   return ['copy', `beside scenario.yaml in each ${join(out, 'HOST')}, keeping relative paths`];
 }
 
+function siteWordsOf(loaded: LoadedScenario, { target }: DeployFlags): string[] {
+  const { scenario, registry } = loaded;
+  const hasSite = (node: NodeId): boolean =>
+    Object.entries(scenario.sections).some(([key, words]) => registry.sections.get(key)?.siteOf?.(words, node));
+  const nodes = nodeIdsOf(scenario.nodes).filter(hasSite);
+  const how = target === 'systemd' ? 'name them with site or --site' : 'mount them, and name them in ORRERY_NODE_SITE';
+  return nodes.length === 0 ? [] : [`The data of ${whoOf(nodes, loaded)} stay at its site: ${how}.`];
+}
+
 /** Which data files the user must bring where. They are not copied, because they may be private or large. */
 export function dataWordsOf(
   { items, whyNoSummary }: DeploymentData,
@@ -128,6 +137,7 @@ export function dataWordsOf(
       return `  ${before} ${alike.map(({ name }) => name).join(', ')} ${after}`;
     }),
   ]);
+  lines.push(...siteWordsOf(loaded, flags));
   if (whyNoSummary === undefined) return lines;
   const model = items.find(isFromHub)?.name;
   if (model !== undefined) {

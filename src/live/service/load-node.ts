@@ -56,6 +56,8 @@ export interface LoadedNode {
   readonly program: Program | undefined;
   /** Whether the scenario has data that the node's role does not use. Such a node has nothing to train. */
   readonly isWithoutData: boolean;
+  /** Why its site takes no part, in words that quote nothing of it. The node runs, to tell the others. */
+  readonly siteRefusal?: string | undefined;
   /** The id of the network, which is the same for all of its nodes, also where they run different code. */
   readonly run: string;
   /** The id of the code, including the scenario's own roles. */
@@ -145,7 +147,10 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
     const [ownRoles, program] = [ownRolesOf(scenario, file), data.program];
     const node = { network, specification, self, transportOptions, ownRoles, program, run, code, notes };
-    return { kind: 'loaded', node: { ...node, isWithoutData: needsOf(loaded, id).some(({ isUsed }) => !isUsed) } };
+    return {
+      kind: 'loaded',
+      node: { ...node, siteRefusal: own.refused, isWithoutData: needsOf(loaded, id).some(({ isUsed }) => !isUsed) },
+    };
   } catch (error) {
     if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
     throw error;

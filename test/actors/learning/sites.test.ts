@@ -43,9 +43,10 @@ const mean = (4_500_000.5 - 3_703_701 + 4_620) / 10_234_645;
 
 test.each(withAndWithoutMasks)('counts of millions weigh exactly, and an absurd one not at all: %j', async (masks) => {
   const project = new SiteProject({ ...readingSites, ...masks }, [...unequal, { count: 1e15, weight: 9 }]);
-  expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2 });
+  const run = await project.run();
+  expect(run).toMatchObject({ verdict: 'pass', rounds: 2 });
   expect(project.lastWeight()).toBeCloseTo(mean, 6);
-  expect((await project.events('site-refused'))[0]).toContain('worker-03 is refused: its count of samples is above');
+  expect(run.stderr).toContain('worker-03 is refused: its count of samples is above');
 });
 
 test('counts that are negative, fractions or no numbers are refused', async () => {

@@ -1,8 +1,9 @@
 /** A site's files become the numbers that the scenario's shape says, whatever else the site has or lacks. */
+import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { packFolder, type FolderEntry } from '../../../src/ml/data/packed-folder.ts';
+import { packFolder, unpackFolder, type FolderEntry } from '../../../src/ml/data/packed-folder.ts';
 import { readSite, type SiteParts } from '../../../src/ml/data/sites/site-data.ts';
 import { addSums, isReachable, meanOf, samplesUnitFor, sumUpdates } from '../../../src/ml/merging/merge.ts';
 import { declaredEncoding, formatOf, type Shape } from '../../../src/protocols/learning/training/site-shape.ts';
@@ -40,6 +41,11 @@ test.each([
   ['age,sex,stage,y\n1,f,1,ill\n1,secret', 'its data cannot be read in the format csv'],
 ])('%j is refused without a word of the file', (text, message) => {
   expect(() => read(table, [file(text)])).toThrow(expect.objectContaining({ message }));
+});
+
+test('truth values match in any letter case', () => {
+  const { train } = read({ columns: { x: [false, true] }, classes: 2 }, [file('x,y\nTrue,0\nFALSE,1')]);
+  expect(train).toMatchObject({ values: Float32Array.of(1, 0) });
 });
 
 test('rows are held out once, unless the site has a test file', () => {
@@ -99,4 +105,11 @@ test('any counts give their weighted mean within the stated error, in every grou
       expect(Math.abs(meanOf(sum)[0]! - exact)).toBeLessThan((4e-6 * pairs.length) / sum.samples + 1e-13);
     }),
   );
+});
+
+test('the sites that a run of commit 99024b2d stored are read whole, the one from Parquet too', () => {
+  const bytes = readFileSync(new URL('../../compatibility/stored/sites.orrery-csv-sites', import.meta.url));
+  const shape: Shape = { columns: { age: 'number', smoker: [false, true] }, classes: 2 };
+  const rowsOf = (site: FolderEntry): number => read(shape, unpackFolder(site)).train.labels.length;
+  expect(unpackFolder({ name: 'sites', bytes }).map(rowsOf)).toEqual([30, 200, 90]);
 });

@@ -13,9 +13,9 @@ import { unpackFolder, type FolderEntry } from '../packed-folder.ts';
 import { scalesOf } from '../recoding.ts';
 import type { Split } from '../splits.ts';
 import { scaledRows } from '../standardised-features.ts';
-import { categoryText, quoted } from '../table/values.ts';
+import { quoted } from '../table/values.ts';
 import { SiteRefused } from './site-refused.ts';
-import { siteTable } from './site-table.ts';
+import { categoryKey, siteTable } from './site-table.ts';
 
 /** How every site reads its files. */
 export interface SiteReading {
@@ -91,8 +91,8 @@ function withDeclaredOutputs(samples: OwnSamples, { shape, predicts, outputs }: 
     if (samples.classes === outputs.length) return samples;
     throw new SiteRefused(`its numbers to predict are not ${fewOf(outputs)}`, `A sample has ${samples.classes}.`);
   }
-  const places = new Map(outputs.map((name, place) => [categoryText(name, 'point'), place]));
-  const classOf = samples.outputs.map((name) => places.get(categoryText(name, 'point')));
+  const places = new Map(outputs.map((name, place) => [categoryKey(name), place]));
+  const classOf = samples.outputs.map((name) => places.get(categoryKey(name)));
   const unknown = samples.labels.find((label) => classOf[label] === undefined);
   if (unknown !== undefined) {
     const detail = `It is ${quoted(samples.outputs[unknown]!)}.`;

@@ -13,6 +13,10 @@ import { openText } from '../table/text.ts';
 import { categoryText, isWeaklyMissing, quoted } from '../table/values.ts';
 import { SiteRefused } from './site-refused.ts';
 
+/** Equal for the ways to write one category: pandas writes True, R writes TRUE, and Parquet gives true. */
+export const categoryKey = (name: string): string =>
+  /^(?:true|false)$/iu.test(name) ? name.toLowerCase() : categoryText(name, 'point');
+
 /** Gives the number in a row, or the index of its category; NaN where the value is missing. */
 type ColumnReader = (row: number) => number;
 
@@ -20,8 +24,10 @@ type ColumnReader = (row: number) => number;
 function columnReader(cells: TableCells, name: string, categories: readonly string[]): ColumnReader {
   const column = columnNamed(cells.name, cells.columns, name);
   const texts = cells.texts[column];
-  const places = new Map(categories.map((category, place) => [categoryText(category, 'point'), place]));
-  const values = texts?.texts.map((text) => places.get(text) ?? (isWeaklyMissing(text) ? Number.NaN : undefined));
+  const places = new Map(categories.map((category, place) => [categoryKey(category), place]));
+  const values = texts?.texts.map(
+    (text) => places.get(categoryKey(text)) ?? (isWeaklyMissing(text) ? Number.NaN : undefined),
+  );
   const wanted = categories.length === 0 ? 'a number' : `one of ${fewOf(categories)}`;
   return (row) => {
     const code = texts?.at(row) ?? 0;

@@ -93,6 +93,7 @@ export const trainingProtocol = defineProtocol({
     modelField: 'weights',
     checkpoints: trainingCheckpoints,
     artifact: trainingArtifact,
+    warned: 'site-refused',
     stopped: { kind: 'training-stopped', words: stoppedWords },
     modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingOptions, weights),
     isBest: isBestRound,

@@ -5,9 +5,10 @@ import { classesMax, sampleSideMax, vocabularyMax, type Dataset } from '../../..
 import { inputsOf, slotsOf, type Encoding, type Scaling } from '../../../ml/data/encoding.ts';
 import { labelsOf } from '../../../ml/data/labels.ts';
 import { ownFormats, type OwnFormat } from '../../../ml/data/own-options.ts';
+import { categoryKey } from '../../../ml/data/sites/site-table.ts';
 import { textsMax } from '../../../ml/data/table/cells.ts';
 import type { FeatureReading } from '../../../ml/data/table/reading.ts';
-import { categoryText, isMissing, quoted } from '../../../ml/data/table/values.ts';
+import { isMissing, quoted } from '../../../ml/data/table/values.ts';
 import { streamOf } from '../../../ml/streams.ts';
 import { datasetWord, FilePath, imageSideMax, type ReadingWords } from '../../data-sets/words.ts';
 import { between, SectionRefused } from '../../define.ts';
@@ -22,7 +23,10 @@ const Scale = Schema.Struct({
 });
 const Quantity = Schema.Union([Schema.Literal('number'), Scale]);
 const names = (most: number) =>
-  Schema.Array(Schema.Union([Schema.String, Schema.Finite])).check(Schema.isMinLength(2), Schema.isMaxLength(most));
+  Schema.Array(Schema.Union([Schema.String, Schema.Finite, Schema.Boolean])).check(
+    Schema.isMinLength(2),
+    Schema.isMaxLength(most),
+  );
 
 const Shape = Schema.Struct({
   format: optional(
@@ -116,9 +120,9 @@ function scalingOf(quantities: readonly (typeof Quantity.Type)[]): Scaling {
   return { means: scales.map(({ mean }) => mean), deviations: scales.map(({ deviation }) => deviation) };
 }
 
-function distinctNames(written: readonly (string | number)[], ...path: readonly string[]): string[] {
+function distinctNames(written: readonly (string | number | boolean)[], ...path: readonly string[]): string[] {
   const seen = new Set<string>();
-  for (const name of written.map((one) => categoryText(String(one), 'point'))) {
+  for (const name of written.map((one) => categoryKey(String(one)))) {
     if (isMissing(name)) refuse(`${quoted(name)} marks a missing value: give it another name in the data`, ...path);
     if (seen.has(name)) refuse(`${quoted(name)} is listed twice`, ...path);
     seen.add(name);

@@ -182,17 +182,19 @@ export function notesOnSites(words: Words, input: Files): readonly string[] {
   return [...ofSites, ...ofModel].map((note) => printable(note));
 }
 
+const refusing = (refused: string): { readonly site: SiteRefusal } => ({ site: { refused } });
+
 /** How a deployed worker gets its site. */
 export function siteOfNode(words: Words, node: string): SiteDefinition | undefined {
   if (!hasSites(words) || parseNodeId(node)?.role !== 'worker') return undefined;
-  if (formatOf(words.sites) === null) return { whyOtherProgram };
+  if (formatOf(words.sites) === null) return { refusing, whyOtherProgram };
   const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { gunzip, write }) => {
     const encoding = parseEncoding(trainedOf(prepared).modelProvenance?.encoding)!;
     const { parts } = readSites(words, encoding, bytes, gunzip)[0]!;
     if (parts instanceof SiteRefused) return { refused: parts.message, detail: parts.detail };
     return { options: { site: written(parts, write) }, note: `This site has ${sizeWords(parts)}` };
   };
-  return { whyOtherProgram, data: { fileOf: (name) => packedName(words, name, 'site')!, read } };
+  return { refusing, whyOtherProgram, data: { fileOf: (name) => packedName(words, name, 'site')!, read } };
 }
 
 function whyOtherProgram(prepared: ValueMap, head: Readonly<Record<string, unknown>>): string | undefined {

@@ -18,18 +18,19 @@ async function deployed(training: object, sites: readonly (string | object)[]): 
 
 const command = (id: string, more: string = ''): string => `node --config ${host}/${id}/node.yaml --control off${more}`;
 
-/** Runs all nodes until the client has finished, and gives the aggregator's model file. */
-async function train(project: Project, sites: readonly string[]): Promise<Buffer> {
+/** Runs all nodes until the client has finished, and gives the last weight and the logs. */
+async function train(project: Project, sites: readonly string[]): Promise<{ weight: number; logs: string[] }> {
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
   const workers = sites.map((site, index) => command(`worker-0${index}`, ` --site ${site}`));
   const commands = [command('bootstrap-00'), command('aggregator-00'), ...workers, command('client-00')];
   const nodes = commands.map((words) => project.orrery(words, stop.signal));
   const first = await Promise.race(nodes);
-  expect(first.code, first.stderr).toBe(0);
+  expect(first.stderr).toContain('client-finished');
   stop.abort();
-  await Promise.all(nodes);
-  return readFileSync(filesOf(project).find((path) => /aggregator-00.*\/model\.safetensors$/u.test(path))!);
+  const logs = (await Promise.all(nodes)).map(({ stderr }) => stderr);
+  const model = readFileSync(filesOf(project).find((path) => /aggregator-00.*\/model\.safetensors$/u.test(path))!);
+  return { weight: model.subarray(-4).readFloatLE(), logs };
 }
 
 const filesOf = (project: Project): string[] =>
@@ -40,30 +41,29 @@ const filesOf = (project: Project): string[] =>
 it('live sites give the model of the simulator, and no row reaches the disk of any node', async () => {
   const sites = [patients(40), patients(90)];
   const project = await deployed(tableSites, sites);
-  const model = await train(project, ['far/site-0', 'far/site-1/rows.csv']);
+  const { weight } = await train(project, ['far/site-0', 'far/site-1/rows.csv']);
   const simulated = new SiteProject(tableSites, sites);
   await simulated.run();
-  expect(model.subarray(-4).readFloatLE()).toBe(simulated.lastWeight());
+  expect(weight).toBe(simulated.lastWeight());
   const encodedRow = Buffer.from(Float32Array.of(-1.175, 1).buffer);
   const hasRows = (path: string): boolean => ['well,38.25', encodedRow].some((row) => readFileSync(path).includes(row));
   expect(filesOf(project).filter(hasRows)).toEqual([]);
 });
 
-it('a site without data, or with other columns, does not start', async () => {
-  const project = await deployed(tableSites, [patients(9).replace('age', 'years')]);
-  expect(await project.load('worker-00')).toContain('worker-00 is refused: it has no data');
-  const { stderr } = await project.orrery(command('worker-00', ' --site far/site-0'));
-  expect(stderr).toMatch(/worker-00 is refused: its table lacks the column "age"\n.*"years"/u);
+it('a site without data does not start, and the others go on without one that has other columns', async () => {
+  const project = await deployed(tableSites, [patients(9).replace('age', 'years'), patients(9)]);
+  expect(await project.load('worker-00')).toContain('worker-00 has no data');
+  const [, ofAggregator, ofSite] = (await train(project, ['far/site-0', 'far/site-1'])).logs;
+  expect(ofAggregator).toContain('worker-00 is refused: its table lacks the column');
+  expect(ofAggregator).not.toContain('years');
+  expect(ofSite).toContain('years');
 });
 
 it('only workers start a trainer, each in its own site, and one with another model is refused', async () => {
-  const project = await deployed(readingSites, [
-    { count: 3_000_000, weight: 1 },
-    { count: 1_000_000, weight: 5 },
-  ]);
+  const sites = [{ count: 3_000_000, weight: 1 }, { count: 1_000_000, weight: 5 }, { tensor: 'other' }];
+  const project = await deployed(readingSites, sites);
   expect(await project.load('aggregator-00')).toMatchObject({ program: undefined });
-  expect((await train(project, ['far/site-0', 'far/site-1/own.json'])).subarray(-4).readFloatLE()).toBe(2);
-  project.write('far/site-0/own.json', '{ "tensor": "other" }');
-  const { stderr } = await project.orrery(command('worker-00', ' --site far/site-0'));
-  expect(stderr).toContain('its trainer has another model, without w of the shape [1]');
+  const { weight, logs } = await train(project, ['far/site-0', 'far/site-1/own.json', 'far/site-2']);
+  expect(weight).toBe(2);
+  expect(logs[1]).toContain('worker-02 is refused: its trainer has another model, without w of the shape [1]');
 });
