@@ -29,7 +29,12 @@ export interface ProgramDefinition {
   /** Set where the program reads a site for each node of a role. In a run, `folder` has those sites. */
   readonly sites?: { readonly role: string; readonly folder: string | undefined };
   /** The first request, from the files or from a section that was prepared elsewhere. Throws `SectionRefused`. */
-  opening(input: DataFiles, prepared?: ValueMap): ProgramRequest;
+  opening(
+    input: DataFiles & { readonly counts?: Readonly<Record<string, number>> },
+    prepared?: ValueMap,
+  ): ProgramRequest;
+  /** Further keys that name code which the program of this node loads. */
+  readonly otherCode?: (node: string) => readonly { readonly key: string; readonly name: string }[];
   /** Warnings about the head of the first reply, one sentence each. */
   readonly advise?: (head: Readonly<Record<string, unknown>>) => readonly string[];
 }

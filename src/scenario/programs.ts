@@ -99,8 +99,13 @@ export function refusalOfVariants(files: Files): string | undefined {
 /** What the first reply of a scenario's program depends on, for callers that read equal data files once. */
 export function programKey(scenario: ResolvedScenario, registry: Registry): string {
   const named = namedProgram(scenario, registry);
-  return named === undefined ? '' : JSON.stringify([scenario.programFolder, scenario.sections[named.section]]);
+  return named === undefined
+    ? ''
+    : JSON.stringify([scenario.programFolder, named.sites && countsOf(scenario), scenario.sections[named.section]]);
 }
+
+const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>
+  Object.fromEntries(Object.entries(nodes).map(([role, indices]) => [role, indices.length]));
 
 const folderOf = ({ programFolder = '.' }: ResolvedScenario, file: string): string =>
   resolve(dirname(file), programFolder);
@@ -134,7 +139,7 @@ export function programOfNodes(
   if (definition === undefined) return undefined;
   const folder = folderOf(scenario, file);
   const sites = programSitesOf(definition, scenario, folder, deployed);
-  return { definition, digest: '', pool: new ProgramPool({ ...definition, folder, sites }) };
+  return { definition, digest: '', pool: new ProgramPool({ ...definition, folder, sites, isLive: true }) };
 }
 
 /** Adds the first reply of the scenario's program to `files`, or says what is wrong. */
@@ -153,7 +158,13 @@ export async function openProgram(
     const findSites = (): ProgramSites | undefined => programSitesOf(definition, scenario, folder, deployed);
     const parts = isStored
       ? fromRunFolder(definition, folder, dirname(file), findSites)
-      : await started(definition, folder, definition.opening({ files, gunzip: gunzipData }), findSites(), signal);
+      : await started(
+          { ...definition, isLive: deployed.node !== undefined },
+          folder,
+          definition.opening({ files, gunzip: gunzipData, counts: countsOf(scenario) }),
+          findSites(),
+          signal,
+        );
     const { head, body } = parts.opening.reply;
     const line = headLine(head);
     const bytes = allocateBlob(line.length + body.length);
@@ -179,7 +190,7 @@ export async function openProgram(
 type Parts = Pick<Program, 'pool' | 'stored'> & Required<Pick<Program, 'opening'>>;
 
 async function started(
-  definition: ProgramDefinition,
+  definition: ProgramDefinition & { readonly isLive: boolean },
   folder: string,
   request: ProgramRequest,
   sites: ProgramSites | undefined,

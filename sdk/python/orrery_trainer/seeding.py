@@ -14,6 +14,15 @@ def seed_all(seed):
         torch.default_generator.manual_seed(seed)
 
 
+def unseed():
+    """Gives the generators entropy of the system, as a plain Python process has."""
+    sys.meta_path[:] = [finder for finder in sys.meta_path if not isinstance(finder, _TorchSeeder)]
+    random.seed()
+    np.random.seed()
+    if (torch := sys.modules.get("torch")) is not None:
+        torch.seed()
+
+
 def seed_imports():
     """Covers what a script draws at its top level, before any request has brought a seed."""
     seed_all(0)

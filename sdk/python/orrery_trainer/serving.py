@@ -14,7 +14,7 @@ from .job import Job, split
 from .metrics import reported
 from .seeding import seed_all
 
-DTYPES = {"float32": "<f4", "int32": "<i4"}
+DTYPES = {"float32": "<f4", "int32": "<i4", "uint8": "u1"}
 KINDS = ("trained", "frozen", "statistic", "variance", "counter")
 
 
@@ -109,7 +109,7 @@ class _Memory:
 def _arrays(head, body):
     arrays, at = {}, 0
     for array in head.get("arrays", ()):
-        size = 4 * math.prod(array["shape"])
+        size = np.dtype(DTYPES[array["dtype"]]).itemsize * math.prod(array["shape"])
         arrays[array["name"]] = body[at:at + size].view(DTYPES[array["dtype"]]).reshape(array["shape"])
         at += size
     return arrays
@@ -141,8 +141,7 @@ def _marks(weights, normalisation, fixed, kinds):
 
 def _described(weights, marks, operations):
     tensors = [{"name": name, "shape": np.shape(array), **marks[name]} for name, array in weights.items()]
-    paths = [getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values())]
-    reply = {"tensors": tensors, "files": sorted({os.path.relpath(path, _folder()) for path in paths if _is_own(path)})}
+    reply = {"tensors": tensors, "files": own_files()}
     if operations is not None:
         reply["operations"] = int(operations)
     return reply, [_floats(array) for array in weights.values()]
@@ -160,6 +159,17 @@ def _trained(result, tensors, job):
             raise ValueError(f"train returned {name} in the shape {np.shape(weights[name])}, and the model has {shape}")
     steps = {"steps": job.steps} if job.steps else {}
     return {**steps, **reported(result[1], "train"), "applied": sorted(job.applied)}, [_floats(weights[name]) for name in shapes]
+
+
+def with_attached(reply, parts, attached):
+    """A reply with named bytes behind its weights."""
+    listed = [{"name": name, "bytes": len(data)} for name, data in attached.items()]
+    return {**reply, "attached": listed}, [*parts, *map(memoryview, attached.values())]
+
+
+def own_files():
+    paths = [getattr(module, "__dict__", {}).get("__file__") for module in list(sys.modules.values())]
+    return sorted({os.path.relpath(path, _folder()) for path in paths if _is_own(path)})
 
 
 def _folder():

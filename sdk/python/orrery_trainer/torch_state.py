@@ -48,8 +48,13 @@ def weights_of(model):
 
 
 def load_weights(model, weights):
-    """Loads the tensors of a model.safetensors into a module, which keeps its own values of all others."""
+    """Loads the tensors of a model.safetensors into a module, which keeps its own values of all others.
+
+    The tensors 0000, 0001 and so on, of a Flower client's list, are loaded in order.
+    """
     state = model.state_dict()
+    if all(name.isdigit() and name not in state for name in weights) and len(weights) == len(state):
+        weights = {own: weights[name] for own, name in zip(state, sorted(weights, key=int))}
     state.update({name: tensor_like(state[name], array) for name, array in weights.items()})
     model.load_state_dict(state)
     return model

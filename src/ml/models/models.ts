@@ -91,6 +91,8 @@ export const ListedTensor = Schema.Struct({
   /** False if the optimiser does not update it, as with running statistics. `kind` says more. */
   trainable: Schema.optionalKey(Schema.Boolean),
   kind: Schema.optionalKey(TensorKind),
+  /** True for a statistic that may change 1,024 times as far in a round as a weight, and is never clamped. */
+  wide: Schema.optionalKey(Schema.Boolean),
   /** The tensor of a trainer to which this one is tied, and whose values it always has. */
   sameAs: Schema.optionalKey(Schema.String),
   /** True where a trainer keeps its own values if a request lacks the tensor, so that a model file may lack it too. */
@@ -128,6 +130,8 @@ export const ProcessModel = Schema.Struct({
   name: Schema.Literal('process'),
   trainer: Schema.optionalKey(Schema.String),
   config: Schema.optionalKey(TrainerConfig),
+  /** A text of the trainer's first reply, which every later request repeats. */
+  plan: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(524_288))),
   base: Schema.optionalKey(Base),
   ...listed,
 });

@@ -13,6 +13,12 @@ export type Range = { readonly offset: number; readonly length: number };
 /** One count in an update. With 2^−18, every count that float32 holds exactly is within the range of a merge. */
 const countUnit = 1 / 262_144;
 
+/** What a change of 1 in this tensor is in an update. */
+export function unitOf({ kind, wide }: ListedTensor): number {
+  if (kind === 'counter') return countUnit;
+  return wide === true ? 1 / 1_024 : 1;
+}
+
 /** The tensors that follow no gradient. */
 export function untrainedTensorsOf(model: Model): readonly PlacedTensor[] {
   const mayHaveSome = model.name === 'layers' || 'tensors' in model;
@@ -50,8 +56,9 @@ export function clearRanges<Values extends Float32Array | Float64Array>(
 
 /** Turns the difference of two models into an update, in place. */
 export function encodeDifference(untrained: readonly PlacedTensor[], difference: Float32Array): Float32Array {
-  for (const { offset, length } of untrained.filter(({ kind }) => kind === 'counter')) {
-    for (let at = offset; at < offset + length; at += 1) difference[at]! *= countUnit;
+  for (const tensor of untrained) {
+    const [{ offset, length }, unit] = [tensor, unitOf(tensor)];
+    if (unit !== 1) for (let at = offset; at < offset + length; at += 1) difference[at]! *= unit;
   }
   return clearRanges(difference, untrained.filter(isNeverSent));
 }
@@ -113,6 +120,7 @@ function settleTensor(
   const isVariance = kind === 'variance' || (kind === undefined && namesVariance(name));
   for (let at = offset; at < offset + length; at += 1) {
     const earlier = before[at]!;
+    if (tensor.wide === true && update !== undefined) after[at] = earlier + update[at]! / unitOf(tensor);
     if (kind === 'counter') {
       after[at] = Math.round(update === undefined ? after[at]! : earlier + update[at]! / countUnit);
     } else if (kind === 'frozen' || after[at] === earlier) {
@@ -136,6 +144,8 @@ export function settleModel(
 
 /** What is contradictory in the tensors of a user's model; undefined if nothing is. */
 export function faultOfTensors(tensors: readonly ListedTensor[]): string | undefined {
+  const wide = tensors.find((tensor) => tensor.wide === true && !isStatistic(tensor));
+  if (wide !== undefined) return `"${wide.name}" is wide, which needs the kind statistic or variance`;
   for (const { name, shape, trainable, kind, sameAs } of tensors) {
     if (kind !== undefined && trainable === (kind !== 'trained')) {
       return `"${name}" has the kind ${kind} and trainable: ${trainable}; leave trainable out`;

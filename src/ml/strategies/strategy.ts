@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import { moduleOf } from '../../kernel/modules.ts';
 import { TaskRefused } from '../../kernel/tasks.ts';
 import { tensorsOf, type Model } from '../models/models.ts';
+import { noteBytes } from '../training/attachments.ts';
 import { builtInStrategies } from './built-in.ts';
 import { definitionIn, stateVectorsMax } from './checks.ts';
 import type { StrategyDefinition, StrategyTensor } from './definition.ts';
@@ -11,6 +12,8 @@ export const Strategy = Schema.Struct({
   name: Schema.String,
   /** The user's file that defines it; absent for a built-in one. */
   module: Schema.optionalKey(Schema.String),
+  /** Set where the trainer's process takes the step: from the aggregate, from each update, or also from their notes. */
+  process: Schema.optionalKey(Schema.Literals(['aggregate', 'updates', 'notes'])),
   options: Schema.Record(Schema.String, Schema.Finite),
   /** The number of vectors in an update: the weight change, and an optional report. */
   updateVectors: Schema.Literals([1, 2]),
@@ -29,7 +32,14 @@ export const Strategy = Schema.Struct({
 });
 export type Strategy = typeof Strategy.Type;
 
-export function definitionOf({ name, module }: Strategy): StrategyDefinition {
+/** Whether a strategy merges the updates itself. */
+export const takesEachUpdate = (strategy?: Strategy): boolean => (strategy?.process ?? 'aggregate') !== 'aggregate';
+
+/** The bytes behind the numbers of an update. */
+export const noteBytesOf = (strategy?: Strategy): number => (strategy?.process === 'notes' ? noteBytes : 0);
+
+export function definitionOf({ name, module, process: given }: Strategy): StrategyDefinition {
+  if (given !== undefined) return {};
   const definition = module === undefined ? builtInStrategies.get(name) : definitionIn(name, moduleOf(module));
   if (definition === undefined) throw new TaskRefused(`there is no strategy ${name}`);
   return definition;

@@ -13,9 +13,10 @@ import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { compress, Compression, CompressionRefused, compressWithFeedback } from '../compression/compression.ts';
 import { bytesOfPieces, decompressPieces, gather, pieceOf, scatter, type Piece } from '../compression/pieces.ts';
+import { floatsOfBytes } from '../floats.ts';
 import { Model, parameterCount, tensorsOf } from '../models/models.ts';
 import { isNeverSent } from '../models/tensor-kinds.ts';
-import { Strategy } from '../strategies/strategy.ts';
+import { noteBytesOf, Strategy } from '../strategies/strategy.ts';
 import { streamOf } from '../streams.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { Blob, Round, Seed } from './task-inputs.ts';
@@ -50,7 +51,9 @@ function piecesOf({ model, strategy }: UpdateForm, compression: Compression): [t
 
 /** The length of every well-formed update. */
 export function updateBytes(form: UpdateForm): number {
-  if (form.compression === undefined) return 4 * vectorsOf(form) * parameterCount(form.model);
+  if (form.compression === undefined) {
+    return 4 * vectorsOf(form) * parameterCount(form.model) + noteBytesOf(form.strategy);
+  }
   const [trainable, statistics] = piecesOf(form, form.compression);
   return vectorsOf(form) * (trainable.bytes + statistics.bytes);
 }
@@ -63,6 +66,10 @@ export function updateOrFault(
   context: TaskContext,
 ): Float32Array | string {
   const { model, compression } = form;
+  if (noteBytesOf(form.strategy) > 0) {
+    if (ref.bytes !== updateBytes(form)) return `${ref.bytes} bytes, but update and note have ${updateBytes(form)}`;
+    return floatsOfBytes(context.read(ref).subarray(0, 4 * parameterCount(model)));
+  }
   if (compression === undefined) return readJoined(model, ref, vectorsOf(form), what, context);
   if (ref.bytes !== updateBytes(form)) return `${ref.bytes} bytes, but a compressed update has ${updateBytes(form)}`;
   const [bytes, length, pieces] = [context.read(ref), parameterCount(model), piecesOf(form, compression)];

@@ -5,6 +5,8 @@
  * its own work and virtual time. Label flipping is not a forgery: `learning/train` does it.
  */
 import * as Schema from 'effect/Schema';
+import type { BlobRef } from '../../kernel/blobs.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
 import { compareNodeIds } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { notesKey } from '../../kernel/notes.ts';
@@ -16,7 +18,8 @@ import { Compression } from '../compression/compression.ts';
 import { Model, parameterCount } from '../models/models.ts';
 import { AggregationRule, refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
 import { excessOf } from '../rules/rule-work.ts';
-import { Strategy } from '../strategies/strategy.ts';
+import { Strategy, noteBytesOf } from '../strategies/strategy.ts';
+import { withNote } from '../training/attachments.ts';
 import { readUpdate } from './compressed-updates.ts';
 import { aggregateReports, ruleOfRound } from './rule-merging.ts';
 import { defineLearningTask } from './task-definition.ts';
@@ -84,6 +87,7 @@ export const forgeTask = defineLearningTask({
   input: ForgeInput,
   work: ({ model, attack, honest }) => parameterCount(model) * operationsOf(attack, honest.length),
   run(input, context) {
+    if (noteBytesOf(input.strategy) > 0) return forgeWithNote(input, context);
     const { model, own, honest } = input;
     const dimensions = parameterCount(model);
     // Under a strategy such as SCAFFOLD an update has a second vector, which is forged in the same way.
@@ -118,6 +122,19 @@ export const forgeTask = defineLearningTask({
     };
   },
 });
+
+/** Forges the numbers of an update, and passes an honest note on with them. */
+function forgeWithNote(given: ForgeInput, context: TaskContext): ValueMap {
+  const { strategy: _, ...input } = given;
+  const { model, own, honest } = input;
+  const bytes = 4 * parameterCount(model);
+  const numbersOf = (update: BlobRef): BlobRef => context.write(context.read(update).slice(0, bytes));
+  const plain = { ...input, own: own && numbersOf(own), honest: honest.map(numbersOf) };
+  const forged = forgeTask.run(plain, context) as { readonly update: BlobRef };
+  const source = own ?? honest[0];
+  const note = source && context.read(source).subarray(bytes);
+  return { ...forged, update: context.write(withNote(context.read(forged.update), note)) };
+}
 
 function rehearsalOf(
   input: ForgeInput,

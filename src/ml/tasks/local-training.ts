@@ -8,6 +8,7 @@
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { limits } from '../../kernel/limits.ts';
+import { printable } from '../../kernel/plain-words.ts';
 import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
@@ -17,7 +18,7 @@ import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { tensorsOf } from '../models/models.ts';
 import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
-import { encodeDifference, untrainedTensorsOf } from '../models/tensor-kinds.ts';
+import { encodeDifference, unitOf, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { Answer } from '../strategies/checks.ts';
 import type { BeforeTraining } from '../strategies/definition.ts';
 import type { Hyperparameters } from '../strategies/schedules.ts';
@@ -31,10 +32,11 @@ import {
   type Strategy,
 } from '../strategies/strategy.ts';
 import { permutation, streamOf } from '../streams.ts';
+import { withNote } from '../training/attachments.ts';
 import { kernelsRunHere } from '../training/kernel-memory.ts';
 import { momentsOf, type OptimizerOptions } from '../training/optimizer.ts';
 import type { TrainerReport } from '../training/trainer-reports.ts';
-import { limitStatistics, samplesOfSteps, type TrainingResult } from '../training/training.ts';
+import { limitStatistics, samplesOfSteps, type TrainingOptions, type TrainingResult } from '../training/training.ts';
 import { readDataset, readVector } from './task-blobs.ts';
 import type { TrainInput } from './task-inputs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
@@ -52,13 +54,13 @@ export interface BegunTraining {
   readonly samples: number;
   readonly options: Hyperparameters &
     Objective &
-    Pick<OptimizerOptions, 'carried'> &
+    Pick<TrainingOptions, 'carried' | 'attached'> &
     Pick<Input, 'seed' | 'worker' | 'round'>;
 }
 
 /**
- * What a worker carries from one of its rounds to the next: the vectors of its strategy, and the values of its personal
- * tensors.
+ * What a worker carries from one of its rounds to the next: the vectors of its strategy, the values of its personal
+ * tensors, and the state of its trainer.
  */
 export type Kept = NonNullable<Input['kept']>;
 
@@ -96,9 +98,22 @@ export function beginTraining(input: Input, context: TaskContext): BegunTraining
     ...(weightDecay !== undefined && { weightDecay }),
     ...(strategy && objectiveOf(strategy, input, weights, context)),
     ...carriedOf(input, context),
+    ...attachedOf(input, context),
   };
   const begun = { weights, options, ...dataOf(input, context) };
   return input.steps === undefined ? begun : inSteps(begun, input.steps);
+}
+
+function attachedOf(
+  { model, kept, strategy, broadcast }: Input,
+  context: TaskContext,
+): Pick<TrainingOptions, 'attached'> {
+  if (model.name !== 'process') return {};
+  const attached = {
+    ...(kept?.trainer && { kept: context.read(kept.trainer) }),
+    ...(strategy?.process && broadcast && { broadcast: context.read(broadcast) }),
+  };
+  return { attached };
 }
 
 function carriedOf(input: Input, context: TaskContext): Pick<OptimizerOptions, 'carried'> {
@@ -223,7 +238,8 @@ export function finishTraining(
   const begun = { ...given, samples: given.data === null ? (trained.samples ?? given.samples) : given.samples };
   const { strategy, measure } = input;
   const { loss, steps, accuracy, lossRms, carried } = trained;
-  const sent =
+  const ofTrainer = trained.attached?.['kept'];
+  const sent: Pick<TrainResult, 'update' | 'kept'> =
     strategy === undefined
       ? { update: context.write(bytesOfFloats(changeSince(input, begun.weights, trained.weights))) }
       : updateByStrategy(strategy, input, begun, trained, context);
@@ -233,6 +249,7 @@ export function finishTraining(
     samples: begun.samples,
     loss,
     ...sent,
+    ...(ofTrainer && { kept: { ...sent.kept, trainer: context.write(ofTrainer) } }),
     ...(input.isReported === true && {
       report: { loss, accuracy, metrics: trained.metrics ?? {}, unmeasured: trained.unmeasured ?? [] },
     }),
@@ -258,6 +275,11 @@ function changeSince({ model }: Input, before: Float32Array, after: Float32Array
   if (hasSimd && isMergeable(greatestMagnitudeOf(update))) return update;
   const index = update.findIndex((coordinate) => !isMergeable(coordinate));
   if (index < 0) return update;
+  if (model.name === 'process' && model.plan !== undefined) {
+    const tensor = tensorsOf(model).findLast(({ offset }) => offset <= index)!;
+    const limit = `${coordinateMax / unitOf(tensor)} or more in one round, which no merge accepts`;
+    throw new TaskRefused(`${printable(tensor.name)} moved by ${limit}: scale the data, or lower the learning rate`);
+  }
   throw new TaskRefused(
     `training diverged: coordinate ${index} of the update is ${update[index]}; lower the learning rate`,
   );
@@ -270,6 +292,12 @@ function updateByStrategy(
   trained: TrainingResult,
   context: TaskContext,
 ): Pick<TrainResult, 'update' | 'kept'> {
+  if (strategy.process !== undefined) {
+    const change = bytesOfFloats(changeSince(input, begun.weights, trained.weights));
+    return {
+      update: context.write(strategy.process === 'notes' ? withNote(change, trained.attached?.['note']) : change),
+    };
+  }
   const personal = personalTensorsOf(strategy, input.model);
   // The server adds the update to the shared values, from which a worker's personal ones have moved away.
   const shared = readVector(input.model, input.weights, 'weights', context);

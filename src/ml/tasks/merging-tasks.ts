@@ -28,9 +28,11 @@ import {
 import { parameterCount, type Model } from '../models/models.ts';
 import { settleModel } from '../models/tensor-kinds.ts';
 import { refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
+import { noteBytesOf, takesEachUpdate } from '../strategies/strategy.ts';
 import { kernelsRunHere } from '../training/kernel-memory.ts';
 import { applySums, applyUpdates, isChunked, writeSumOfUpdates, type WrittenSum } from './chunked-sums.ts';
 import { operationsOfCoding, readUpdate, updateOrFault, type UpdateForm } from './compressed-updates.ts';
+import { stepByProcess } from './process-step.ts';
 import { aggregateByRule, aggregateReports, workOfRule } from './rule-merging.ts';
 import { lastAggregateOf, stepServer, type NextModel, type StepInput } from './server-step.ts';
 import { readSum, readVector, writeSum } from './task-blobs.ts';
@@ -205,7 +207,12 @@ export const mergeTask = defineLearningTask({
       worker,
       samples,
       delta: readUpdate(input, update, `update of ${worker}`, context),
+      ...(noteBytesOf(input.strategy) > 0 && { note: context.read(update).subarray(4 * lengthOf(input)) }),
     }));
+    if (takesEachUpdate(input.strategy)) {
+      for (const update of updates) requireMergeable(update);
+      return stepByProcess(input, updates, context);
+    }
     if (rule.name === 'mean' && isAppliedInChunks(input)) return { weights: applyUpdates(updates, input, context) };
     if (rule.name === 'mean') return applyMean(input, sumUpdates(updates, lengthOf(input), input.samplesUnit), context);
     return applyRule(rule, input, updates, context);

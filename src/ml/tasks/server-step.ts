@@ -15,6 +15,7 @@ import {
   strategyTensorsOf,
   type Strategy,
 } from '../strategies/strategy.ts';
+import { stepByProcess } from './process-step.ts';
 import { readVector } from './task-blobs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
 
@@ -42,7 +43,7 @@ const readState = (strategy: Strategy, { model, state = null }: StepInput, conte
  * two models.
  */
 export function lastAggregateOf(strategy: Strategy, input: StepInput, context: TaskContext): Float32Array | undefined {
-  return input.state ? readState(strategy, input, context).at(-1) : undefined;
+  return input.state && strategy.process === undefined ? readState(strategy, input, context).at(-1) : undefined;
 }
 
 /** `aggregate` is the merged update of this many samples, followed by the merged report if there is one. */
@@ -53,6 +54,7 @@ export function stepServer(
   samples: number,
   context: TaskContext,
 ): NextModel {
+  if (strategy.process !== undefined) return stepByProcess(input, [{ samples, delta: aggregate }], context);
   const { model, round = 1, serverRate: rate = 1 } = input;
   const definition = definitionOf(strategy);
   const { serverState: names = [], broadcast } = definition;

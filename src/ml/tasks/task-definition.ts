@@ -12,6 +12,7 @@ import { DatasetRefused } from '../data/dataset.ts';
 import { UpdateRefused } from '../merging/merge.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 import type { Model } from '../models/models.ts';
+import type { Strategy } from '../strategies/strategy.ts';
 
 type InputSchema = Schema.Struct<Schema.Struct.Fields>;
 
@@ -37,6 +38,9 @@ interface LearningTask<Input extends { readonly model: Model }> {
 
 /** The tasks that run the model, and so may be delegated to a trainer process. */
 const tasksOfTrainers: ReadonlySet<string> = new Set(['train', 'train-privately', 'evaluate']);
+
+/** The tasks that take the step of a strategy, which may run in that process too. */
+const tasksOfSteps: ReadonlySet<string> = new Set(['merge', 'merge-sums', 'apply-sum', 'merge-totals']);
 
 /** What a schema found wrong, on one line. */
 function wordsOf(error: Schema.SchemaError): string {
@@ -77,6 +81,9 @@ function definitionOf<Input extends { readonly model: Model }>(
       return (value as { model?: { name?: unknown } } | null)?.model?.name === 'bowl';
     },
     asksProgram(value) {
+      if (tasksOfSteps.has(task.name)) {
+        return (value as { strategy?: Strategy } | null)?.strategy?.process !== undefined;
+      }
       return (
         tasksOfTrainers.has(task.name) && (value as { model?: { name?: unknown } } | null)?.model?.name === 'process'
       );

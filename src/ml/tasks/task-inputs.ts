@@ -64,7 +64,13 @@ export const TrainInput = Schema.Struct({
   /** What the strategy's server sent with the model. */
   broadcast: Schema.optionalKey(Blob),
   /** The `kept` field of this worker's previous training result. */
-  kept: Schema.optionalKey(Schema.Struct({ state: Schema.optionalKey(Blob), personal: Schema.optionalKey(Blob) })),
+  kept: Schema.optionalKey(
+    Schema.Struct({
+      state: Schema.optionalKey(Blob),
+      personal: Schema.optionalKey(Blob),
+      trainer: Schema.optionalKey(Blob),
+    }),
+  ),
   /** The share of the shard that is not trained on. */
   heldOut: Schema.optionalKey(number(0, 1)),
   /** Asks for the training metrics, or also for the worker's own model. */
@@ -158,6 +164,8 @@ export const EvaluateInput = Schema.Struct({
   test: Schema.NullOr(Blob),
   /** The training seed; only the quadratic model uses it. */
   seed: Seed,
+  /** The state that the site's trainer has kept from its last training. */
+  kept: Schema.optionalKey(Blob),
   /** Of a site: who evaluates, and the model of which round. */
   worker: Schema.optionalKey(TrainInput.fields.worker),
   round: Schema.optionalKey(Round),

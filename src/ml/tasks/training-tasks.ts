@@ -75,12 +75,12 @@ export const evaluateTask = defineLearningTask({
   version: 1,
   input: EvaluateInput,
   work: ({ model, test }) => forwardOperations(model) * samplesOf(model, test),
-  run({ model, weights, test, seed, worker, round = 0 }, context) {
+  run({ model, weights, test, seed, worker, round = 0, kept }, context) {
     const parameters = readVector(model, weights, 'weights', context);
     if (model.name === 'bowl') return { ...evaluateQuadratic(parameters, seed) };
     if (model.name === 'process' && worker !== undefined) {
       const data = test === null ? {} : readDataset(model, test, 'test set', context);
-      return evaluateByProcess(model, parameters, data, seed, { worker, round });
+      return evaluateByProcess(model, parameters, data, seed, { worker, round }, kept && { kept: context.read(kept) });
     }
     return { ...evaluateLocally(model, parameters, readDataset(model, test, 'test set', context), seed) };
   },

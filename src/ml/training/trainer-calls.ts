@@ -14,6 +14,7 @@ import { floatsOfBytes } from '../floats.ts';
 import { sizeOf } from '../models/layers.ts';
 import { parameterCount, ProcessModel, tensorsOf } from '../models/models.ts';
 import { faultOfTensors, untrainedTensorsOf } from '../models/tensor-kinds.ts';
+import { detach, type Attachments } from './attachments.ts';
 import { Reported, reportOf, type TrainerReport } from './trainer-reports.ts';
 import { requireBase, requireNoise } from './trainer-statements.ts';
 import { limitStatistics, type TrainingOptions, type TrainingResult } from './training.ts';
@@ -27,6 +28,7 @@ const Initialized = Schema.Struct({
   tensors: ProcessModel.fields.tensors,
   operations: ProcessModel.fields.operations,
   base: ProcessModel.fields.base,
+  plan: ProcessModel.fields.plan,
 });
 const Trained = Schema.Struct({
   ...Reported.fields,
@@ -102,14 +104,9 @@ export function trainByProcess(
   } = options;
   const head = { call: 'train', seed, worker, round, epochs, batch, rate, momentum, optimizer, weightDecay, proximal };
   const who = `the trainer of ${worker} in round ${round}`;
-  const reply = ask(
-    () =>
-      requestOf({ ...head, ...(privacy && { privacy }) }, model, data, {
-        weights,
-        ...(correction === undefined ? {} : { correction }),
-      }),
-    who,
-  );
+  const parts = { weights, ...(correction && { correction }), ...options.attached };
+  const whole = ask(() => requestOf({ ...head, ...(privacy && { privacy }) }, model, data, parts), who);
+  const { reply, attached } = detach(whole, who);
   requireBase(reply, model.base, who);
   if (privacy !== undefined) requireNoise(reply, privacy, who);
   const said = checked(Trained, reply, who);
@@ -129,7 +126,7 @@ export function trainByProcess(
       `${who} did not apply the strategy's term "${ignored}": in Python, job.step and job.adjust do`,
     );
   }
-  const given = finite(weightsOf(reply, model, who), model, who);
+  const given = finiteWeightsOf(reply, model, who);
   const untrained = untrainedTensorsOf(model);
   const thawed = untrained.find(
     ({ kind, offset, length }) =>
@@ -142,7 +139,7 @@ export function trainByProcess(
   }
   const trained = untrained.length > 0 ? given.slice() : given;
   limitStatistics(untrained, weights, trained);
-  return { ...report, weights: trained, lossRms, steps };
+  return { ...report, weights: trained, lossRms, steps, ...(attached && { attached }) };
 }
 
 /** A new process builds its model from the training's `seed`. */
@@ -152,10 +149,11 @@ export function evaluateByProcess(
   data: TrainerData,
   seed?: number,
   place?: { readonly worker: string; readonly round: number },
+  attached?: Attachments,
 ): TrainerReport {
   const who = `the trainer${place ? ` of ${place.worker}` : ''}, asked to evaluate,`;
   const head = { call: 'evaluate', ...(seed !== undefined && { seed }), ...place };
-  const reply = ask(() => requestOf(head, model, data, { weights }), who);
+  const reply = ask(() => requestOf(head, model, data, { weights, ...attached }), who);
   requireBase(reply, model.base, who);
   const report = reportOf(checked(Reported, reply, who));
   return hasSamples(data) ? report : { ...report, samples: samplesOf(report, data, who) };
@@ -204,26 +202,33 @@ function arraysOf(data: Dataset): { name: string; shape: number[]; values: Float
   ];
 }
 
-function requestOf(
+function dtypeOf(values: Float32Array | Int32Array | Uint8Array): string {
+  if (values instanceof Uint8Array) return 'uint8';
+  return values instanceof Int32Array ? 'int32' : 'float32';
+}
+
+/** Bytes come last in the body, so that all numbers are aligned. */
+export function requestOf(
   head: ValueMap,
   model: ProcessModel,
   data: TrainerData,
-  vectors: Readonly<Record<string, Float32Array>>,
+  vectors: Readonly<Record<string, Float32Array | Uint8Array>>,
 ): ProgramRequest {
   const arrays = [
     ...Object.entries(vectors).map(([name, values]) => ({ name, shape: [values.length], values })),
     ...(hasSamples(data) ? arraysOf(data) : []),
-  ];
+  ].sort((a, b) => b.values.BYTES_PER_ELEMENT - a.values.BYTES_PER_ELEMENT);
   return {
     head: {
       ...head,
       ...aboutData(data),
       ...(model.config && { config: model.config }),
+      ...(model.plan !== undefined && { plan: model.plan }),
       tensors: tensorsOf(model).map(({ name, shape }) => ({ name, shape })),
       arrays: arrays.map(({ name, shape, values }) => ({
         name,
         shape,
-        dtype: values instanceof Int32Array ? 'int32' : 'float32',
+        dtype: dtypeOf(values),
       })),
     },
     body: arrays.map(({ values }) => new Uint8Array(values.buffer, values.byteOffset, values.byteLength)),
@@ -236,6 +241,9 @@ function checked<Head>(schema: Schema.Codec<Head, unknown>, { head }: ProgramRep
   const words = decoded.failure.message.slice(0, 300).replaceAll(/\s+/gu, ' ').toWellFormed();
   throw new TaskRefused(`${who} gave a wrong answer: ${printable(words)}`);
 }
+
+export const finiteWeightsOf = (reply: ProgramReply, model: ProcessModel, who: string): Float32Array =>
+  finite(weightsOf(reply, model, who), model, who);
 
 function weightsOf({ body }: ProgramReply, model: ProcessModel, who: string): Float32Array {
   const count = parameterCount(model);

@@ -13,7 +13,9 @@ import type { Dataset } from '../data/dataset.ts';
 import { coordinateMax } from '../merging/merge.ts';
 import type { PlacedTensor } from '../models/models.ts';
 import type { Network } from '../models/network.ts';
+import { unitOf } from '../models/tensor-kinds.ts';
 import { permutation, streamOf, type Stream } from '../streams.ts';
+import type { Attachments } from './attachments.ts';
 import type { DescentOptions } from './descent.ts';
 import { passOver, type PassResult } from './evaluation.ts';
 import { KernelDescent } from './kernel-descent.ts';
@@ -27,6 +29,8 @@ export interface TrainingOptions extends DescentOptions, OptimizerOptions {
   readonly round: number;
   /** Passes over the shard. */
   readonly epochs: number;
+  /** Only for a trainer process. */
+  readonly attached?: Attachments;
   /** For a trainer process, which then trains by DP-SGD. */
   readonly privacy?: TrainerPrivacy;
 }
@@ -38,6 +42,7 @@ export interface TrainingResult extends PassResult {
   readonly steps: number;
   /** Where the options have it too. A trainer process gives none. */
   readonly carried?: OptimizerState;
+  readonly attached?: Attachments;
 }
 
 /** Trains from `weights`, which are not modified. The shard must not be empty. */
@@ -94,7 +99,7 @@ export function trainLoaded(
  */
 export function limitStatistics(tensors: readonly PlacedTensor[], start: Float32Array, weights: Float32Array): void {
   const reach = coordinateMax - 1;
-  for (const { offset, length } of tensors.filter(({ trainable, kind }) => trainable === false && kind !== 'counter')) {
+  for (const { offset, length } of tensors.filter((tensor) => tensor.trainable === false && unitOf(tensor) === 1)) {
     for (let at = offset; at < offset + length; at += 1) {
       weights[at] = Math.max(start[at]! - reach, Math.min(start[at]! + reach, weights[at]!));
     }

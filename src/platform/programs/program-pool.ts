@@ -21,6 +21,8 @@ export interface ProgramSites {
 const idleSitesMax = 16;
 
 export interface PoolOptions {
+  /** Whether it serves live nodes. Their requests say so, since their draws need not repeat. */
+  readonly isLive?: boolean;
   readonly sites?: ProgramSites | undefined;
   readonly command: string;
   readonly folder: string;
@@ -62,7 +64,8 @@ export class ProgramPool {
       const made = request();
       const site = this.#siteOf(made);
       const child = this.#take(site);
-      const answer = await child.call(site === undefined ? made : { ...made, head: { ...made.head, site } }, options);
+      const head = { ...made.head, ...(site !== undefined && { site }), ...(this.#options.isLive && { live: true }) };
+      const answer = await child.call({ ...made, head }, options);
       if (child.isUsable && this.#idle().length < this.#options.processes + idleSitesMax) this.#idle().push(child);
       else retire(child);
       return answer;

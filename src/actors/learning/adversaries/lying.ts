@@ -37,6 +37,7 @@ export function isTrained(event: InputEvent, training: Training | null): boolean
 /** The input fields with which a task reads overheard updates; undefined where those are plain. */
 export function compressedFormOf({ training = {} }: ValueMap): ValueMap | undefined {
   const options = training as Partial<TrainingOptions>;
+  if (options.strategy?.process === 'notes') return { strategy: options.strategy };
   return options.compression && { compression: options.compression, ...updateFields(options) };
 }
 

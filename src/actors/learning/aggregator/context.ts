@@ -14,6 +14,7 @@ import { limits } from '../../../kernel/limits.ts';
 import { Merger } from '../../../kernel/merging.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { leastUpdates, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { noteBytesOf } from '../../../ml/strategies/strategy.ts';
 import type { DeviceReport } from '../../../protocols/device-policy/rules.ts';
 import type { MembershipMessage } from '../../../protocols/learning/membership/messages.ts';
 import type { Pulse } from '../../../protocols/learning/membership/suspicion.ts';
@@ -301,7 +302,7 @@ export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
 export const updateBytesOf = ({ ledger, options }: AggregatorContext): number =>
   options.compressedBytes ??
   (options.secureAggregation === undefined
-    ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options)
+    ? (ledger.model?.bytes ?? 0) * vectorsOfUpdate(options) + noteBytesOf(options.strategy)
     : maskedBytesOf(options));
 /** Whether the model is so large that each copy counts. */
 export const hasLargeModel = ({ ledger }: AggregatorContext): boolean =>

@@ -47,7 +47,8 @@ function begin(context: WorkerContext, asker: NodeId, round: number, weights: Bl
   const evaluation: SiteEvaluation = { round, asker, phase: 'computing', report };
   const { test } = siteDataOf(options);
   if (test === null && sites.format !== null) return conclude(context, evaluation, {});
-  const input = { model, weights, test, seed, worker: presence.self, round };
+  const kept = context.kept?.trainer;
+  const input = { model, weights, test, seed, worker: presence.self, round, ...(kept && { kept }) };
   return { context: { evaluation }, commands: [compute('learning/evaluate', keyOf(round), input)] };
 }
 

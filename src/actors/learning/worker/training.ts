@@ -42,6 +42,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     round,
     ...hyperparametersOf(options, round),
     ...(strategy && { strategy, ...(kept && { kept: ofTraining }), ...(broadcast && { broadcast }) }),
+    ...(kept?.trainer && { kept: ofTraining }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
     ...(measure && { measure }),
     // DP-SGD measures nothing of its batches.

@@ -6,6 +6,7 @@ import { limits } from '../../../kernel/limits.ts';
 import { packedSumBytesMax } from '../../../ml/merging/packed-sums.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { contributionLength } from '../../../ml/privacy/contribution.ts';
+import { broadcastBytesMax, stateBytesMax } from '../../../ml/training/attachments.ts';
 import type { LargestBlob } from '../../define.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
 import { largestBodyOf, tablesBytesMax } from '../secure-sum/options.ts';
@@ -29,6 +30,10 @@ const boundBy =
 
 const numbersOfUpdate = (learned: Learned): number => vectorsOfUpdate(learned) * parameterCount(learned.model);
 
+/** What a strategy in a process sends with a model. An update with its note is shorter. */
+const ofProcess = ({ model, strategy }: Learned): number =>
+  strategy?.process === undefined ? 0 : broadcastBytesMax(parameterCount(model));
+
 /** The words of a masked update. */
 export const maskedLengthOf = (learned: Learned): number => contributionLength(numbersOfUpdate(learned));
 
@@ -40,8 +45,8 @@ export const maskedBytesOf = (learned: Learned): number => wordBytes * maskedLen
  */
 export const largestModel = boundBy((learned) =>
   learned.secureAggregation === undefined
-    ? Math.max(4 * numbersOfUpdate(learned), learned.compressedBytes ?? 0)
-    : Math.max(maskedBytesOf(learned), tablesBytesMax),
+    ? Math.max(4 * numbersOfUpdate(learned), learned.compressedBytes ?? 0, ofProcess(learned))
+    : Math.max(maskedBytesOf(learned), tablesBytesMax, ofProcess(learned)),
 );
 
 /** A request or answer of a secure sum. */
@@ -50,7 +55,11 @@ export const largestOfSecureSum = boundBy((learned) =>
 );
 
 /** What a strategy keeps beside the model, or the part of it that workers get. */
-export const largestState = boundBy(({ model, strategy }) => 4 * parameterCount(model) * (strategy?.stateVectors ?? 0));
+export const largestState = boundBy(({ model, strategy }) =>
+  strategy?.process === undefined
+    ? 4 * parameterCount(model) * (strategy?.stateVectors ?? 0)
+    : stateBytesMax(parameterCount(model)),
+);
 
 /** A share of the training set: all of it, where one worker has everything. */
 export const largestShard = boundBy(({ train }) => train?.bytes ?? 0);

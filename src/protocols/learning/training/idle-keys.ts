@@ -3,6 +3,7 @@ import { isModulePath } from '../../../kernel/modules.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { dataWords, wordsOfFormats } from '../../data-sets/words.ts';
 import { idleIf, notWith, onlyBeside, onlyWith, valueAt, type IdleKeys, type Settings } from '../../idle-keys.ts';
+import { isFlower } from './flower.ts';
 import { formatOf as formatOfSites, type Shape } from './site-shape.ts';
 
 const formatOf = ({ at }: Settings): string | null | undefined =>
@@ -105,6 +106,12 @@ export const idleTrainingKeys: readonly IdleKeys[] = [
   ...idleSiteKeys,
   ...idleLearningKeys,
   ...idleRuleKeys,
+  idleIf(
+    ['localEpochs', 'batch', 'rate', 'momentum', 'optimizer', 'weightDecay', 'rateSchedule'],
+    ({ at }) => isFlower(at('trainer')),
+    'a Flower client has its own loop',
+    'give it settings under trainerConfig',
+  ),
   idleIf(['batch'], ({ at }) => at('model') === 'bowl', 'the quadratic model has no samples', 'change model'),
   idleIf(
     ['batch'],

@@ -11,6 +11,7 @@ import { parseNodeId } from '../../../kernel/ids.ts';
 import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../../quantities.ts';
 import { compressionWords } from '../compression-options.ts';
@@ -36,6 +37,7 @@ import {
 import { simulatedBlobBytes } from './blob-sizes.ts';
 import { prepareCompression, type CompressionOptions } from './compression.ts';
 import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
+import { flowerStrategyName } from './flower.ts';
 import { idleTrainingKeys } from './idle-keys.ts';
 import {
   learningAdvice,
@@ -214,6 +216,8 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
     ...input,
     read,
   });
+  // Under any rule but the mean, members exchange the updates themselves.
+  if (takesEachUpdate(strategy.strategy)) learning.aggregate = { name: 'average', byzantine: 0 };
   const { compression: _, sites: __, ...rest } = section;
   return {
     ...rest,
@@ -248,7 +252,8 @@ export const trainingSection: SectionDefinition = {
     const role = parseNodeId(node)?.role;
     if (hasSites(section as unknown as Words)) {
       const blobsUnder = ['model', 'start', 'resumed', 'resumedWorkers', 'modelProvenance', 'selection'];
-      return { callsProgram: role === 'worker', blobsUnder, isBinding: true };
+      const takesStep = role === 'aggregator' && flowerStrategyName(section) !== undefined;
+      return { callsProgram: role === 'worker' || takesStep, blobsUnder, isBinding: true };
     }
     const isSpared = role === 'client' || (role === 'worker' && section['resume'] === undefined);
     return isSpared ? { callsProgram: role === 'worker', blobsUnder: ['model'] } : undefined;

@@ -21,6 +21,7 @@ import { definitionOf, strategyTensorsOf, type Strategy } from '../../../ml/stra
 import { optimizerNames } from '../../../ml/training/optimizer.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
 import { Share } from '../../quantities.ts';
+import { flowerStrategy, isFlower } from './flower.ts';
 import type { LearningOptions } from './learning.ts';
 import { unitField, type SiteOptions } from './site-options.ts';
 
@@ -49,7 +50,7 @@ export const StrategyFiles = Schema.Record(Schema.String, ModulePath).annotate({
 export const strategyWords = {
   strategy: optional(
     Schema.Union([Schema.String, Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String]))]),
-    `${[...builtInStrategies.keys()].join(', ')} or a name under strategies; with options as in { name: fedprox, mu: 0.1 }.`,
+    `${[...builtInStrategies.keys()].join(', ')}, flower:NAME or a name under strategies; with options as in { name: fedprox, mu: 0.1 }.`,
   ),
   strategies: optional(StrategyFiles, 'Strategies of your own: a TypeScript file under each name.'),
   serverRate: optional(Rate, 'Learning rate of the server; each strategy has its default.'),
@@ -107,6 +108,7 @@ export function prepareStrategy(
   if (typeof name !== 'string') {
     throw new SectionRefused('a strategy needs its name, as in { name: fedprox, mu: 0.1 }', ['strategy']);
   }
+  if (isFlower(name)) return { strategy: flowerStrategy(name, words) };
   const { definition, ...source } = findStrategy(name, words, input);
   if (definition.optimizer !== undefined && definition.optimizer !== (words.optimizer ?? 'sgd')) {
     throw new SectionRefused(`strategy ${name} works only with optimizer: ${definition.optimizer}`, ['optimizer']);

@@ -4,6 +4,8 @@
  */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { parseNodeId } from '../../../kernel/ids.ts';
 import { grouped } from '../../../kernel/plain-words.ts';
 import { parseReply, programFileName, type ProgramReply, type ProgramRequest } from '../../../kernel/programs.ts';
 import { TaskRefused } from '../../../kernel/tasks.ts';
@@ -12,12 +14,18 @@ import { sizeOf } from '../../../ml/models/layers.ts';
 import { ProcessModel, TrainerConfig } from '../../../ml/models/models.ts';
 import { headerOf, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { isUndeclared } from '../../../ml/models/tensor-kinds.ts';
-import { initializedModel, initializeRequest, type TrainerData } from '../../../ml/training/trainer-calls.ts';
+import {
+  initializedModel,
+  initializeRequest,
+  requestOf,
+  type TrainerData,
+} from '../../../ml/training/trainer-calls.ts';
 import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { SectionRefused, type PrepareInput, type ProgramDefinition } from '../../define.ts';
 import { DurationUs } from '../../quantities.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
 import { loadParts } from './data.ts';
+import { commandOfTrainer, flowerOpening, flowerStrategyName, isFlower, type FlowerWords } from './flower.ts';
 import { resumeFiles } from './resume.ts';
 import { formatOf, hasSites, type SiteWords } from './site-shape.ts';
 import { dataForTrainer } from './sites.ts';
@@ -32,7 +40,8 @@ const timeoutUsMax = 86_400_000_000;
 
 export const trainerWords = {
   trainer: Schema.optionalKey(Command).annotateKey({
-    description: 'A shell command that trains and evaluates its own model, run in the folder of the scenario.',
+    description:
+      'A shell command that trains and evaluates its own model, run in the folder of the scenario; or flower:MODULE:NAME.',
   }),
   trainerConfig: Schema.optionalKey(TrainerConfig).annotateKey({
     description: 'Texts, numbers and booleans by name, which the trainer gets with every call.',
@@ -52,6 +61,8 @@ type Origin = { readonly start: string; readonly resume?: string; readonly train
 
 type TrainerWords = Schema.Struct<typeof trainerWords>['Type'] &
   SiteWords &
+  FlowerWords &
+  Origin &
   Parameters<typeof loadParts>[0] & {
     readonly privacy?: { readonly mechanism: string };
   };
@@ -78,6 +89,26 @@ function adviceOnBase(tensors: unknown): readonly string[] {
   return [`${grouped(weights)} weights are not trained, and travel in every round. ${remedy}`];
 }
 
+const ownAdvice = (advice: unknown): readonly string[] =>
+  Schema.is(Schema.Array(Schema.String))(advice) ? advice.slice(0, 20).map((line) => line.slice(0, 500)) : [];
+
+/** A site has the `prepared` plan, and only checks its client: it loads no code that the plan names. */
+function flowerRequest(
+  words: TrainerWords,
+  { files, counts }: Parameters<ProgramDefinition['opening']>[0],
+  prepared?: ValueMap,
+): ProgramRequest {
+  const { head, body } = initializeRequest({}, words.seed, words.trainerConfig);
+  if (prepared !== undefined) return requestOf(head, prepared['model'] as ProcessModel, {}, {});
+  const flower = flowerOpening(words, {
+    workers: counts?.['worker'] ?? 1,
+    readsItself: hasSites(words) && formatOf(words.sites) === null,
+    earlier: earlierTensors(words, files),
+    isResumed: words.resume !== undefined,
+  });
+  return { head: { ...head, flower }, body };
+}
+
 const dpSgd = { mechanism: 'dp-sgd' } as const;
 
 /** A trainer says at the start whether it can add noise, so that no budget is spent on finding out. */
@@ -95,13 +126,20 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
   const { trainer: command, trainerProcesses: processes = 1, model, seed } = words;
   const trainerTimeout = trainerTimeoutOf(words);
   if (command === undefined || model === 'bowl') return undefined;
+  const strategy = flowerStrategyName(words);
   return {
     key: 'trainer',
-    command,
+    command: commandOfTrainer(command),
+    otherCode: (node) =>
+      strategy === undefined || parseNodeId(node)?.role === 'worker' ? [] : [{ key: 'strategy', name: strategy }],
     processes,
     keeps: words.trainerAnswers,
     timeoutMs: trainerTimeout / 1_000,
-    advise: (head) => [...adviceOnKinds(words, head['tensors']), ...adviceOnBase(head['tensors'])],
+    advise: (head) => [
+      ...adviceOnKinds(words, head['tensors']),
+      ...adviceOnBase(head['tensors']),
+      ...ownAdvice(head['advice']),
+    ],
     ...(hasSites(words) &&
       formatOf(words.sites) === null && { sites: { role: 'worker', folder: words.sites?.folder } }),
     opening(input, prepared) {
@@ -111,6 +149,7 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
       if (trainerTimeout < 1_000 || trainerTimeout > timeoutUsMax) {
         throw new SectionRefused('expected 1ms to 24h', ['trainerTimeout']);
       }
+      if (isFlower(command)) return flowerRequest(words, input, prepared);
       const data = hasSites(words) ? dataForTrainer(words, input.files, prepared) : loadParts(words, input).train;
       return askingForNoise(initializeRequest(data, seed, words.trainerConfig), words);
     },
@@ -118,12 +157,15 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
 }
 
 /**
- * The names of the tensors in the file that a training starts or resumes from. Its reader reports a damaged one later.
+ * The tensors, by name, of the file that a training starts or resumes from. Its reader reports a damaged one later.
  */
-function earlierTensors({ start, resume }: Origin, files: PrepareInput['files']): ReadonlySet<string> | undefined {
+function earlierTensors(
+  { start, resume }: Origin,
+  files: PrepareInput['files'],
+): Readonly<Record<string, unknown>> | undefined {
   const file = resume === undefined ? files.get(start) : resumedModelFile(resume, files);
   try {
-    return file && new Set(Object.keys(headerOf(file).entries));
+    return file && headerOf(file).entries;
   } catch (error) {
     if (error instanceof SafetensorsRefused) return undefined;
     throw error;
@@ -149,7 +191,8 @@ export function modelOfTrainer(
   const reply = present(parseReply(bytes), 'the first reply of the trainer');
   refuseWithoutNoise(reply, origin?.privacy);
   try {
-    const first = initializedModel(reply, data, origin && earlierTensors(origin, files));
+    const earlier = origin && earlierTensors(origin, files);
+    const first = initializedModel(reply, data, earlier && new Set(Object.keys(earlier)));
     const config = origin?.trainerConfig;
     return config === undefined ? first : { ...first, model: { ...first.model, config } };
   } catch (error) {

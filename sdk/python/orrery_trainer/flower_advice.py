@@ -1,0 +1,73 @@
+"""What of a strategy cannot work in Orrery, and what has no effect."""
+from .flower_strategies import ListStrategy
+
+AVERAGING = {"FedAvg", "FaultTolerantFedAvg"}
+OF_THE_MEAN = AVERAGING | {"FedAvgM", "FedAdam", "FedAdagrad", "FedYogi"}
+MINIMUMS = ("min_available_clients", "min_fit_clients", "min_evaluate_clients", "min_available_nodes", "min_train_nodes", "min_evaluate_nodes")
+POOLING = ("fit_metrics_aggregation_fn", "evaluate_metrics_aggregation_fn", "train_metrics_aggr_fn", "evaluate_metrics_aggr_fn")
+
+
+def _is_flowers(thing):
+    return getattr(thing, "__module__", "").startswith("flwr.")
+
+
+def _aggregates_as(strategy, names):
+    author = strategy.author(strategy.aggregation)
+    return _is_flowers(author) and author.__name__ in names
+
+
+def refuse_unfit(strategy, plan, asked):
+    """`asked` is what the scenario says, as in the first request."""
+    name, aggregates = type(strategy.own).__name__, "strategy" in asked
+    for kind in (kind for layer in strategy.layers for kind in type(layer).__mro__):
+        if _is_flowers(kind) and kind.__name__.startswith(("DifferentialPrivacy", "DPFedAvg")):
+            raise ValueError(f"the noise of {kind.__name__} would be no secret, since members recompute it: use training.privacy")
+    for key in MINIMUMS:
+        if strategy.setting(key, 0) > plan["workers"]:
+            raise ValueError(f"{name} waits for {key}={strategy.setting(key)}, and the scenario has {plan['workers']} workers")
+    if _aggregates_as(strategy, AVERAGING):
+        return
+    if not aggregates and not asked["choosesAggregation"]:
+        raise ValueError(f"the project's ServerApp aggregates with {name}: add strategy: flower:{plan['server']}, or strategy: fedavg for the mean")
+    is_known = _is_flowers(strategy.author(strategy.aggregation))
+    if aggregates and not asked["getsEach"] and is_known and not _aggregates_as(strategy, OF_THE_MEAN):
+        raise ValueError(f"{name} needs each update, and behind masks or training.aggregate it gets only their aggregate: take a rule of training.aggregate in its place")
+    has_start = "start" in asked and not asked["isResumed"]
+    if aggregates and has_start and isinstance(strategy, ListStrategy) and strategy.first and not strategy.is_of_class:
+        raise ValueError(f"{name} may step from its own initial_parameters: remove either them or training.start")
+
+
+def advice_on(strategy, plan, asked, unkept):
+    """One sentence for each part without an effect."""
+    name, started = type(strategy.own).__name__, strategy.started
+
+    def is_own(method):
+        return hasattr(strategy.own, method) and not _is_flowers(strategy.author(method))
+
+    rounds = started.get("num_rounds", getattr(started.get("config"), "num_rounds", plan["rounds"]))
+    if rounds != plan["rounds"]:
+        yield f"num_rounds={rounds} has no effect: training.rounds is {plan['rounds']}."
+    if "timeout" in started or getattr(started.get("config"), "round_timeout", None):
+        yield "the server's time-out has no effect: set training.roundTimeout."
+    if "train" in strategy.asks_some:
+        yield f"{name} chooses some clients to train, which has no effect: set training.selection."
+    if "evaluate" in strategy.asks_some:
+        yield f"{name} chooses some clients to evaluate, which has no effect: all sites evaluate."
+    if not strategy.setting("accept_failures", True) or strategy.setting("completion_rate_fit"):
+        yield f"{name} is told of no failures: training.quorum says how many updates a round needs."
+    if started.get("evaluate_fn") or strategy.setting("evaluate_fn") or is_own("evaluate"):
+        yield "the server's own evaluation (evaluate_fn) is not run: the sites evaluate."
+    pooling = [key for key in POOLING if strategy.setting(key) and not _is_flowers(strategy.setting(key))]
+    for key in pooling + list(filter(is_own, ["aggregate_evaluate"])):
+        yield f"{key} has no effect: metrics are averaged by their counts."
+    if is_own("start") or started.get("server") or started.get("client_manager"):
+        yield "your own start(), Server or ClientManager is not run: Orrery leads the rounds."
+    if "strategy" not in asked:
+        if not _aggregates_as(strategy, AVERAGING):
+            yield f"{name} gives only first weights and configuration: the scenario says how to aggregate."
+        return
+    if not _aggregates_as(strategy, OF_THE_MEAN) and not asked["sharesMetrics"]:
+        given = "results" if asked["getsEach"] else "one result, the aggregate of all updates,"
+        yield f"in this scenario, {name}.{strategy.aggregation} gets {given} without the clients' metrics."
+    if unkept:
+        yield f"changes within these attributes of {name} do not reach other aggregators: {', '.join(unkept)}."

@@ -1,0 +1,135 @@
+"""Flower's two kinds of strategy behind one interface. `ListStrategy` is flwr.server's, `MessageStrategy` flwr.serverapp's."""
+import types
+
+import flwr.server.strategy
+import flwr.serverapp.strategy
+import numpy as np
+from flwr.app import ConfigRecord, Message, MetricRecord, RecordDict
+from flwr.common import Code, FitRes, Status, ndarrays_to_parameters, parameters_to_ndarrays
+from flwr.server import SimpleClientManager
+from flwr.server.client_proxy import ClientProxy
+
+from .flower_arrays import from_record, numbered, to_record
+from .flower_code import node_id
+from .flower_orders import order_of, orders_of
+
+STRATEGIES = (flwr.server.strategy.Strategy, flwr.serverapp.strategy.Strategy)
+
+
+def _unreachable(*_arguments, **_options):
+    raise RuntimeError("the server's code calls clients itself, and Orrery runs only the rounds of a Strategy: name one as strategy: flower:MODULE:NAME")
+
+
+class Grid:
+    """It lists nodes, and reaches none."""
+
+    def __init__(self, workers):
+        self.nodes = [node_id(partition) for partition in range(workers)]
+
+    def get_node_ids(self):
+        return list(self.nodes)
+
+    run = property(_unreachable)
+    send_and_receive = push_messages = pull_messages = create_message = _unreachable
+
+
+class _Proxy(ClientProxy):
+    def __init__(self, node):
+        super().__init__(str(node))
+        self.node_id = node
+
+    get_properties = get_parameters = fit = evaluate = reconnect = _unreachable
+
+
+def _require_same(sent, model):
+    if len(sent) != len(model) or not all(map(np.array_equal, sent, model)):
+        raise ValueError("the strategy sends clients other arrays than the round's model, and Orrery sends only that")
+
+
+class _Strategy:
+    """`started` has the arguments with which the user's code starts the strategy, and `config` those of the scenario."""
+
+    def __init__(self, strategy, started, workers, config):
+        self.own, self.started, self.grid = strategy, started, Grid(workers)
+        self.layers = [strategy]  # With the strategies that it wraps.
+        for layer in self.layers:
+            self.layers += [inner for inner in vars(layer).values() if isinstance(inner, STRATEGIES) and inner not in self.layers]
+        configs = {call: started.get(f"{call}_config") or ConfigRecord(config) for call in ("train", "evaluate")}
+        self.configs = types.SimpleNamespace(**configs)
+        self.count_key = self.setting("weighted_by_key", "num-examples")
+        self.asks_some, self.is_of_class = set(), started.get("is_of_class", False)
+
+    def setting(self, name, default=None):
+        return next((getattr(layer, name) for layer in self.layers if hasattr(layer, name)), default)
+
+    def author(self, method):
+        """The class that defines a method."""
+        return next(kind for kind in type(self.own).__mro__ if method in vars(kind))
+
+    def orders(self, call, number, model):
+        by_node = dict(self._configure(call, number, model))
+        if 0 < len(by_node) < len(self.grid.nodes):
+            self.asks_some.add(call)
+        return orders_of(by_node)
+
+
+class ListStrategy(_Strategy):
+    aggregation = "aggregate_fit"
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        first = self.own.initialize_parameters(client_manager=self._manager())
+        self.first = numbered(parameters_to_ndarrays(first)) if first else {}
+
+    def _manager(self):
+        manager = SimpleClientManager()
+        for node in self.grid.nodes:
+            manager.register(_Proxy(node))
+        return manager
+
+    @staticmethod
+    def model(arrays):
+        return ndarrays_to_parameters(list(arrays.values()))
+
+    def _configure(self, call, number, model):
+        configure = self.own.configure_fit if call == "train" else self.own.configure_evaluate
+        for proxy, instruction in configure(number, model, self._manager()) or ():
+            if instruction.parameters is not model:
+                _require_same(parameters_to_ndarrays(instruction.parameters), parameters_to_ndarrays(model))
+            config = ConfigRecord({**getattr(self.configs, call), **instruction.config})
+            yield proxy.node_id, order_of(call, "arrays", {"config": config})
+
+    def aggregate(self, number, results):
+        success = Status(Code.OK, "Success")
+        given = [(_Proxy(one.node), FitRes(success, self.model(one.arrays), one.count, one.metrics)) for one in results]
+        for layer in self.layers:  # Nothing reads its result, and behind masks it would miss its metrics.
+            layer.fit_metrics_aggregation_fn = None
+        parameters, _ = self.own.aggregate_fit(number, given, [])
+        return numbered(parameters_to_ndarrays(parameters)) if parameters else None
+
+
+class MessageStrategy(_Strategy):
+    aggregation = "aggregate_train"
+    model = staticmethod(to_record)
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.first = from_record(self.started.get("initial_arrays", {}))
+
+    def _configure(self, call, number, model):
+        configure = self.own.configure_train if call == "train" else self.own.configure_evaluate
+        for message in configure(number, model, getattr(self.configs, call), self.grid):
+            records, key = dict(message.content), next(iter(message.content.array_records), "arrays")
+            if (sent := records.pop(key, None)) is not model:
+                _require_same(sent.to_numpy_ndarrays() if sent else [], model.to_numpy_ndarrays())
+            yield message.metadata.dst_node_id, order_of(message.metadata.message_type, key, records)
+
+    def aggregate(self, number, results):
+        record, _ = self.own.aggregate_train(number, [self._reply(one) for one in results])
+        return None if record is None else from_record(record)
+
+    def _reply(self, result):
+        numbers = {key: value for key, value in result.metrics.items() if not isinstance(value, (str, bytes, bool))}
+        metrics = MetricRecord({**numbers, self.count_key: result.count})
+        content = RecordDict({**result.configs, result.arrays_key: to_record(result.arrays), result.metrics_key: metrics})
+        return Message(content, reply_to=Message(RecordDict(), result.node, "train"))
