@@ -168,6 +168,8 @@ export interface WorkDefinition {
   readonly quality: { readonly name: string; readonly about: string };
   /** Metrics of live nodes, by name. */
   readonly gauges: Readonly<Record<string, { readonly about: string; readonly figure: 'round' | 'quality' }>>;
+  /** The files that the work leaves in the asker's folder, the main one first. Every site gets them. */
+  readonly results?: readonly string[];
   /** Begins to follow one node. */
   readonly follow: () => WorkView;
 }

@@ -4,6 +4,7 @@ import { examples } from '../terminal/examples.ts';
 import type { NodeVerbFlags, Surroundings } from '../terminal/surroundings.ts';
 import { addNodeOptions } from './node-options.ts';
 import { addRosterCommands } from './roster-commands.ts';
+import { addTrainingCommands } from './training-commands.ts';
 
 /** Declares `orrery node`. */
 export function addNode(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
@@ -26,4 +27,5 @@ export function addNode(program: Command, surroundings: Surroundings, end: (exit
       end(await node(flags, surroundings));
     });
   addRosterCommands(verb, surroundings, end);
+  addTrainingCommands(verb, surroundings, end);
 }

@@ -112,5 +112,6 @@ export const trainingWork: WorkDefinition = {
       about: 'Accuracy of the last model that the node evaluated or was told of.',
     },
   },
+  results: ['model.safetensors', 'best-model.safetensors', 'metrics.json', 'artifact.json'],
   follow: () => new TrainingView(),
 };

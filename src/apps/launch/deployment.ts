@@ -14,6 +14,7 @@ import { keyFileOf, tokenFile } from '../../live/service/key-files.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
 import type { Environment } from '../../live/service/node-layers.ts';
 import { readRoster } from '../../live/service/roster.ts';
+import { lastingNetworkId, systemAskedBy } from '../../live/service/work.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { networkId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
@@ -150,10 +151,18 @@ async function networkOf(
   systems: readonly SystemDefinition[],
 ): Promise<Network | readonly Problem[]> {
   const { scenario: file, set: overrides, seed, roster } = configuration;
+  if (file === '') {
+    return [
+      { at: { file: configuration.id }, path: '', message: "has no scenario: name the coordinator's deployment" },
+    ];
+  }
   const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
   if (loaded.kind === 'refused') return loaded.problems;
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') return read.problems;
+  if (read.founders?.some(({ id }) => systemAskedBy(id, loaded.registry) !== undefined) === true) {
+    return { loaded, peers: read.peers, run: lastingNetworkId(read.founders) };
+  }
   return {
     loaded,
     peers: read.peers,

@@ -1,17 +1,18 @@
 /** The nodes that a command means, each with its folder, its key in the roster, and the rule of its role. */
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { present } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
-import { compareText, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { compareText, parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { configurationsIn } from '../../live/service/control-addresses.ts';
-import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
+import { noScenario, readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
 import type { Environment } from '../../live/service/node-layers.ts';
 import { readRoster } from '../../live/service/roster.ts';
 import { loadScenario } from '../../scenario/load.ts';
+import { loadSystems } from '../../scenario/needed-systems.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
+import type { Registry } from '../../scenario/registry.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 
@@ -36,6 +37,7 @@ async function networkOf(
   { scenario: file, set, seed, roster }: NodeConfiguration,
   variables: Environment,
 ): Promise<ListedNode[]> {
+  if (file === '') return joinedNetwork(roster);
   const loaded = await loadScenario({
     file,
     overrides: set,
@@ -46,12 +48,23 @@ async function networkOf(
   if (loaded.kind === 'refused') throw refusalOf(loaded);
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') throw refusalOf(read);
-  const { name } = loaded.scenario;
-  const roles = read.peers.map(({ id }) => parseNodeId(id)!.role);
+  return listed(read.peers, loaded.scenario.name, loaded.registry.roles);
+}
+
+/** A site that has joined has no scenario of its own, and plays a built-in role. */
+async function joinedNetwork(roster: string): Promise<ListedNode[]> {
+  const read = await readRoster(roster, {});
+  if (read.kind === 'refused') throw refusalOf({ problems: [noScenario, ...read.problems] });
+  const builtIn = (await loadSystems(systems)).flatMap(({ roles }) => roles);
+  return listed(read.peers, 'submitted', new Map(builtIn.map((role) => [role.name, role])));
+}
+
+function listed(peers: readonly NodeKey[], name: string, definitions: Registry['roles']): ListedNode[] {
+  const roles = peers.map(({ id }) => parseNodeId(id)!.role);
   const counts = Map.groupBy(roles, (role) => role);
-  return read.peers.map(({ id, publicKey }, index) => {
+  return peers.map(({ id, publicKey }, index) => {
     const role = roles[index]!;
-    const rule = present(loaded.registry.roles.get(role), `the role ${role}`).recovery;
+    const rule = definitions.get(role)?.recovery;
     return { node: id, role, scenario: name, publicKey: toHex(publicKey), rule, nodesOfRole: counts.get(role)!.length };
   });
 }

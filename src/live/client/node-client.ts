@@ -9,8 +9,11 @@ import { inferenceOperations } from '../../protocols/inference/operations.ts';
 import { clientReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
 import { workFields } from '../node/control/answers.ts';
 import { rosterOperations } from '../node/control/roster-operations.ts';
+import { trainingOperations, type ListedTraining } from '../node/control/training-operations.ts';
 import { answerBytesMax, ControlClient, type CallOptions, type ClientOptions } from './control-client.ts';
+import { fetchTraining, waitForTraining } from './trainings.ts';
 
+export type { ListedTraining };
 export type { Health, NodePeers, NodeStatus } from '../node/control/answers.ts';
 export { ControlClient, type CallOptions, type ClientOptions, type ResultOf } from './control-client.ts';
 export {
@@ -33,6 +36,7 @@ export const shippedOperations = {
   ...inferenceOperations,
   ...clientReceiptOperations,
   ...rosterOperations,
+  ...trainingOperations,
 };
 
 const trainingSchema = Schema.Struct({ ...workFields, accuracy: Schema.NullOr(Schema.Finite) });
@@ -71,5 +75,15 @@ export class NodeClient extends ControlClient<typeof shippedOperations> {
 
   stopTraining(options?: CallOptions): Promise<Training> {
     return this.request('DELETE', '/v1/training', trainingSchema, options);
+  }
+
+  /** Resolves when a training has finished, stopped or failed. The wait outlasts a restart of the node. */
+  waitForTraining(number: number, options?: CallOptions): Promise<ListedTraining> {
+    return waitForTraining(this, number, options);
+  }
+
+  /** Writes the results of an ended training into a folder, and gives their paths. It replaces no file. */
+  fetchTraining(training: ListedTraining, folder: string, options?: CallOptions): Promise<string[]> {
+    return fetchTraining(this, training, folder, options);
   }
 }

@@ -87,17 +87,20 @@ export function readSummary(
 ): DataSummary | string {
   for (const folder of [dirname(file), ...splitFolders(dataFolders)]) {
     const path = resolve(folder, summaryFile);
-    const stats = statSync(path, { throwIfNoEntry: false });
-    if (stats?.isFile() !== true) continue;
-    if (stats.size > fileBytesMax) return `${path} is larger than 2 GiB`;
-    const bytes = bytesIfReadable(path);
-    if (bytes === undefined) return `${path} cannot be read`;
-    const content = bytes.subarray(digestBytes);
-    if (!equalBytes(sha256Node(content), bytes.subarray(0, digestBytes))) return `${path} is damaged`;
-    const summary = decode(content) as DataSummary | undefined;
-    return summary?.madeFor === identityOf(loaded, file) ? summary : `${path} is of another scenario or other code`;
+    if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) return readSummaryAt(path, loaded, file);
   }
   return `there is no ${summaryFile} beside the scenario`;
+}
+
+/** Every refusal begins with the path. */
+export function readSummaryAt(path: string, loaded: LoadedScenario, file: string): DataSummary | string {
+  if (statSync(path).size > fileBytesMax) return `${path} is larger than 2 GiB`;
+  const bytes = bytesIfReadable(path);
+  if (bytes === undefined) return `${path} cannot be read`;
+  const content = bytes.subarray(digestBytes);
+  if (!equalBytes(sha256Node(content), bytes.subarray(0, digestBytes))) return `${path} is damaged`;
+  const summary = decode(content) as DataSummary | undefined;
+  return summary?.madeFor === identityOf(loaded, file) ? summary : `${path} is of another scenario or other code`;
 }
 
 /** The names of the files that are not as they were when the summary was made. */

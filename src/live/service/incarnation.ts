@@ -18,6 +18,7 @@ import { LiveNode, type LiveNodeOptions } from '../node/host/live-node.ts';
 import { unconducted } from '../node/host/orders.ts';
 import type { Peer } from '../node/transport/transport.ts';
 import { wallClock } from './live-network.ts';
+import { signingWithin } from './trainings/training-fence.ts';
 
 type KeyOf = (node: NodeId) => Uint8Array | undefined;
 
@@ -30,6 +31,8 @@ export interface IncarnationOptions
   readonly roster?: readonly Peer[];
   /** In place of `roster`, where that changes. */
   readonly keyOf?: KeyOf | undefined;
+  /** Signatures are valid only within the training of this id. */
+  readonly trainingId?: string | undefined;
   /** Called if the actor throws, which ends the incarnation. */
   readonly crashed?: (message: string) => void;
 }
@@ -43,9 +46,11 @@ export const newLiveBlobStore = (): BlobStore => new BlobStore(sha256Node, limit
 export async function startIncarnation({
   roster = [],
   keyOf,
+  trainingId,
   crashed,
   ...options
 }: IncarnationOptions): Promise<LiveNode> {
+  const signer = signerOf(options.specification.id, options.folder.secret, keyOf ?? keysIn(roster));
   const node = new LiveNode({
     pinned: [],
     tasks: new Map(),
@@ -57,7 +62,7 @@ export async function startIncarnation({
     ...options,
     blobs: options.blobs ?? newLiveBlobStore(),
     environment: options.environment ?? resolveEnvironment({}, () => {}),
-    signer: signerOf(options.specification.id, options.folder.secret, keyOf ?? keysIn(roster)),
+    signer: trainingId === undefined ? signer : signingWithin(trainingId, signer),
     sha256: sha256Node,
     dice: diceOfSystem,
     report: (report) => {

@@ -26,6 +26,8 @@ export interface LiveNetwork {
   readonly peers: readonly Peer[];
   /** Where the roster is signed. It then has the present nodes, and `peers` those at the time of loading. */
   readonly membership?: Membership | undefined;
+  /** Where trainings follow each other. Frames and signatures count only within the training of this id. */
+  readonly trainingId?: string;
   readonly medium: Medium;
   /** In a run, the nodes that train through WebGPU. */
   readonly webGpu?: readonly NodeId[];

@@ -17,7 +17,7 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { replaceThrough, writing } from '../../platform/whole-file.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { codeId, networkId, scenarioId } from '../../scenario/identity.ts';
-import { loadScenario, type LoadRequest } from '../../scenario/load.ts';
+import { loadScenario, type Loaded, type LoadRequest } from '../../scenario/load.ts';
 import { prepareSections } from '../../scenario/prepare.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import type { Program } from '../../scenario/programs.ts';
@@ -31,7 +31,7 @@ import { deploymentProblems } from './honoured.ts';
 import { attachedFor, specificationOf, wallClock, type LiveNetwork } from './live-network.ts';
 import { openMembership, type Membership } from './membership/membership.ts';
 import { refusalAt } from './membership/roster-store.ts';
-import type { NodeConfiguration } from './node-configuration.ts';
+import { noScenario, type NodeConfiguration } from './node-configuration.ts';
 import { needsOf, type LoadedScenario } from './node-needs.ts';
 import { readSupplies } from './node-supplies.ts';
 import { whyUnwilling, withOwnersLimits } from './owners-limits.ts';
@@ -76,37 +76,44 @@ export interface LoadNodeOptions extends Pick<LoadRequest, 'variables' | 'givenR
   readonly dataFolders: string | undefined;
   /** That of the process, if it has opened one already. */
   readonly membership?: Membership | undefined;
+  /** Of a submitted training; null if it has no summary. */
+  readonly summaryPath?: string | null;
+  /** What the actor is told of a submitted training. */
+  readonly trainingRun?: ValueMap;
 }
 
 const refused = (...problems: readonly Problem[]): NodeLoaded => ({ kind: 'refused', problems });
 
 /** Reads the files that the configuration names, and prepares the node. */
 export async function loadNode(configuration: NodeConfiguration, options: LoadNodeOptions): Promise<NodeLoaded> {
-  const { systems, dataFolders, variables, givenRoles = [] } = options;
-  const { scenario: file, set, seed, roster, id } = configuration;
-  const loaded = await loadScenario({
-    file,
-    overrides: set,
-    systems,
-    variables,
-    givenRoles,
-    ...(seed === undefined ? {} : { seed }),
-  });
-  if (loaded.kind === 'refused') return loaded;
+  const loaded = await loadOwnScenario(configuration, options);
+  return loaded.kind === 'refused' ? loaded : loadNodeOf(loaded, configuration, options);
+}
+
+export async function loadOwnScenario(
+  { scenario: file, set: overrides, seed }: NodeConfiguration,
+  { systems, variables, givenRoles = [] }: LoadNodeOptions,
+): Promise<Loaded> {
+  if (file === '') return { kind: 'refused', problems: [noScenario] };
+  return loadScenario({ file, overrides, systems, variables, givenRoles, ...(seed === undefined ? {} : { seed }) });
+}
+
+/** Prepares the node for a scenario, which need not be that of its configuration. */
+export async function loadNodeOf(
+  loaded: LoadedScenario,
+  given: NodeConfiguration,
+  options: Omit<LoadNodeOptions, 'systems'>,
+): Promise<NodeLoaded> {
   const { scenario, registry, place } = loaded;
+  const { dataFolders, summaryPath, trainingRun } = options;
+  const configuration = { ...given, scenario: place([]).at.file };
+  const { scenario: file, roster, id } = configuration;
   const problems = deploymentProblems(loaded);
   const read = await peersOf(configuration, scenario.nodes, options.membership);
   if (read.kind === 'refused') problems.push(...read.problems);
-  const data = await readSupplies(loaded, id, { file, dataFolders, site: configuration.site });
+  const data = await readSupplies(loaded, id, { file, dataFolders, summaryPath, site: configuration.site });
   if (data.kind === 'refused') problems.push(...data.problems);
-  const { role: asker } = workOf(registry.systems).asker;
-  if (configuration.start === 'demand' && (parseNodeId(id)?.role !== asker || registry.own.has(asker))) {
-    const who =
-      asker === ''
-        ? 'no node of this network can be asked to begin'
-        : `only a ${asker} can be asked to begin, and ${id} is not one`;
-    problems.push({ at: { file: 'start' }, path: '', message: `${who}: leave it out` });
-  }
+  problems.push(...startProblems(configuration, loaded));
   const transportOptions = transportOptionsOf(configuration, problems);
   if (read.kind === 'refused' || data.kind === 'refused' || problems.length > 0) return refused(...problems);
   const [stranger] = strangeAddresses(transportOptions.bootstrap ?? [], [
@@ -122,7 +129,7 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     return refused({ at: { file: roster }, path: 'nodes', message: `has no ${id}, the id of this node` });
   }
   try {
-    const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files);
+    const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files, options);
     const own = await withSite(loaded, configuration, prepared, data.program);
     if ('message' in own) return refused(own);
     const casting = {
@@ -135,7 +142,8 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     };
     const attached = attachedFor(casting, [id], data.files);
     const network: LiveNetwork = { ...casting, attached, medium: 'tcp', now: wallClock(), code: codeId() };
-    const specification = withOwnersLimits(specificationOf(network, id), configuration);
+    const limited = withOwnersLimits(specificationOf(network, id), configuration);
+    const specification = { ...limited, config: { ...limited.config, ...(trainingRun && { trainingRun }) } };
     const unfit = (await whyUnfit(loaded, specification)) ?? whyUnwilling(specification, configuration);
     if (unfit !== null) return refused({ at: { file }, path: '', message: unfit });
     const notes = [...loaded.notes, ...data.notes, ...own.notes, ...unappliedKeyNotes(loaded, 'deployment')];
@@ -155,6 +163,16 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
     if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
     throw error;
   }
+}
+
+function startProblems({ id, start }: NodeConfiguration, { registry }: LoadedScenario): Problem[] {
+  const { role: asker } = workOf(registry.systems).asker;
+  if (start !== 'demand' || (parseNodeId(id)?.role === asker && !registry.own.has(asker))) return [];
+  const who =
+    asker === ''
+      ? 'no node of this network can be asked to begin'
+      : `only a ${asker} can be asked to begin, and ${id} is not one`;
+  return [{ at: { file: 'start' }, path: '', message: `${who}: leave it out` }];
 }
 
 async function peersOf(
@@ -205,11 +223,17 @@ function sectionsOf(
   { scenario, registry }: LoadedScenario,
   { scenario: file, data: folder }: NodeConfiguration,
   files: ReadonlyMap<string, Uint8Array>,
+  { summaryPath }: Pick<LoadNodeOptions, 'summaryPath'>,
 ): PreparedSections {
+  const prepare = (blobs: BlobStore): PreparedSections['sections'] =>
+    prepareSections(scenario, registry, { files, gunzip: gunzipData }, blobs);
+  // For a submitted training, the cache would be a second copy of its summary.
+  if (summaryPath !== undefined) {
+    const shared = new BlobStore(sha256Node);
+    return { sections: prepare(shared), shared };
+  }
   const key = `${codeId()} ${scenarioId(scenario, roleFilesOf(scenario, file), digestsOf(files))}`;
-  return preparedSections(folder, key, (blobs) =>
-    prepareSections(scenario, registry, { files, gunzip: gunzipData }, blobs),
-  );
+  return preparedSections(folder, key, prepare);
 }
 
 // Caches a scenario's prepared sections in a node's folder: generating a data set takes longer than everything

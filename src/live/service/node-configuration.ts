@@ -29,7 +29,7 @@ import { proxySettingsOf } from './proxy-settings.ts';
 /** Paths are relative to the working folder. */
 export interface NodeConfiguration {
   readonly id: NodeId;
-  /** The scenario file, and the values of `--set` for it, in their order. */
+  /** The scenario file, and the values of `--set` for it, in their order. It is empty at a site that has joined. */
   readonly scenario: string;
   readonly set: readonly string[];
   /** Used where the scenario names none. */
@@ -47,6 +47,9 @@ export interface NodeConfiguration {
   readonly proxyFile?: string;
   /** The file or folder of the node's own data. */
   readonly site?: string;
+  /** The commands and modules that a submitted training may name. */
+  readonly trainer?: readonly string[];
+  readonly masks?: 'required';
   /** The file with the pre-shared key of a private network. */
   readonly networkKey: string | undefined;
   readonly journal: 'write' | 'fsync' | 'off';
@@ -134,8 +137,9 @@ async function openFile(file: string): Promise<OpenedFile> {
 /** Parses the settings; reports a problem and returns undefined if a required one is missing. */
 function configurationOf(words: NodeWords, hostname: string, report: Report): NodeConfiguration | undefined {
   const id = idOf(words, hostname, report);
-  const { scenario, roster, metered } = words;
-  if (scenario === undefined) report([], `no scenario is named: ${waysToSay('scenario')}`);
+  const { scenario = '', roster, metered } = words;
+  // Only the roster shows whether the node needs a scenario.
+  if (scenario === '' && roster === undefined) report([], noScenario.message);
   if (roster === undefined) report([], `no roster is named: ${waysToSay('roster')}`);
   const control = controlAddressOf(words.control ?? '127.0.0.1:7070');
   if (control !== undefined && !isLoopback(control.host) && words.tokenFile === undefined) {
@@ -146,7 +150,7 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
   }
   const httpLimits = words.httpLimits === undefined ? undefined : readHttpSettings(words.httpLimits);
   if (typeof httpLimits === 'string') report(['httpLimits'], httpLimits);
-  if (id === undefined || scenario === undefined || roster === undefined) return undefined;
+  if (id === undefined || roster === undefined) return undefined;
   return {
     id,
     scenario,
@@ -155,6 +159,8 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
     set: words.set ?? [],
     seed: words.seed,
     data: words.data ?? join('nodes', id),
+    ...(words.trainer !== undefined && { trainer: [words.trainer].flat() }),
+    ...(words.masks === 'required' && { masks: words.masks }),
     ...(words.site !== undefined && { site: words.site }),
     listen: words.listen ?? ['/ip4/0.0.0.0/tcp/4001'],
     announce: words.announce ?? [],
@@ -179,6 +185,12 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
 
 const waysToSay = (name: NodeKeyName): string =>
   `set it with ${name} in the file, --${flagOf(name)} or ${variableOf(name)}`;
+
+export const noScenario: Problem = {
+  at: { file: 'the configuration of the node' },
+  path: '',
+  message: `no scenario is named: ${waysToSay('scenario')}`,
+};
 
 /** The id of this node. */
 function idOf({ id, role, index }: NodeWords, hostname: string, report: Report): NodeId | undefined {

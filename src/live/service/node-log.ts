@@ -74,3 +74,10 @@ function shortened(json: string): string {
   const kept = truncated(json, valueCharactersMax);
   return JSON.stringify(`${kept}… and ${json.length - kept.length} characters more`);
 }
+
+export function logNotes(log: Pick<NodeLog, 'say'>, notes: readonly string[]): void {
+  for (const note of notes) {
+    const text = note.replace(/^warning: /u, '');
+    log.say(text === note ? 'info' : 'warn', text);
+  }
+}

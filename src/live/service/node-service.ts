@@ -133,6 +133,11 @@ export class NodeService {
     return this.#incarnation?.node.endpoints?.addresses ?? [];
   }
 
+  /** The transport of the current incarnation. */
+  get links(): RosterNode['node']['endpoints'] {
+    return this.#incarnation?.node.endpoints;
+  }
+
   /** Peers whose connection leads through a relay. */
   get relayed(): readonly NodeId[] {
     return this.#incarnation?.node.endpoints?.relayed ?? [];
@@ -142,7 +147,7 @@ export class NodeService {
   async serve(signal: AbortSignal): Promise<NodeEnd> {
     const { start } = this.#parts.configuration;
     const rests = start !== 'now';
-    if (start !== 'demand') this.#next = 'takePart';
+    if (start !== 'demand') this.#next ??= 'takePart';
     try {
       await this.#openAccelerator().catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
       for (;;) {
@@ -218,7 +223,7 @@ export class NodeService {
     else if (report.kind === 'states') this.#states = report.states;
     else if (report.kind === 'started') {
       this.#phase = 'living';
-      this.#parts.log.say('info', `listening on ${report.addresses.join(' ')}`);
+      this.#parts.log.say('info', `listening on ${report.addresses.join(' ') || 'no port'}`);
     }
   }
 
@@ -321,6 +326,7 @@ export class NodeService {
     const { name, asker } = this.#parts.work;
     if (asker.section !== '' && configures === asker.section && !registry.own.has(role.name)) return undefined;
     if (asker.role === '') return 'its network has no work that can be started on request';
+    if (role.name === asker.role && role.protocols.length === 0) return `no ${name} runs: submit one`;
     return `only a ${asker.role} starts and stops a ${name}, and this node is of the role ${role.name}`;
   }
 

@@ -8,7 +8,7 @@ import { readDataFiles, readNamedFiles, type DataFiles } from '../../scenario/da
 import { isModel } from '../../scenario/data/data-sources.ts';
 import { hasProgramChanged, programOf, programOfNodes, type Program } from '../../scenario/programs.ts';
 import type { Registry } from '../../scenario/registry.ts';
-import { changedSince, readSummary, summaryFile, type DataSummary } from './data-summary.ts';
+import { changedSince, readSummary, readSummaryAt, summaryFile, type DataSummary } from './data-summary.ts';
 import { needsOf, type LoadedScenario, type SectionNeed } from './node-needs.ts';
 
 export interface NodeSupplies extends Extract<DataFiles, { kind: 'read' }> {
@@ -21,6 +21,8 @@ interface Places {
   /** The scenario's file. */
   readonly file: string;
   readonly dataFolders: string | undefined;
+  /** The summary of a submitted training, or null if it has none. No file of the node takes precedence over it. */
+  readonly summaryPath?: string | null | undefined;
   readonly site?: string | undefined;
 }
 
@@ -32,7 +34,12 @@ export async function readSupplies(
   const { scenario, place } = loaded;
   const { file, dataFolders, site } = places;
   const needs = needsOf(loaded, node);
-  const found = needs.some(({ isUsed }) => isUsed) ? readSummary(loaded, file, dataFolders) : undefined;
+  const found = needs.some(({ isUsed }) => isUsed) ? findSummary(loaded, places) : undefined;
+  if (typeof places.summaryPath === 'string' && typeof found === 'string') {
+    const advice = `${node} needs the version of Orrery, and of each module, that the coordinator has`;
+    const message = `${found.replace(places.summaryPath, 'the summary')}: ${advice}`;
+    return { kind: 'refused', problems: [{ at: { file }, path: '', message }] };
+  }
   const summary = typeof found === 'object' ? found : undefined;
   const sections = new Map(loaded.registry.sections);
   const summarized: SectionNeed[] = [];
@@ -68,13 +75,22 @@ export async function readSupplies(
   };
 }
 
+function findSummary(
+  loaded: LoadedScenario,
+  { file, dataFolders, summaryPath }: Places,
+): DataSummary | string | undefined {
+  if (summaryPath === undefined) return readSummary(loaded, file, dataFolders);
+  return summaryPath === null ? undefined : readSummaryAt(summaryPath, loaded, file);
+}
+
 /** Files that a node does have take precedence, because they may be newer than the summary. */
 async function takesSummary(
   need: SectionNeed,
   summary: DataSummary,
   { scenario }: LoadedScenario,
-  { file, dataFolders }: Places,
+  { file, dataFolders, summaryPath }: Places,
 ): Promise<boolean> {
+  if (summaryPath !== undefined) return need.summary !== undefined;
   if (need.summary === undefined || summary.sections[need.key] === undefined) return false;
   if (need.summary.isBinding === true) return true;
   // Looking for a language model would download it.

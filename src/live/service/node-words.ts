@@ -40,6 +40,8 @@ const fields = {
   ),
   roster: optional(FilledText),
   data: optional(FilledText),
+  trainer: optional(Schema.Union([FilledText, Schema.Array(FilledText)])),
+  masks: optional(Schema.Literals(['required', 'optional'])),
   site: optional(FilledText),
   listen: optional(Schema.Array(Address)),
   announce: optional(Schema.Array(Address)),

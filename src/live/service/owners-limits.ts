@@ -4,19 +4,23 @@ import { NodeFolderRefused } from '../node/storage/refused.ts';
 import { peekVaultFile } from '../node/storage/vault-file.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
 
-export const withOwnersLimits = (node: NodeSpecification, { epsilonMax }: NodeConfiguration): NodeSpecification =>
-  epsilonMax === undefined ? node : { ...node, config: { ...node.config, epsilonMax } };
+const limitsOf = ({ epsilonMax, masks }: NodeConfiguration): NodeSpecification['config'] => ({
+  ...(epsilonMax !== undefined && { epsilonMax }),
+  ...(masks !== undefined && { masks }),
+});
+
+export function withOwnersLimits(node: NodeSpecification, configuration: NodeConfiguration): NodeSpecification {
+  return { ...node, config: { ...node.config, ...limitsOf(configuration) } };
+}
 
 /** Why the node must not run its scenario; null if it may. */
-export function whyUnwilling(
-  { id, role, config }: NodeSpecification,
-  { data, epsilonMax }: NodeConfiguration,
-): string | null {
+export function whyUnwilling({ id, role, config }: NodeSpecification, configuration: NodeConfiguration): string | null {
   if (role.whyUnwilling === undefined) {
-    return epsilonMax === undefined ? null : `epsilonMax limits a site, and ${id} is none: leave it out`;
+    const [key] = Object.keys(limitsOf(configuration));
+    return key === undefined ? null : `${key} limits a site, and ${id} is none: leave it out`;
   }
   try {
-    const entries = peekVaultFile(data);
+    const entries = peekVaultFile(configuration.data);
     return role.whyUnwilling(config, new Map(entries.map(({ handle, value }) => [handle, value])));
   } catch (error) {
     if (error instanceof NodeFolderRefused) return error.message;

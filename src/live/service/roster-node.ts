@@ -20,6 +20,7 @@ import { newLiveBlobStore, startIncarnation } from './incarnation.ts';
 import { startingBlobsOf, type LiveNetwork } from './live-network.ts';
 import type { Membership } from './membership/membership.ts';
 import { changingRosterOf } from './membership/roster-exchange.ts';
+import { withinTraining } from './trainings/training-fence.ts';
 
 export interface RosterNodeOptions extends Pick<LiveNodeOptions, 'isEmbedded' | 'thrown'> {
   readonly specification: NodeSpecification;
@@ -49,7 +50,7 @@ export interface RosterNode {
 export async function startRosterNode(network: LiveNetwork, options: RosterNodeOptions): Promise<RosterNode> {
   const { folder: path, keeping, runnerFor, deviceLimits, transportOptions, ...incarnation } = options;
   const { specification, isDeployed = false } = incarnation;
-  const { scenario, registry, peers, medium, now, code, sections, membership } = network;
+  const { scenario, registry, peers, medium, now, code, sections, membership, trainingId } = network;
   const folder = openNodeFolder(path, keeping);
   let stopTelling: (() => void) | undefined;
   try {
@@ -70,6 +71,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
       isDeployed,
       roster: peers,
       keyOf: membership?.keyOf,
+      trainingId,
       pinned: [...Object.values(sections), attached],
       tasks: registry.tasks,
       runner: runnerFor(blobs),
@@ -89,6 +91,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           limits: isDeployed ? {} : limitsUnder(scenario.faults),
           protocols: spokenWith(specification.config, specification.role.protocols),
           ...transportOptions,
+          ...(trainingId !== undefined && { settings: withinTraining(trainingId, transportOptions.settings) }),
         }),
     });
     if (membership !== undefined && !node.hasEnded) stopTelling = tellOfRoster(node, membership);

@@ -4,15 +4,17 @@ import type { RoleDefinition } from '../../actors/define.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
-import { loadNode } from './load-node.ts';
-import { readNodeConfiguration } from './node-configuration.ts';
+import { loadNode, type LoadNodeOptions } from './load-node.ts';
+import { openMembership } from './membership/membership.ts';
+import { readNodeConfiguration, type NodeConfiguration, type NodeConfigurationRequest } from './node-configuration.ts';
 import type { Environment, NodeFlags } from './node-layers.ts';
-import { NodeLog } from './node-log.ts';
+import { logNotes, NodeLog } from './node-log.ts';
 import { NodeRefused } from './node-refused.ts';
 import type { NodeEnd } from './node-service.ts';
 import { readToken } from './secret-file.ts';
 import { serveNode, type ServeNodeOptions } from './serve-node.ts';
 import { readTraceSettings } from './trace-settings.ts';
+import type { ParticipantLoaded } from './trainings/participant.ts';
 
 export type { NodeEnd };
 
@@ -64,31 +66,45 @@ export async function prepareNode(
   givenRoles: readonly RoleDefinition[] = [],
 ): Promise<PreparedNode> {
   const { config, flags = {}, environment = process.env, write = writeToStandardError } = options;
-  const read = await readNodeConfiguration({ file: config, flags, environment, hostname: hostname() });
+  const request = { file: config, flags, environment, hostname: hostname() };
+  const read = await readNodeConfiguration(request);
   if (read.kind === 'refused') return read;
   const { configuration } = read;
   const dataFolders = dataFoldersOf(environment);
-  const loading = await loadNode(configuration, { systems, dataFolders, variables: environment, givenRoles });
+  const loading = await loadFirst(configuration, request, { systems, dataFolders, variables: environment, givenRoles });
   if (loading.kind === 'refused') return loading;
   const { id, log: form, logLevel: level, tokenFile } = configuration;
   const token = tokenFile === undefined ? undefined : readToken(tokenFile);
   if (token?.kind === 'refused') return { kind: 'refused', problems: [token.problem] };
   const traces = readTraceSettings(environment);
   if (traces.kind === 'refused') throw new NodeRefused(traces.words);
-  const loaded = loading.node;
+  const { node: loaded, participant } = loading;
   const log = new NodeLog({ form, level, run: loaded.run, code: loaded.code, node: id, write });
   logNotes(log, loaded.notes);
   for (const warning of traces.warnings) log.say('warn', warning);
   const signal = options.signal ?? new AbortController().signal;
   return {
     kind: 'prepared',
-    node: { configuration, loaded, log, token: token?.text, traces: traces.settings, signal },
+    node: { configuration, loaded, participant, log, token: token?.text, traces: traces.settings, signal },
   };
 }
 
-export function logNotes(log: NodeLog, notes: readonly string[]): void {
-  for (const note of notes) {
-    const text = note.replace(/^warning: /u, '');
-    log.say(text === note ? 'info' : 'warn', text);
+/** A node of a network that runs trainings begins idle, and any other in its scenario. */
+async function loadFirst(
+  configuration: NodeConfiguration,
+  request: NodeConfigurationRequest,
+  options: LoadNodeOptions,
+): Promise<ParticipantLoaded> {
+  const opened = await openMembership(configuration);
+  const membership = opened.kind === 'read' ? opened.membership : undefined;
+  if (membership !== undefined) {
+    const { loadParticipant } = await import('./trainings/participant.ts');
+    const loading = await loadParticipant(configuration, request, { ...options, membership });
+    if (loading !== undefined) return loading;
   }
+  if (opened.kind === 'refused' && configuration.scenario === '') return opened;
+  const loading = await loadNode(configuration, { ...options, membership });
+  if (loading.kind === 'refused' || configuration.trainer === undefined) return loading;
+  const note = 'warning: trainer has no effect, because this network takes no submitted trainings.';
+  return { kind: 'loaded', node: { ...loading.node, notes: [...loading.node.notes, note] } };
 }

@@ -13,10 +13,13 @@ import { NodeService, type NodeEnd } from './node-service.ts';
 import { openProvenance } from './provenance-keeper.ts';
 import { ReachWatch } from './reach-watch.ts';
 import type { TraceSettings } from './trace-settings.ts';
+import type { Participant } from './trainings/participant.ts';
 import { workOf } from './work.ts';
 
 export interface ServeNodeOptions extends NodeControlOptions {
   readonly loaded: LoadedNode;
+  /** Set in a network that runs one training after another. */
+  readonly participant?: Participant | undefined;
   readonly traces: TraceSettings | undefined;
   /** Triggers a graceful shutdown. */
   readonly signal: AbortSignal;
@@ -29,6 +32,10 @@ export function serveNode(options: ServeNodeOptions): Promise<NodeEnd> {
 }
 
 async function serveControlled(options: ServeNodeOptions): Promise<NodeEnd> {
+  if (options.participant !== undefined) {
+    const { serveTrainings } = await import('./trainings/serve-trainings.ts');
+    return serveTrainings(options, options.participant, serveScenario);
+  }
   const control = new NodeControl(options);
   try {
     return await serveScenario(options, control);
@@ -51,7 +58,7 @@ async function serveScenario(options: ServeNodeOptions, control: Pick<NodeContro
   const warn = (line: string): void => log.say('warn', line);
   const exporter = traces === undefined ? undefined : await exporterOf({ ...traces, warn }, loaded);
   if (exporter !== undefined) watchers.push(new StepSpans(loaded.run, id, exporter.push));
-  const work = workOf(loaded.network.registry.systems);
+  const work = options.participant?.work ?? workOf(loaded.network.registry.systems);
   const progress = work.follow();
   const view = new NodeView(progress);
   watchers.push(view);

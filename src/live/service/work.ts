@@ -1,5 +1,8 @@
 /** The work that a node's network does on request: that of the first system that defines any. */
 import type { SystemDefinition, WorkDefinition } from '../../actors/system.ts';
+import { parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
+import { networkId } from '../../scenario/identity.ts';
+import type { Registry } from '../../scenario/registry.ts';
 
 /** For a network without such work. */
 const none: WorkDefinition = {
@@ -17,3 +20,15 @@ const none: WorkDefinition = {
 
 export const workOf = (systems: readonly SystemDefinition[]): WorkDefinition =>
   systems.find((system) => system.work !== undefined)?.work ?? none;
+
+/** The system whose work a registrar requests. Its network runs one training after another. */
+export function systemAskedBy(
+  registrar: NodeId,
+  { systems, own }: Pick<Registry, 'systems' | 'own'>,
+): SystemDefinition | undefined {
+  const role = parseNodeId(registrar)?.role ?? '';
+  return own.has(role) ? undefined : systems.find(({ work }) => work?.asker.role === role);
+}
+
+/** The id of such a network is the same in every training. */
+export const lastingNetworkId = (founders: readonly NodeKey[]): string => networkId({}, 0, founders);

@@ -4,8 +4,9 @@ from .api import NodeClient
 from .errors import (
     Backpressure, BadAnswer, Declined, NoAnswer, NodeApiError, QuotaExceeded, RateLimited, Refused, TryLater, Unauthorized, Unwell,
 )
+from .trainings import fetch_training, wait_for_training
 
 __all__ = [
     "Backpressure", "BadAnswer", "Declined", "NoAnswer", "NodeApiError", "NodeClient", "QuotaExceeded", "RateLimited", "Refused",
-    "TryLater", "Unauthorized", "Unwell",
+    "TryLater", "Unauthorized", "Unwell", "fetch_training", "wait_for_training",
 ]

@@ -726,6 +726,46 @@ class RosterRemoveResult(TypedDict):
     wasInCommittee: bool
 
 
+class TrainingFile(TypedDict):
+    name: str
+    sha256: str
+    bytes: int
+
+
+class ListedTrainingDeclinedItem(TypedDict):
+    node: str
+    reason: str
+
+
+class ListedTraining(TypedDict):
+    #: Its place in the queue, from 1.
+    number: int
+    name: str
+    state: Literal["queued", "preparing", "running", "stopping", "finished", "stopped", "failed"]
+    round: Optional[int]
+    #: Why it has failed.
+    reason: Optional[str]
+    #: Its results, once it has ended.
+    files: List[TrainingFile]
+    #: Until its first round: the nodes that the registrar misses.
+    waitsFor: List[str]
+    #: The registrar knows this of all nodes, and any other node of itself.
+    declined: List[ListedTrainingDeclinedItem]
+
+
+class TrainingListResult(TypedDict):
+    trainings: List[ListedTraining]
+    nodes: List[str]
+
+
+class TrainingUploadResult(TypedDict):
+    received: int
+
+
+class TrainingReadResult(TypedDict):
+    content: bytes
+
+
 class NodeClient(Connection):
     """A live node of Orrery. Every method raises `NodeApiError`."""
 
@@ -864,4 +904,51 @@ class NodeClient(Connection):
     def roster_remove(self, *, node: str) -> RosterRemoveResult:
         """Has the registrar remove a node for good, or withdraw its invitation."""
         result: RosterRemoveResult = self._operate(RosterRemoveResult, "roster.remove", {"node": node})
+        return result
+
+    def training_list(self) -> TrainingListResult:
+        """All trainings of the network, and the nodes of the next one."""
+        result: TrainingListResult = self._operate(TrainingListResult, "training.list", {})
+        return result
+
+    def training_submit(
+        self,
+        *,
+        scenario: str,
+        set: Optional[List[str]] = None,
+        summary: Optional[str] = None,
+    ) -> ListedTraining:
+        """Adds a training to the queue of the registrar."""
+        result: ListedTraining = self._operate(
+            ListedTraining,
+            "training.submit",
+            {"scenario": scenario, **({} if set is None else {"set": set}), **({} if summary is None else {"summary": summary})},
+        )
+        return result
+
+    def training_upload(self, *, sha256: str, offset: int, content: bytes) -> TrainingUploadResult:
+        """Takes a piece of the summary for a submission. Without a summary, the registrar makes one."""
+        result: TrainingUploadResult = self._operate(
+            TrainingUploadResult,
+            "training.upload",
+            {"sha256": sha256, "offset": offset, "content": content},
+        )
+        return result
+
+    def training_stop(self, *, number: int, force: Optional[bool] = None) -> ListedTraining:
+        """Stops a training after its current round; with force at once, and without a model."""
+        result: ListedTraining = self._operate(
+            ListedTraining,
+            "training.stop",
+            {"number": number, **({} if force is None else {"force": force})},
+        )
+        return result
+
+    def training_read(self, *, number: int, file: str, offset: int) -> TrainingReadResult:
+        """Up to 1 MiB of a result of a training."""
+        result: TrainingReadResult = self._operate(
+            TrainingReadResult,
+            "training.read",
+            {"number": number, "file": file, "offset": offset},
+        )
         return result

@@ -35,6 +35,7 @@ import { maskedBytesOf } from '../../../protocols/learning/training/blob-sizes.t
 import type { TrainingMessage } from '../../../protocols/learning/training/messages.ts';
 import {
   declaredCount,
+  declinersOf,
   trainingOptionsOf,
   type TrainingOptions,
 } from '../../../protocols/learning/training/options.ts';
@@ -133,6 +134,8 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly committee: CommitteeOptions;
   readonly publicKeys: { readonly [node: NodeId]: string };
   readonly declaredWorkers: number;
+  /** In a submitted training, the nodes that have declined it. */
+  readonly decliners?: readonly NodeId[];
   /** Where the roster can change, `declaredWorkers` follows it, and this is the scenario's number. */
   readonly foundingWorkers?: number;
   readonly removedWorkers?: readonly NodeId[];
@@ -256,6 +259,7 @@ export function firstContext(input: StartInput): AggregatorContext {
     committee,
     publicKeys: config['publicKeys'] as { readonly [node: NodeId]: string },
     declaredWorkers: declaredCount(config, 'worker'),
+    ...declinersOf(config),
     agreement: firstAgreement(input),
     ledger: firstLedger(),
     ledBy: null,

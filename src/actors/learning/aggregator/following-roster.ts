@@ -22,10 +22,12 @@ export const followRoster = step((draft, event) => {
 });
 
 function followWorkers(draft: Draft, { nodes, removed, publicKeys }: RosterChanged): void {
-  const { declaredWorkers, foundingWorkers = declaredWorkers } = draft.context;
+  const { declaredWorkers, foundingWorkers = declaredWorkers, decliners = [] } = draft.context;
   const removedWorkers = removed.filter(isWorker);
   // A founder that has yet to redeem its invitation is awaited, although the roster lacks it.
-  const expected = Math.max(1, nodes.filter(isWorker).length, foundingWorkers - removedWorkers.length);
+  const listed = Math.max(nodes.filter(isWorker).length, foundingWorkers - removedWorkers.length);
+  const declining = decliners.filter((node) => isWorker(node) && nodes.includes(node));
+  const expected = Math.max(1, listed - declining.length);
   // The number of founders has decided the version of the protocol.
   const keepsVersion = listsAreBlobs(expected) === listsAreBlobs(foundingWorkers);
   patch(draft, {

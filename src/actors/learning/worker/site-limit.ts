@@ -20,6 +20,9 @@ export const siteUseOf = (worker: HostSettings & Pick<WorkerContext, 'options'>)
 /** A site stays out of a training whose first round it cannot pay for, so it sends no metrics either. */
 export function whySiteDeclines(config: ValueMap, vault: Pick<ActContext, 'get'>): string | null {
   const options = trainingOptionsOf(config);
+  if (config['masks'] === 'required' && options.secureAggregation === undefined) {
+    return 'the site requires masks, and the training has no secureAggregation';
+  }
   const use = siteUseOf({ options, ...hostSettingsOf(config) });
   try {
     if (!isAtSites(options)) {

@@ -249,7 +249,7 @@ export class LiveNode {
   }
 
   /** Its addresses, and the peers that it reaches through a relay; undefined before the start. */
-  get endpoints(): Pick<Transport, 'addresses' | 'relayed' | 'ask'> | undefined {
+  get endpoints(): Pick<Transport, 'addresses' | 'connected' | 'relayed' | 'ask'> | undefined {
     return this.#transport;
   }
 

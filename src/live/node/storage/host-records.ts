@@ -1,5 +1,5 @@
 /**
- * Records that a live node's host keeps: its provenance and its best model.
+ * Records that a live node's host keeps: its provenance, its best model, and the number of its training.
  * Backups hold them; the actor never sees them.
  */
 import { BlobStore, isBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
@@ -9,10 +9,12 @@ import type { RecordStore } from './node-folder.ts';
 
 const provenanceKey = 'orrery/provenance';
 const bestModelKey = 'orrery/best-model';
+export const trainingKey = 'orrery/training';
+const hostKeys = [provenanceKey, bestModelKey, trainingKey];
 
-export const isHostRecord = (key: string): boolean => key === provenanceKey || key === bestModelKey;
+export const isHostRecord = (key: string): boolean => hostKeys.includes(key);
 
-const likeHostKey = new RegExp(`^(?:${provenanceKey}|${bestModelKey})\uFFFF*$`, 'u');
+const likeHostKey = new RegExp(`^(?:${hostKeys.join('|')})\uFFFF*$`, 'u');
 
 /** An actor may use the host's keys too. In the store, its records then have one more U+FFFF at the end of the key. */
 export const storedKeyOf = (actorKey: string): string => (likeHostKey.test(actorKey) ? `${actorKey}\uFFFF` : actorKey);
@@ -39,6 +41,7 @@ export function readAllRecords(store: RecordStore): AllRecords {
   const {
     [provenanceKey]: ref = null,
     [bestModelKey]: best,
+    [trainingKey]: _,
     ...records
   } = Object.fromEntries(values.filter(([, value]) => value !== null));
   return {

@@ -44,7 +44,7 @@ export interface NodeCopy {
 export type StorageCopy = Pick<NodeCopy, 'stored' | 'blobs' | 'files'>;
 
 /** Small files of a node's folder that a backup takes as they are. Each is replaced as a whole when it changes. */
-const backedUpFiles: readonly string[] = ['roster.json'];
+const backedUpFiles: readonly string[] = ['roster.json', 'trainings.json'];
 
 function copyFiles(folder: string): Pick<NodeCopy, 'files'> {
   const files = backedUpFiles.flatMap((name) => {

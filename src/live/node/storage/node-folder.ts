@@ -32,6 +32,9 @@ export const nodeFileNames: readonly string[] = [
   'metrics.json*',
   'artifact.json*',
   'earlier-models',
+  'trainings.json*',
+  'trainings',
+  'models',
   'restore.unfinished',
 ];
 

@@ -146,6 +146,12 @@ export function trainingOptionsOf(config: ValueMap): TrainingOptions {
   return withoutResumedWorkers(config['training'] as ValueMap) as unknown as TrainingOptions;
 }
 
+/** The host of a live node says who has declined a submitted training. */
+export function declinersOf(config: ValueMap): { readonly decliners?: readonly string[] } {
+  const { decliners } = (config['trainingRun'] ?? {}) as ReturnType<typeof declinersOf>;
+  return decliners === undefined ? {} : { decliners };
+}
+
 /** How many nodes of a role the scenario has. */
 export function declaredCount(config: ValueMap, role: string): number {
   return (config['counts'] as { readonly [role: string]: number })[role] ?? 0;

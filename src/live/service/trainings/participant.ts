@@ -1,0 +1,104 @@
+/** What a node needs to take part in one training after another, and the idle role that it plays in between. */
+import { dirname, resolve } from 'node:path';
+import { roleSetup, type RoleDefinition } from '../../../actors/define.ts';
+import type { RoleDuties, WorkDefinition } from '../../../actors/system.ts';
+import { parseNodeId } from '../../../kernel/ids.ts';
+import { loadScenario } from '../../../scenario/load.ts';
+import { problemText, type Problem } from '../../../scenario/problems.ts';
+import { deploymentProblems } from '../honoured.ts';
+import { loadNodeOf, loadOwnScenario, type LoadedNode, type LoadNodeOptions } from '../load-node.ts';
+import type { Membership } from '../membership/membership.ts';
+import { readNodeConfiguration, type NodeConfiguration, type NodeConfigurationRequest } from '../node-configuration.ts';
+import { configVariable } from '../node-keys.ts';
+import type { LoadedScenario } from '../node-needs.ts';
+import { lastingNetworkId, systemAskedBy } from '../work.ts';
+import type { Installation } from './installed-code.ts';
+import { TrainingRefused } from './submission.ts';
+
+export interface Participant {
+  readonly membership: Membership;
+  readonly work: WorkDefinition;
+  readonly duties: RoleDuties | undefined;
+  readonly dataFolders: string | undefined;
+  /** The node's own scenario. A site has none. */
+  readonly deployed: LoadedScenario | undefined;
+  /** Reads the owner's settings again, so that a new trainer or new data need no restart. Throws `TrainingRefused`. */
+  readonly installation: () => Promise<Installation & { readonly configuration: NodeConfiguration }>;
+}
+
+export type ParticipantLoaded =
+  | { readonly kind: 'loaded'; readonly node: LoadedNode; readonly participant?: Participant }
+  | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
+
+/** Undefined for a network that runs no trainings. `node` is the idle node. */
+export async function loadParticipant(
+  configuration: NodeConfiguration,
+  request: NodeConfigurationRequest,
+  options: LoadNodeOptions & { readonly membership: Membership },
+): Promise<ParticipantLoaded | undefined> {
+  const { membership, systems, dataFolders } = options;
+  const hasScenario = configuration.scenario !== '' || membership.isRegistrar;
+  const deployed = hasScenario ? await loadOwnScenario(configuration, options) : undefined;
+  if (deployed?.kind === 'refused') return deployed;
+  const system = systemAskedBy(membership.registrar, deployed?.registry ?? { systems, own: new Set() });
+  if (system?.work === undefined) return undefined;
+  const problems = [...idleSettings(configuration), ...(deployed === undefined ? [] : deploymentProblems(deployed))];
+  if (problems.length > 0) return { kind: 'refused', problems };
+  const idle = await loadIdleNode(configuration, membership);
+  if (idle.kind === 'refused') return idle;
+  const folder = resolve(dirname(request.file ?? request.environment[configVariable] ?? ''));
+  const installation: Participant['installation'] = async () => {
+    const current = await withCurrentSettings(configuration, request);
+    return { node: current.id, trainer: current.trainer ?? [], configuration: current, folder, deployed, systems };
+  };
+  const participant = { membership, work: system.work, duties: system.duties, dataFolders, deployed, installation };
+  return { kind: 'loaded', node: { ...idle.node, notes: [], run: lastingNetworkId(membership.founders) }, participant };
+}
+
+function idleSettings({ start, scenario, set }: NodeConfiguration): Problem[] {
+  const idle = [...(start === 'demand' ? ['start'] : []), ...(scenario === '' && set.length > 0 ? ['set'] : [])];
+  const message = 'the registrar decides what this network trains, and when: leave it out';
+  return idle.map((file) => ({ at: { file }, path: '', message }));
+}
+
+function withoutOwnersSettings(configuration: NodeConfiguration): NodeConfiguration {
+  const { trainer: _, site: __, masks: ___, epsilonMax: ____, ...rest } = configuration;
+  return rest;
+}
+
+async function withCurrentSettings(
+  first: NodeConfiguration,
+  request: NodeConfigurationRequest,
+): Promise<NodeConfiguration> {
+  const read = await readNodeConfiguration(request);
+  if (read.kind === 'refused') {
+    const output = read.problems.map(problemText);
+    throw new TrainingRefused([{ at: { file: first.id }, path: '', message: 'its configuration is invalid', output }]);
+  }
+  const { trainer, site, masks, epsilonMax } = read.configuration;
+  return {
+    ...withoutOwnersSettings(first),
+    ...(trainer && { trainer }),
+    ...(site !== undefined && { site }),
+    ...(masks && { masks }),
+    ...(epsilonMax !== undefined && { epsilonMax }),
+  };
+}
+
+async function loadIdleNode(configuration: NodeConfiguration, membership: Membership): Promise<ParticipantLoaded> {
+  const { role: name, index } = parseNodeId(configuration.id)!;
+  const machine = roleSetup().createMachine({ id: name, context: {}, initial: 'idle', states: { idle: {} } });
+  const idle: RoleDefinition = { name, about: 'Waits for a training.', machine, protocols: [], knows: [], tasks: [] };
+  const loaded = await loadScenario({
+    file: 'idle',
+    text: JSON.stringify({ name: 'idle', nodes: { [name]: [index] } }),
+    givenRoles: [idle],
+    overrides: [],
+    systems: [],
+    isUnjudged: true,
+  });
+  if (loaded.kind === 'refused') return loaded;
+  const options = { membership, dataFolders: undefined, summaryPath: null };
+  const loading = await loadNodeOf(loaded, withoutOwnersSettings(configuration), options);
+  return loading.kind === 'refused' ? loading : { kind: 'loaded', node: { ...loading.node, isWithoutData: true } };
+}

@@ -1,0 +1,209 @@
+/**
+ * Takes the process of a node through the trainings of its network.
+ *
+ * For each training the node empties its records, loads the scenario, and plays its role until the registrar has
+ * signed the end. Before and after, it plays an idle role, which keeps it connected. Its key and its vault stay.
+ */
+import type { WorkView } from '../../../actors/system.ts';
+import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
+import { countLives } from '../../node/storage/journals.ts';
+import { openNodeFolder } from '../../node/storage/open-node-folder.ts';
+import { beginRecords, trainingOfRecords } from '../../node/storage/training-records.ts';
+import type { LoadedNode } from '../load-node.ts';
+import { NodeControl } from '../node-control.ts';
+import { NodeRefused, refusalOf } from '../node-refused.ts';
+import type { NodeEnd, NodeService } from '../node-service.ts';
+import type { ServeNodeOptions } from '../serve-node.ts';
+import { Attendance } from './attendance.ts';
+import { ModelDelivery } from './model-delivery.ts';
+import type { Participant } from './participant.ts';
+import { foundersOf } from './submission.ts';
+import { TrainingExchange } from './training-exchange.ts';
+import { TrainingFiles } from './training-files.ts';
+import { hasBegun, TrainingList, type TrainingEntry } from './training-list.ts';
+import { TrainingLoader } from './training-loader.ts';
+import { roleOf, TrainingQueue } from './training-queue.ts';
+import { trainingRequests } from './training-requests.ts';
+
+type ServeScenario = (options: ServeNodeOptions, control: Pick<NodeControl, 'show'>) => Promise<NodeEnd>;
+
+/** After so many crashes of its actor, a node sits the training out. A supervisor would restart it for ever. */
+const crashesMax = 3;
+
+/** `options.loaded` is the idle node. Ends only by the signal, or by `NodeRefused`. */
+export async function serveTrainings(
+  options: ServeNodeOptions,
+  participant: Participant,
+  serveScenario: ServeScenario,
+): Promise<NodeEnd> {
+  try {
+    // This refuses another node's folder, and one that is in use, before anything changes there.
+    openNodeFolder(options.configuration.data, { publicKey: options.loaded.self.publicKey }).close();
+    await new TrainingsProcess(options, participant, serveScenario).run();
+    return { how: 'stopped', words: '' };
+  } catch (error) {
+    throw error instanceof FolderRefused ? new NodeRefused(error.message) : (refusalOf(error) ?? error);
+  }
+}
+
+class TrainingsProcess {
+  readonly #options: ServeNodeOptions;
+  readonly #participant: Participant;
+  readonly #serveScenario: ServeScenario;
+  readonly #list: TrainingList;
+  readonly #files: TrainingFiles;
+  readonly #exchange: TrainingExchange;
+  readonly #queue: TrainingQueue | undefined;
+  readonly #delivery: ModelDelivery;
+  readonly #loader: TrainingLoader;
+  readonly #control: NodeControl;
+  /** Whether no process has run in the folder before. */
+  readonly #isNew: boolean;
+  #playing: { readonly service: NodeService; readonly progress: WorkView } | undefined;
+
+  constructor(options: ServeNodeOptions, participant: Participant, serveScenario: ServeScenario) {
+    const { configuration, log } = options;
+    const { id: self, data } = configuration;
+    const { membership, work, duties, installation, deployed } = participant;
+    this.#options = options;
+    this.#participant = participant;
+    this.#serveScenario = serveScenario;
+    this.#isNew = countLives(data) === 0;
+    this.#list = new TrainingList(data, membership);
+    this.#files = new TrainingFiles(data, work.results ?? []);
+    const parts = { self, membership, log, list: this.#list, files: this.#files, attendance: new Attendance(data) };
+    const links = (): NodeService['links'] => this.#playing?.service.links;
+    const exchange = new TrainingExchange({ ...parts, registrar: membership.registrar, links });
+    const queue = membership.isRegistrar ? new TrainingQueue({ ...parts, committee: duties?.committee }) : undefined;
+    const wantsModels = ![duties?.committee, duties?.entrance].includes(roleOf(self));
+    this.#exchange = exchange;
+    this.#queue = queue;
+    this.#delivery = new ModelDelivery({ ...parts, exchange, wantsModels });
+    this.#loader = new TrainingLoader({ ...parts, exchange, queue, participant });
+    const round = (): number | null => this.#playing?.progress.state.round ?? null;
+    const roles = Object.keys(deployed?.scenario.nodes ?? {});
+    const requests = trainingRequests({ ...parts, queue, roles, installation, round });
+    this.#control = new NodeControl({ ...options, operations: [...(options.operations ?? []), requests] });
+  }
+
+  async run(): Promise<void> {
+    await this.#loader.submitDeployed(this.#options.configuration);
+    const tasks = [
+      (signal: AbortSignal) => this.#takeTurns(signal),
+      (signal: AbortSignal) => this.#delivery.run(signal),
+    ];
+    if (this.#queue === undefined) tasks.push((signal) => this.#exchange.follow(signal));
+    try {
+      await untilFirstEnds(this.#options.signal, tasks);
+    } finally {
+      await this.#control.close();
+    }
+  }
+
+  async #takeTurns(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const { turn } = this.#list;
+      const isListBehind = (await this.#leaveEarlier(turn)) > turn;
+      if (isListBehind) this.#options.log.say('warn', 'has the records of a later training, and waits for its list');
+      await untilFirstEnds(signal, [
+        (over) => this.#list.until(() => this.#list.turn !== turn, over),
+        async (over) => {
+          if (!isListBehind) await this.#takePart(turn, over).finally(stopIdlePrograms);
+          if (!over.aborted && this.#list.turn === turn) await this.#play(this.#options.loaded, over);
+        },
+      ]);
+    }
+  }
+
+  /** Removes what earlier trainings have left, but for their results. Gives the training of the records. */
+  async #leaveEarlier(turn: number): Promise<number> {
+    const { data } = this.#options.configuration;
+    const recorded = trainingOfRecords(data);
+    if (recorded > turn) return recorded;
+    if (recorded < turn) {
+      this.#files.stageResults(recorded);
+      await beginRecords(data, turn);
+    }
+    this.#files.dropEndedInputs(this.#list.trainings);
+    this.#delivery.reach(turn);
+    return turn;
+  }
+
+  async #takePart(number: number, over: AbortSignal): Promise<void> {
+    const loaded = await this.#idleUntilBegun(number, over);
+    if (loaded === undefined || over.aborted) return;
+    const { log } = this.#options;
+    const training = this.#list.numbered(number)!;
+    log.say('info', `takes part in training ${number} (${training.name})`);
+    const bound = this.#boundTo(training, loaded);
+    for (let crashes = 0; crashes < crashesMax && !over.aborted; crashes += 1) {
+      const { how, words } = await this.#play(bound, over);
+      if (how === 'finished') await this.#queue?.finish(number, this.#playing!.progress.state);
+      if (how !== 'crashed') return;
+      log.say('error', `crashed, which is a bug in its role or in Orrery: ${words}`);
+    }
+    await this.#exchange.report({ number, reason: 'its actor keeps crashing: see its log' }, over);
+  }
+
+  /** A node that declines stays idle until the training is over. */
+  async #idleUntilBegun(number: number, over: AbortSignal): Promise<LoadedNode | undefined> {
+    let loaded: LoadedNode | undefined;
+    await untilFirstEnds(over, [
+      (signal) => this.#play(this.#options.loaded, signal),
+      async (signal) => {
+        const ready = await this.#loader.load(number, signal);
+        await this.#list.until(() => ready !== undefined && hasBegun(this.#list.numbered(number)!), signal);
+        if (!signal.aborted && this.#list.turn === number) loaded = ready;
+      },
+    ]);
+    return loaded;
+  }
+
+  /** Tells the actor and its host which training this is. */
+  #boundTo({ number, id, decliners }: TrainingEntry, loaded: LoadedNode): LoadedNode {
+    const { network, specification } = loaded;
+    const committee = foundersOf(network.scenario).filter(
+      (node) => roleOf(node) === this.#participant.duties?.committee,
+    );
+    // Otherwise empty records may mean that the node has lost them.
+    const hasNeverRunIt = this.#isNew || this.#exchange.sawBeforeItBegan(number);
+    const start = hasNeverRunIt && { firstIncarnation: countLives(this.#options.configuration.data) };
+    const config = { ...specification.config, trainingRun: { number, id, committee, decliners, ...start } };
+    return { ...loaded, network: { ...network, trainingId: id }, specification: { ...specification, config } };
+  }
+
+  async #play(node: LoadedNode, signal: AbortSignal): Promise<NodeEnd> {
+    const ended = new AbortController();
+    const transportOptions = { ...node.transportOptions, answers: this.#exchange.answers };
+    const loaded = { ...node, transportOptions, run: this.#options.loaded.run };
+    const configuration = { ...this.#options.configuration, start: 'now' as const };
+    const show: NodeControl['show'] = (parts) => {
+      this.#playing = parts;
+      if (this.#queue !== undefined) void this.#stopOnRequest(parts.service, ended.signal);
+      return this.#control.show(parts);
+    };
+    try {
+      return await this.#serveScenario({ ...this.#options, configuration, loaded, signal }, { show });
+    } finally {
+      ended.abort();
+    }
+  }
+
+  async #stopOnRequest(service: NodeService, ended: AbortSignal): Promise<void> {
+    await this.#list.until(() => this.#list.current?.state === 'stopping', ended);
+    if (!ended.aborted) service.stopWork();
+  }
+}
+
+/** Runs tasks side by side. When one has ended, it signals the others, and waits for them. */
+async function untilFirstEnds(
+  outer: AbortSignal,
+  tasks: readonly ((signal: AbortSignal) => Promise<unknown>)[],
+): Promise<void> {
+  const first = new AbortController();
+  const signal = AbortSignal.any([outer, first.signal]);
+  const ends = await Promise.allSettled(tasks.map((task) => task(signal).finally(() => first.abort())));
+  const failure = ends.find((end) => end.status === 'rejected');
+  if (failure !== undefined) throw failure.reason;
+}
