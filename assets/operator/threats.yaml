@@ -512,6 +512,13 @@ boundaries:
         tests:
           test/apps/learning/cli/privacy/access.test.ts: ['rows are handed out after a revocation; after a deletion only consent and budget remain']
           test/apps/chain/cli/verifying.test.ts: ['a proof verifies without a node, and a changed one does not']
+      - id: person-in-metrics
+        category: detecting
+        threat: An aggregator infers something about a site's rows from its metrics.
+        control: With differential privacy no metric leaves a deployed site. Without it, `siteMetrics` can keep them there.
+        remaining: Masks alone hide neither a site's metrics nor its counts.
+        tests:
+          test/actors/learning/site-errands.test.ts: ['stays at the sites under privacy, unless a simulation shares it']
       - id: person-detected
         category: detecting
         threat: An aggregator infers from updates whether a person's rows were trained on.

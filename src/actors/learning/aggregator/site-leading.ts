@@ -104,12 +104,16 @@ function workContinues({ context, event }: AggregatorArguments): boolean {
   );
 }
 
+/** Without a time-out, a site that never evaluates would prevent a stop. */
+const isStopHeldUp = (context: AggregatorContext): boolean =>
+  context.stopReason !== null && context.options.roundTimeout === null && errandOf(context)?.purpose === 'evaluate';
+
 export const siteGuards = {
   sitesMustEvaluate: ({ context }: AggregatorArguments): boolean => errandOf(context)?.purpose === 'evaluate',
   evaluationIsCommitted: ({ context }: AggregatorArguments): boolean => errandOf(context)?.purpose !== 'evaluate',
   deliveryIsDue: ({ context }: AggregatorArguments): boolean =>
     errandOf(context)?.purpose === 'keep' && context.isDelivered !== true,
-  sitesHaveReported: ({ context }: AggregatorArguments): boolean => allHaveReported(context),
+  sitesHaveReported: ({ context }: AggregatorArguments): boolean => allHaveReported(context) || isStopHeldUp(context),
   workContinues,
 };
 

@@ -109,6 +109,18 @@ function flowerRequest(
   return { head: { ...head, flower }, body };
 }
 
+/** From so many weights on, the plain time-outs are too short for common lines. */
+const unstretchedWeightsMax = 5_000_000;
+
+function adviceOnTimeouts(words: TrainerWords, tensors: unknown): readonly string[] {
+  if ('stretched' in words || !Schema.is(ProcessModel.fields.tensors)(tensors)) return [];
+  const weights = tensors.reduce((sum, { shape }) => sum + sizeOf(shape), 0);
+  const remedy = 'With training.bandwidth, such as 100 Mbit/s, they follow from its size.';
+  return weights < unstretchedWeightsMax
+    ? []
+    : [`Default time-outs are short for a model of ${grouped(weights)} weights. ${remedy}`];
+}
+
 const dpSgd = { mechanism: 'dp-sgd' } as const;
 
 /** A trainer says at the start whether it can add noise, so that no budget is spent on finding out. */
@@ -138,6 +150,7 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
     advise: (head) => [
       ...adviceOnKinds(words, head['tensors']),
       ...adviceOnBase(head['tensors']),
+      ...adviceOnTimeouts(words, head['tensors']),
       ...ownAdvice(head['advice']),
     ],
     ...(hasSites(words) &&
