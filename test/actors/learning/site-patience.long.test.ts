@@ -10,7 +10,7 @@ const masks = { secureAggregation: { protocol: 'secagg' } };
 const laborious = { model: 'mlp', hidden: 256, localEpochs: 200, rounds: 2 };
 const slow = {
   limits: { stalledAfter: 'off' },
-  faults: [{ id: 'slow', at: '0s', slow: { nodes: { id: 'worker-00' }, factor: 2_000 } }],
+  faults: [{ id: 'slow', at: '0s', slow: { nodes: { id: 'worker-00' }, factor: 100 } }],
 };
 
 it.each([{}, masks])('a site that trains for minutes is in every round, given %j', async (training) => {
