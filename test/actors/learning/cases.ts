@@ -55,7 +55,7 @@ export const cases: SystemCases = {
       dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions localEpochs batch momentum
       strategy strategies serverRate serverRateSchedule rateSchedule optimizer weightDecay personal averagePersonal
       clientMetrics clientTest compression secureAggregation privacy consent heartbeatEvery suspectAt deviationMin
-      followEvery retryAfter resendAfter bandwidth stretched siteMetrics`,
+      followEvery retryAfter resendAfter bandwidth stretched siteMetrics sites`,
     worker: 'leaveAfterRound',
   },
   storingScenarios: {
@@ -71,6 +71,19 @@ export const cases: SystemCases = {
     variant('secure-sum', { secureAggregation: { protocol: 'secagg' } }),
   ],
   idleCases: [
+    idleCase('a shape without sites', trainingNodes, { training: arrays }, { training: { sites: { classes: 2 } } }),
+    idleCase(
+      'sites under the quadratic model',
+      trainingNodes,
+      { training: { ...quadratic, dataset: 'sites' } },
+      { training: { sites: { classes: 2 } } },
+    ),
+    idleCase(
+      'the table of a site',
+      { ...trainingNodes, worker: 1 },
+      { training: { ...arrays, dataset: 'sites', sites: { columns: { x: 'number' }, targets: { y: 'number' } } } },
+      { training: { partition: 'sorted', features: 'tokens', predict: 'classes', ignore: ['x'], label: 'x' } },
+    ),
     idleCase(
       'the quadratic model under the mean',
       trainingNodes,

@@ -30,8 +30,22 @@ export const idleReadingKeys: readonly IdleKeys[] = [
 /** Rules for data, model, local optimiser and compression. */
 export const idleLearningKeys: readonly IdleKeys[] = [
   idleIf(
-    [...Object.keys(dataWords), 'trainer', 'trainerConfig', 'trainerTimeout', 'trainerProcesses', 'trainerAnswers'],
+    [
+      ...Object.keys(dataWords).filter((key) => key !== 'dataset'),
+      'trainer',
+      'trainerConfig',
+      'trainerTimeout',
+      'trainerProcesses',
+      'trainerAnswers',
+    ],
     ({ at }) => at('model') === 'bowl',
+    'the quadratic model uses no data and no trainer',
+    'change model',
+  ),
+  // Sites keep their time-outs and budgets under the quadratic model.
+  idleIf(
+    ['dataset'],
+    ({ at }) => at('model') === 'bowl' && at('dataset') !== 'sites',
     'the quadratic model uses no data and no trainer',
     'change model',
   ),
