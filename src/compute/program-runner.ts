@@ -15,6 +15,7 @@ import { withProgram, type ProgramAnswer, type ProgramCall, type ProgramRequest 
 import { TaskRefused, type TaskDefinition } from '../kernel/tasks.ts';
 import type { Answers } from '../platform/programs/kept-answers.ts';
 import { stopIdlePrograms } from '../platform/programs/program-pool.ts';
+import { dropSpareReply, releaseReply } from '../platform/programs/reply-memory.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { Program } from '../scenario/programs.ts';
@@ -77,6 +78,7 @@ export class ProgramRunner {
   async close(): Promise<void> {
     if (this.#program === undefined) return;
     await this.cancel();
+    dropSpareReply();
     await stopIdlePrograms();
   }
 
@@ -114,7 +116,10 @@ export class ProgramRunner {
     for (;;) {
       const reached = attempt(task, input, given, answers);
       collectSoonAfter([...given]);
-      if (typeof reached !== 'function') return reached;
+      if (typeof reached !== 'function') {
+        releaseReplies(answers, reached);
+        return reached;
+      }
       const key = toHex(sha256Node(encode([this.#program!.digest, task.name, task.version, input, answers.length])));
       const call = this.#underWay.get(key) ?? this.#answer(key, reached).finally(() => this.#underWay.delete(key));
       this.#underWay.set(key, call);
@@ -143,6 +148,13 @@ export class ProgramRunner {
     }
     if (!signal.aborted) this.#answers?.set(key, answer);
     return answer;
+  }
+}
+
+/** Releases the replies of which a finished task has made no blob. */
+function releaseReplies(answers: readonly ProgramAnswer[], { made }: Computed): void {
+  for (const answer of answers) {
+    if ('body' in answer && made.every(([, { buffer }]) => buffer !== answer.body.buffer)) releaseReply(answer.body);
   }
 }
 

@@ -6,10 +6,11 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import type { NodeSpecification } from '../../host/node.ts';
-import { BlobStore } from '../../kernel/blobs.ts';
+import { BlobStore, largestBlobBytesIn } from '../../kernel/blobs.ts';
 import { concatBytes, equalBytes, toHex } from '../../kernel/bytes.ts';
 import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { readMachine } from '../../platform/machine-device.ts';
@@ -275,6 +276,8 @@ export function preparedSections(
     return { sections: kept.sections, shared };
   }
   const sections = prepare(shared);
+  // A large model is not worth the copies that its cache would take.
+  if (largestBlobBytesIn(sections) > limits.blobBytesMax) return { sections, shared };
   keep(file, folder, { key, sections, blobs: shared.save() as readonly Uint8Array[] });
   return { sections, shared };
 }

@@ -47,16 +47,28 @@ export function workspace(): Workspace {
 /** a + b, as a new vector. */
 export const sumOf = (a: Float32Array, b: Float32Array): Float32Array => combined('add', a, b);
 
-/** a − b, as a new vector or in `result`. */
-export const differenceOf = (a: Float32Array, b: Float32Array, result?: Float32Array): Float32Array =>
-  combined('subtract', a, b, result);
+/** a − b, as a new vector. */
+export const differenceOf = (a: Float32Array, b: Float32Array): Float32Array => combined('subtract', a, b);
 
-function combined(
-  operation: 'add' | 'subtract',
-  a: Float32Array,
-  b: Float32Array,
-  result: Float32Array = new Float32Array(a.length),
-): Float32Array {
+/** Writes a − b into `result`, and returns its greatest magnitude, in one pass over the memory. */
+export function subtractInto(result: Float32Array, a: Float32Array, b: Float32Array): number {
+  const { kernels, values, others } = workspace();
+  let bits = 0;
+  for (let first = 0; first < a.length; first += blockLength) {
+    values.set(a.subarray(first, first + blockLength));
+    others.set(b.subarray(first, first + blockLength));
+    kernels.subtract(0, others.byteOffset, blockLength);
+    values.fill(0, a.length - first);
+    bits = Math.max(bits, kernels.greatestMagnitudeBits(0, blockLength));
+    result.set(values.subarray(0, a.length - first), first);
+  }
+  return floatOfBits(bits);
+}
+
+const floatOfBits = (bits: number): number => new Float32Array(Int32Array.of(bits).buffer)[0]!;
+
+function combined(operation: 'add' | 'subtract', a: Float32Array, b: Float32Array): Float32Array {
+  const result = new Float32Array(a.length);
   const { kernels, values, others } = workspace();
   for (let first = 0; first < a.length; first += blockLength) {
     values.set(a.subarray(first, first + blockLength));
@@ -69,12 +81,11 @@ function combined(
 
 /** The greatest magnitude in a vector; NaN if it holds one. */
 export function greatestMagnitudeOf(vector: Float32Array): number {
-  const { kernels, values, words } = workspace();
+  const { kernels, values } = workspace();
   let bits = 0;
   for (let first = 0; first < vector.length; first += blockLength) {
     values.fill(0, vector.length - first).set(vector.subarray(first, first + blockLength));
     bits = Math.max(bits, kernels.greatestMagnitudeBits(0, blockLength));
   }
-  words[0] = bits;
-  return new Float32Array(words.buffer, words.byteOffset, 1)[0]!;
+  return floatOfBits(bits);
 }

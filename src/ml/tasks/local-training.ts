@@ -12,7 +12,7 @@ import { printable } from '../../kernel/plain-words.ts';
 import { allocateBlob } from '../../kernel/shared-bytes.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/tasks.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
-import { differenceOf, greatestMagnitudeOf } from '../compression/workspace.ts';
+import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
 import { encodeDataset, featuresPerSample, selectSamples, type Dataset } from '../data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
@@ -269,10 +269,12 @@ const hasSimd = kernelsRunHere();
 /** after − before as an update, in float32; refused where a merge would refuse it. */
 function changeSince({ model }: Input, before: Float32Array, after: Float32Array): Float32Array {
   const update = hasSimd
-    ? differenceOf(after, before, floatsOfBytes(allocateBlob(after.byteLength)))
+    ? floatsOfBytes(allocateBlob(after.byteLength))
     : after.map((value, index) => value - before[index]!);
+  // Encoding makes no coordinate larger.
+  const isSmall = hasSimd && isMergeable(subtractInto(update, after, before));
   encodeDifference(untrainedTensorsOf(model), update);
-  if (hasSimd && isMergeable(greatestMagnitudeOf(update))) return update;
+  if (isSmall || (hasSimd && isMergeable(greatestMagnitudeOf(update)))) return update;
   const index = update.findIndex((coordinate) => !isMergeable(coordinate));
   if (index < 0) return update;
   if (model.name === 'process' && model.plan !== undefined) {

@@ -264,6 +264,6 @@ function finite(weights: Float32Array, model: ProcessModel, who: string): Float3
 
 function firstNotFinite({ buffer, byteOffset, length }: Float32Array): number {
   const [bits, exponent] = [new Int32Array(buffer, byteOffset, length), 0x7f80_0000];
-  for (let at = 0; at < length; at += 1) if ((bits[at]! & exponent) === exponent) return at;
+  for (let at = 0, count = length | 0; at < count; at += 1) if ((bits[at]! & exponent) === exponent) return at;
   return -1;
 }

@@ -24,7 +24,7 @@ export const openingKey = 'opening';
 const answersFormat = 1;
 const fileBytesMax = 2_147_483_647;
 const outputBytesMax = 16 * 1024 * 1024;
-const memoryBytesMax = 256 * 1024 * 1024;
+const memoryBytesMax = limits.blobBytesMax;
 
 export interface Answers {
   get(key: string): ProgramAnswer | undefined;

@@ -20,6 +20,7 @@ import {
 import { guardProcess } from '../guard.ts';
 import { programEnvironment } from './program-environment.ts';
 import { adviceOnModule, linesOf } from './program-output.ts';
+import { allocateReply } from './reply-memory.ts';
 import { pipedBytesMax, SharedFiles } from './shared-files.ts';
 import { launchAt } from './site-command.ts';
 
@@ -222,7 +223,7 @@ export class ProgramProcess {
     if (typeof bytes !== 'number' || !Number.isInteger(bytes) || bytes < 0) {
       return this.#fail(`answered with "bytes" that is not a whole number from 0 to ${bodyBytesMax}`);
     }
-    const reply = { head, body: new Uint8Array(Buffer.allocUnsafeSlow(bytes).buffer) };
+    const reply = { head, body: allocateReply(bytes) };
     if (shared !== true && bytes > 0) this.#coming = { reply, filled: 0 };
     else if (bytes === 0 || this.#files.read(reply.body)) this.#waiting(reply);
     else this.#fail(`announced ${bytes} bytes in the shared file, which has fewer`);

@@ -5,12 +5,10 @@
 import { closeSync, ftruncateSync, openSync, readSync, writevSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryPlace, type TemporaryPlace } from '../guard.ts';
+import { reusedBytesMax } from './reply-memory.ts';
 
 /** Larger bodies go through the files. */
 export const pipedBytesMax: number = 1024 * 1024;
-
-/** Fresh pages cost more than the copy into them, so the files keep theirs up to this size. */
-const reusedBytesMax = 1024 * 1024 * 1024;
 
 function sharedPlace(): TemporaryPlace {
   try {

@@ -59,10 +59,12 @@ def main() -> None:
     with tempfile.TemporaryFile("w+") as output:
         child = subprocess.Popen(sys.argv[1:], stdout=output)
         while child.poll() is None:
+            began = time.process_time()
             alive = descendants()
             seconds.update(alive)
             peak = max(peak, sum(memory_of(pid) + shared_files_of(pid) for pid in alive))
-            time.sleep(SECONDS_BETWEEN_SAMPLES)
+            # Counting gigabytes of pages is slow, and must not crowd out the command.
+            time.sleep(max(SECONDS_BETWEEN_SAMPLES, 5 * (time.process_time() - began)))
         left = descendants()
         seconds.update(left)
         for pid in left:
