@@ -151,9 +151,17 @@ entries:
     retention: As long as the worker's folder exists, also after a deletion.
     deletion: Remove the worker's folder.
   - kind: vault
-    names: [secure-sum/last-masked]
+    names: [site/account]
     roles: [worker]
-    holds: The last round whose update the worker masked
+    holds: A site's privacy limit, what its trainings have spent, and whether one had no noise
+    personal: no
+    purpose: No later training refunds the budget, or raises its limit.
+    retention: As long as the worker's folder exists.
+    deletion: Remove the worker's folder.
+  - kind: vault
+    names: [secure-sum/last-masked, secure-sum/training]
+    roles: [worker]
+    holds: The last training and round whose update the worker masked
     personal: no
     purpose: The worker masks only one update in a round.
     retention: Until the next round replaces it.

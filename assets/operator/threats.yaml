@@ -527,6 +527,13 @@ boundaries:
         tests:
           test/actors/learning/adversaries/curious.long.test.ts: ['changes no model, and finds less in a sum']
           test/protocols/personal-data/store.test.ts: ['a budget pays until the next charge would exceed it, and nothing refunds it']
+      - id: site-limit-dodged
+        category: detecting
+        threat: A coordinator submits further trainings with a larger ε, or without noise.
+        control: A site's vault keeps one limit for all trainings, which only its owner changes, by `epsilonMax`.
+        remaining: Without that key, a site has no limit before its first private training. Counts and refusals have no noise.
+        tests:
+          test/protocols/learning/private-training/site-budget.test.ts: [no later scenario raises or dodges the limit of a site]
       - id: person-disclosed
         category: data disclosure
         threat: Rows are used for another purpose, or chat texts stay on a disk.
