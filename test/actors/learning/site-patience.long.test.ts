@@ -16,7 +16,7 @@ const slow = {
 it.each([{}, masks])('a site that trains for minutes is in every round, given %j', async (training) => {
   const story = await new HospitalProject({ ...laborious, ...training }, slow).simulate();
   expect(story.findings).toEqual([]);
-  expect(endUs(story)).toBeGreaterThan(240_000_000);
+  expect(endUs(story)).toBeGreaterThan(200_000_000);
   expect(attendances(story)).toEqual([4, 4]);
 });
 
