@@ -189,6 +189,8 @@ export interface WorkState {
   readonly phase: 'unknown' | 'running' | 'finished' | 'stopped';
   readonly round: number | null;
   readonly quality: number | null;
+  /** Why it has stopped, where the node knows. */
+  readonly reason?: string;
   /** Further figures of the result by name, where the work has any. */
   readonly metrics?: Readonly<Record<string, number>>;
 }

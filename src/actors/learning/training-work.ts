@@ -35,6 +35,7 @@ class TrainingView implements WorkView {
   #phase: WorkState['phase'] = 'unknown';
   /** Whether it is a client that follows the training, and so has its rounds from aggregators. */
   #follows = false;
+  #reason: string | undefined;
   /** A site may complete an update after it has received the last model. */
   #hasModel = false;
 
@@ -50,6 +51,7 @@ class TrainingView implements WorkView {
       this.#hasModel = true;
       this.#showPooled((data['evaluation'] ?? {}) as ValueMap);
     }
+    if (kind === 'client-finished' && typeof data['reason'] === 'string') this.#reason = data['reason'];
     this.#count(kind, data);
   }
 
@@ -89,7 +91,7 @@ class TrainingView implements WorkView {
     return {
       phase: this.#phase,
       round: this.#round,
-      quality: this.#accuracy,
+      quality: this.#accuracy, ...(this.#reason !== undefined && { reason: this.#reason }),
       ...(this.#metrics && { metrics: this.#metrics }),
     };
   }

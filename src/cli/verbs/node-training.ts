@@ -100,7 +100,9 @@ export async function wait(command: TrainingCommand): Promise<number> {
 export async function stop(command: TrainingCommand): Promise<number> {
   const { client, flags } = command;
   const { number } = await chosen(command, 'no training runs', (all) => all.find((training) => !hasEnded(training)));
-  return show([await client.call('training.stop', { number, force: flags.force === true })], command);
+  const training = await client.call('training.stop', { number, force: flags.force === true });
+  if (!hasEnded(training)) command.terminal.words('It stops after the current round. If that never closes, add --force.');
+  return show([training], command);
 }
 
 export async function fetch(command: TrainingCommand): Promise<number> {

@@ -31,7 +31,7 @@ export const trainingFields = {
   name: PlainName,
   state: Schema.Literals(trainingStates),
   round: Schema.NullOr(Schema.Int),
-  reason: Schema.NullOr(Schema.String).annotate(about('Why it has failed.')),
+  reason: Schema.NullOr(Schema.String).annotate(about('Why it has failed or stopped.')),
   files: Schema.Array(TrainingFile).annotate(about('Its results, once it has ended.')),
 };
 

@@ -110,7 +110,7 @@ class TrainingsProcess {
         (over) => this.#list.until(() => this.#list.turn !== turn, over),
         async (over) => {
           if (!isListBehind) await this.#takePart(turn, over).finally(stopIdlePrograms);
-          if (!over.aborted && this.#list.turn === turn) await this.#play(this.#options.loaded, over);
+          if (!over.aborted && this.#list.turn === turn) await this.#idle(over);
         },
       ]);
     }
@@ -150,7 +150,7 @@ class TrainingsProcess {
   async #idleUntilBegun(number: number, over: AbortSignal): Promise<LoadedNode | undefined> {
     let loaded: LoadedNode | undefined;
     await untilFirstEnds(over, [
-      (signal) => this.#play(this.#options.loaded, signal),
+      (signal) => this.#idle(signal),
       async (signal) => {
         const ready = await this.#loader.load(number, signal);
         await this.#list.until(() => ready !== undefined && hasBegun(this.#list.numbered(number)!), signal);
@@ -171,6 +171,11 @@ class TrainingsProcess {
     const start = hasNeverRunIt && { firstIncarnation: countLives(this.#options.configuration.data) };
     const config = { ...specification.config, trainingRun: { number, id, committee, decliners, ...start } };
     return { ...loaded, network: { ...network, trainingId: id }, specification: { ...specification, config } };
+  }
+
+  async #idle(signal: AbortSignal): Promise<void> {
+    const { how, words } = await this.#play(this.#options.loaded, signal);
+    if (how === 'crashed') throw new NodeRefused(`cannot wait for a training: ${words}`);
   }
 
   async #play(node: LoadedNode, signal: AbortSignal): Promise<NodeEnd> {

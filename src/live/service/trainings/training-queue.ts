@@ -136,12 +136,13 @@ export class TrainingQueue {
   }
 
   /** The registrar's actor has learned the end. Until this is signed, the committee can tell it again after a kill. */
-  async finish(number: number, { phase, round }: WorkState): Promise<void> {
+  async finish(number: number, { phase, round, reason: why }: WorkState): Promise<void> {
     const { files, log } = this.#parts;
     files.stageResults(number);
     const results = await files.describeStaged(number);
+    const reason = why === undefined ? null : abridged(why, reasonLengthMax);
     const state = phase === 'stopped' ? 'stopped' : 'finished';
-    const training = this.#change(number, { state, round, files: results, decliners: [] });
+    const training = this.#change(number, { state, round, reason, files: results, decliners: [] });
     if (!files.releaseStaged(training)) return;
     log.say('info', `the model of training ${number} is in ${files.modelFolder(training)}`);
   }
