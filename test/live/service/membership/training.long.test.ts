@@ -19,7 +19,7 @@ test('a fourth site enters the rounds of three, and a removed one leaves them', 
   await registrar!.says('listening');
   const site = async (invitation: string) => {
     const place = invitation.slice(-2);
-    await done(`node join ${invitation}.invitation --config ${place}/node.yaml --scenario net.yaml`);
+    await done(`node join ${invitation}.invitation --config ${place}/node.yaml`);
     return start(place);
   };
   const closesRoundOf = async (workers: number): Promise<void> => {
