@@ -58,6 +58,23 @@ entries:
     retention: Until the operator removes it.
     deletion: Remove the file. What it learned from one person cannot be removed.
   - kind: file
+    names: [trainings.json*, trainings, trainings/*]
+    roles: [bootstrap, aggregator, worker, client]
+    holds: The signed list of trainings, the reasons of nodes that declined one, and scenarios and weights under way
+    personal: derived
+    purpose: The node takes part in one training after another.
+    retention: The list as long as the node exists; scenarios and first weights until their training has ended.
+    deletion: Remove the node's folder.
+    inNotices: false
+  - kind: file
+    names: [models, models/*]
+    roles: [aggregator, worker, client]
+    holds: The model of each submitted training, with its metrics and privacy statement
+    personal: derived
+    purpose: Every site gets what the network has learned.
+    retention: Until the operator removes them.
+    deletion: Empty the folder of a training. A deleted folder is fetched again.
+  - kind: file
     names: [metrics.json*, artifact.json*]
     roles: [worker, client]
     holds: The pooled metrics and the privacy statement of a finished model
@@ -83,7 +100,7 @@ entries:
     deletion: Repeat the command.
     inNotices: false
   - kind: record
-    names: [orrery/provenance, orrery/best-model]
+    names: [orrery/provenance, orrery/best-model, orrery/training]
     roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, async-worker]
     holds: The settings, columns and scaling of the training, and an aggregator's best model
     personal: derived

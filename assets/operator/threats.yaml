@@ -26,6 +26,23 @@ boundaries:
           test/live/service/membership/joining.long.test.ts:
             - an invitation admits one key, until it expires or is withdrawn, and joining can be repeated
             - running nodes admit an unforeseen site and cut off a removed one, and a node that was down catches up
+      - id: link-submitted-code
+        category: elevation
+        threat: A submitted training makes a site run a command, import a module or read a file.
+        control: A site declines a training that names anything but what its owner has listed under `trainer`.
+        remaining: The installed trainer gets the coordinator's weights and configuration.
+        tests:
+          test/live/service/trainings/installed-code.test.ts: ['a site declines, and imports nothing: %s']
+      - id: link-trainings
+        category: tampering
+        threat: A peer brings a forged or earlier list of trainings, another model, or the messages of another training.
+        control: The registrar signs the list, which has the digest of each file. Connections and signatures name their training.
+        remaining: Every member can fetch every model, also of a training that it declined.
+        tests:
+          test/live/service/trainings/trainings.test.ts:
+            - 'judges the list of a peer: %s'
+            - connections and signatures of one training do not count in another
+            - a transfer goes on where it broke, and wrong bytes get no name
       - id: link-roster
         category: tampering
         threat: A peer or a file brings a forged, foreign or earlier roster.

@@ -26,13 +26,20 @@ export interface Installation extends Pick<LoadRequest, 'systems'> {
   readonly deployed: LoadedScenario | undefined;
 }
 
+/** The scenario is loaded as if it were a file of this name in the node's folder. */
+const fileName = 'submitted scenario';
+const placeInFile = new RegExp(`^(warning: )?.*?${fileName}[:\\d]*: `, 'u');
+
+/** A message without its place in that file, which nobody can open. */
+export const withoutPlace = (message: string): string => message.replace(placeInFile, '$1');
+
 const fileOf = ({ place }: LoadedScenario): string => place([]).at.file;
 
 const notInstalled = (name: string, { node }: Installation): string =>
   `"${name}" is not installed at ${node}: its owner can list it under trainer in its configuration`;
 
 function refuse(path: string, message: string): never {
-  throw new TrainingRefused([{ at: { file: 'the scenario' }, path, message }]);
+  throw new TrainingRefused([{ at: { file: fileName }, path, message }]);
 }
 
 /** `hasSummary` says whether one comes with the scenario. Throws `TrainingRefused`. */
@@ -52,7 +59,7 @@ export async function admitScenario(
     if (refusal !== undefined) refuse(`roles.${name}`, refusal);
   }
   const loaded = await loadScenario({
-    file: join(folder, 'submitted scenario'),
+    file: join(folder, fileName),
     text: JSON.stringify({ ...words, roles }),
     overrides: [],
     systems: installation.systems,

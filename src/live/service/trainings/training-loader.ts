@@ -10,7 +10,7 @@ import { summaryFile } from '../data-summary.ts';
 import { loadNodeOf, type LoadedNode } from '../load-node.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
 import { logNotes } from '../node-log.ts';
-import { admitScenario } from './installed-code.ts';
+import { admitScenario, withoutPlace } from './installed-code.ts';
 import type { Participant } from './participant.ts';
 import { foundersOf, makeSummary, TrainingRefused, travellingText, wordsOf } from './submission.ts';
 import { pause, type ExchangeParts, type TrainingExchange } from './training-exchange.ts';
@@ -74,7 +74,7 @@ export class TrainingLoader {
   /** No submission ends the process, which would meet it again after its restart. */
   async #decline(number: number, error: unknown, signal: AbortSignal): Promise<void> {
     const { list, queue, exchange, log } = this.#parts;
-    const [first, ...details] = (error instanceof Error ? error.message : String(error)).split('\n');
+    const [first, ...details] = (error instanceof Error ? error.message : String(error)).split('\n').map(withoutPlace);
     log.say('warn', `declines training ${number} (${list.numbered(number)?.name}): ${first}`);
     for (const line of details) log.say('warn', line);
     const reason = error instanceof TrainingRefused ? error.reason : 'it cannot load the training: see its log';
@@ -121,7 +121,7 @@ export class TrainingLoader {
     const loading = await loadNodeOf(scenario, installation.configuration, options);
     if (loading.kind === 'refused') throw new TrainingRefused(loading.problems);
     const { notes, siteRefusal } = loading.node;
-    logNotes(this.#parts.log, notes);
+    logNotes(this.#parts.log, notes.map(withoutPlace));
     if (siteRefusal !== undefined) {
       throw new TrainingRefused([{ at: { file: 'site' }, path: '', message: siteRefusal }]);
     }

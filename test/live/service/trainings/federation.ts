@@ -20,7 +20,11 @@ export const scenarioText = (training: object, worker: number): string =>
     expect: [{ eventually: 'training finished' }],
   });
 
-export async function federation(training: object, sites: readonly (string | object)[]) {
+export async function federation(
+  training: object,
+  sites: readonly (string | object)[],
+  files: Readonly<Record<string, string>> = {},
+) {
   const made = await project(scenarioText(training, sites.length));
   const { at, done } = made;
   const { folder } = new SiteProject({}, sites);
@@ -29,6 +33,7 @@ export async function federation(training: object, sites: readonly (string | obj
     cpSync(join(folder, `sites/site-${index}`), at(`site-${index}`), { recursive: true });
     cpSync(at('reading.mjs'), at(`site-${index}/reading.mjs`));
   }
+  for (const [name, text] of Object.entries(files)) writeFileSync(at(name), text);
   await done(`${made.deploy} --invite worker`);
   const client = await registrarClient({ config: at('live') }, {});
   const listed = async (number: number) => (await client.call('training.list', {})).trainings[number - 1];

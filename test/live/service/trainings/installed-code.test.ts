@@ -35,8 +35,7 @@ test.each<[string, ValueMap, string]>([
   ['a variable', atSites('MODE=1 python train.py'), '"MODE=1 python train.py" is not installed'],
   ['another client of Flower', atSites('flower:other:app'), '"flower:other:app" is not installed'],
   ['a model', { training: { model: './other.mjs' } }, other],
-  ['a strategy', { training: { strategy: './other.mjs' } }, other],
-  ['a named strategy', { strategies: { mine: './other.mjs' }, training: { strategy: 'mine' } }, other],
+  ['a strategy', { strategies: { mine: './other.mjs' }, training: { strategy: 'mine' } }, other],
   ['a rule', { training: { aggregate: './other.mjs' } }, other],
   ['a role', { roles: { worker: './other.mjs' } }, other],
   ['an upgrade', { faults: [{ id: 'up', at: '1s', upgrade: { nodes: 'all', to: './other.mjs' } }] }, other],
@@ -59,8 +58,17 @@ test('a site takes what its owner has listed', async () => {
 
 test('a node that takes the summary needs neither the trainer nor the data', async () => {
   const { admit } = site([], 'client-00');
-  for (const words of [atSites('python train.py'), { training: { dataset: 'rows.csv', label: 'ill' } }]) {
+  for (const words of [atSites('python train.py'), { training: { start: 'first.safetensors' } }]) {
     await admit(words);
-    await expect(admit(words, false)).rejects.toThrow(/train\.py|rows\.csv/u);
+    await expect(admit(words, false)).rejects.toThrow(/train\.py|first\.safetensors/u);
   }
+});
+
+test('an aggregator needs a strategy of Flower installed, and a site does not', async () => {
+  const words = atSites('flower:client:app', { strategy: 'flower:server:strategy' });
+  await site().admit(words);
+  await expect(site(installed, 'aggregator-00').admit(words)).rejects.toThrow(
+    '"flower:server:strategy" is not installed',
+  );
+  await site([...installed, 'flower:server:strategy'], 'aggregator-00').admit(words);
 });

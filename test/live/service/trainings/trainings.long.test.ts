@@ -15,8 +15,8 @@ const { trainer } = readingSites;
 const hasPython = spawnSync('python3', ['--version']).status === 0;
 const weightOf = (model: Buffer): number => model.subarray(-4).readFloatLE();
 
-async function running(training: object, sites: readonly (string | object)[]) {
-  const made = await federation(training, sites);
+async function running(...given: Parameters<typeof federation>) {
+  const made = await federation(...given);
   const registrar = made.start(coordinator('client'));
   for (const role of ['bootstrap', 'aggregator']) made.start(coordinator(role));
   await registrar.says('listening');
@@ -78,6 +78,17 @@ test('masks, other columns and a budget that carries over decide who takes part'
   await net.modelAt(0, 'noisy');
   const files = readdirSync(net.at('site-0/worker-00/models/noisy'));
   expect(files).toEqual(['artifact.json', 'metrics.json', 'model.safetensors']);
+});
+
+test('a site runs its own copy of a module, and declines if that differs', async () => {
+  const halving = 'export default { afterTraining: ({ update }) => ({ update: update.map((change) => change / 2) }) };';
+  const files = { 'half.mjs': halving, 'site-0/half.mjs': halving, 'site-1/half.mjs': halving.replace('2', '3') };
+  const sites = [8, 100].map((weight) => ({ weight, count: 10 }));
+  const words = { ...JSON.parse(scenarioText({ trainer, strategy: 'half' }, 2)), strategies: { half: './half.mjs' } };
+  const net = await running({}, sites, { ...files, 'net.yaml': JSON.stringify(words) });
+  for (const index of sites.keys()) await net.join(index, '--site', '.', '--trainer', trainer, '--trainer', 'half.mjs');
+  expect(await net.training('wait')).toMatch(/worker-01 declined: .*of each module/u);
+  expect(weightOf(await net.modelAt(0, 'study'))).toBeCloseTo(8 / 2 + 4 / 2, 4);
 });
 
 /** Runs the registrar as a process, until it logs some words or the test kills it. */
