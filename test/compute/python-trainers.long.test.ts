@@ -141,9 +141,9 @@ serve_torch(lambda job: nn.Sequential(*layers, nn.Linear(2, 3)), evaluate=evalua
 
 test('the project of docs/start/from-flower.md learns, although its shards end with a batch of one sample', async (context) => {
   needs(context, 'torch');
-  const [data, train, scenario] = [
-    ...shipped('docs/start/from-flower.md').matchAll(/```(?:python|yaml)\n([^`]*)```/gu),
-  ].map(([, text]) => text!);
+  const [data, train, scenario] = [...shipped('docs/start/from-flower.md').matchAll(/```(?:python|yaml)\n([^`]*)```/gu)]
+    .slice(-3)
+    .map(([, text]) => text!);
   const project = new TrainerProject();
   execFileSync(python, ['-c', data!], { cwd: project.folder });
   project.write('train.py', train!);

@@ -36,7 +36,8 @@ def plan_training(client, head):
             strategy = strategy_of(found, plan) if found and not inspect.isclass(found) else None
             arrays = strategy.first if strategy else {}
             if not arrays and project_server not in (None, plan["server"]):
-                arrays = _borrow(project_server, plan)
+                arrays = _borrow(project_server, plan, advice)
+                strategy = strategy and strategy_of(found, plan)  # With the borrowed configuration.
             arrays = arrays or _arrays_without_server(client, plan, head, takes_lists)
         if inspect.isclass(found):
             strategy = strategy_of(found, plan, arrays)
@@ -65,10 +66,16 @@ def _takes_lists(client, head, advice):
         return None
 
 
-def _borrow(project_server, plan):
+def _borrow(project_server, plan, advice):
     """A strategy that replaces the project's starts with the weights and the configuration of the project's."""
     own = {**plan, "server": project_server, "options": {}}
-    strategy = strategy_of(find_server(own), own)
+    try:
+        strategy = strategy_of(find_server(own), own)
+    except Exception as error:  # That may be why it is replaced.
+        advice.append(f"{project_server} gives neither first weights nor configuration: {error}")
+        return {}
+    if strategy.setting("on_fit_config_fn") or strategy.setting("on_evaluate_config_fn"):
+        advice.append(f"the functions that configure clients in {project_server} are not called: set training.trainerConfig.")
     plan["config"] = {**strategy.configs.evaluate, **strategy.configs.train, **plan["config"]}
     return strategy.first
 

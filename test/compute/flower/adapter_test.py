@@ -1,11 +1,13 @@
 """The adapter's answers, without Orrery around it. Every step is taken by a used process and by a new one."""
 import importlib
+import json
 import unittest
 from pathlib import Path
 
 import numpy as np
 from by_flower import by_flower
 from orrery_trainer.flower import FlowerServer
+from orrery_trainer.flower_values import unpack
 
 RUN_CONFIG = {"local.epochs": 2, "spread": 1, "decays": True}
 ASKED = {"workers": 3, "rounds": 4, "getsEach": True, "sharesMetrics": True, "choosesAggregation": True, "isPrivate": False, "isResumed": False}
@@ -96,6 +98,26 @@ class Adapter(unittest.TestCase):
                 training.round(1, {"note-0": note})
             models.add(training.weights.tobytes())
         self.assertEqual(len(models), 1)
+
+    def test_a_stored_state_opens(self):
+        stored = b'[1,["RecordDict",["tuple","own",["ConfigRecord",["tuple","calls",2],["tuple","key",["bytes"]]]]],[2]]\nab'
+        self.assertEqual(dict(unpack(stored)["own"]), {"calls": 2, "key": b"ab"})
+        self.assertRaisesRegex(ValueError, "damaged", unpack, stored[:-1])
+        self.assertRaisesRegex(ValueError, "has format 2", unpack, b"[2" + stored[2:])
+
+    def test_a_site_loads_no_code_that_the_plan_names(self):
+        training = Training("lists:client")
+        written("planted", "raise SystemExit(1)")
+        plan = training.first["plan"] = json.dumps({**json.loads(training.first["plan"]), "server": "planted:app"})
+        head = {"call": "initialize", "plan": plan, "tensors": [], "site": "sites/0"}
+        self.assertEqual([one["shape"] for one in training.server.answer(head, {})[0]["tensors"]], [(2, 3), (3,)])
+        self.assertEqual(training.train()[0]["samples"], 8)
+
+    def test_a_site_sets_its_node_config(self):
+        own = Path("sites/0/node_config.toml")
+        own.write_bytes(b'\xef\xbb\xbfdata-path = "sites/2"\r\n')
+        self.addCleanup(own.unlink)
+        self.assertEqual(Training("lists:client").train()[0]["samples"], 50)
 
     def test_what_has_no_effect_is_named(self):
         written("idle", """strategy = FedAvg(fraction_fit=0.5, accept_failures=False, evaluate_fn=print, evaluate_metrics_aggregation_fn=print)

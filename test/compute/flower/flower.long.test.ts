@@ -1,0 +1,103 @@
+/** Whole trainings with Flower's code, against the server of the real `flwr`. */
+import { readFileSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { Project } from '../../deploy/project.ts';
+import { freeRange } from '../../support/ports.ts';
+import { repositoryRoot } from '../../tidy/sources.ts';
+import { FlowerProject, named, needs } from './project.ts';
+
+beforeEach((context) => needs(context, 'flwr'));
+
+const numbered = ['0000', '0001'];
+const adaptive = {
+  trainer: 'flower:messages:client',
+  strategy: 'flower:messages:server',
+  trainerConfig: { strategy: 'Adaptive' },
+};
+
+test('the scenario of the manual runs a project, with a variance of thousands and a state at each site', async () => {
+  const manual = readFileSync(join(repositoryRoot, 'docs/start/from-flower.md'), 'utf8');
+  const project = new FlowerProject().withPyproject('messages');
+  project.write(
+    'small.yaml',
+    /```yaml\n([^`]*)```/u.exec(manual)![1]!.replace('my_app.client_app:app', 'messages:client'),
+  );
+  await project.pass('--set', 'training.trainerConfig={ spread: 20000 }');
+  expect(project.differenceFromFlower('messages', { spread: 20_000 }, named)).toBeLessThan(1e-5);
+  expect(project.differenceFromFlower('messages', { spread: 20_000, 'local.epochs': 3 }, named)).toBeGreaterThan(1e-3);
+  const rows = project
+    .read('run/measures.csv')
+    .trim()
+    .split('\n')
+    .map((line) => line.split(','));
+  const column = rows[0]!.findIndex((name) => name.includes('calls'));
+  expect(rows.slice(1).map((row) => Math.round(Number(row[column])))).toEqual([1, 2, 3, 4]);
+});
+
+test('a project whose strategy is not the mean is not averaged in silence', async () => {
+  const { stderr } = await new FlowerProject({ ...adaptive, strategy: undefined }).withPyproject('messages').run();
+  expect(stderr).toContain('aggregates with Adaptive: add strategy: flower:messages:server');
+});
+
+test("a strategy named by its class takes Flower's steps behind masks", async () => {
+  const strategy = { name: 'flower:FedAvgM', server_momentum: 0.7 };
+  const project = new FlowerProject({ trainer: 'flower:lists:client_fn', strategy, secureAggregation: {}, batch: 4 });
+  const said = await project.pass();
+  expect(said).toContain('arrays of float64 travel as float32');
+  expect(said).toContain('a Flower client has its own loop');
+  expect(project.differenceFromFlower('lists', { strategy: 'FedAvgM', decays: false }, numbered)).toBeLessThan(1e-5);
+});
+
+test('a resumed training continues with the states of strategy and sites', async () => {
+  const project = new FlowerProject(adaptive).withPyproject('messages');
+  await project.pass('--set', 'training.rounds=2');
+  renameSync(join(project.folder, 'run'), join(project.folder, 'half'));
+  await project.pass('--set', 'training.resume=half');
+  expect(project.differenceFromFlower('messages', adaptive.trainerConfig, named)).toBeLessThan(1e-5);
+});
+
+test('a forged update reaches the strategy', async () => {
+  const wrap = { worker: { count: 1, as: 'sign-flip' } };
+  const project = new FlowerProject({ trainer: 'flower:messages:client', strategy: 'flower:FedAvg' }, { wrap });
+  await project.withPyproject('messages').pass();
+  expect(project.differenceFromFlower('messages', {}, named)).toBeGreaterThan(0.01);
+});
+
+test('a PyTorch module with batch normalisation agrees, and loads the result by name', async (context) => {
+  needs(context, 'torch');
+  needs(context, 'safetensors');
+  const project = new FlowerProject({ trainer: 'flower:normalised:client' }).withPyproject('normalised');
+  await project.pass();
+  const script = `from safetensors.torch import load_file
+from normalised import make_net
+from orrery_trainer import load_weights
+net = make_net()
+net.load_state_dict(load_file("run/model.safetensors"))
+twin = load_weights(make_net(), {f"{at:04}": value for at, value in enumerate(net.state_dict().values())})
+assert twin[1].num_batches_tracked == 8 and twin[3].bias.equal(net[3].bias)
+print(*net.state_dict(), end="")`;
+  expect(project.differenceFromFlower('normalised', {}, project.python('-c', script).split(' '))).toBeLessThan(1e-5);
+});
+
+test("deployed without data, a live committee gives a site Flower's model", async () => {
+  const patient = { joinTimeout: 'off', roundTimeout: 'off', suspectAt: 'off' };
+  const flower = new FlowerProject({ ...adaptive, ...patient }).withPyproject('messages');
+  const project = new Project(flower.folder);
+  renameSync(project.path('sites'), project.path('far'));
+  await project.deploy('systemd', `--set nodes.aggregator=2 --port ${await freeRange(16)}`);
+  renameSync(project.path('far'), project.path('sites'));
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  const start = (id: string, more = ''): ReturnType<Project['orrery']> =>
+    project.orrery(`node --config net/127.0.0.1/${id}/node.yaml --control off${more}`, stop.signal);
+  const nodes = [
+    ...['bootstrap-00', 'aggregator-00', 'aggregator-01', 'client-00'].map((id) => start(id)),
+    ...[0, 1, 2].map((site) => start(`worker-0${site}`, ` --site sites/${site}`)),
+  ];
+  expect((await Promise.race(nodes)).stderr).toContain('client-finished');
+  stop.abort();
+  await Promise.all(nodes);
+  const folder = 'net/127.0.0.1/worker-02/data';
+  expect(flower.differenceFromFlower('messages', adaptive.trainerConfig, named, folder)).toBeLessThan(1e-5);
+});
