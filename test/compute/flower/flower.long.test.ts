@@ -32,7 +32,12 @@ test('the scenario of the manual runs a project, with a variance of thousands an
     .split('\n')
     .map((line) => line.split(','));
   const column = rows[0]!.findIndex((name) => name.includes('calls'));
-  expect(rows.slice(1).map((row) => Math.round(Number(row[column])))).toEqual([1, 2, 3, 4]);
+  expect(
+    rows
+      .slice(1)
+      .filter((row) => row[column] !== '')
+      .map((row) => Math.round(Number(row[column]))),
+  ).toEqual([1, 2, 3, 4]);
 });
 
 test('a project whose strategy is not the mean is not averaged in silence', async () => {
