@@ -138,6 +138,13 @@ boundaries:
           test/protocols/market/vm/machine.test.ts: [gas is charged before the effect]
           test/compute/trainers.long.test.ts: ['a trainer that hangs is ended, and --twice repeats its time-out without it']
           test/protocols/peers/bundles/bundles.test.ts: [a peer can store 32 bundles]
+      - id: job-flower-state
+        category: elevation of privilege
+        threat: The plan, state or metrics of a Flower training make another node run code.
+        control: They are read as plain data, never by pickle. A site loads only its client, and no code that the plan names.
+        remaining: A site's metrics may make a strategy raise, which ends the training.
+        tests:
+          test/compute/flower/flower.test.ts: ["the adapter agrees with Flower's strategies, and names what has no effect"]
       - id: job-runs-code
         category: elevation of privilege
         threat: An archive writes outside its folder, or a run folder from elsewhere starts a command.
