@@ -91,7 +91,7 @@ export const ListedTensor = Schema.Struct({
   /** False if the optimiser does not update it, as with running statistics. `kind` says more. */
   trainable: Schema.optionalKey(Schema.Boolean),
   kind: Schema.optionalKey(TensorKind),
-  /** True for a statistic that may change 1,024 times as far in a round as a weight, and is never clamped. */
+  /** True for a statistic that may change 64 times as far in a round as a weight, and is never clamped. */
   wide: Schema.optionalKey(Schema.Boolean),
   /** The tensor of a trainer to which this one is tied, and whose values it always has. */
   sameAs: Schema.optionalKey(Schema.String),

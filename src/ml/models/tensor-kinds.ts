@@ -16,7 +16,7 @@ const countUnit = 1 / 262_144;
 /** What a change of 1 in this tensor is in an update. */
 export function unitOf({ kind, wide }: ListedTensor): number {
   if (kind === 'counter') return countUnit;
-  return wide === true ? 1 / 1_024 : 1;
+  return wide === true ? 1 / 64 : 1;
 }
 
 /** The tensors that follow no gradient. */

@@ -1,8 +1,9 @@
 /** Whole trainings with Flower's code, against the server of the real `flwr`. */
 import { readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { Project } from '../../deploy/project.ts';
+import { orrery, type Ended } from '../../end-to-end/orrery-process.ts';
 import { freeRange } from '../../support/ports.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { FlowerProject, named, needs } from './project.ts';
@@ -23,9 +24,9 @@ test('the scenario of the manual runs a project, with a variance of thousands an
     'small.yaml',
     /```yaml\n([^`]*)```/u.exec(manual)![1]!.replace('my_app.client_app:app', 'messages:client'),
   );
-  await project.pass('--set', 'training.trainerConfig={ spread: 20000 }');
-  expect(project.differenceFromFlower('messages', { spread: 20_000 }, named)).toBeLessThan(1e-5);
-  expect(project.differenceFromFlower('messages', { spread: 20_000, 'local.epochs': 3 }, named)).toBeGreaterThan(1e-3);
+  await project.pass('--set', 'training.trainerConfig={ spread: 8000 }');
+  expect(project.differenceFromFlower('messages', { spread: 8_000 }, named)).toBeLessThan(1e-5);
+  expect(project.differenceFromFlower('messages', { spread: 8_000, 'local.epochs': 3 }, named)).toBeGreaterThan(1e-3);
   const rows = project
     .read('run/measures.csv')
     .trim()
@@ -92,17 +93,13 @@ test("deployed without data, a live committee gives a site Flower's model", asyn
   renameSync(project.path('sites'), project.path('far'));
   await project.deploy('systemd', `--set nodes.aggregator=2 --port ${await freeRange(16)}`);
   renameSync(project.path('far'), project.path('sites'));
-  const stop = new AbortController();
-  onTestFinished(() => stop.abort());
-  const start = (id: string, more = ''): ReturnType<Project['orrery']> =>
-    project.orrery(`node --config net/127.0.0.1/${id}/node.yaml --control off${more}`, stop.signal);
+  const start = (id: string, ...more: readonly string[]): Promise<Ended> =>
+    orrery(['node', '--config', `net/127.0.0.1/${id}/node.yaml`, '--control', 'off', ...more], project);
   const nodes = [
     ...['bootstrap-00', 'aggregator-00', 'aggregator-01', 'client-00'].map((id) => start(id)),
-    ...[0, 1, 2].map((site) => start(`worker-0${site}`, ` --site sites/${site}`)),
+    ...[0, 1, 2].map((site) => start(`worker-0${site}`, '--site', `sites/${site}`)),
   ];
   expect((await Promise.race(nodes)).stderr).toContain('client-finished');
-  stop.abort();
-  await Promise.all(nodes);
   const folder = 'net/127.0.0.1/worker-02/data';
   expect(flower.differenceFromFlower('messages', adaptive.trainerConfig, named, folder)).toBeLessThan(1e-5);
 });
