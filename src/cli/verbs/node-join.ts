@@ -102,7 +102,7 @@ function settingsText(flags: NodeFlags, folder: string): string {
     if (typeof value !== 'string') return value === undefined ? [] : [[name, value]];
     const { form } = nodeKeys[name];
     if (form === 'path' && !isAbsolute(value)) return [[name, relative(folder, value) || '.']];
-    return [[name, form === 'number' ? Number(value) : value]];
+    return [[name, form === 'number' && Number.isFinite(Number(value)) ? Number(value) : value]];
   });
   return yamlText(Object.fromEntries(settings));
 }
