@@ -30,7 +30,7 @@ export interface Installation extends Pick<LoadRequest, 'systems'> {
 const fileName = 'submitted scenario';
 const placeInFile = new RegExp(`^(warning: )?.*?${fileName}[:\\d]*: `, 'u');
 
-/** A message without its place in that file, which nobody can open. */
+/** A message without its place in that file, which does not exist. */
 export const withoutPlace = (message: string): string => message.replace(placeInFile, '$1');
 
 const fileOf = ({ place }: LoadedScenario): string => place([]).at.file;
