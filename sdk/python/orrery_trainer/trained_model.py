@@ -51,7 +51,13 @@ def _records(rows):
     with open(rows, newline="", encoding="utf-8-sig") as file:
         separator = max(",;\t|", key=file.readline().count)
         file.seek(0)
-        return list(csv.DictReader(file, delimiter=separator))
+        lines = [cells for cells in csv.reader(file, delimiter=separator) if "".join(cells).strip()]
+    if not lines:
+        raise ValueError(f"{rows} is empty")
+    for row, cells in enumerate(lines):
+        if "".join(cells[len(lines[0]) :]).strip():
+            raise ValueError(f"row {row} of {rows} has more cells than its first line, which must name the columns")
+    return [dict(zip(lines[0], cells)) for cells in lines[1:]]
 
 
 def _number(cell, place):
@@ -69,9 +75,10 @@ def _inputs(records, column):
     indices = {_category(text): index for index, text in enumerate(texts)}
     inputs = np.zeros((len(records), len(texts) if column["kind"] == "texts" else 1))
     for row, record in enumerate(records):
-        if name not in record:
+        keys = [name] if name in record else [key for key in record if key.casefold() == name.casefold()]
+        if len(keys) != 1:
             raise ValueError(f"row {row + 1} has no column {name!r}, only {list(record)}")
-        cell, place = record[name], f"column {name!r} of row {row + 1}"
+        cell, place = record[keys[0]], f"column {name!r} of row {row + 1}"
         if column["kind"] == "number":
             inputs[row] = _number(cell, place)
         elif (index := indices.get(_category(cell))) is None:

@@ -61,7 +61,7 @@ function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array
   return jsonOf(document);
 }
 
-/** The model comes last, so whoever sees it finds the other files too. Returns its path. Throws the system's errors. */
+/** The model comes last, so a reader of it finds the other files too. Returns its path. Throws the system's errors. */
 export function writeDelivered(folder: string, delivered: DeliveredModel): string {
   const { outcome, data, fileOf } = delivered;
   const { bestField, metrics } = outcome.delivery!;

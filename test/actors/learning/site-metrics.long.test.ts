@@ -95,7 +95,7 @@ it.skipIf(!hasModule('numpy'))('the file encodes raw rows, and names what it can
 def refusal(action, given):
     try: action(given)
     except ValueError as error: return str(error)
-rows = [{"age": 1, "sex": "x"}, {"age": "NA"}, {"years": 1}]
+rows = [{"AGE": 1, "sex": "x"}, {"age": "NA"}, {"years": 1}]
 print(json.dumps([abs(model.encode(file) - x).max(), refusal(TrainedModel, file), *(refusal(model.encode, [r]) for r in rows)]))`);
   const refusals = ['is damaged', "knows only ['m', 'f']", "'age' of row 1 holds 'NA'", "no column 'age'"];
   expect(printed).toEqual([expect.closeTo(0, 6), ...refusals.map((words) => expect.stringContaining(words))]);

@@ -9,7 +9,7 @@ import { CountSchema, listOf } from '../../define.ts';
 import { defined } from '../round-commit/carried.ts';
 import { faultOfCount, type Sites } from './site-options.ts';
 
-/** No sum of such figures overflows, whatever their weights. */
+/** No weighted sum of such figures overflows. */
 const magnitudeMax = 1e15;
 /** Pooled figures of one round. A frame holds the entries of eight rounds. */
 const figuresMax = 40;
