@@ -36,3 +36,12 @@ test('a stored worker keeps its budgets, consents and rows, and stored documents
   );
   expect(await project.output('privacy verify consents.jsonl')).toContain('The consent of cy');
 });
+
+test('a stored site keeps its limit, its charges, and that it trained without noise', async () => {
+  const project = new PrivateProject();
+  cpSync(join(import.meta.dirname, 'stored', 'site-account'), project.path('worker-02'), { recursive: true });
+  chmodSync(project.path('worker-02/vault'), 0o600);
+  expect(await project.output('privacy spent worker-02')).toMatch(
+    /ε ≤ 1.35\d.*\nA training without noise.*\n.*ε = 1.5/u,
+  );
+});

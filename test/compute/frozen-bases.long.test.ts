@@ -83,7 +83,6 @@ test('the template lora tunes distilgpt2, and peft loads the result (needs Huggi
   project.write('small.yaml', project.read('lora.yaml'));
   const run = await project.run('--set', `training.trainer=${python} train.py`);
   expect(run, run.stderr).toMatchObject({ verdict: 'pass', rounds: 3 });
-  console.log(run.stderr);
   // Six layers have matrices of 8 × 768 and 2,304 × 8.
   expect(await sentBytes(project)).toEqual([4 * 6 * 8 * (768 + 2_304)]);
   const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
@@ -93,7 +92,6 @@ test('the template lora tunes distilgpt2, and peft loads the result (needs Huggi
     /^The patient./u,
   );
   const [digest, before, after] = output('-c', withPeft).split('\n');
-  console.log(before, after);
   expect(modelOf(project).metadata).toMatchObject({
     'orrery.base': 'distilbert/distilgpt2',
     'orrery.base.sha256': digest,

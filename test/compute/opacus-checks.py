@@ -23,6 +23,12 @@ def mlp(_job=None, hidden=8, between=nn.ReLU):
     return nn.Sequential(nn.Linear(5, hidden), between(), nn.Linear(hidden, 3))
 
 
+def half_frozen(_job):
+    model = mlp()
+    model[0].requires_grad_(False)
+    return model
+
+
 class Centring(nn.Module):
     def forward(self, x):
         return x - 0.5 * x.mean(0)
@@ -125,6 +131,7 @@ print(json.dumps({
     "sameSecret": distance(update(privacy=sparse, train=own_data)[0], noisy),
     "otherSecret": distance(update(privacy={**sparse, "secret": SECRET[:-1] + "b"}, train=own_data)[0], noisy),
     "otherLoop": distance(update(privacy=sparse)[0], noisy),
+    "withBase": distance(update(half_frozen, privacy=sparse, train=own_data, base="first layer")[0], update(half_frozen, privacy=sparse)[0][-27:]),
     "reply": reply,
     "epsilon": epsilon_of(reply["privacy"]),
     "refusals": {
@@ -133,6 +140,7 @@ print(json.dumps({
         "earlyEnd": refusal(train=loop(lambda job: (batch for _, batch in zip(range(ROWS), job.batches())))),
         "byHand": refusal(train=loop(after_step=lambda model, optimizer, x: model[0].bias.data.add_(x.sum()))),
         "scheduler": refusal(train=loop(after_step=lambda model, optimizer, x: optimizer.param_groups[0].update(lr=0.5))),
+        "base": refusal(make_model=half_frozen, base="first layer", train=loop(after_step=lambda model, optimizer, x: model[0].bias.add_(1))),
         "batchNorm": refusal(make_model=lambda job: mlp(between=lambda: nn.BatchNorm1d(8))),
     },
 }))

@@ -20,7 +20,7 @@ test('clipping, noise, sampling and ε are those of Opacus, and unsound loops ar
     expect(pOfNormal).toBeGreaterThan(0.01);
   }
   expect(found.sampleSizes).toEqual({ mean: expect.closeTo(20, 1), variance: expect.closeTo(16, 0) });
-  expect(found).toMatchObject({ sameSecret: 0, otherLoop: expect.closeTo(0, 3) });
+  expect(found).toMatchObject({ sameSecret: 0, otherLoop: expect.closeTo(0, 3), withBase: expect.closeTo(0, 3) });
   expect(found.otherSecret).toBeGreaterThan(1);
   expect(found.reply).toMatchObject({ loss: null, samples: 24, privacy: { steps: 40 } });
   expect(found.reply).not.toHaveProperty('metrics');
@@ -33,6 +33,7 @@ test('clipping, noise, sampling and ε are those of Opacus, and unsound loops ar
     earlyEnd: rule,
     byHand: expect.stringContaining('0.bias changed outside of a noisy step'),
     scheduler: expect.stringContaining('settings must stay'),
+    base: expect.stringContaining('changed 0.bias, which is part of the base'),
     batchNorm: expect.stringContaining('use GroupNorm'),
   });
 });

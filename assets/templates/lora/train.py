@@ -12,7 +12,7 @@ TOKENS_MAX = 256  # The rest of a longer line is not used.
 def lines_of(job, held_out):
     site = Path(job.site)
     files = sorted(site.glob("*.txt")) if site.is_dir() else [site]
-    lines = [line for file in files for line in file.read_text("utf-8").splitlines() if line.strip()]
+    lines = [line for file in files for line in file.read_text("utf-8-sig").splitlines() if line.strip()]
     if len(lines) < 5:
         raise ValueError(f"{site} needs at least 5 lines of text in .txt files")
     return [line for number, line in enumerate(lines, 1) if (number % 5 == 0) == held_out]
