@@ -26,7 +26,7 @@ class SecretRandom:
         return np.flatnonzero(self.uniform(count) <= rate)
 
     def normal(self, count):
-        """Each is the sum of four Box-Muller draws, which fills the gaps of one (Holohan and Braghin, ESORICS 2021)."""
+        """Each is the sum of four Box-Muller draws, which fills the gaps of one, as in Opacus's secure mode."""
         total = np.zeros(count)
         for _ in range(4):
             total += np.sqrt(-2 * np.log(self.uniform(count))) * np.cos(2 * np.pi * self.uniform(count))

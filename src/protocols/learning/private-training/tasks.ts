@@ -62,7 +62,7 @@ function trainInKernels({ model, privacy }: PrivateTrainInput, begun: BegunTrain
   return trainPrivately(model, begun.weights, begun.data, begun.options, { ...privacy, rowsOfPersons, entropy });
 }
 
-/** Whatever else the trainer reports has no noise, and is dropped. Its count is public. */
+/** A trainer's metrics and untrained tensors have no noise, and are dropped. Its count is public. */
 function trainInProcess({ model, privacy }: PrivateTrainInput, begun: BegunTraining, seed: Uint8Array): TrainingResult {
   const { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons = [] } = privacy;
   if (rowsOfPersons.some((rows) => rows > 1)) {
