@@ -47,14 +47,20 @@ def weights_of(model):
     return {name: _array(value).copy() for name, value in state.items() if _can_travel(name, value)}
 
 
+def named_as(state, weights):
+    """Gives the numbered tensors of a Flower client's list the names of a module's state."""
+    if all(name.isdigit() and name not in state for name in weights) and len(weights) == len(state):
+        return {own: weights[name] for own, name in zip(state, sorted(weights, key=int))}
+    return weights
+
+
 def load_weights(model, weights):
     """Loads the tensors of a model.safetensors into a module, which keeps its own values of all others.
 
     The tensors 0000, 0001 and so on, of a Flower client's list, are loaded in order.
     """
     state = model.state_dict()
-    if all(name.isdigit() and name not in state for name in weights) and len(weights) == len(state):
-        weights = {own: weights[name] for own, name in zip(state, sorted(weights, key=int))}
+    weights = named_as(state, weights)
     state.update({name: tensor_like(state[name], array) for name, array in weights.items()})
     model.load_state_dict(state)
     return model

@@ -24,6 +24,12 @@ function roundedScale(scaling: Scaling, at: number): 'number' | { mean: number; 
   return { mean, deviation: Number(deviation) };
 }
 
+/** Sites read images of 16 bits in levels from 0 to 255 too. */
+function inByteLevels(scaling: Scaling): Scaling {
+  const narrowed = (level: number): number => (level * 0xff) / 0xffff;
+  return scaling && { means: scaling.means.map(narrowed), deviations: scaling.deviations.map(narrowed) };
+}
+
 function inputWords({ columns, features, shape, kind }: Encoding, { dataset }: ReadingWords): object {
   if (columns !== null) {
     const placed = [...placedColumns(columns).values()];
@@ -33,10 +39,12 @@ function inputWords({ columns, features, shape, kind }: Encoding, { dataset }: R
     ]);
     return { columns: Object.fromEntries(entries) };
   }
-  const scales = features?.means.map((_, at) => roundedScale(features, at));
+  const format = ownName(dataset)?.format;
+  const scaling = format === 'images' && kind === 'planes' ? inByteLevels(features) : features;
+  const scales = scaling?.means.map((_, at) => roundedScale(scaling, at));
   const unscaled = kind === 'pixels' ? { mean: 0, deviation: 255 } : undefined;
   return {
-    format: ownName(dataset)?.format,
+    format,
     shape: kind === 'columns' ? [shape[2]] : shape,
     scaling: scales?.length === 1 ? scales[0] : (scales ?? unscaled),
   };

@@ -1,0 +1,122 @@
+/** Python's `TrainedModel` makes the same inputs of a file as the site that trains on it. */
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { expect, it } from 'vitest';
+import { readSites } from '../../../../src/apps/learning/data/site-reading.ts';
+import { normalisedPixels } from '../../../../src/ml/data/dataset.ts';
+import { unpackFolder } from '../../../../src/ml/data/packed-folder.ts';
+import { readSite } from '../../../../src/ml/data/sites/site-data.ts';
+import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
+import { declaredEncoding, formatOf, type Shape } from '../../../../src/protocols/learning/training/site-shape.ts';
+import { outputOf } from '../../../support/outside-programs.ts';
+import { needs, python } from '../../../support/python.ts';
+import { TrainerProject } from '../../../support/trainer-project.ts';
+import { fixture, folderWith, range } from './own-data.ts';
+
+type Files = Parameters<typeof folderWith>[0];
+
+const encodingOf = (sites: Shape) => declaredEncoding({ dataset: 'sites', model: 'mlp', label: 'label', sites })!;
+
+async function inputsAtSite(shape: Shape, files: Files): Promise<number[]> {
+  const format = formatOf(shape)!;
+  const found = await readSites(folderWith(files), { path: '.', format, size: undefined, holds: 'site' });
+  const [site] = unpackFolder({ name: 'sites', bytes: (found as { bytes: Uint8Array }).bytes });
+  const reading = { format, encoding: encodingOf(shape), vocabulary: undefined, options: {}, heldOut: 0, seed: 1 };
+  const { train } = readSite(site!, { ...reading, gunzip: gunzipSync });
+  return 'values' in train ? [...train.values] : Array.from(train.pixels, (level) => normalisedPixels(train)[level]!);
+}
+
+/** The numbers that each expression gives, or its refusal. The model's one tensor is named as a Flower client's. */
+function inPython(shape: Shape, files: Files, expressions: readonly string[]): (number[] | string)[] {
+  const tensors = [{ name: '0000', shape: [1, 1], values: Float32Array.of(7) }];
+  const model = writeSafetensors(tensors, { 'orrery.encoding': JSON.stringify(encodingOf(shape)) });
+  const script = `
+import json
+from orrery_trainer import TrainedModel
+model = TrainedModel("model")
+def outcome(expression):
+    try: return eval(expression).ravel().tolist()
+    except ValueError as error: return str(error)
+print(json.dumps([outcome(expression) for expression in ${JSON.stringify(expressions)}]))`;
+  const PYTHONPATH = join(import.meta.dirname, '../../../../sdk/python');
+  const env = { ...process.env, PYTHONPATH, PYTHONDONTWRITEBYTECODE: '1' };
+  return JSON.parse(outputOf(python, ['-c', script], { cwd: folderWith({ ...files, model }), env }));
+}
+
+const encodingEach = (files: Files): string[] => Object.keys(files).map((name) => `model.encode("${name}")`);
+
+const table: Shape = {
+  columns: { 'daily dose': { mean: 1, deviation: 2 }, smokes: [false, true], ward: ['süd', 1.5, 2] },
+  classes: 2,
+};
+const head = 'daily dose;smokes;ward;label';
+
+it('reads the tables of pandas and of spreadsheets', async (context) => {
+  needs(context, 'numpy');
+  const pandas = ',daily dose,smokes,ward,label\n0,1.125,True,süd,0\n1,2.5,False,1.5,1\n';
+  const german = 'Ward;SMOKES;Daily_Dose;label\r\nsüd;TRUE;1,125;0\r\n1,50;FALSE;2,5;1\r\n;;;\r\n';
+  const files = {
+    'pandas.csv': pandas,
+    'packed.csv.gz': gzipSync(pandas),
+    'windows.csv': Buffer.from(german, 'latin1'),
+    'wide.tsv': Buffer.from(`\uFEFF${german.replaceAll(';', '\t')}`, 'utf16le'),
+  };
+  const atSites = await Promise.all(Object.entries(files).map(([name, file]) => inputsAtSite(table, { [name]: file })));
+  expect(atSites).toEqual(range(4).map(() => [0.0625, 1, 1, 0, 0, 0.75, 0, 0, 1, 0]));
+  expect(inPython(table, files, encodingEach(files))).toEqual(atSites);
+});
+
+it('refuses numbers that it could misread', (context) => {
+  needs(context, 'numpy');
+  const files = {
+    unclear: `${head}\n1.125;true;2;0`,
+    grouped: `${head}\n1.125;true;2;0\n2,5;true;2;0`,
+    shifted: 'smokes,ward,daily dose\ntrue,2,1,5',
+  };
+  expect(inPython(table, files, [...encodingEach(files), 'TrainedModel("model", "point").encode("unclear")'])).toEqual([
+    expect.stringContaining('could be a fraction or thousands'),
+    expect.stringContaining("'1.125', which is no plain number with a decimal comma"),
+    expect.stringContaining('shifted:2 has 4 fields'),
+    [0.0625, 1, 0, 0, 1],
+  ]);
+});
+
+it('reads each kind of column in Parquet', async (context) => {
+  needs(context, 'pyarrow');
+  const numbers = { small: 'number', half: 'number', large: 'number', Price: 'number', 'vector[1]': 'number' } as const;
+  const columns = { ...numbers, smokes: ['True', 'False'], ward: ['süd', '1,5 "a"; b'] };
+  const [shape, files] = [{ columns, classes: ['a', 'b', 'c'] }, { 'a.parquet': fixture('parquet/kinds.parquet') }];
+  expect(inPython(shape, files, encodingEach(files))).toEqual([await inputsAtSite(shape, files)]);
+});
+
+const forms: [string, string, number, number[]][] = JSON.parse(fixture('image-forms.json').toString());
+
+function greyImage(bits: number): { png: Buffer; shape: number[]; levels: number[] } {
+  const [, file, width, rgba] = forms.find(([name]) => name === `PNG of colour type 0 and ${bits} bits, plain`)!;
+  const levels = rgba.filter((_, at) => at % 4 === 0);
+  return { png: Buffer.from(file, 'base64'), shape: [1, levels.length / width, width], levels };
+}
+
+it.for([{}, { scaling: { mean: 100, deviation: 50 } }])('scales images by %j', async (scaling, context) => {
+  needs(context, 'numpy');
+  const { png, shape, levels } = greyImage(8);
+  const sites: Shape = { format: 'images', shape, classes: 2, ...scaling };
+  const wanted = (await inputsAtSite(sites, { '0/a.png': png })).map((value) => expect.closeTo(value, 5));
+  expect(inPython(sites, {}, [`model.encode([[${levels.join()}]])`])).toEqual([wanted]);
+});
+
+it('the scaling that `data show --sites` drafts centres images of 16 bits', async () => {
+  const files = Object.fromEntries(range(10).map((at) => [`${at % 2}/${at}.png`, greyImage(16).png]));
+  const shown = await new TrainerProject({}).orrery('data', 'show', `images:${folderWith(files)}`, '--sites', '--json');
+  const inputs = await inputsAtSite(JSON.parse(shown.stdout).training.sites, files);
+  expect(inputs.reduce((sum, value) => sum + value) / inputs.length).toBeCloseTo(0, 1);
+});
+
+it("loads a Flower client's list, and leaves no parameter untrained", (context) => {
+  needs(context, 'torch');
+  const [whole, part] = inPython(table, {}, [
+    'model.load_into(__import__("torch").nn.Linear(1, 1, bias=False)).weight',
+    'model.weights.update(weight=model.weights.pop("0000")) or model.load_into(__import__("torch").nn.Linear(1, 1))',
+  ]);
+  expect([whole, part]).toEqual([[7], expect.stringContaining("the file lacks ['bias']")]);
+});
