@@ -268,7 +268,10 @@ export interface SectionDefinition {
    */
   readonly program?: (section: ValueMap) => ProgramDefinition | undefined;
   /** Notes for the user on the files that `files` named, one sentence each. `prepare` reports errors in them. */
-  readonly notesOnFiles?: (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) => readonly string[];
+  readonly notesOnFiles?: (
+    section: ValueMap,
+    input: Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>,
+  ) => readonly string[];
   /**
    * Turns the decoded section and its files into what actors are configured with. May write blobs. Throws
    * `SectionRefused` if the section is unusable. Options under `ofNodes`, by node, go to that node alone.

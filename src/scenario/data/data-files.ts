@@ -90,7 +90,8 @@ export async function readDataFiles(
     said.push(...read.notes);
     problems.push(...read.problems.map((message) => ({ ...place([key]), message: `needs the data file ${message}` })));
     if (read.problems.length === 0) {
-      said.push(...(definition?.notesOnFiles?.(section, { files: read.files, gunzip: gunzipData }) ?? []));
+      const input = { files: read.files, gunzip: gunzipData, indices: scenario.nodes };
+      said.push(...(definition?.notesOnFiles?.(section, input) ?? []));
     }
   }
   const notes = [...notesOf(files), ...said];

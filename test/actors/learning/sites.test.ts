@@ -94,3 +94,13 @@ test.each([
   const project = new SiteProject({ ...tableSites, ...training }, [patients(9), patients(9)]);
   expect((await project.orrery('run', 'small.yaml')).stderr).toContain(words);
 });
+
+test('a run names the sites and the layers that its model does not learn from', async () => {
+  const training = { ...tableSites, model: 'mlp', personal: ['layer2'], clientMetrics: true, rounds: 1 };
+  const project = new SiteProject(training, [patients(20)]);
+  project.write('sites/site-1/rows.csv', patients(20));
+  const { stderr } = await project.run();
+  expect(stderr).toContain('Sites without a worker are left out: "site-1"');
+  expect(stderr).not.toContain('the site of worker-01');
+  expect(stderr).toContain('Sites evaluate and receive the shared model, whose personal layers stay untrained');
+});

@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import { packFolder, unpackFolder, type FolderEntry } from '../../../src/ml/data/packed-folder.ts';
 import { readSite, type SiteParts } from '../../../src/ml/data/sites/site-data.ts';
 import { addSums, isReachable, meanOf, samplesUnitFor, sumUpdates } from '../../../src/ml/merging/merge.ts';
+import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
 import { declaredEncoding, formatOf, type Shape } from '../../../src/protocols/learning/training/site-shape.ts';
 
 function read(sites: Shape, entries: readonly FolderEntry[], label?: string): SiteParts {
@@ -36,11 +37,28 @@ test.each([
   ['age,secret,y\n1,2,ill', 'its table lacks the columns "sex", "stage"'],
   ['age,sex,stage,secret\n1,f,1,ill', 'it has no table with the column "y"'],
   ['age,sex,stage,y\n1,secret,1,ill', 'its column "sex" has a value that is not one of "m", "f"'],
+  ['age,sex,stage,y\n1,f,1,ill\n1,f,none,ill', 'its column "stage" has a value that is not one of "3", "1", "2"'],
   ['age,sex,stage,y\nsecret,f,1,ill', 'its column "age" has a value that is not a number'],
   ['age,sex,stage,y\n1,f,1,secret', 'its column "y" has a value that is not one of "well", "ill"'],
   ['age,sex,stage,y\n1,f,1,ill\n1,secret', 'its data cannot be read in the format csv'],
 ])('%j is refused without a word of the file', (text, message) => {
   expect(() => read(table, [file(text)])).toThrow(expect.objectContaining({ message }));
+});
+
+test('the label is no feature, even in another letter case', () => {
+  expect(() => read({ columns: { Y: [0, 1] }, classes: 2 }, [file('x,y\n1,0\n2,1')])).toThrow(
+    'only one column for "y", "Y"',
+  );
+});
+
+test('a small site may have one sample of each of many classes', () => {
+  const values = Float32Array.from({ length: 300 }, (_, row) => 3 * row);
+  const bytes = writeSafetensors([
+    { name: 'x', shape: [300, 1], values },
+    { name: 'y', shape: [300], values },
+  ]);
+  const { train } = read({ format: 'safetensors', shape: [1], classes: 1_000 }, [{ name: 'a.safetensors', bytes }]);
+  expect(train).toMatchObject({ classes: 1_000, labels: Uint16Array.from(values), values });
 });
 
 test('truth values match in any letter case', () => {

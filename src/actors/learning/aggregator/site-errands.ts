@@ -36,7 +36,7 @@ export const isSameErrand = (a: Errand, b: Errand | undefined): boolean =>
 
 /** The result of a training of sites that is over. */
 export function finishedModelOf(context: AggregatorContext): FinishedModel | undefined {
-  const { round, model, bestModel, evaluation, stopReason } = context.ledger;
+  const { round, model, bestModel = context.options.resumed?.best, evaluation, stopReason } = context.ledger;
   if (errandOf(context)?.purpose !== 'keep' || model === null) return undefined;
   return { round, weights: model, ...defined({ best: bestModel, evaluation, stopped: stopReason ?? undefined }) };
 }

@@ -265,7 +265,7 @@ function classesOf(first: Part, rows: readonly Row[], { mayLackClasses = false }
       `2 to ${classesMax} different labels are possible, and it has ${found.length}${hint}`,
     );
   }
-  if (areHardlyClasses(found.length, rows.length)) {
+  if (!mayLackClasses && areHardlyClasses(found.length, rows.length)) {
     const problem = `${rows.length} samples are too few for ${found.length} different labels`;
     throw new DatasetRefused(first.labels[0]!.place, `${problem}; ${regressionHint}`);
   }

@@ -6,11 +6,12 @@ import { labelsOf } from '../labels.ts';
 import { fileEndings } from '../own-options.ts';
 import { fewOf, type DataFile, type OwnSamples } from '../own-samples.ts';
 import { missing, type TableCells } from '../table/cells.ts';
+import { gapsOf } from '../table/columns.ts';
 import { columnNamed, layoutOf, plainLayoutOf } from '../table/layout.ts';
 import type { TableOptions } from '../table/reading.ts';
 import { readTable, type ReadTable } from '../table/table-files.ts';
 import { openText } from '../table/text.ts';
-import { categoryText, isWeaklyMissing, quoted } from '../table/values.ts';
+import { categoryText, quoted } from '../table/values.ts';
 import { SiteRefused } from './site-refused.ts';
 
 /** Equal for the ways to write one category: pandas writes True, R writes TRUE, and Parquet gives true. */
@@ -25,8 +26,9 @@ function columnReader(cells: TableCells, name: string, categories: readonly stri
   const column = columnNamed(cells.name, cells.columns, name);
   const texts = cells.texts[column];
   const places = new Map(categories.map((category, place) => [categoryKey(category), place]));
+  const gaps = gapsOf(texts, categories.length === 0);
   const values = texts?.texts.map(
-    (text) => places.get(categoryKey(text)) ?? (isWeaklyMissing(text) ? Number.NaN : undefined),
+    (text, at) => places.get(categoryKey(text)) ?? (gaps.has(at + 1) ? Number.NaN : undefined),
   );
   const wanted = categories.length === 0 ? 'a number' : `one of ${fewOf(categories)}`;
   return (row) => {
@@ -68,6 +70,11 @@ function otherColumns(file: DataFile, declared: readonly string[], gunzip: Gunzi
     throw new SiteRefused(`it has no table with the column ${quoted(declared[0]!)}`, error.message);
   }
   const places = declared.map((column) => columnNamed(file.name, columns, column));
+  const doubled = places.find((place, at) => place >= 0 && places.indexOf(place) < at);
+  if (doubled !== undefined) {
+    const names = fewOf(declared.filter((_, at) => places[at] === doubled));
+    throw new SiteRefused(`its table has only one column for ${names}`);
+  }
   const others = columns.filter((_, place) => !places.includes(place));
   const lacking = declared.filter((_, at) => places[at]! < 0);
   if (lacking.length === 0) return others;

@@ -94,14 +94,14 @@ function provenanceOf(
  */
 export function notesOnData(
   words: DataWords,
-  { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>,
+  input: Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>,
 ): readonly string[] {
   if (words.model === 'bowl') return [];
   try {
-    if (hasSites(words)) return notesOnSites(words, { files, gunzip });
-    const samples = findDataset(words.dataset, ownOptionsOf(words))?.samples?.({ files, gunzip });
+    if (hasSites(words)) return notesOnSites(words, input);
+    const samples = findDataset(words.dataset, ownOptionsOf(words))?.samples?.(input);
     const notes = samples?.notes.map((note) => `${samples.name}: ${note}`) ?? [];
-    return [...notes, ...notesOnEarlierModel(words, { files, gunzip })].map((note) => printable(note));
+    return [...notes, ...notesOnEarlierModel(words, input)].map((note) => printable(note));
   } catch (error) {
     if (error instanceof DatasetRefused || error instanceof SectionRefused) return [];
     throw error;

@@ -11,6 +11,7 @@ import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
+import type { Carried } from '../round-commit/carried.ts';
 import { readCheckpoint, type Checkpoint } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';
 import { namesIn, withMisfit } from './provenance.ts';
@@ -100,7 +101,9 @@ function fromCheckpoint(folder: string, options: TrainingOptions, input: Prepare
   const { history: _, ...withoutHistory } = carried;
   const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
   const best = bestModel?.bytes === start.bytes && { modelProvenance: { ...options.modelProvenance, bestModel } };
-  return { start, resumed, ...best, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
+  const bestRound = options.sites && options.earlyStopping && (carried as Carried).best?.round;
+  const forSites = best && bestRound !== undefined && { best: { round: bestRound, weights: bestModel } };
+  return { start, resumed: { ...resumed, ...forSites }, ...best, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
 }
 
 /** A training without error feedback has no use for them. A private one must not send them: they may have no noise. */

@@ -11,6 +11,8 @@ export type Resumed = {
   readonly modelBefore: BlobRef | null;
   /** The field `carried` of that round's `round-closed`, such as the state of the strategy; empty where it had none. */
   readonly carried: ValueMap;
+  /** With early stopping at sites: the best model so far, which they receive unless a later one is better. */
+  readonly best?: { readonly round: number; readonly weights: BlobRef };
 };
 
 export interface ResumeOptions {

@@ -8,12 +8,13 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { counted, printable } from '../../../kernel/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
-import { fitTo, parseEncoding, type Encoding, type Fit } from '../../../ml/data/encoding.ts';
+import { fitTo, parseEncoding, placedColumns, type Encoding, type Fit } from '../../../ml/data/encoding.ts';
 import { packedFolderName } from '../../../ml/data/folder-names.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { readSite, type SiteParts } from '../../../ml/data/sites/site-data.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
+import { categoryKey } from '../../../ml/data/sites/site-table.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
 import { baseWords } from '../../../ml/models/base.ts';
 import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
@@ -26,7 +27,7 @@ import { faultOfCount, type SiteData, type SiteRefusal, type Sites } from './sit
 import { declaredEncoding, formatOf, hasSites, probeOf, sidesOf, type SiteWords } from './site-shape.ts';
 
 type Words = SiteWords & StartWords & { readonly seed: number };
-type Files = Pick<PrepareInput, 'files' | 'gunzip'>;
+type Files = Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>;
 
 const limitsOf = ({ sites }: SiteWords): Pick<Sites, 'heldOut' | 'samplesMax'> => ({
   heldOut: sites?.heldOut ?? 0.2,
@@ -68,11 +69,23 @@ interface FittedShape extends Fit {
   readonly misfit?: string;
 }
 
+/** Takes the model's spelling of categories and classes, such as True for true, so that none counts as new. */
+function spelledAs(own: Encoding, model: Encoding): Encoding {
+  const respelled = (names: readonly string[], known: readonly string[] = []): string[] => {
+    const spellings = new Map(known.map((name) => [categoryKey(name), name]));
+    return names.map((name) => spellings.get(categoryKey(name)) ?? name);
+  };
+  const earlier = placedColumns(model.columns ?? []);
+  const columns = own.columns?.map((one) => ({ ...one, texts: respelled(one.texts, earlier.get(one.column)?.texts) }));
+  return { ...own, columns: columns ?? null, outputs: respelled(own.outputs, model.outputs) };
+}
+
 /** The shape as the model of `start` or `resume` needs it; undefined where the trainer reads the data. */
 export function fittedShape(words: Words, files: Files['files']): FittedShape | undefined {
   const own = declaredEncoding(words);
   if (own === undefined) return undefined;
-  const fit = fitTo(own, encodingIn(earlierMarks(words, files) ?? {}) ?? own);
+  const earlier = encodingIn(earlierMarks(words, files) ?? {}) ?? own;
+  const fit = fitTo(spelledAs(own, earlier), earlier);
   const fitted =
     typeof fit === 'string'
       ? { encoding: own, misfit: fit, notes: [`Its weights do not fit these features and classes: ${fit}.`] }
@@ -173,11 +186,16 @@ const notedSitesMax = 10;
 /** Which worker has which site, and what is wrong with it. Throws `SectionRefused`. */
 export function notesOnSites(words: Words, input: Files): readonly string[] {
   const { encoding, notes = [] } = fittedShape(words, input.files) ?? {};
-  const ofSites = (simulatedSites(words, encoding, input) ?? []).flatMap(({ name, parts }, index) => {
+  const sites = simulatedSites(words, encoding, input) ?? [];
+  const workers = new Set(input.indices?.['worker'] ?? sites.keys());
+  const unused = sites.filter((_, index) => !workers.has(index)).map(({ name }) => name);
+  const ofSites = sites.flatMap(({ name, parts }, index) => {
+    if (!workers.has(index)) return [];
     const who = `${folderOf(words)}/${name}, the site of ${makeNodeId('worker', index)},`;
     if (parts instanceof SiteRefused) return [`warning: ${who} is refused: ${parts.message}. ${parts.detail}`.trim()];
     return index < notedSitesMax ? [`${who} has ${sizeWords(parts)}`] : [];
   });
+  if (unused.length > 0) ofSites.push(`Sites without a worker are left out: ${fewOf(unused)}. Raise nodes.worker.`);
   const ofModel = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
   return [...ofSites, ...ofModel].map((note) => printable(note));
 }

@@ -232,7 +232,7 @@ function personalOf(
 }
 
 /** Warnings about valid but probably unintended settings, one sentence each. */
-export function strategyAdvice(words: StrategyWords): readonly string[] {
+export function strategyAdvice(words: StrategyWords & { readonly dataset?: string }): readonly string[] {
   const advice: string[] = [];
   const [own] = Object.keys(words.strategies ?? {});
   if (own !== undefined && words.strategy === undefined) {
@@ -242,7 +242,12 @@ export function strategyAdvice(words: StrategyWords): readonly string[] {
     advice.push('training.clientTest holds out data that only clientMetrics uses.');
   }
   const isPersonal = choiceOf(words)['name'] === 'fedbn' || (words.personal?.length ?? 0) > 0;
-  if (isPersonal && words.averagePersonal !== true && words.clientMetrics !== true) {
+  if (!isPersonal || words.averagePersonal === true) return advice;
+  if (words.dataset === 'sites') {
+    advice.push(
+      'Sites evaluate and receive the shared model, whose personal layers stay untrained: set training.averagePersonal.',
+    );
+  } else if (words.clientMetrics !== true) {
     advice.push(
       'Accuracy is of the shared model, whose personal layers stay untrained: set training.clientMetrics or averagePersonal.',
     );
