@@ -22,7 +22,8 @@ export function addTrainingCommands(node: Command, { terminal }: Surroundings, e
     );
   const declare = (name: Name, first: Example, second: Example): Command => {
     const command = asksRegistrar(group.command(name));
-    const line = (rest: string): string => `orrery node training ${name} --config deployment ${rest}`.trim();
+    const line = (rest: string): `orrery ${string}` =>
+      `orrery node training ${`${name} ${rest}`.trim()} --config deployment`;
     command.addHelpText('after', examples([first[0], line(first[1])], [second[0], line(second[1])]));
     return command.action(async () => {
       const { withRegistrar } = await import('./verbs/registrar-client.ts');
