@@ -4,7 +4,7 @@
  * The leader counts the members that have stored an entry. So does every follower, from the messages that members send
  * each other, and it learns of a commit one message delay before the leader could report it.
  */
-import { configurationAt, followConfiguration, observedMembers, withConfiguration } from './configurations.ts';
+import { configurationAt, followConfiguration, observedMembers } from './configurations.ts';
 import { storeEntry } from './disk-records.ts';
 import type { Configuration, HeldEntry, RaftState } from './member.ts';
 import {
@@ -108,7 +108,7 @@ function noteCommitted(turn: Turn, index: number): void {
   note(turn, 'entry-committed', {
     index,
     term: entry.term,
-    ...withConfiguration(turn.contents.describe(entry), entry.configuration),
+    ...turn.contents.describe(entry),
     ...observedMembers(state),
   });
   if (entry.configuration !== undefined) noteChange(turn, index, entry.configuration);

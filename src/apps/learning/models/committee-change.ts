@@ -7,7 +7,8 @@
  *
  * It begins in term 1, with the newcomers as learners. Messages keep their order, and disks are prompt. With
  * `steps=exchanges`, two nodes deliver all messages between them in one step, answers included, and no node crashes
- * within a step. That leaves out orders, but reaches the three leaders of four members that the bug of 2015 needs.
+ * within a step. With `steps=calls`, a follower's messages are also lost unless they are answers within such a step.
+ * That leaves out more orders, but reaches the three terms of four members that the bug of 2015 needs.
  */
 import { defineModel, type ParameterValues } from '../../../checker/model-file.ts';
 import type { Model, ModelProperty } from '../../../checker/model.ts';
@@ -34,9 +35,10 @@ const parameters = {
   checkpoints: { about: 'how often a node takes a checkpoint', default: 0, min: 0, max: 7 },
   trustDisks: { about: 'whether disks keep what they acknowledged; if not, a crash may also empty one', default: true },
   steps: {
-    about: 'whether a step delivers one message, or all between two nodes',
+    about:
+      'whether a step delivers one message, or all between two nodes; calls also lose what a follower says unasked',
     default: 'exchanges',
-    oneOf: ['messages', 'exchanges'],
+    oneOf: ['messages', 'exchanges', 'calls'],
   },
 } as const;
 
@@ -159,11 +161,21 @@ class ChangingCommittee {
   }
 
   next(state: State, action: Action): State | null {
+    const after = this.#after(state, action);
+    if (after === null || this.#values.steps !== 'calls') return after;
+    const pruned = after.slice();
+    for (const { from, at } of this.committee.channels) {
+      if (this.committee.seatAt(after, from).state.standing === 'follower') pruned[at] = emptyChannel;
+    }
+    return pruned;
+  }
+
+  #after(state: State, action: Action): State | null {
     const { committee } = this;
     if (action.what === 'exchange') {
       const deliveries = this.#deliveriesBetween(state, action.member, action.other);
       if (deliveries.length === 0) return state;
-      return this.next(committee.next(state, deliveries[0]!)!, action);
+      return this.#after(committee.next(state, deliveries[0]!)!, action);
     }
     if (action.what !== 'change' && action.what !== 'checkpoint') return committee.next(state, action);
     const after =

@@ -30,10 +30,10 @@ export class MemberSymmetry {
     const places = committee.members.map((_, place) => place);
     this.#founders = places.slice(0, founders);
     this.#committee = committee;
-    this.#all = permutationsOf(this.#founders).map((order, index) => ({
-      index,
-      newNumberOf: [...order, ...places.slice(founders)],
-    }));
+    // The checker numbers a renaming among those of all nodes.
+    this.#all = permutationsOf(places)
+      .map((newNumberOf, index) => ({ index, newNumberOf }))
+      .filter(({ newNumberOf }) => places.slice(founders).every((place) => newNumberOf[place] === place));
   }
 
   /** For the checker. */
