@@ -22,7 +22,7 @@ import { encode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
 import type { SaveCommand } from '../../src/kernel/contract.ts';
 import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
 import { limits } from '../../src/kernel/limits.ts';
-import type { Observation } from '../../src/kernel/properties.ts';
+import type { Observation, Property } from '../../src/kernel/properties.ts';
 import {
   askStandings,
   electionTimedOut,
@@ -48,6 +48,8 @@ export const committeeOptions: SeatOptions = {
 export const committeeOf = (count: number): NodeId[] =>
   Array.from({ length: count }, (_, index) => makeNodeId('aggregator', index));
 
+const promises: readonly Property[] = [...roundCommitProtocol.invariants, membersChangeSingly, latestMembersCount];
+
 export class CommitteeWorld {
   readonly members: readonly NodeId[];
   readonly options: SeatOptions;
@@ -58,7 +60,7 @@ export class CommitteeWorld {
   readonly #flying = new Map<string, RoundCommitMessage[]>();
   /** All acknowledged saves of a member's lives, for disks that lie. */
   readonly #acknowledged = new Map<NodeId, SaveCommand[]>();
-  readonly #memories = [...roundCommitProtocol.invariants, membersChangeSingly, latestMembersCount].map((property) => ({
+  readonly #memories = promises.map((property) => ({
     property,
     memory: property.start(),
   }));

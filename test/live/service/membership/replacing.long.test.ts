@@ -1,30 +1,34 @@
 /** A lost aggregator is replaced in a running network, by the commands of docs/operate/recovery.md. */
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { patiently } from '../../../support/patience.ts';
+import { patients, tableSites } from '../../../support/site-project.ts';
 import { project } from './network.ts';
 
-const scenario = `
-name: first
-draws: 3
-nodes: { bootstrap: 1, aggregator: 3, worker: 2, client: 1 }
-training: { dataset: digits, model: softmax, rounds: 40, quorum: 100%, roundTimeout: 5s }
-expect: [{ eventually: training finished }]
-`;
+/** It trains until it is stopped. */
+const scenario = JSON.stringify({
+  name: 'first',
+  draws: 3,
+  nodes: { bootstrap: 1, aggregator: 3, worker: 2, client: 1 },
+  training: { ...tableSites, dataset: 'sites', rounds: 100_000, quorum: '100%' },
+  expect: [{ eventually: 'training finished' }],
+});
+
+const lastRoundIn = (log: string): number => Number([...log.matchAll(/round-closed round=(\d+)/gu)].at(-1)?.[1] ?? 0);
 
 test('a training outlives two of its three first aggregators, and the next one begins without them', async () => {
   const { done, deploy, start, port, at } = await project(scenario);
   await done(`${deploy} --invite worker`);
   const deployed = (id: string) => start(`live/127.0.0.1/${id}`);
-  const [first, lost, last] = [deployed('aggregator-00'), deployed('aggregator-01'), deployed('aggregator-02')];
   deployed('bootstrap-00');
+  const [first, lost, last] = [deployed('aggregator-00'), deployed('aggregator-01'), deployed('aggregator-02')];
   await deployed('client-00').says('listening');
-  await done('node join live/invitations/worker-00.invitation --config a/node.yaml');
-  await done('node join live/invitations/worker-01.invitation --config b/node.yaml');
-  start('a');
-  const awaited = start('b');
+  writeFileSync(at('rows.csv'), patients(40));
+  for (const site of ['worker-00', 'worker-01']) {
+    await done(`node join live/invitations/${site}.invitation --site ${at('rows.csv')} --config ${site}/node.yaml`);
+    start(site);
+  }
   await last.says('checkpoint-');
-  // Rounds wait for this worker, so the training cannot end before the second loss.
-  await awaited.stop();
 
   await lost.stop();
   rmSync(at('live/127.0.0.1/aggregator-01'), { recursive: true });
@@ -32,13 +36,16 @@ test('a training outlives two of its three first aggregators, and the next one b
   await done('node invite aggregator --config live');
   await done(`node join aggregator-03.invitation --listen /ip4/127.0.0.1/tcp/${port + 11} --config new/node.yaml`);
   const successor = start('new');
-  await last.says('"added":"aggregator-03"');
+  await expect.poll(() => first.log() + last.log(), patiently).toContain('"added":"aggregator-03"');
 
   await first.stop();
-  expect(await done('node training list --config live')).toContain('running');
-  start('b');
-  expect(await done('node training wait first --config live')).toContain('finished');
-  expect(successor.log()).toMatch(/round-closed round=40 /u);
-  const second = await done('node training submit net.yaml --set training.rounds=2 --wait --config live');
-  expect(second).toContain('finished');
+  const round = lastRoundIn(successor.log());
+  await expect.poll(() => lastRoundIn(successor.log()), patiently).toBeGreaterThan(round + 3);
+  await done('node training stop first --config live');
+  await done('node training submit net.yaml --set name=second --set training.rounds=2 --wait --config live');
+  for (const name of ['first', 'second']) {
+    await expect
+      .poll(() => existsSync(at(`worker-00/worker-00/models/${name}/model.safetensors`)), patiently)
+      .toBe(true);
+  }
 });

@@ -112,7 +112,32 @@ describe('promises', () => {
   });
 });
 
+/** The founders are 0, 1 and 2. */
+const changed = (index: number, members: number[], learners: number[] = [], more: ValueMap = {}): Said => {
+  const lists = { before: [0, 1, 2].map(node), members: members.map(node), learners: learners.map(node) };
+  return [0, 'members-changed', { index, added: null, removed: null, ...lists, ...more }];
+};
+const counting = (kind: string, ...voters: number[]): Said => [
+  0,
+  kind,
+  { index: 9, term: 2, voters: voters.map(node) },
+];
+
 describe('phrases', () => {
+  const [singly, latest] = ['members change one at a time', 'majorities are counted among the latest members'];
+  const changes: readonly (readonly [name: string, sound: Said, forbidden: Said])[] = [
+    [singly, changed(3, [0, 2, 3]), changed(3, [0, 3])],
+    [singly, changed(3, [0]), changed(3, [0, 2, 4])],
+    [latest, counting('entry-committed', 0, 2, 3), counting('entry-committed', 0, 1, 2)],
+    [latest, counting('leader-elected', 0, 2), counting('leader-elected', 0, 3)],
+  ];
+
+  it.each(changes)('%s', (name, sound, forbidden) => {
+    const removal = changed(2, [0, 2], [3]);
+    expect(holds(tell(name, [removal, sound]))).toBe(true);
+    expect(tell(name, [removal, forbidden]).at(-1)).toMatchObject({ applies: true, holds: false });
+  });
+
   const installed: Said = [1, 'checkpoint-installed', { index: 4, round: 1, from: node(0) }];
   const cases: readonly (readonly [name: string, before: readonly Said[], moment: Said])[] = [
     ['a leader was elected again', [elected(0, 1)], elected(1, 2)],
@@ -129,6 +154,8 @@ describe('phrases', () => {
     ],
     ['a member restored from its peers', [restored(0, 0)], returned(0, 1)],
     ['a member restored from its peers', [restored(0, 0)], installed],
+    ['a member was added', [changed(2, [0, 1, 2], [3])], changed(3, [0, 1, 2, 3], [], { added: node(3) })],
+    ['a member was removed', [changed(2, [0, 1, 2], [3])], changed(3, [0, 2], [3], { removed: node(1) })],
     ['a member installed a checkpoint', [returned(0, 1)], installed],
     ['the committee took a checkpoint', [installed], [1, 'checkpoint-saved', { index: 4, round: 1 }]],
   ];
@@ -139,7 +166,7 @@ describe('phrases', () => {
   });
 
   it('every phrase has such a case, or is one of the drills in test/protocols/recovery', () => {
-    const tested = [...cases.map(([name]) => name), ...raftRecoveryPhrases.map(({ name }) => name)];
+    const tested = [singly, latest, ...cases.map(([name]) => name), ...raftRecoveryPhrases.map(({ name }) => name)];
     expect(new Set(tested)).toEqual(new Set(roundCommitProtocol.phrases.map(({ name }) => name)));
   });
 });
