@@ -42,7 +42,7 @@ export function addTrainingCommands(node: Command, { terminal }: Surroundings, e
     .description('show each training, and which nodes declined it and why')
     .option(...asJson);
   declare('wait', ['wait until the queue is empty', ''], ['wait for the deployed scenario', '1'])
-    .description('wait for the end of a training; the exit code is 20 if it leaves no model')
+    .description('wait for the end of a training; the exit code is 20 if it fails, or stops without a model')
     .argument('[training]', 'its number or name; by default the last')
     .option(...asJson);
   declare('stop', ['stop the current training', ''], ['take one out of the queue', '3'])

@@ -48,6 +48,8 @@ interface ClientContext extends WithPresence {
   /** Tries of the present request, from 1. */
   readonly attempt: number;
   readonly sequence: number;
+  /** In a submitted training the client keeps the model, also where no site gets it from the committee. */
+  readonly keepsModel?: true;
 }
 
 type ClientEvent = RoleEvent<MembershipMessage | TrainingMessage, Leaving>;
@@ -192,6 +194,8 @@ function firstContext(input: StartInput): ClientContext {
     ...afterAnAnswer,
     attempt: 0,
     sequence: 0,
+    // Only aggregators learn the columns and scaling of enrolled rows.
+    ...('trainingRun' in input.config && options.consent?.rows !== 'enrolled' && { keepsModel: true }),
   };
 }
 
@@ -272,9 +276,11 @@ const confirmReach = act<ClientContext, ClientEvent>(({ event }) =>
   event.type === 'ReachProbed' ? { commands: [send(event.from, { kind: 'ReachConfirmed' })] } : {},
 );
 
-const keepModel = act<ClientContext, ClientEvent>(({ event }) => {
-  const isEnd = event.type === 'TrainingFinished' || event.type === 'TrainingStopped';
-  return isEnd && event.message.result !== undefined ? { commands: [modelReceived(event.message.result)] } : {};
+const keepModel = act<ClientContext, ClientEvent>(({ context, event }) => {
+  if (event.type !== 'TrainingFinished' && event.type !== 'TrainingStopped') return {};
+  if (event.message.result !== undefined) return { commands: [modelReceived(event.message.result)] };
+  if (event.type === 'TrainingStopped' || context.keepsModel !== true) return {};
+  return { commands: [modelReceived({ round: event.message.rounds, weights: event.message.model })] };
 });
 
 const recordEnd = act<ClientContext, ClientEvent>(({ event }) => {

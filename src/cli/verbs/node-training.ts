@@ -101,7 +101,9 @@ export async function stop(command: TrainingCommand): Promise<number> {
   const { client, flags } = command;
   const { number } = await chosen(command, 'no training runs', (all) => all.find((training) => !hasEnded(training)));
   const training = await client.call('training.stop', { number, force: flags.force === true });
-  if (!hasEnded(training)) command.terminal.words('It stops after the current round. If that never closes, add --force.');
+  if (!hasEnded(training)) {
+    command.terminal.words('It stops after the current round. If that never closes, add --force.');
+  }
   return show([training], command);
 }
 
@@ -112,7 +114,9 @@ export async function fetch(command: TrainingCommand): Promise<number> {
   );
   const { number, name, state, files } = training;
   if (files.length === 0) {
-    const why = hasEnded(training) ? `has ${state} without a model` : `is ${state}: wait for its end`;
+    const why = hasEnded(training)
+      ? `has ${state} without a model here; aggregators keep any in models/${name}`
+      : `is ${state}: wait for its end`;
     throw new CommandRefused(`training ${number} (${name}) ${why}`);
   }
   const folder = flags.out ?? join('models', name);
@@ -146,7 +150,7 @@ async function follow({ number }: ListedTraining, command: TrainingCommand): Pro
     throw terminal.interrupted.aborted ? new CommandRefused(`interrupted, but training ${number} goes on`) : error;
   });
   show([ended], command);
-  return ended.files.length > 0 ? exitCodes.pass : exitCodes.fail;
+  return ended.state === 'finished' || ended.files.length > 0 ? exitCodes.pass : exitCodes.fail;
 }
 
 function show(trainings: readonly ListedTraining[], { flags, terminal }: TrainingCommand): number {

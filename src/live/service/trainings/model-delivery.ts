@@ -6,7 +6,7 @@ import type { TrainingEntry } from './training-list.ts';
 
 interface DeliveryParts extends Pick<ExchangeParts, 'list' | 'files' | 'log'> {
   readonly exchange: TrainingExchange;
-  /** False for the committee and the entrance. They keep their own model only of a training without results. */
+  /** False for the committee and the entrance. They keep their own files only if the results lack one of them. */
   readonly wantsModels: boolean;
 }
 
@@ -69,11 +69,11 @@ export class ModelDelivery {
     const { number } = training;
     const folder = files.modelFolder(training);
     if (existsSync(folder)) return true;
-    if (!wantsModels && training.files.length > 0) {
-      files.dropStaged(number);
-      return true;
-    }
-    if (!(await files.completeStaged(training, (file, path) => exchange.fetch(number, file, path, signal)))) {
+    if (!wantsModels) {
+      const published = new Set(training.files.map(({ name }) => name));
+      const own = await files.describeStaged(number);
+      if (own.every(({ name }) => published.has(name))) files.dropStaged(number);
+    } else if (!(await files.completeStaged(training, (file, path) => exchange.fetch(number, file, path, signal)))) {
       return false;
     }
     if (files.releaseStaged(training)) log.say('info', `the model of training ${number} is in ${folder}`);

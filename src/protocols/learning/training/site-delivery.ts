@@ -35,7 +35,7 @@ export function modelReceived({ round, weights, best, evaluation, stopped }: Fin
 export const siteDelivery: DeliveryDefinition = {
   kind: 'model-received',
   bestField: 'best',
-  isFor: (role, { sites }) => sites !== undefined && (role === 'worker' || role === 'client'),
+  isFor: (role, { sites }) => role === 'client' || (role === 'worker' && sites !== undefined),
   metrics: ({ round, bestRound, stopped, evaluation }) => ({ format: 1, round, bestRound, stopped, evaluation }),
 };
 

@@ -91,6 +91,15 @@ test('a site runs its own copy of a module, and declines if that differs', async
   expect(weightOf(await net.modelAt(0, 'study'))).toBeCloseTo(8 / 2 + 4 / 2, 4);
 });
 
+test("a site gets the simulator's model of a built-in data set", async () => {
+  const net = await running({ dataset: 'digits', model: 'softmax', rounds: 1 }, ['']);
+  await net.join(0);
+  await net.training('wait');
+  await net.done('run net.yaml --out run');
+  const tensorsOf = (file: Buffer): Buffer => file.subarray(8 + file.readUInt32LE());
+  expect(tensorsOf(await net.modelAt(0, 'study'))).toEqual(tensorsOf(readFileSync(net.at('run/model.safetensors'))));
+});
+
 /** Runs the registrar as a process, until it logs some words or the test kills it. */
 function killable(config: string, words?: string) {
   const child = spawn(process.execPath, [join(repositoryRoot, 'bin/orrery.mjs'), 'node', '--config', config], {
