@@ -34,6 +34,8 @@ function hasUndeclared(ast: AST, value: unknown): boolean {
   if (ast._tag === 'Union') return ast.types.filter(fits).every((type) => hasUndeclared(type, value));
   if (ast._tag === 'Arrays') return Array.isArray(value) && value.some((item) => hasUndeclared(ast.rest[0]!, item));
   if (ast._tag !== 'Objects' || typeof value !== 'object' || value === null) return false;
+  const [record] = ast.indexSignatures;
+  if (record !== undefined) return Object.values(value).some((item) => hasUndeclared(record.type, item));
   const fields = ast.propertySignatures;
   return (
     Object.keys(value).some((key) => !fields.some(({ name }) => name === key)) ||

@@ -64,6 +64,14 @@ describe('the evaluation by sites', () => {
     expect(story.of('figures-refused')).toMatchObject([{ worker: 'worker-03', warning: expect.stringContaining(why) }]);
   });
 
+  it('takes odd names as text', async () => {
+    const metrics = { 10: 1, 2: 2, constructor: 3, blob: 4, bytes: 5, 'f1 @0.5': 6 };
+    const roles = [withActions(worker, { takeFigures: lying({ test: { samples: 5, metrics } }) })];
+    const story = await new HospitalProject({ rounds: 1 }).simulate({ roles });
+    expect(story.findings).toEqual([]);
+    expect(story.measures).toMatchObject({ 'metrics.10': 1, 'metrics.constructor': 3, 'metrics.f1 @0.5': 6 });
+  });
+
   it('asks all sites, also behind masks and where few are selected', async () => {
     for (const training of [{ secureAggregation: { protocol: 'secagg' } }, { selection: { workers: 2 } }]) {
       expect((await passed(training)).of('round-evaluated').map(({ sites }) => sites)).toEqual([4, 4, 4]);
