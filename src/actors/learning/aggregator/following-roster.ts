@@ -8,6 +8,7 @@ import type { RosterChanged } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
+import { record } from '../../define.ts';
 import { rowOf } from '../roster.ts';
 import { adopt, patch, step, type Draft } from './context.ts';
 import { askForRemoval } from './removing.ts';
@@ -43,6 +44,8 @@ function followWorkers(draft: Draft, { nodes, removed, publicKeys }: RosterChang
 export function dropRemovedWorkers(draft: Draft): void {
   for (const worker of draft.context.removedWorkers ?? []) {
     const { ledger, workers } = draft.context;
-    if (takesPart(ledger, worker) && rowOf(workers, worker)?.leaving === null) askForRemoval(draft, worker, 'left', []);
+    if (!takesPart(ledger, worker) || rowOf(workers, worker)?.leaving !== null) continue;
+    draft.commands.push(record('worker-left', { worker }));
+    askForRemoval(draft, worker, 'left', []);
   }
 }

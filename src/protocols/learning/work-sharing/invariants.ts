@@ -119,7 +119,7 @@ type Awaited = Cohorts & {
 /** Observations after which a worker is not waited for. */
 const excuses = new Set(['equivocation-proved', 'share-empty']);
 /** Observations after which it takes no part, until it is admitted again. */
-const departures = new Set(['worker-removed', 'worker-left']);
+const departures = new Set(['worker-removed', 'worker-left', 'site-refused']);
 
 /**
  * Observations after which a worker is waited for from the next round on: this one may be closing, or goes on without

@@ -1,0 +1,26 @@
+/** A round that waits only for a departing site closes before the removal is committed. No invariant objects. */
+import { expect, test } from 'vitest';
+import { HospitalProject } from '../../support/hospital-project.ts';
+
+const last = { id: 'worker-03' };
+const delay = { id: 'delay', at: { record: 'worker-admitted' }, pause: last, for: '1s' };
+
+async function expectDeparture(project: HospitalProject): Promise<void> {
+  const story = await project.simulate();
+  expect(story.findings).toEqual([]);
+  expect(story.of('round-proposed')[0]).toMatchObject({ complete: true, updates: { length: 3 } });
+  expect(story.of('worker-removed')[0]).toMatchObject({ worker: last.id });
+}
+
+const slowDisks = { disk: { save: '30ms' } };
+
+test('the site is refused', async () => {
+  const project = new HospitalProject({}, { ...slowDisks, faults: [delay] });
+  project.write('sites/site-3/train.csv', 'other,columns\n1,2');
+  await expectDeparture(project);
+});
+
+test('the site is removed from the roster', async () => {
+  const removal = { id: 'removal', at: { record: 'update-counted' }, leave: last, roster: true };
+  await expectDeparture(new HospitalProject({}, { ...slowDisks, faults: [delay, removal] }));
+});
