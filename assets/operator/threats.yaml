@@ -33,6 +33,8 @@ boundaries:
         remaining: The installed trainer gets the coordinator's weights and configuration.
         tests:
           test/live/service/trainings/installed-code.test.ts: ['a site declines, and imports nothing: %s']
+          test/live/service/trainings/summary.test.ts: ['an aggregator with %s judges a plan that imports %s']
+          test/live/service/trainings/trainings.test.ts: [a list can neither read nor place other files beside a model]
       - id: link-trainings
         category: tampering
         threat: A peer brings a forged or earlier list of trainings, another model, or the messages of another training.
@@ -558,6 +560,7 @@ boundaries:
         remaining: Without that key, a site has no limit before its first private training. Counts and refusals have no noise.
         tests:
           test/protocols/learning/private-training/site-budget.test.ts: [no later scenario raises or dodges the limit of a site]
+          test/live/service/trainings/summary.test.ts: ['a site declines a summary that protects less than its scenario: %s']
       - id: person-disclosed
         category: data disclosure
         threat: Rows are used for another purpose, or chat texts stay on a disk.

@@ -5,6 +5,7 @@
  * `--help` loads only this file and its imports.
  */
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { version } from '../platform/version.ts';
 import { examples } from '../terminal/examples.ts';
 import { helpGroups, helpLayout } from '../terminal/help-layout.ts';
 import { parseFixedPort } from '../terminal/port-option.ts';
@@ -28,7 +29,6 @@ import { addStudy } from './study-command.ts';
 import { systemVerbs } from './system-verbs.ts';
 import { addUi } from './ui-command.ts';
 import { addVerify } from './verify-command.ts';
-import { version } from './version.ts';
 import { addWhy } from './why-command.ts';
 
 function parseSeed(text: string): number {

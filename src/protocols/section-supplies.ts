@@ -14,6 +14,8 @@ export interface SummaryUse {
   readonly isBinding?: boolean;
   /** The options of the prepared section whose blobs it reads. */
   readonly blobsUnder: readonly string[];
+  /** A key of the section that a summary from another party does not keep. Throws `SectionRefused`. */
+  readonly contradictedKey?: (prepared: ValueMap, counts: Readonly<Record<string, number>>) => string | undefined;
 }
 
 /** A user's process (kernel/programs). */
@@ -33,8 +35,11 @@ export interface ProgramDefinition {
     input: DataFiles & { readonly counts?: Readonly<Record<string, number>> },
     prepared?: ValueMap,
   ): ProgramRequest;
-  /** Further keys that name code which the program of this node loads. */
-  readonly otherCode?: (node: string) => readonly { readonly key: string; readonly name: string }[];
+  /** Further keys that name code which the program of this node loads. Without a summary, it loads all. */
+  readonly otherCode?: (
+    node: string,
+    hasSummary: boolean,
+  ) => readonly { readonly key: string; readonly name: string }[];
   /** Warnings about the head of the first reply, one sentence each. */
   readonly advise?: (head: Readonly<Record<string, unknown>>) => readonly string[];
 }

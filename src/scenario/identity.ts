@@ -12,6 +12,7 @@ import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import type { NodeKey } from '../kernel/ids.ts';
 import { remembered, stampOf } from '../platform/code-cache/store.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { version } from '../platform/version.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { roleFileDigest } from './role-files.ts';
 
@@ -62,6 +63,9 @@ export function codeId(roleFiles: readonly string[] = []): string {
   const own = roleFiles.map(roleFileDigest);
   return toHex(own.length === 0 ? digestOfCode() : sha256Node(concatBytes(digestOfCode(), ...own)));
 }
+
+/** Names this copy of Orrery for people. A checkout and its package are two builds. */
+export const buildName = (): string => `Orrery ${version()} (build ${codeId().slice(0, 12)})`;
 
 /** Names one role file with the modules that it imports: 64 hexadecimal digits. */
 export const ownCodeId = (roleFile: string): string => toHex(roleFileDigest(roleFile));

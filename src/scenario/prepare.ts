@@ -79,7 +79,7 @@ export function digestOfFile(bytes: Uint8Array, sha256: Sha256): string {
 type IdsByRole = Record<string, readonly NodeId[]>;
 
 /** The ids of each role: `all`, and those of the first roster with their `counts`. */
-function membersOf({ nodes, faults }: ResolvedScenario): {
+export function membersOf({ nodes, faults }: ResolvedScenario): {
   counts: Record<string, number>;
   ids: IdsByRole;
   all: IdsByRole;

@@ -138,7 +138,9 @@ export function programOfNodes(
   const definition = namedProgram(scenario, registry);
   if (definition === undefined) return undefined;
   const folder = folderOf(scenario, file);
-  const sites = programSitesOf(definition, scenario, folder, deployed);
+  // The folder of simulated sites is the coordinator's choice, so a deployed node starts no program there.
+  const hasNoSite = deployed.node !== undefined && deployed.site === undefined;
+  const sites = hasNoSite ? undefined : programSitesOf(definition, scenario, folder, deployed);
   return { definition, digest: '', pool: new ProgramPool({ ...definition, folder, sites, isLive: true }) };
 }
 

@@ -60,7 +60,7 @@ export async function joinNetwork(
     const advice = 'edit it if this site has joined already, and join in another folder otherwise';
     throw new CommandRefused(`${config} exists with other settings, and stays as it is: ${advice}`);
   }
-  const publicKey = await enter(invitation, configuration, terminal.interrupted).catch((error: unknown) => {
+  const publicKey = await enter(invitation, configuration, terminal).catch((error: unknown) => {
     throw error instanceof NodeRefused || error instanceof NodeFolderRefused
       ? new CommandRefused(error.message)
       : error;
@@ -110,7 +110,7 @@ function settingsText(flags: NodeFlags, folder: string): string {
 const isWildcard = (address: string): boolean => /^\/ip[46]\/(?:0\.0\.0\.0|::)\/|\/tcp\/0$/u.test(address);
 
 /** Gives the site's public key, once it is in the roster's file. */
-async function enter(invitation: Invitation, configuration: NodeConfiguration, signal: AbortSignal): Promise<string> {
+async function enter(invitation: Invitation, configuration: NodeConfiguration, terminal: Terminal): Promise<string> {
   const { data, roster: file, listen, announce, relay } = configuration;
   const earlierVersion = versionAt(file, invitation);
   const problems: Problem[] = [];
@@ -124,7 +124,9 @@ async function enter(invitation: Invitation, configuration: NodeConfiguration, s
   const dialable = proxy === undefined ? listen.filter((address) => !isWildcard(address)) : [];
   const roster = await redeem(invitation, {
     signer,
-    signal,
+    signal: terminal.interrupted,
+    warn: (line) => terminal.words(`warning: ${line}`),
+    hasScenario: configuration.scenario !== '',
     addresses: announce.length > 0 ? announce : dialable,
     usesRelay: relay === 'use',
     route: { ...(proxy && { proxy }), ...(networkKey && { networkKey }) },

@@ -74,7 +74,7 @@ export async function withRegistrar<Result>(
   } catch (error) {
     if (!(error instanceof NodeApiError)) throw error;
     if (error instanceof Refused && error.status === 404) {
-      throw new CommandRefused(`${client.address} ${unsignedWords}`);
+      throw new CommandRefused(`${client.address} ${unsignedWords}. Trainings also need the built-in role client`);
     }
     const advice = error instanceof NoAnswer ? '. Start the node, and run this command on its machine' : '';
     throw new CommandRefused(error.message + advice);

@@ -9,6 +9,7 @@ import { serveExplorer } from '../../explorer/explorer-server.ts';
 import { Explorer } from '../../explorer/explorer.ts';
 import { PortRefused } from '../../explorer/loopback.ts';
 import { pageFiles } from '../../explorer/page-files.ts';
+import { version } from '../../platform/version.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
@@ -17,7 +18,6 @@ import { exitCodes } from '../../terminal/exit-codes.ts';
 import { interruption } from '../../terminal/interruption.ts';
 import type { Surroundings, UiFlags } from '../../terminal/surroundings.ts';
 import { pasteLine } from '../paste-line.ts';
-import { version } from '../version.ts';
 
 /** Serves the explorer and returns the exit code. Throws `CommandRefused` and `FolderRefused`. */
 export async function explore(

@@ -10,11 +10,12 @@ import { BlobStore, forEachBlobRef } from '../../kernel/blobs.ts';
 import { concatBytes, equalBytes, toHex } from '../../kernel/bytes.ts';
 import { decode, encode, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { abridged, printable } from '../../kernel/plain-words.ts';
 import { programFileName } from '../../kernel/programs.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { splitFolders } from '../../scenario/data/data-folders.ts';
-import { codeId } from '../../scenario/identity.ts';
+import { buildName, codeId } from '../../scenario/identity.ts';
 import { digestOfFile, prepareSections } from '../../scenario/prepare.ts';
 import { programFilesOf } from '../../scenario/programs.ts';
 import { wordsWithoutPaths } from '../../scenario/registry.ts';
@@ -25,6 +26,8 @@ export const summaryFile = 'summary.cbor';
 
 export type DataSummary = {
   readonly madeFor: string;
+  /** The build of Orrery, for messages. Earlier summaries lack it. */
+  readonly madeBy?: string;
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** The few blobs that such nodes do read, such as a tokenizer or the first weights. */
   readonly blobs: readonly Uint8Array[];
@@ -62,6 +65,7 @@ export function summaryBytes(
   const data = [...files].filter(([name]) => name !== programFileName);
   const summary: DataSummary = {
     madeFor: identityOf(loaded, file),
+    madeBy: buildName(),
     sections,
     blobs: [...blobs.values()],
     dataDigests: Object.fromEntries(data.map(([name, bytes]) => [name, digestOfFile(bytes, sha256Node)])),
@@ -100,7 +104,10 @@ export function readSummaryAt(path: string, loaded: LoadedScenario, file: string
   const content = bytes.subarray(digestBytes);
   if (!equalBytes(sha256Node(content), bytes.subarray(0, digestBytes))) return `${path} is damaged`;
   const summary = decode(content) as DataSummary | undefined;
-  return summary?.madeFor === identityOf(loaded, file) ? summary : `${path} is of another scenario or other code`;
+  if (summary?.madeFor === identityOf(loaded, file)) return summary;
+  const { madeBy = buildName() } = summary ?? {};
+  if (madeBy === buildName()) return `${path} is of another scenario or other code`;
+  return `${path} was made by ${printable(abridged(madeBy, 80))}, and this is ${buildName()}`;
 }
 
 /** The names of the files that are not as they were when the summary was made. */

@@ -6,6 +6,8 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { SectionDefinition } from '../../protocols/define.ts';
 import { readDataFiles, readNamedFiles, type DataFiles } from '../../scenario/data/data-files.ts';
 import { isModel } from '../../scenario/data/data-sources.ts';
+import { membersOf } from '../../scenario/prepare.ts';
+import type { Problem } from '../../scenario/problems.ts';
 import { hasProgramChanged, programOf, programOfNodes, type Program } from '../../scenario/programs.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import { changedSince, readSummary, readSummaryAt, summaryFile, type DataSummary } from './data-summary.ts';
@@ -36,7 +38,7 @@ export async function readSupplies(
   const needs = needsOf(loaded, node);
   const found = needs.some(({ isUsed }) => isUsed) ? findSummary(loaded, places) : undefined;
   if (typeof places.summaryPath === 'string' && typeof found === 'string') {
-    const advice = `${node} needs the version of Orrery, and of each module, that the coordinator has`;
+    const advice = `${node} needs the build of Orrery, and of each module, that the coordinator has`;
     const message = `${found.replace(places.summaryPath, 'the summary')}: ${advice}`;
     return { kind: 'refused', problems: [{ at: { file }, path: '', message }] };
   }
@@ -52,6 +54,8 @@ export async function readSupplies(
       summarized.push(need);
     }
   }
+  const contradicted = summary && places.summaryPath !== undefined ? contradictions(summary, summarized, loaded) : [];
+  if (contradicted.length > 0) return { kind: 'refused', problems: contradicted };
   const registry = { ...loaded.registry, sections };
   const data = await readDataFiles(scenario, registry, place, dataFolders, { fresh: true, node, site });
   if (data.kind === 'refused') {
@@ -73,6 +77,18 @@ export async function readSupplies(
     notes: [...data.notes, ...stale],
     program: callsProgram ? programOfNodes(scenario, loaded.registry, file, { node, site }) : programOf(data.files),
   };
+}
+
+function contradictions(
+  { sections }: DataSummary,
+  needs: readonly SectionNeed[],
+  { scenario, place }: LoadedScenario,
+): Problem[] {
+  const message = 'the summary contradicts the scenario: submit it again with orrery node training submit';
+  return needs.flatMap(({ key, summary }) => {
+    const option = summary?.contradictedKey?.(sections[key] ?? {}, membersOf(scenario).counts);
+    return option === undefined ? [] : [{ ...place([key, option]), message }];
+  });
 }
 
 function findSummary(

@@ -60,6 +60,8 @@ const warningsMax = 1_000;
 export class Membership {
   /** Writes a line of the node's log. */
   say: (level: 'info' | 'warn', line: string) => void = () => {};
+  /** Whether the network has no trainings, which would bring a site its scenario. */
+  needsScenario = false;
   readonly #place: Place;
   readonly #listeners = new Set<() => void>();
   readonly #removal = new AbortController();

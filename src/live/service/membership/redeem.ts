@@ -7,13 +7,14 @@ import type { Value } from '../../../kernel/codec.ts';
 import { printable } from '../../../kernel/plain-words.ts';
 import { backOff } from '../../../kernel/time.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
+import { buildName } from '../../../scenario/identity.ts';
 import { rosterQuestion } from '../../node/transport/changing-roster.ts';
 import type { TransportOptions } from '../../node/transport/options.ts';
 import { startTransport } from '../../node/transport/start-transport.ts';
 import { NodeRefused } from '../node-refused.ts';
 import type { Invitation } from './invitation.ts';
 import type { Application } from './roster-changes.ts';
-import { hasRoster, isRefusal } from './roster-exchange.ts';
+import { hasBuild, hasRoster, isRefusal } from './roster-exchange.ts';
 import {
   applicationOf,
   entryOf,
@@ -27,7 +28,9 @@ import {
 export interface Applicant extends Pick<Application, 'addresses' | 'usesRelay'> {
   readonly signer: Signer;
   readonly route: Pick<TransportOptions, 'proxy' | 'networkKey'>;
+  readonly hasScenario: boolean;
   readonly signal: AbortSignal;
+  readonly warn: (line: string) => void;
 }
 
 /** The registrar does not listen between two of its incarnations. */
@@ -37,15 +40,25 @@ const retryMs = 250;
 /** Gives a roster that has the site. It can be repeated with the same key. Throws `NodeRefused`. */
 export async function redeem(invitation: Invitation, applicant: Applicant): Promise<SignedRoster> {
   const { node, registrar } = invitation;
-  const { signer, addresses, usesRelay } = applicant;
+  const { signer, addresses, usesRelay, hasScenario, warn } = applicant;
   const publicKey = toHex(signer.publicKey);
   const proof = signDocument(signer, applicationOf(registrar.publicKey, node));
-  const answer = await askRegistrar(invitation, { publicKey, proof, addresses, usesRelay }, applicant);
+  const answer = await askRegistrar(invitation, { publicKey, proof, addresses, usesRelay, hasScenario }, applicant);
   if (isRefusal(answer)) throw new NodeRefused(printable(answer.refused.slice(0, 500)));
   const roster = hasRoster(answer) ? parseSignedRoster(answer.roster) : 'is missing';
   if (typeof roster === 'string') throw new NodeRefused(`the roster from ${registrar.id} ${roster}`);
-  if (networkKeyOf(roster) === registrar.publicKey && entryOf(roster, node)?.publicKey === publicKey) return roster;
-  throw new NodeRefused(`the roster from ${registrar.id} is that of another network, or lacks the key of ${node}`);
+  const entry = entryOf(roster, node);
+  if (networkKeyOf(roster) !== registrar.publicKey || entry?.publicKey !== publicKey) {
+    throw new NodeRefused(`the roster from ${registrar.id} is that of another network, or lacks the key of ${node}`);
+  }
+  if (hasBuild(answer) && answer.build !== buildName()) {
+    const builds = `the coordinator runs ${printable(answer.build.slice(0, 80))}, and this is ${buildName()}`;
+    warn(`${builds}. Install the coordinator's package before you start, or ${node} may decline its trainings.`);
+  }
+  if ((entry.addresses ?? []).join() !== addresses.join()) {
+    warn(`the roster keeps the addresses with which ${node} first joined: ${entry.addresses?.join(', ') ?? 'none'}.`);
+  }
+  return roster;
 }
 
 const ignore = (): void => {};

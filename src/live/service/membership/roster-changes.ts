@@ -30,6 +30,7 @@ export const Application = Schema.Struct({
   proof: Signature,
   addresses: Addresses,
   usesRelay: Schema.Boolean,
+  hasScenario: Schema.optionalKey(Schema.Boolean),
 });
 export type Application = typeof Application.Type;
 

@@ -9,6 +9,7 @@ import { fromHex, toHex } from '../../../kernel/bytes.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
+import { buildName } from '../../../scenario/identity.ts';
 import type { AskPeer, ChangingRoster } from '../../node/transport/changing-roster.ts';
 import { OperationDeclined } from '../host-operations.ts';
 import type { Membership } from './membership.ts';
@@ -18,6 +19,7 @@ import { entriesMax, entryOf, signedRosterText, type Entry } from './signed-rost
 const isSummary = Schema.is(Schema.Struct({ version: Schema.Int, signature: Schema.String }));
 const isRemoval = Schema.is(Schema.Struct({ removed: Schema.String }));
 export const hasRoster = Schema.is(Schema.Struct({ roster: Schema.String }));
+export const hasBuild = Schema.is(Schema.Struct({ build: Schema.String }));
 export const isRefusal = Schema.is(Schema.Struct({ refused: Schema.String }));
 
 const wholeOf = ({ roster }: Membership) => ({ roster: signedRosterText(roster), signature: roster.signature });
@@ -70,8 +72,14 @@ function answerGuest(membership: Membership, { id, publicKey }: NodeKey, questio
   if (!Schema.is(Application)(question)) return { refused: `the application of ${id} is malformed` };
   try {
     const joined = redeemed(roster, entry, question, Date.now());
+    if (membership.needsScenario && question.hasScenario === false) {
+      return {
+        refused: `this network sends ${id} no scenario: get its file from the coordinator, and add --scenario FILE`,
+      };
+    }
     if (joined !== entry) membership.publish(withEntries(roster, [joined], membership.signer));
-    return wholeOf(membership);
+    // Only submitted trainings need the same build on all nodes.
+    return { ...wholeOf(membership), ...(!membership.needsScenario && { build: buildName() }) };
   } catch (error) {
     if (!(error instanceof OperationDeclined || error instanceof FolderRefused)) throw error;
     membership.warnOnce(`refuses a site: ${error.message}`);

@@ -60,13 +60,15 @@ export async function readStoredRoster({
 > {
   const keptFile = join(data, keptRosterName);
   const kept = await readIfThere(keptFile, parseSignedRoster, copyAdvice);
-  if (kept.kind === 'refused') return kept;
   const read = await readText(file, 'roster', limits.rosterBytesMax);
   if (read.kind === 'refused' || !isSignedFormat(read.text)) {
-    if (kept.content === undefined) return { kind: 'read' };
+    // A node may have its unsigned roster in its own folder, under the name of the kept one.
+    const wasSigned = existsSync(join(data, versionsName)) || (kept.kind === 'read' && kept.content !== undefined);
+    if (!wasSigned) return { kind: 'read' };
     if (read.kind === 'refused') return read;
     return refusalAt(file, `is damaged, or rolled back to a roster without signature; ${copyAdvice}`);
   }
+  if (kept.kind === 'refused') return kept;
   const configured = parseSignedRoster(read.text);
   if (typeof configured === 'string') return refusalAt(file, `${configured}; ${copyAdvice}`);
   const own = kept.content ?? configured;

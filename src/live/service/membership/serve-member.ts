@@ -5,13 +5,12 @@ import type { Membership } from './membership.ts';
 import { rosterRequests } from './roster-requests.ts';
 
 /** A node that learns of its removal shuts down gracefully, and then throws `NodeRefused`. */
-export async function serveAsMember<Options extends Pick<ServeNodeOptions, 'log' | 'signal' | 'operations'>>(
-  membership: Membership,
-  options: Options,
-  serve: (options: Options) => Promise<NodeEnd>,
-): Promise<NodeEnd> {
+export async function serveAsMember<
+  Options extends Pick<ServeNodeOptions, 'log' | 'signal' | 'operations' | 'participant'>,
+>(membership: Membership, options: Options, serve: (options: Options) => Promise<NodeEnd>): Promise<NodeEnd> {
   const { log, signal, operations = [] } = options;
   membership.say = (level, line) => log.say(level, line);
+  membership.needsScenario = options.participant === undefined;
   log.say('info', `has version ${membership.version} of the roster, signed by ${membership.registrar}`);
   const end = await serve({
     ...options,

@@ -14,7 +14,7 @@ import { loadScenario, type LoadRequest } from '../../../scenario/load.ts';
 import { namedProgram } from '../../../scenario/programs.ts';
 import { ownRolesOf } from '../../../scenario/role-files.ts';
 import { deploymentProblems } from '../honoured.ts';
-import { needsOf, type LoadedScenario } from '../node-needs.ts';
+import { needsOf, type LoadedScenario, type SectionNeed } from '../node-needs.ts';
 import { folderKeys, TrainingRefused } from './submission.ts';
 
 export interface Installation extends Pick<LoadRequest, 'systems'> {
@@ -22,8 +22,12 @@ export interface Installation extends Pick<LoadRequest, 'systems'> {
   /** Commands run here, and the paths of modules begin here. */
   readonly folder: string;
   readonly trainer: readonly string[];
-  /** The scenario with which the coordinator has deployed this node. A site has none. */
+  /** The scenario with which the coordinator has deployed this node. A site needs none. */
   readonly deployed: LoadedScenario | undefined;
+  /** False for the coordinator's own nodes, which read the data files that a training names. */
+  readonly isSite: boolean;
+  /** The file or folder of the node's own data. */
+  readonly site: string | undefined;
 }
 
 /** The scenario is loaded as if it were a file of this name in the node's folder. */
@@ -70,9 +74,8 @@ export async function admitScenario(
   const problems = deploymentProblems(loaded);
   if (problems.length > 0) throw new TrainingRefused(problems);
   refuseOtherCommand(loaded, hasSummary, installation);
-  if (deployed !== undefined) return inDeployedFolders(loaded, deployed);
-  refuseOnSite(loaded, hasSummary, node);
-  return loaded;
+  if (installation.isSite) refuseOnSite(loaded, hasSummary, installation);
+  return deployed === undefined ? loaded : inDeployedFolders(loaded, deployed);
 }
 
 const deployedCode = (deployed: LoadedScenario | undefined): ReturnType<typeof ownRolesOf> =>
@@ -93,12 +96,18 @@ function withDeployedCode(roles: ValueMap, deployed: LoadedScenario | undefined)
   return { ...roles, ...Object.fromEntries(meant.map(({ name, path }) => [name, path])) };
 }
 
+/** The sections that a node prepares itself, from their files and their program. */
+const ownWork = (loaded: LoadedScenario, hasSummary: boolean, node: NodeId): SectionNeed[] =>
+  needsOf(loaded, node).filter(({ isUsed, summary }) => isUsed && !(hasSummary && summary !== undefined));
+
 /** The command as the scenario writes it, and the further code that the program loads at this node. */
-function codeOfProgram({ scenario, registry }: LoadedScenario, node: NodeId): { path: string; name: string }[] {
+function codeOfProgram(loaded: LoadedScenario, hasSummary: boolean, node: NodeId): { path: string; name: string }[] {
+  const { scenario, registry } = loaded;
   const program = namedProgram(scenario, registry);
   if (program === undefined) return [];
   const command = { key: program.key, name: String(scenario.sections[program.section]?.[program.key]) };
-  const code = [command, ...(program.otherCode?.(node) ?? [])];
+  const isSummarized = !ownWork(loaded, hasSummary, node).some(({ hasProgram }) => hasProgram);
+  const code = [command, ...(program.otherCode?.(node, isSummarized) ?? [])];
   return code.map(({ key, name }) => ({ path: `${program.section}.${key}`, name }));
 }
 
@@ -109,19 +118,41 @@ function refuseOtherCommand(loaded: LoadedScenario, hasSummary: boolean, install
     ({ isUsed, hasProgram, summary }) => isUsed && hasProgram && !(hasSummary && summary?.callsProgram === false),
   );
   if (!startsProgram) return;
-  const ofDeployment = deployed === undefined ? [] : codeOfProgram(deployed, node).map(({ name }) => name);
-  const other = codeOfProgram(loaded, node).find(({ name }) => !trainer.includes(name) && !ofDeployment.includes(name));
+  const ofDeployment = deployed === undefined ? [] : codeOfProgram(deployed, false, node).map(({ name }) => name);
+  const other = codeOfProgram(loaded, hasSummary, node).find(
+    ({ name }) => !trainer.includes(name) && !ofDeployment.includes(name),
+  );
   if (other !== undefined) refuse(other.path, notInstalled(other.name, installation));
 }
 
-/** A site reads no private file but the one that its own configuration names, and it is no adversary. */
-function refuseOnSite(loaded: LoadedScenario, hasSummary: boolean, node: NodeId): void {
-  const wrapping = loaded.scenario.wrap.find(({ nodes }) => nodes.includes(node));
-  if (wrapping !== undefined) refuse('wrap', `${node} does not run as the adversary ${wrapping.as}`);
-  for (const { key, isUsed, files, summary } of needsOf(loaded, node)) {
-    if (!isUsed || (hasSummary && summary !== undefined)) continue;
-    const file = files.find((name) => !isShipped(name) && !isPublishedFile(name));
-    if (file !== undefined) refuse(key, `${node} reads no file that a training names: ${dataSourceOf(file).name}`);
+/** The private files and folders that a scenario has a node read. */
+function privateFiles(
+  loaded: LoadedScenario,
+  hasSummary: boolean,
+  { node, site }: Installation,
+): { key: string; name: string }[] {
+  const folder = site === undefined ? namedProgram(loaded.scenario, loaded.registry)?.sites?.folder : undefined;
+  return ownWork(loaded, hasSummary, node).flatMap(({ key, files, hasProgram }) => {
+    const names = files.filter((name) => !isShipped(name) && !isPublishedFile(name));
+    if (hasProgram && folder !== undefined) names.push(folder);
+    return names.map((name) => ({ key, name }));
+  });
+}
+
+const adversaryAt = (node: NodeId, loaded: LoadedScenario | undefined): string | undefined =>
+  loaded?.scenario.wrap.find(({ nodes }) => nodes.includes(node))?.as;
+
+/** Only a site's own configuration and scenario can have it read a private file, or run as an adversary. */
+function refuseOnSite(loaded: LoadedScenario, hasSummary: boolean, installation: Installation): void {
+  const { node, deployed } = installation;
+  const adversary = adversaryAt(node, loaded);
+  if (adversary !== undefined && adversary !== adversaryAt(node, deployed)) {
+    refuse('wrap', `${node} does not run as the adversary ${adversary}`);
+  }
+  const own = deployed === undefined ? [] : privateFiles(deployed, false, installation).map(({ name }) => name);
+  const other = privateFiles(loaded, hasSummary, installation).find(({ name }) => !own.includes(name));
+  if (other !== undefined) {
+    refuse(other.key, `${node} reads no file that a training names: ${dataSourceOf(other.name).name}`);
   }
 }
 

@@ -2,7 +2,7 @@
 import { dirname, resolve } from 'node:path';
 import { roleSetup, type RoleDefinition } from '../../../actors/define.ts';
 import type { RoleDuties, WorkDefinition } from '../../../actors/system.ts';
-import { parseNodeId } from '../../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { loadScenario } from '../../../scenario/load.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
 import { deploymentProblems } from '../honoured.ts';
@@ -20,7 +20,7 @@ export interface Participant {
   readonly work: WorkDefinition;
   readonly duties: RoleDuties | undefined;
   readonly dataFolders: string | undefined;
-  /** The node's own scenario. A site has none. */
+  /** The node's own scenario. A site needs none. */
   readonly deployed: LoadedScenario | undefined;
   /** Reads the owner's settings again, so that a new trainer or new data need no restart. Throws `TrainingRefused`. */
   readonly installation: () => Promise<Installation & { readonly configuration: NodeConfiguration }>;
@@ -47,16 +47,25 @@ export async function loadParticipant(
   const idle = await loadIdleNode(configuration, membership);
   if (idle.kind === 'refused') return idle;
   const folder = resolve(dirname(request.file ?? request.environment[configVariable] ?? ''));
+  const isSite = deployed === undefined || !isCoordinators(configuration.id, membership, system.duties);
   const installation: Participant['installation'] = async () => {
     const current = await withCurrentSettings(configuration, request);
-    return { node: current.id, trainer: current.trainer ?? [], configuration: current, folder, deployed, systems };
+    const { id: node, trainer = [], site } = current;
+    return { node, trainer, site, isSite, configuration: current, folder, deployed, systems };
   };
   const participant = { membership, work: system.work, duties: system.duties, dataFolders, deployed, installation };
   return { kind: 'loaded', node: { ...idle.node, notes: [], run: lastingNetworkId(membership.founders) }, participant };
 }
 
-function idleSettings({ start, scenario, set }: NodeConfiguration): Problem[] {
-  const idle = [...(start === 'demand' ? ['start'] : []), ...(scenario === '' && set.length > 0 ? ['set'] : [])];
+/** A worker may be a site even if it has a scenario and was in the first roster. */
+function isCoordinators(node: NodeId, membership: Membership, duties: RoleDuties | undefined): boolean {
+  const serves = [duties?.committee, duties?.entrance].includes(parseNodeId(node)!.role);
+  return membership.isRegistrar || (serves && membership.founders.some(({ id }) => id === node));
+}
+
+function idleSettings({ start, scenario, set, seed }: NodeConfiguration): Problem[] {
+  const isIdle = { start: start === 'demand', set: scenario === '' && set.length > 0, seed: seed !== undefined };
+  const idle = Object.entries(isIdle).flatMap(([key, holds]) => (holds ? [key] : []));
   const message = 'the registrar decides what this network trains, and when: leave it out';
   return idle.map((file) => ({ at: { file }, path: '', message }));
 }

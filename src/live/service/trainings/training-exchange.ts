@@ -9,7 +9,7 @@ import * as Schema from 'effect/Schema';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { backOff } from '../../../kernel/time.ts';
-import { readPiece, receiveFile } from '../../client/pieces.ts';
+import { receiveFile } from '../../client/pieces.ts';
 import { trainingOperations, type TrainingFile } from '../../node/control/training-operations.ts';
 import type { Transport } from '../../node/transport/transport.ts';
 import type { NodeLog } from '../node-log.ts';
@@ -76,8 +76,7 @@ export class TrainingExchange {
   async #answerPiece(question: Value): Promise<Value> {
     if (!Schema.is(PieceQuestion)(question)) return null;
     const training = this.#parts.list.numbered(question.number);
-    const path = training && this.#parts.files.pathOf(training, question.file);
-    return path === undefined ? null : ((await readPiece(path, question.offset)) ?? null);
+    return (training && (await this.#parts.files.pieceOf(training, question.file, question.offset))) ?? null;
   }
 
   /** Undefined if the peer does not answer. */

@@ -37,6 +37,8 @@ export class TrainingFiles {
   readonly #inputs: string;
   readonly #uploads: string;
   readonly #resultNames: readonly string[];
+  /** Of the results that were asked for, by path. */
+  readonly #digests = new Map<string, { readonly stamp: string; readonly sha256: Promise<string | undefined> }>();
 
   /** `resultNames` are the files that a training leaves in the node's folder. */
   constructor(folder: string, resultNames: readonly string[]) {
@@ -62,12 +64,26 @@ export class TrainingFiles {
     return join(this.#folder, 'trainings', 'results', String(number));
   }
 
-  /** Where a file of a training is, if this node has it. Undefined if the training has none of that name. */
-  pathOf(training: TrainingEntry, fileName: string): string | undefined {
+  /** The registrar names the results, but can neither place nor read a file of any other kind. */
+  #resultsOf({ files }: TrainingEntry): TrainingFile[] {
+    return files.filter(({ name }) => this.#resultNames.includes(name));
+  }
+
+  /** Undefined unless this node has the very file that the list names. Its owner may have put another in its place. */
+  async pieceOf(training: TrainingEntry, fileName: string, offset: number): Promise<Uint8Array | undefined> {
     const input = inputsOf(training).find(({ name }) => name === fileName);
-    if (input !== undefined) return this.inputPath(input);
-    const isResult = training.files.some(({ name }) => name === fileName);
-    return isResult ? join(this.modelFolder(training), fileName) : undefined;
+    if (input !== undefined) return readPiece(this.inputPath(input), offset);
+    const result = this.#resultsOf(training).find(({ name }) => name === fileName);
+    const path = join(this.modelFolder(training), fileName);
+    return result !== undefined && (await this.#holds(path, result)) ? readPiece(path, offset) : undefined;
+  }
+
+  async #holds(path: string, { sha256, bytes }: TrainingFile): Promise<boolean> {
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats?.size !== bytes) return false;
+    const stamp = [stats.ino, stats.size, stats.ctimeMs].join();
+    if (this.#digests.get(path)?.stamp !== stamp) this.#digests.set(path, { stamp, sha256: sha256OfFile(path) });
+    return (await this.#digests.get(path)!.sha256) === sha256;
   }
 
   putInput(name: string, content: string | Uint8Array): TrainingFile {
@@ -132,9 +148,11 @@ export class TrainingFiles {
 
   /** Adds the missing results to the staged ones. The node's own files of another model are kept beside them. */
   async completeStaged(
-    { number, files }: TrainingEntry,
+    training: TrainingEntry,
     fetch: (file: TrainingFile, path: string) => Promise<boolean>,
   ): Promise<boolean> {
+    const { number } = training;
+    const files = this.#resultsOf(training);
     const staged = await this.describeStaged(number);
     const hasModel = staged[0]?.sha256 === files[0]?.sha256;
     // The model comes last, because it vouches for the files beside it.

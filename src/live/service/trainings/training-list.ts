@@ -139,6 +139,7 @@ export class TrainingList {
     if (!Schema.is(SignedList)(value)) return 'is damaged';
     const { format, version, trainings, signature } = value;
     if (trainings.some(({ number }, index) => number !== index + 1)) return 'is damaged';
+    if (new Set(trainings.map(({ id }) => id)).size < trainings.length) return 'gives two trainings one id';
     if (!this.#keys.verify(documentKind, version, trainings, signature)) return "lacks the registrar's signature";
     return { format, version, trainings, signature };
   }

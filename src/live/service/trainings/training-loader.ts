@@ -4,6 +4,7 @@ import { dirname, isAbsolute, join } from 'node:path';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
 import { readText } from '../../../scenario/load.ts';
+import type { Problem } from '../../../scenario/problems.ts';
 import { sha256OfFile } from '../../client/pieces.ts';
 import { hasEnded, type TrainingFile } from '../../node/control/training-operations.ts';
 import { summaryFile } from '../data-summary.ts';
@@ -25,6 +26,13 @@ interface LoaderParts extends Pick<ExchangeParts, 'list' | 'files' | 'log'> {
 
 /** `orrery deploy` adds such changes, which lead to the code on the coordinator's machine. */
 const leadsToDeployedCode = (change: string): boolean => isAbsolute(/^roles\.[^=]+="?(.*)/u.exec(change)?.[1] ?? '');
+
+/** The error of a trainer may quote data. It becomes output, which only this node's log gets. */
+function withoutTrainersWords(problem: Problem): Problem {
+  const { path, message, output } = problem;
+  if (output === undefined || path === '') return problem;
+  return { ...problem, message: 'it does not start', output: [message, ...output] };
+}
 
 export class TrainingLoader {
   readonly #parts: LoaderParts;
@@ -119,7 +127,7 @@ export class TrainingLoader {
     const scenario = await admitScenario(this.#wordsOf(training), summaryPath !== null, installation);
     const options = { membership, dataFolders, summaryPath, trainingRun: { number: training.number } };
     const loading = await loadNodeOf(scenario, installation.configuration, options);
-    if (loading.kind === 'refused') throw new TrainingRefused(loading.problems);
+    if (loading.kind === 'refused') throw new TrainingRefused(loading.problems.map(withoutTrainersWords));
     const { notes, siteRefusal } = loading.node;
     logNotes(this.#parts.log, notes.map(withoutPlace));
     if (siteRefusal !== undefined) {

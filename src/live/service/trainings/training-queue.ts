@@ -108,7 +108,7 @@ export class TrainingQueue {
       const declined = attendance.declinesOf(number).map(({ node }) => node);
       const unheard = nodes.filter((node) => attendance.reportOf(node)?.number !== number && !declined.includes(node));
       this.#waitsFor = this.#awaited(unheard, number, performance.now() > deadlineMs);
-      const failure = this.#whyHopeless(declined);
+      const failure = this.#whyHopeless(declined) ?? this.#whyNoMajority(nodes, declined);
       if (this.#waitsFor.length > 0) await pause(0, signal);
       else if (failure === undefined) this.#change(number, { state: 'running', decliners: declined });
       else this.fail(number, failure);
@@ -125,14 +125,24 @@ export class TrainingQueue {
   }
 
   #whyHopeless(declined: readonly NodeId[]): string | undefined {
-    const { membership, committee } = this.#parts;
+    const { membership } = this.#parts;
     for (const role of new Set(declined.map(roleOf))) {
       const members = membership.peers.filter(({ id }) => roleOf(id) === role);
       const willing = members.filter(({ id }) => !declined.includes(id));
       if (willing.length === 0) return `every ${role} has declined it`;
-      if (role === committee && 2 * willing.length <= members.length) return `too many ${role}s have declined it`;
     }
     return undefined;
+  }
+
+  /** A training begins with the committee that it was submitted for. */
+  #whyNoMajority(nodes: readonly NodeId[], declined: readonly NodeId[]): string | undefined {
+    const { membership, committee } = this.#parts;
+    if (committee === undefined) return undefined;
+    const seated = nodes.filter((node) => roleOf(node) === committee);
+    const listed = seated.filter((node) => membership.idsOf(committee).includes(node));
+    if (2 * listed.length <= seated.length) return `too many of its ${committee}s were removed: submit it again`;
+    const willing = listed.filter((node) => !declined.includes(node));
+    return 2 * willing.length <= seated.length ? `too many ${committee}s have declined it` : undefined;
   }
 
   /** The registrar's actor has learned the end. Until this is signed, the committee can tell it again after a kill. */

@@ -2,7 +2,6 @@
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
-import { readPiece } from '../../client/pieces.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
 import { hasEnded, trainingOperations, type ListedTraining } from '../../node/control/training-operations.ts';
 import { hostOperations, OperationDeclined } from '../host-operations.ts';
@@ -105,8 +104,7 @@ async function read(
   { number, file, offset }: InputOf<'training.read'>,
   parts: RequestParts,
 ): Promise<{ content: Uint8Array }> {
-  const path = parts.files.pathOf(numbered(number, parts), file);
-  const content = path === undefined ? undefined : await readPiece(path, offset);
+  const content = await parts.files.pieceOf(numbered(number, parts), file, offset);
   if (content !== undefined) return { content };
-  throw new OperationDeclined('noSuchFile', `${parts.self} has no ${file} of training ${number}`);
+  throw new OperationDeclined('noSuchFile', `${parts.self} has no ${file} of training ${number}, or a changed one`);
 }

@@ -14,6 +14,7 @@ import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../../quantities.ts';
+import type { SummaryUse } from '../../section-supplies.ts';
 import { compressionWords } from '../compression-options.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
@@ -72,6 +73,7 @@ import {
   vectorsOfUpdate,
   type StrategyOptions,
 } from './strategy.ts';
+import { contradictedKey } from './summary-check.ts';
 import { timeoutWords, withDefaultTimeouts, withStretchedTimeouts, type TimeoutOptions } from './timeouts.ts';
 import { trainerProgram, trainerWords } from './trainer.ts';
 import { prepareWeighing, weighingAdvice, withShareOfRound } from './weighing.ts';
@@ -256,13 +258,17 @@ export const trainingSection: SectionDefinition = {
   // Aggregators send the shares and the models. A worker that resumes reads its own state from the checkpoint.
   summaryFor(section, node) {
     const role = parseNodeId(node)?.role;
+    const check: Pick<SummaryUse, 'contradictedKey'> = {
+      contradictedKey: (prepared, { worker = 0 }) =>
+        contradictedKey(section as unknown as Words, prepared as unknown as TrainingOptions, worker),
+    };
     if (hasSites(section as unknown as Words)) {
       const blobsUnder = ['model', 'start', 'resumed', 'resumedWorkers', 'modelProvenance', 'selection'];
       const takesStep = role === 'aggregator' && flowerStrategyName(section) !== undefined;
-      return { callsProgram: role === 'worker' || takesStep, blobsUnder, isBinding: true };
+      return { callsProgram: role === 'worker' || takesStep, blobsUnder, isBinding: true, ...check };
     }
     const isSpared = role === 'client' || (role === 'worker' && section['resume'] === undefined);
-    return isSpared ? { callsProgram: role === 'worker', blobsUnder: ['model'] } : undefined;
+    return isSpared ? { callsProgram: role === 'worker', blobsUnder: ['model'], ...check } : undefined;
   },
   topLevel: { strategies: StrategyFiles },
   modules: (section) =>

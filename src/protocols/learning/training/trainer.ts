@@ -142,8 +142,10 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
   return {
     key: 'trainer',
     command: commandOfTrainer(command),
-    otherCode: (node) =>
-      strategy === undefined || parseNodeId(node)?.role === 'worker' ? [] : [{ key: 'strategy', name: strategy }],
+    otherCode: (node, hasSummary) =>
+      strategy === undefined || (hasSummary && parseNodeId(node)?.role === 'worker')
+        ? []
+        : [{ key: 'strategy', name: strategy }],
     processes,
     keeps: words.trainerAnswers,
     timeoutMs: trainerTimeout / 1_000,

@@ -60,7 +60,10 @@ test('running nodes admit an unforeseen site and cut off a removed one, and a no
 test('an invitation admits one key, until it expires or is withdrawn, and joining can be repeated', async () => {
   const { done, refused, registrar, at, read } = await running();
   const line = joining('live/invitations/site-00', 'a');
+  expect(await refused('node join live/invitations/site-00.invitation')).toContain('add --scenario FILE');
   const welcome = await done(line);
+  rmSync(at('a/node.yaml'));
+  expect(await done(`${line} --listen /ip4/127.0.0.1/tcp/9`)).toContain('the roster keeps the addresses');
   for (const lost of ['a/node.yaml', 'a/roster.json']) rmSync(at(lost));
   expect(await done(line)).toBe(welcome);
   expect(await done(line)).toBe(welcome);

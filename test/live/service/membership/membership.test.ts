@@ -86,6 +86,13 @@ test.each([...bad, ['without signature', rosterText(membersOf(first))]])('refuse
   });
 });
 
+test("an unsigned roster may lie in the node's own folder", async () => {
+  const data = temporaryFolder();
+  const roster = join(data, 'roster.json');
+  writeFileSync(roster, rosterText(membersOf(first)));
+  expect(await openMembership({ id: 'hub-01', roster, data })).toEqual({ kind: 'read', membership: undefined });
+});
+
 test('no peer can end a node with the removal of another', async () => {
   const { membership } = await nodeWithSecond();
   membership.hearRemoval(entryOf(second, 'hub-02')!.removed);
@@ -139,6 +146,7 @@ test('nodes on either side of a fork accept the roster that joins the two', () =
   );
 });
 
+// The stored invitation belongs to no network: its secret is all zeros.
 test('reads the stored roster of format 2, its versions, and its invitation', async () => {
   const data = join(import.meta.dirname, '../../../compatibility/stored/signed-roster');
   const invitation = parseInvitation(readFileSync(join(data, 'worker-00.invitation'), 'utf8')) as Invitation;

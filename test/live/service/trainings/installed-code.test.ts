@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { systems } from '../../../../src/actors/systems.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
-import { admitScenario } from '../../../../src/live/service/trainings/installed-code.ts';
+import { admitScenario, type Installation } from '../../../../src/live/service/trainings/installed-code.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
@@ -13,13 +13,15 @@ function site(trainer: readonly string[] = installed, node = 'worker-00') {
   const folder = temporaryFolder();
   const mark = join(folder, 'imported');
   writeFileSync(join(folder, 'other.mjs'), `(await import('node:fs')).writeFileSync(${JSON.stringify(mark)}, '');`);
-  const admit = (words: ValueMap, hasSummary = true) =>
+  const admit = (words: ValueMap, hasSummary = true, deployed?: Installation['deployed']) =>
     admitScenario({ name: 'study', nodes, ...words }, hasSummary, {
       node,
       folder,
       trainer,
       systems,
-      deployed: undefined,
+      deployed,
+      isSite: true,
+      site: undefined,
     });
   return { admit, hasImported: () => existsSync(mark) };
 }
@@ -71,4 +73,20 @@ test('an aggregator needs a strategy of Flower installed, and a site does not', 
     '"flower:server:strategy" is not installed',
   );
   await site([...installed, 'flower:server:strategy'], 'aggregator-00').admit(words);
+});
+
+test('a site without a summary loads no strategy and opens no folder of the scenario', async () => {
+  const withStrategy = atSites('flower:client:app', { strategy: 'flower:other.py' });
+  await expect(site().admit(withStrategy, false)).rejects.toThrow('"flower:other.py" is not installed');
+  const withFolder = atSites('python train.py', { sites: { folder: 'archive' } });
+  await site().admit(withFolder);
+  await expect(site().admit(withFolder, false)).rejects.toThrow('reads no file that a training names: archive');
+});
+
+test('a site with a scenario of its own reads only the files of that', async () => {
+  const { admit } = site();
+  const startingFrom = (start: string): ValueMap => ({ training: { start } });
+  const own = await admit(startingFrom('own.safetensors'));
+  await admit(startingFrom('own.safetensors'), false, own);
+  await expect(admit(startingFrom('other.safetensors'), false, own)).rejects.toThrow('names: other.safetensors');
 });

@@ -9,8 +9,11 @@ import { pieceBytes } from '../../../../src/live/node/control/training-operation
 import { isSignatureOf, signDocument } from '../../../../src/live/service/membership/signed-roster.ts';
 import { Attendance } from '../../../../src/live/service/trainings/attendance.ts';
 import { signingWithin, withinTraining } from '../../../../src/live/service/trainings/training-fence.ts';
+import { TrainingFiles } from '../../../../src/live/service/trainings/training-files.ts';
 import { TrainingList, type TrainingEntry } from '../../../../src/live/service/trainings/training-list.ts';
+import { TrainingQueue } from '../../../../src/live/service/trainings/training-queue.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
+import { replaceFile } from '../../../../src/platform/whole-file.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const signerOf = (seed: number) => ed25519Node.signerOf(new Uint8Array(32).fill(seed));
@@ -38,6 +41,7 @@ test.each<[string, Partial<TrainingEntry>, number, string | undefined]>([
   ['that of another key', {}, 2, "lacks the registrar's signature"],
   ['an ended training that runs again', { state: 'running' }, 1, 'rolls back training 1 (study)'],
   ['another training under its number', { id: 'other' }, 1, 'rolls back training 1 (study)'],
+  ['a second training with its id', { number: 2 }, 1, 'gives two trainings one id'],
   ['a name that is a path', { name: '../study' }, 1, 'is damaged'],
 ])('judges the list of a peer: %s', (_, change, seed, refusal) => {
   const [folder, first] = [temporaryFolder(), listIn(stored)];
@@ -90,4 +94,34 @@ test('a transfer goes on where it broke, and wrong bytes get no name', async () 
   expect(existsSync(path)).toBe(false);
   expect(await receiveFile(path, file, only(pieceBytes))).toBe(true);
   expect(readFileSync(path).equals(content)).toBe(true);
+});
+
+test('a list can neither read nor place other files beside a model', async () => {
+  const files = new TrainingFiles(temporaryFolder(), ['model', 'metrics']);
+  const listed = ['model', 'metrics', 'predict.py'].map((name) => ({ name, sha256: hash('sha256', 'ours'), bytes: 4 }));
+  const training = { ...listIn(stored).numbered(1)!, files: listed };
+  await files.completeStaged(training, (file, path) => receiveFile(path, file, async () => Buffer.from('ours')));
+  files.releaseStaged(training);
+  const folder = files.modelFolder(training);
+  expect(readdirSync(folder)).toEqual(['metrics', 'model']);
+  const served = () => Promise.all(listed.map(async ({ name }) => (await files.pieceOf(training, name, 0))?.length));
+  writeFileSync(join(folder, 'predict.py'), 'ours');
+  expect(await served()).toEqual([4, 4, undefined]);
+  replaceFile(join(folder, 'metrics'), 'mine');
+  expect(await served()).toEqual([4, undefined, undefined]);
+});
+
+test.each([
+  [1, 'running'],
+  [2, 'failed'],
+])('a queued training that has lost %i of its 3 aggregators is %s', async (replaced, state) => {
+  const folder = temporaryFolder();
+  const committeeFrom = (first: number): string[] => [0, 1, 2].map((index) => `aggregator-0${first + index}`);
+  const membership = { peers: [], idsOf: () => committeeFrom(replaced), registrar: 'client-00', networkKey: '' };
+  const parts = { list: listIn(folder), files: new TrainingFiles(folder, []), attendance: new Attendance(folder) };
+  const queue = new TrainingQueue({ ...parts, membership, committee: 'aggregator', log: { say: () => {} } });
+  queue.announce(queue.add('study', '{}', null).number, null);
+  for (const node of committeeFrom(replaced)) parts.attendance.note(node, { number: 1, reason: null });
+  await queue.begin(1, committeeFrom(0), new AbortController().signal);
+  expect(parts.list.numbered(1)?.state).toBe(state);
 });

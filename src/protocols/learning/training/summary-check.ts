@@ -1,0 +1,69 @@
+/**
+ * Compares a training that the coordinator has prepared with its scenario.
+ *
+ * A node judges the scenario, but acts on the prepared options. So those that protect its data or name code must be
+ * the ones that follow from the scenario.
+ */
+import * as Option from 'effect/Option';
+import * as Schema from 'effect/Schema';
+import { equalBytes } from '../../../kernel/bytes.ts';
+import { encode, type Value } from '../../../kernel/codec.ts';
+import { isAtSites, preparePrivate, type PrivateOptions } from '../private-training/options.ts';
+import { flowerStrategy, flowerStrategyName, type FlowerWords } from './flower.ts';
+import type { TrainingOptions } from './options.ts';
+import { sharesMetrics } from './site-metrics.ts';
+import { keepsWorkerState, vectorsOfUpdate } from './strategy.ts';
+
+type Words = Parameters<typeof preparePrivate>[0] & Parameters<typeof sharesMetrics>[0] & FlowerWords;
+
+const isSame = (a: unknown, b: unknown): boolean =>
+  equalBytes(encode((a ?? null) as Value), encode((b ?? null) as Value));
+
+/** The time-out of a secure sum grows with the model. */
+const masksOf = ({ secureAggregation }: PrivateOptions) =>
+  secureAggregation && { ...secureAggregation, stepTimeout: 0 };
+
+function expectedProtection(words: Words, prepared: TrainingOptions, workers: number): PrivateOptions {
+  // Finding the least noise takes seconds, and a site's budget is charged for whichever it adds.
+  const noise = prepared.privacy && { noiseMultiplier: prepared.privacy.noiseMultiplier };
+  return preparePrivate(
+    { ...words, ...(words.privacy && { privacy: { ...noise, ...words.privacy } }) },
+    {
+      model: prepared.model,
+      aggregate: { name: 'mean' },
+      workers,
+      rowsPerWorker: 0,
+      vectors: vectorsOfUpdate(prepared),
+      keepsState: keepsWorkerState(prepared),
+    },
+  );
+}
+
+const readPlan = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ server: Schema.String })));
+
+/** An aggregator's trainer imports the `server` of Flower's plan. */
+function hasItsStrategy(words: Words, { strategy, model }: TrainingOptions): boolean {
+  const name = flowerStrategyName(words);
+  if (name === undefined) return strategy?.process === undefined;
+  if (model.name !== 'process' || strategy?.process !== flowerStrategy(name, words).process) return false;
+  const server = Option.getOrUndefined(readPlan(model.plan))?.server ?? '';
+  const shortName = server.replace(/^flwr\.server(?:app)?\.strategy:(?=\w+$)/u, '');
+  return name === `flower:${server}` || name === `flower:${shortName}`;
+}
+
+/** The first key that the prepared training does not keep. Throws `SectionRefused`. */
+export function contradictedKey(words: Words, prepared: TrainingOptions, workers: number): string | undefined {
+  if (isAtSites(words) !== isAtSites(prepared)) return 'dataset';
+  if (!isAtSites(words)) return undefined;
+  const expected = expectedProtection(words, prepared, workers);
+  const isKept = {
+    privacy: isSame(prepared.privacy, expected.privacy),
+    secureAggregation: isSame(masksOf(prepared), masksOf(expected)),
+    consent: prepared.consent === undefined,
+    siteMetrics: sharesMetrics(prepared) === sharesMetrics(words),
+    clientMetrics: words.clientMetrics === true || !prepared.clientMetrics,
+    selection: words.selection?.by === 'oort' || prepared.selection?.by !== 'oort',
+    strategy: hasItsStrategy(words, prepared),
+  };
+  return Object.entries(isKept).find(([, kept]) => !kept)?.[0];
+}
