@@ -64,14 +64,14 @@ def floats(name, array, shape):
     return values.data
 
 
-def marks_of(name, array, names, is_private):
+def marks_of(name, array, names, asked):
     """PyTorch's names tell the tensors of batch normalisation."""
     layer, dot, attribute = name.rpartition(".")
     marks = {"normalisation": True} if f"{layer}{dot}running_var" in names else {}
     is_integer = array.dtype.kind != "f" or attribute == "num_batches_tracked"
     kind = "counter" if is_integer else STATISTICS.get(attribute)
-    if attribute in STATISTICS and not is_private:  # Noise would grow with the range.
-        marks["wide"] = True
+    if attribute in STATISTICS and not asked["isPrivate"]:  # Noise would grow with the range.
+        marks["wide"] = 2 ** 20 if asked["getsEach"] else 16  # So does the rounding of a sum of integers.
     return {**marks, "kind": kind} if kind else marks
 
 

@@ -49,7 +49,7 @@ def plan_training(client, head):
     if any(array.dtype == np.float64 for array in arrays.values()):
         advice.append("arrays of float64 travel as float32, which keeps 7 digits.")
     named = dict(zip(names, arrays.values()))
-    tensors = [{"name": name, "shape": array.shape, **marks_of(name, array, named, asked["isPrivate"])} for name, array in named.items()]
+    tensors = [{"name": name, "shape": array.shape, **marks_of(name, array, named, asked)} for name, array in named.items()]
     files = sorted({*own_files(), *files_of(client.reference), *files_of(plan["server"] or client.reference), "pyproject.toml"})
     reply = {"tensors": tensors, "plan": json.dumps(plan), "files": files, "advice": [f"Flower: {line}" for line in advice]}
     return reply, [floats(name, array, array.shape) for name, array in named.items()]

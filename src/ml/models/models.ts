@@ -91,8 +91,8 @@ export const ListedTensor = Schema.Struct({
   /** False if the optimiser does not update it, as with running statistics. `kind` says more. */
   trainable: Schema.optionalKey(Schema.Boolean),
   kind: Schema.optionalKey(TensorKind),
-  /** True for a statistic that may change 64 times as far in a round as a weight, and is never clamped. */
-  wide: Schema.optionalKey(Schema.Boolean),
+  /** A statistic may change so many times as far in a round as a weight. It is then never clamped. */
+  wide: Schema.optionalKey(size(1_048_576).check(Schema.isGreaterThan(1))),
   /** The tensor of a trainer to which this one is tied, and whose values it always has. */
   sameAs: Schema.optionalKey(Schema.String),
   /** True where a trainer keeps its own values if a request lacks the tensor, so that a model file may lack it too. */

@@ -14,9 +14,8 @@ export type Range = { readonly offset: number; readonly length: number };
 const countUnit = 1 / 262_144;
 
 /** What a change of 1 in this tensor is in an update. */
-export function unitOf({ kind, wide }: ListedTensor): number {
-  if (kind === 'counter') return countUnit;
-  return wide === true ? 1 / 64 : 1;
+export function unitOf({ kind, wide = 1 }: ListedTensor): number {
+  return kind === 'counter' ? countUnit : 1 / wide;
 }
 
 /** The tensors that follow no gradient. */
@@ -120,7 +119,7 @@ function settleTensor(
   const isVariance = kind === 'variance' || (kind === undefined && namesVariance(name));
   for (let at = offset; at < offset + length; at += 1) {
     const earlier = before[at]!;
-    if (tensor.wide === true && update !== undefined) after[at] = earlier + update[at]! / unitOf(tensor);
+    if (tensor.wide !== undefined && update !== undefined) after[at] = earlier + update[at]! / unitOf(tensor);
     if (kind === 'counter') {
       after[at] = Math.round(update === undefined ? after[at]! : earlier + update[at]! / countUnit);
     } else if (kind === 'frozen' || after[at] === earlier) {
@@ -144,7 +143,7 @@ export function settleModel(
 
 /** What is contradictory in the tensors of a user's model; undefined if nothing is. */
 export function faultOfTensors(tensors: readonly ListedTensor[]): string | undefined {
-  const wide = tensors.find((tensor) => tensor.wide === true && !isStatistic(tensor));
+  const wide = tensors.find((tensor) => tensor.wide !== undefined && !isStatistic(tensor));
   if (wide !== undefined) return `"${wide.name}" is wide, which needs the kind statistic or variance`;
   for (const { name, shape, trainable, kind, sameAs } of tensors) {
     if (kind !== undefined && trainable === (kind !== 'trained')) {

@@ -17,16 +17,16 @@ const adaptive = {
   trainerConfig: { strategy: 'Adaptive' },
 };
 
-test('the scenario of the manual runs a project, with a variance of thousands and a state at each site', async () => {
+test('the scenario of the manual runs a project, with a variance of hundreds and a state at each site', async () => {
   const manual = readFileSync(join(repositoryRoot, 'docs/start/from-flower.md'), 'utf8');
   const project = new FlowerProject().withPyproject('messages');
   project.write(
     'small.yaml',
     /```yaml\n([^`]*)```/u.exec(manual)![1]!.replace('my_app.client_app:app', 'messages:client'),
   );
-  await project.pass('--set', 'training.trainerConfig={ spread: 8000 }');
-  expect(project.differenceFromFlower('messages', { spread: 8_000 }, named)).toBeLessThan(1e-5);
-  expect(project.differenceFromFlower('messages', { spread: 8_000, 'local.epochs': 3 }, named)).toBeGreaterThan(1e-3);
+  await project.pass('--set', 'training.trainerConfig={ spread: 2000 }');
+  expect(project.differenceFromFlower('messages', { spread: 2_000 }, named)).toBeLessThan(1e-5);
+  expect(project.differenceFromFlower('messages', { spread: 2_000, 'local.epochs': 3 }, named)).toBeGreaterThan(1e-3);
   const rows = project
     .read('run/measures.csv')
     .trim()
@@ -39,6 +39,14 @@ test('the scenario of the manual runs a project, with a variance of thousands an
       .filter((row) => row[column] !== '')
       .map((row) => Math.round(Number(row[column]))),
   ).toEqual([1, 2, 3, 4]);
+});
+
+test('a variance that moves too far for the mean is refused by name, and a Flower strategy takes it', async () => {
+  const trainerConfig = { spread: 1e6 };
+  const project = new FlowerProject({ trainer: adaptive.trainer, trainerConfig }).withPyproject('messages');
+  expect((await project.run()).stderr).toContain('norm.running_var moved by 1024 or more');
+  await project.pass('--set', 'training.strategy=flower:FedAvg');
+  expect(project.differenceFromFlower('messages', trainerConfig, named)).toBeLessThan(1e-5);
 });
 
 test('a project whose strategy is not the mean is not averaged in silence', async () => {
