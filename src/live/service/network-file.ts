@@ -3,10 +3,11 @@
  * generating a data set takes longer than everything else that a node does before it listens.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
+import { limits } from '../../kernel/limits.ts';
 import { join } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { present } from '../../kernel/assert.ts';
-import { BlobStore, type BlobRef } from '../../kernel/blobs.ts';
+import { BlobStore, forEachBlobRef, type BlobRef } from '../../kernel/blobs.ts';
 import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { temporaryPlace } from '../../platform/guard.ts';
@@ -21,6 +22,8 @@ interface NetworkInFile {
   readonly scenario: string;
   readonly sections: Readonly<Record<string, ValueMap>>;
   readonly blobs: readonly Uint8Array[];
+  /** The large blobs of the sections, such as first weights. They are files of `attached`, which need no decoding. */
+  readonly large: readonly BlobRef[];
   readonly peers: readonly {
     readonly id: NodeId;
     readonly publicKey: Uint8Array;
@@ -40,18 +43,22 @@ interface NetworkInFile {
  */
 export function writeNetwork(file: string, network: LiveNetwork, scenario: string, originNs: bigint): () => void {
   const { sections, shared, peers, code, webGpu = [] } = network;
-  const blobs = shared.save() as readonly Uint8Array[];
+  const large: BlobRef[] = [];
+  forEachBlobRef(sections, (ref) => void (ref.bytes >= limits.largeBlobBytes && shared.has(ref) && large.push(ref)));
+  const blobs = (shared.save() as readonly Uint8Array[]).filter((bytes) => large.every((ref) => shared.get(ref) !== bytes));
   const starting = new Map(peers.flatMap(({ id }) => startingBlobsOf(network, id)).map((ref) => [ref.blob, ref]));
+  for (const ref of large) starting.set(ref.blob, ref);
   const place = starting.size === 0 ? undefined : temporaryPlace('blobs');
   for (const [name, ref] of starting) {
     const path = join(place!.path, name);
-    orRefuse('write', path, () => writeFileSync(path, present(network.attached?.(ref), `the blob ${name}`)));
+    orRefuse('write', path, () => writeFileSync(path, present(shared.find(ref) ?? network.attached?.(ref), `the blob ${name}`)));
   }
   const attached = place?.path ?? null;
   const content: NetworkInFile = {
     scenario,
     sections,
     blobs,
+    large,
     peers,
     originNs: String(originNs),
     code,
@@ -82,6 +89,7 @@ export async function readNetwork(file: string, systems: readonly SystemDefiniti
     const bytes = content.attached === null ? undefined : readFileSync(join(content.attached, blob));
     return bytes && new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   };
+  for (const ref of content.large) shared.putHashed(ref, present(attached(ref), `the blob ${ref.blob}`));
   const network: LiveNetwork = {
     scenario,
     registry,
