@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 /**
  * A trainer process under every verb that runs a scenario. It needs no Python, and never gives the same answer twice.
  */
@@ -41,6 +42,26 @@ test('a run that keeps checksums is repeated by its trainer, if that is allowed 
   vi.unstubAllEnvs();
   project.write('trainer.mjs', project.read('trainer.mjs').replace(/weight \+ [\w.]+\(\)/u, 'weight + round'));
   expect(await project.run('--twice')).toMatchObject({ verdict: 'pass' });
+});
+
+test('a model above 256 MiB is trained, and its answers take no disk', async () => {
+  const nodes = { bootstrap: 1, aggregator: 1, worker: 1, client: 1 };
+  const project = new TrainerProject({ trainer: planted('68000000'), bandwidth: '100 Mbit/s' }, { nodes });
+  project.write(
+    'trainer.mjs',
+    project.read('trainer.mjs').replace(/weights\.map\(.*\),/u, 'weights.fill(weights[0] + round),'),
+  );
+  const modelHash = hash('sha256', new Float32Array(68_000_000).fill(3));
+  expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2, modelHash });
+  expect(readdirSync('run/answers').filter((name) => name.endsWith('.checksum'))).toHaveLength(2);
+});
+
+test('a simulation that the machine cannot hold is refused before it starts', async () => {
+  const limit = vi.spyOn(process, 'constrainedMemory').mockReturnValue(10_000_000);
+  onTestFinished(() => limit.mockRestore());
+  const run = await new TrainerProject({ trainer: planted('1000000') }).run();
+  expect(run.verdict).toBe('invalid');
+  expect(run.stderr).toContain('its simulation needs at least');
 });
 
 test('death and nonsense are faults of one worker in one round, and are replayed', async () => {

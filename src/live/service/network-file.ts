@@ -3,13 +3,13 @@
  * generating a data set takes longer than everything else that a node does before it listens.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { limits } from '../../kernel/limits.ts';
 import { join } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { present } from '../../kernel/assert.ts';
 import { BlobStore, forEachBlobRef, type BlobRef } from '../../kernel/blobs.ts';
 import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { limits } from '../../kernel/limits.ts';
 import { temporaryPlace } from '../../platform/guard.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
@@ -45,13 +45,17 @@ export function writeNetwork(file: string, network: LiveNetwork, scenario: strin
   const { sections, shared, peers, code, webGpu = [] } = network;
   const large: BlobRef[] = [];
   forEachBlobRef(sections, (ref) => void (ref.bytes >= limits.largeBlobBytes && shared.has(ref) && large.push(ref)));
-  const blobs = (shared.save() as readonly Uint8Array[]).filter((bytes) => large.every((ref) => shared.get(ref) !== bytes));
+  const blobs = (shared.save() as readonly Uint8Array[]).filter((bytes) =>
+    large.every((ref) => shared.get(ref) !== bytes),
+  );
   const starting = new Map(peers.flatMap(({ id }) => startingBlobsOf(network, id)).map((ref) => [ref.blob, ref]));
   for (const ref of large) starting.set(ref.blob, ref);
   const place = starting.size === 0 ? undefined : temporaryPlace('blobs');
   for (const [name, ref] of starting) {
     const path = join(place!.path, name);
-    orRefuse('write', path, () => writeFileSync(path, present(shared.find(ref) ?? network.attached?.(ref), `the blob ${name}`)));
+    orRefuse('write', path, () =>
+      writeFileSync(path, present(shared.find(ref) ?? network.attached?.(ref), `the blob ${name}`)),
+    );
   }
   const attached = place?.path ?? null;
   const content: NetworkInFile = {

@@ -3,7 +3,7 @@ import { usesVault } from '../../crypto/vault.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import type { TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';
-import { forEachBlobRef, type BlobRef, type BlobStore } from '../../kernel/blobs.ts';
+import { forEachBlobRef, largestBlobBytesIn, type BlobRef, type BlobStore } from '../../kernel/blobs.ts';
 import { seedKey } from '../../kernel/draws.ts';
 import { readMachine } from '../../platform/machine-device.ts';
 import type { JournalEntry } from '../node/host/journal-entry.ts';
@@ -13,7 +13,7 @@ import type { NodeReport, Standing } from '../node/host/orders.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
 import type { NodeFolder } from '../node/storage/node-folder.ts';
 import { openNodeFolder, type NodeFolderOptions } from '../node/storage/open-node-folder.ts';
-import type { TransportLimits, TransportOptions } from '../node/transport/options.ts';
+import { defaultLimits, type TransportLimits, type TransportOptions } from '../node/transport/options.ts';
 import { startTransport } from '../node/transport/start-transport.ts';
 import { spokenWith } from '../node/transport/versions.ts';
 import { newLiveBlobStore, startIncarnation } from './incarnation.ts';
@@ -88,7 +88,10 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           events,
           blobs,
           mayTalk,
-          limits: isDeployed ? {} : limitsUnder(scenario.faults),
+          limits: {
+            keepAliveTimeoutMs: keepAliveTimeoutMsFor(sections),
+            ...(!isDeployed && limitsUnder(scenario.faults)),
+          },
           protocols: spokenWith(specification.config, specification.role.protocols),
           ...transportOptions,
           ...(trainingId !== undefined && { settings: withinTraining(trainingId, transportOptions.settings) }),
@@ -115,7 +118,7 @@ function blobsAtStart(network: LiveNetwork, specification: NodeSpecification, at
   if (usesVault(specification)) blobs.keepPrivate();
   // A node that starts from a summary lacks the blobs that its role never reads.
   forEachBlobRef(Object.values(specification.config), (ref) => {
-    if (network.shared.has(ref)) blobs.put(network.shared.get(ref));
+    if (network.shared.has(ref)) blobs.putHashed(ref, network.shared.get(ref));
   });
   for (const ref of attached) {
     blobs.putHashed(ref, present(network.attached?.(ref), `the blob ${ref.blob} of ${specification.id}`));
@@ -132,4 +135,11 @@ export function limitsUnder(faults: LiveNetwork['scenario']['faults']): Partial<
     ({ effect }) => effect.kind === 'link' && (effect.link.tamper ?? 0) + (effect.link.corrupt ?? 0) > 0,
   );
   return alters ? { refusalsOfPeer: { perSecond: 1e9, burst: 1e9 } } : {};
+}
+
+/** A busy worker checks and hashes an update at this rate at least, and answers nobody meanwhile. */
+const handledBytesPerMs = 20_000;
+
+function keepAliveTimeoutMsFor(sections: LiveNetwork['sections']): number {
+  return defaultLimits.keepAliveTimeoutMs + Math.floor(largestBlobBytesIn(sections) / handledBytesPerMs);
 }

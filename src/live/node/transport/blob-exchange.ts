@@ -11,6 +11,7 @@ import { decode, encode } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits as allLimits } from '../../../kernel/limits.ts';
 import { allocateBlob } from '../../../kernel/shared-bytes.ts';
+import { collectYoungGarbage } from '../../../platform/memory.ts';
 import { joinPieces, piecesOf, resume } from './framing.ts';
 import type { TransportLimits } from './options.ts';
 import { patiently } from './questions.ts';
@@ -163,6 +164,18 @@ export class BlobExchange {
   }
 }
 
+const bytesBetweenCollections = 512 * 1024;
+let bytesSinceCollection = 0;
+
+/** Each chunk leaves several dead buffers. V8 would mark the whole heap for them, again and again during a large blob. */
+function collectAfter(chunkBytes: number, blobBytes: number): void {
+  if (blobBytes < allLimits.largeBlobBytes) return;
+  bytesSinceCollection += chunkBytes;
+  if (bytesSinceCollection < bytesBetweenCollections) return;
+  bytesSinceCollection = 0;
+  collectYoungGarbage();
+}
+
 /** Reads a response; undefined if its length is not the requested one. */
 async function readWhole(
   stream: Stream,
@@ -182,6 +195,7 @@ async function readWhole(
     whole.set(piece, offset);
     offset += piece.length;
     received(piece);
+    collectAfter(piece.length, length);
     if (offset === length) return whole;
   }
   return undefined;
@@ -198,6 +212,7 @@ function cutOff(stream: Stream): void {
 async function writeWhole(stream: Stream, bytes: Uint8Array, progressed: () => void): Promise<void> {
   for (let offset = 0; offset < bytes.length; offset += pieceBytesMax) {
     stream.send(joinPieces([bytes.subarray(offset, offset + pieceBytesMax)]));
+    collectAfter(pieceBytesMax, bytes.length);
     if (!stream.writableNeedsDrain) continue;
     await drained(stream);
     progressed();
