@@ -743,7 +743,7 @@ class ListedTraining(TypedDict):
     name: str
     state: Literal["queued", "preparing", "running", "stopping", "finished", "stopped", "failed"]
     round: Optional[int]
-    #: Why it has failed.
+    #: Why it has failed or stopped.
     reason: Optional[str]
     #: Its results, once it has ended.
     files: List[TrainingFile]
