@@ -40,7 +40,7 @@ import { lifeIn, nodesIn, withLife } from './crash-vectors.ts';
 import { storeVote } from './disk-records.ts';
 import type { Configuration, CrashVector, LogEnd, RaftState } from './member.ts';
 import type { StandingRequested, StandingTold } from './messages.ts';
-import { isAtLeastAsAdvanced, lastOf, lastStoredOf, voteIsStored, withFollower } from './rules.ts';
+import { isAtLeastAsAdvanced, lastOf, lastPromisedOf, voteIsStored, withFollower } from './rules.ts';
 import { change, note, say, type Turn } from './turn.ts';
 
 export { lifeIn, withLife };
@@ -108,9 +108,9 @@ export function payStandings(turn: Turn): void {
   }
 }
 
-/** The furthest log position that this member may have acknowledged: on its disk now, or before it lost state. */
+/** The furthest log position that this member may have acknowledged: in its present log, or before it lost state. */
 function promisedLog(state: RaftState): LogEnd {
-  const last = lastStoredOf(state);
+  const last = lastPromisedOf(state);
   const { mustReach } = state;
   if (mustReach !== null && isAtLeastAsAdvanced(mustReach, last)) return mustReach;
   return withConfiguration(last, changedConfigurationAt(state, last.lastIndex));

@@ -88,6 +88,15 @@ export function lastStoredOf(state: RaftState): LogPosition {
   return { lastIndex, lastTerm: termAt(state, lastIndex) ?? 0 };
 }
 
+/**
+ * `lastStoredOf`, as if the checkpoint were on disk. One that is still being saved has replaced entries that this member
+ * acknowledged. It is committed, so every later leader reaches it.
+ */
+export function lastPromisedOf(state: RaftState): LogPosition {
+  const lastIndex = state.checkpoint.index + storedEntries(state.log);
+  return { lastIndex, lastTerm: termAt(state, lastIndex) ?? 0 };
+}
+
 /** Whether the newest term and vote are on disk, so that what depends on them may be sent. */
 export function voteIsStored({ voteStored, voteSequence }: RaftState): boolean {
   return voteStored >= voteSequence;

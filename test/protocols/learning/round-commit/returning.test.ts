@@ -7,7 +7,7 @@ import {
   type Plant,
 } from '../../../../src/apps/learning/models/round-commit/seat.ts';
 import type { NodeId } from '../../../../src/kernel/ids.ts';
-import { turnOf } from '../../../../src/protocols/learning/round-commit/committee.ts';
+import { saveCheckpoint, turnOf } from '../../../../src/protocols/learning/round-commit/committee.ts';
 import { logKey } from '../../../../src/protocols/raft/disk-records.ts';
 import { standForElection } from '../../../../src/protocols/raft/elections.ts';
 import type { RaftCommand } from '../../../../src/protocols/raft/member.ts';
@@ -146,6 +146,41 @@ describe('whoever is asked', () => {
     world.deliver(b, a);
     world.saveAll(a);
     expect(world.flying(a, b)).toMatchObject([{ lastTerm: 5, lastIndex: 8 }]);
+  });
+
+  it("tells a committed entry while it saves a leader's checkpoint, so that no leader lacks the entry", () => {
+    const world = new CommitteeWorld(5);
+    world.elect(a);
+    // Only a, b and c store entry 2, and c forgets that it is committed. Entry 3 stays uncommitted.
+    world.cut([d, e]);
+    world.propose(a, roundCommand(1));
+    world.settle();
+    world.cut([a, c]);
+    world.propose(a, roundCommand(2));
+    world.settle();
+    world.crash(c);
+    world.restart(c);
+    world.crash(a, 0, Infinity);
+    // b wins the votes of d and e, reaches only c afterwards, and repairs its log with a checkpoint.
+    world.give(b, (state) => saveCheckpoint(state, { ...state.checkpoint, index: 2, term: 1 }));
+    world.give(b, (state) => turnOf(state, standForElection));
+    hearFrom(world, b, [d, e]);
+    world.cut([b, c]);
+    world.beat(b);
+    hearFrom(world, b, [c]);
+    world.cut([]);
+    world.restart(a);
+    world.deliver(a, c);
+    world.deliver(b, c);
+    world.crash(b);
+    expect(world.state(c).savingCheckpoint).toMatchObject({ from: b });
+
+    hearFrom(world, a, [c, d, e]);
+    world.nowUs += world.options.electionTimeout;
+    world.elect(d);
+    expect(world.leaders()).toEqual([]);
+    world.elect(c);
+    expect(world.state(a)).toMatchObject({ leader: c, checkpoint: { index: 2, term: 1 } });
   });
 
   it('hears no words of a life that the other has forgotten', () => {
