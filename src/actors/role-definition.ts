@@ -10,6 +10,13 @@ import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
 
+/** Who decides in a committee, as one of its nodes knows it. */
+export type CommitteeView = {
+  readonly commitIndex: number;
+  /** The committed members, and those of each change that is under way. */
+  readonly configurations: readonly { readonly members: readonly NodeId[]; readonly quorum: number }[];
+};
+
 /** A kind of node, as scenarios, the checker and live nodes run it. `role` and `defineRole` make one. */
 export interface RoleDefinition {
   readonly name: string;
@@ -28,6 +35,8 @@ export interface RoleDefinition {
   readonly knowsKeysOf?: readonly string[];
   /** Whether it gets the event `rosterChanged`. Its configuration names only the nodes that the network began with. */
   readonly followsRoster?: boolean;
+  /** What a node with this context tells the registrar before one of its role is removed; null while it may not vote. */
+  readonly committeeView?: (context: unknown) => CommitteeView | null;
   readonly tasks: readonly TaskDefinition[];
   /** What its `vault` commands may call. A role without `acts` and `ciphers` has no vault. */
   readonly acts?: readonly AnyAct[];

@@ -10,6 +10,8 @@ import { raftRecovery } from '../../protocols/raft/recovery.ts';
 import { defineRole } from '../define.ts';
 import { seatPoints } from '../raft/seat.ts';
 import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
+import type { AggregatorContext } from './aggregator/context.ts';
+import { committeeViewOf } from './aggregator/reseating.ts';
 import { presencePoints } from './presence.ts';
 import { aggregatorTasks } from './tasks.ts';
 
@@ -23,6 +25,7 @@ export const aggregator = defineRole({
   recovery: raftRecovery,
   knowsKeysOf: ['worker'],
   followsRoster: true,
+  committeeView: (context) => committeeViewOf((context as AggregatorContext).agreement),
   tasks: aggregatorTasks,
   records: {
     'leakage-measured': 'a curious aggregator scored membership inference and gradient inversion on what it saw',

@@ -52,9 +52,7 @@ export async function remove(node: string, flags: RegistrarFlags, terminal: Term
   );
   terminal.result(`${node} is removed in version ${version} of the roster.`);
   if (wasInCommittee) {
-    terminal.words(
-      'Remove no other of its role until a successor votes (members-changed), or the majority may be lost.',
-    );
+    terminal.words('Without a successor, its committee may survive fewer losses: see orrery node invite.');
   }
   return exitCodes.pass;
 }

@@ -4,6 +4,7 @@
  * It has no fault injector, and its folder records what it does. A client can also be asked to start or stop
  * a training. Actors get no operation for that: each request begins a new incarnation of the client with that purpose.
  */
+import type { CommitteeView } from '../../actors/role-definition.ts';
 import type { WorkDefinition } from '../../actors/system.ts';
 import { createAccelerator } from '../../compute/backends.ts';
 import { ProgramRunner } from '../../compute/program-runner.ts';
@@ -136,6 +137,14 @@ export class NodeService {
   /** The transport of the current incarnation. */
   get links(): RosterNode['node']['endpoints'] {
     return this.#incarnation?.node.endpoints;
+  }
+
+  /** Null unless the node takes part in the committee of this training. */
+  committeeView(trainingId: unknown): CommitteeView | null {
+    const { network, specification } = this.#parts.loaded;
+    const context = this.#incarnation?.node.context;
+    if (context === undefined || trainingId !== network.trainingId) return null;
+    return specification.role.committeeView?.(context) ?? null;
   }
 
   /** Peers whose connection leads through a relay. */

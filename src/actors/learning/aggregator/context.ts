@@ -311,7 +311,7 @@ export const updateBytesOf = ({ ledger, options }: AggregatorContext): number =>
 /** Whether the model is so large that each copy counts. */
 export const hasLargeModel = ({ ledger }: AggregatorContext): boolean =>
   (ledger.model?.bytes ?? 0) > limits.blobBytesMax;
-/** A single aggregator has nobody to send a sum to, so it spares a large model the packing and checking of one. */
+/** A single aggregator sends no sum, so it spares a large model the packing and checking of one. */
 export const mergesAlone = (context: AggregatorContext): boolean =>
   context.committee.quorum === 1 && hasLargeModel(context);
 /** Whether the leader merges single updates, as a rule that compares them needs. */

@@ -8,8 +8,9 @@ import {
   type RoundCommitState,
 } from '../../../protocols/learning/round-commit/committee.ts';
 import { committeeOptionsOf } from '../../../protocols/learning/round-commit/options.ts';
-import { foundersOf } from '../../../protocols/raft/configurations.ts';
-import { majorityOf } from '../../../protocols/raft/rules.ts';
+import { configurationAt, foundersOf, quorumAmong } from '../../../protocols/raft/configurations.ts';
+import { entriesAfter, heldIndex, majorityOf } from '../../../protocols/raft/rules.ts';
+import type { CommitteeView } from '../../role-definition.ts';
 
 /** What a network that runs several trainings says of this one. */
 type TrainingRun = {
@@ -35,4 +36,13 @@ export function wishForRoster(agreement: RoundCommitState, { version, nodes, rem
   const aggregators = nodes.filter((node) => parseNodeId(node)?.role === 'aggregator');
   const members = [...new Set([...foundersOf(agreement), ...aggregators])].filter((node) => !removed.includes(node));
   return wishMembers(agreement, { version, members });
+}
+
+export function committeeViewOf(agreement: RoundCommitState): CommitteeView | null {
+  if (agreement.standing === 'returning') return null;
+  const { commitIndex } = agreement;
+  const uncommitted = entriesAfter(agreement, commitIndex, heldIndex(agreement));
+  const all = [configurationAt(agreement, commitIndex), ...uncommitted.flatMap((entry) => entry.configuration ?? [])];
+  const configurations = all.map(({ members }) => ({ members, quorum: quorumAmong(agreement, members) }));
+  return { commitIndex, configurations };
 }

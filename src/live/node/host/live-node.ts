@@ -244,6 +244,11 @@ export class LiveNode {
     return this.#journal.counters;
   }
 
+  /** The context of its chart; undefined while the actor does not run. */
+  get context(): unknown {
+    return this.#hosted.charts[0]?.context;
+  }
+
   get mailboxSize(): number {
     return this.#mailbox.size;
   }

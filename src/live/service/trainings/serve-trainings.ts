@@ -11,11 +11,13 @@ import { countLives } from '../../node/storage/journals.ts';
 import { openNodeFolder } from '../../node/storage/open-node-folder.ts';
 import { beginRecords, trainingOfRecords } from '../../node/storage/training-records.ts';
 import type { LoadedNode } from '../load-node.ts';
+import { rosterRequests } from '../membership/roster-requests.ts';
 import { NodeControl } from '../node-control.ts';
 import { NodeRefused, refusalOf } from '../node-refused.ts';
 import type { NodeEnd, NodeService } from '../node-service.ts';
 import type { ServeNodeOptions } from '../serve-node.ts';
 import { Attendance } from './attendance.ts';
+import { whyTrainingNeeds } from './committee-guard.ts';
 import { ModelDelivery } from './model-delivery.ts';
 import type { Participant } from './participant.ts';
 import { foundersOf } from './submission.ts';
@@ -84,7 +86,10 @@ class TrainingsProcess {
     const round = (): number | null => this.#playing?.progress.state.round ?? null;
     const roles = Object.keys(deployed?.scenario.nodes ?? {});
     const requests = trainingRequests({ ...parts, queue, roles, installation, round });
-    this.#control = new NodeControl({ ...options, operations: [...(options.operations ?? []), requests] });
+    const guard = { ...parts, links, committee: duties?.committee };
+    // These take the place of the roster's plain operations.
+    const guarded = rosterRequests(membership, (node) => whyTrainingNeeds(node, guard));
+    this.#control = new NodeControl({ ...options, operations: [...(options.operations ?? []), guarded, requests] });
   }
 
   async run(): Promise<void> {
@@ -180,7 +185,8 @@ class TrainingsProcess {
 
   async #play(node: LoadedNode, signal: AbortSignal): Promise<NodeEnd> {
     const ended = new AbortController();
-    const transportOptions = { ...node.transportOptions, answers: this.#exchange.answers };
+    const committee = async (_peer: string, id: unknown) => this.#playing?.service.committeeView(id) ?? null;
+    const transportOptions = { ...node.transportOptions, answers: { ...this.#exchange.answers, committee } };
     const loaded = { ...node, transportOptions, run: this.#options.loaded.run };
     const configuration = { ...this.#options.configuration, start: 'now' as const };
     const show: NodeControl['show'] = (parts) => {

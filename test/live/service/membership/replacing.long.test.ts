@@ -16,8 +16,13 @@ const scenario = JSON.stringify({
 
 const lastRoundIn = (log: string): number => Number([...log.matchAll(/round-closed round=(\d+)/gu)].at(-1)?.[1] ?? 0);
 
+/** The command is repeated, because on a busy machine an aggregator may answer the registrar too late. */
+async function remove(run: (line: string) => Promise<string>, node: string, words: string): Promise<void> {
+  await expect.poll(() => run(`node remove ${node} --config live`), patiently).toContain(words);
+}
+
 test('a training outlives two of its three first aggregators, and the next one begins without them', async () => {
-  const { done, deploy, start, port, at } = await project(scenario);
+  const { done, refused, deploy, start, port, at } = await project(scenario);
   await done(`${deploy} --invite worker`);
   const deployed = (id: string) => start(`live/127.0.0.1/${id}`);
   deployed('bootstrap-00');
@@ -32,15 +37,17 @@ test('a training outlives two of its three first aggregators, and the next one b
 
   await lost.stop();
   rmSync(at('live/127.0.0.1/aggregator-01'), { recursive: true });
-  await done('node remove aggregator-01 --config live');
+  await remove(done, 'aggregator-01', 'is removed');
   await done('node invite aggregator --config live');
   await done(`node join aggregator-03.invitation --listen /ip4/127.0.0.1/tcp/${port + 11} --config new/node.yaml`);
+  await remove(refused, 'aggregator-00', 'only aggregator-02 would answer');
   const successor = start('new');
   await expect.poll(() => first.log() + last.log(), patiently).toContain('"added":"aggregator-03"');
 
   await first.stop();
   const round = lastRoundIn(successor.log());
   await expect.poll(() => lastRoundIn(successor.log()), patiently).toBeGreaterThan(round + 3);
+  await remove(done, 'aggregator-00', 'is removed');
   await done('node training stop first --config live');
   await done('node training submit net.yaml --set name=second --set training.rounds=2 --wait --config live');
   for (const name of ['first', 'second']) {
