@@ -8,6 +8,8 @@ export interface DeliveryDefinition {
   readonly bestField: string;
   /** Whether the nodes of a role receive the model. `section` is the protocol's prepared section. */
   readonly isFor: (role: string, section: ValueMap) => boolean;
+  /** How many rounds may have had updates, from the data of that observation. */
+  readonly roundsBegun: (data: ValueMap) => number;
   /** The content of metrics.json, from the data of that observation. */
   readonly metrics: (data: ValueMap) => object;
 }

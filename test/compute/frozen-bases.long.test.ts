@@ -98,3 +98,11 @@ test('the template lora tunes distilgpt2, and peft loads the result (needs Huggi
   });
   expect(Number(after)).toBeLessThan(Number(before) - 0.3);
 });
+
+test('a trainer whose large frozen part would travel is told of base', async (context) => {
+  needs(context, 'numpy');
+  const training = { trainer: `"${python}" train.py`, sites: { folder: 'sites' }, rounds: 1 };
+  const project = new SiteProject(training, [{ level: 2 }]);
+  project.write('train.py', numpyTrainer.replace(' base="table",', ''));
+  expect((await project.run()).stderr).toMatch(/1,000,000 weights are not trained, and travel.*base="NAME"/u);
+});

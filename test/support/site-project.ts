@@ -7,7 +7,7 @@ import { TrainerProject } from './trainer-project.ts';
 const readingTrainer = `
 import { existsSync, readFileSync, readSync, writeFileSync } from 'node:fs';
 const own = existsSync('own.json') ? JSON.parse(readFileSync('own.json', 'utf8')) : {};
-const say = (head) => writeFileSync(1, JSON.stringify(head) + '\\n');
+const say = (head) => writeFileSync(1, JSON.stringify({ ...head, ...(head.orrery ? {} : { base: own.base }) }) + '\\n');
 const byte = Buffer.alloc(1);
 const read = () => (readSync(0, byte) === 0 ? process.exit(0) : byte.toString());
 say({ orrery: 1 });

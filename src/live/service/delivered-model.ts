@@ -52,7 +52,7 @@ function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array
     job,
     modelDigest: hash('sha256', model),
     round: Number(data[outcome.roundField]),
-    mostOfOneNode: 0,
+    mostOfOneNode: outcome.delivery!.roundsBegun(data),
     isSimulated: false,
     hasOtherSettings,
     followsUnprotected: hasUnprotectedModel(folder),

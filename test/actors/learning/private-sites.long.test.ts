@@ -40,3 +40,13 @@ test('a trainer without noise of its own can take dp-fedavg, but not dp-sgd', as
   const refused = await project.orrery('run', 'small.yaml', '--set', 'training.privacy.mechanism=dp-sgd');
   expect(refused).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('use serve_torch with Opacus') });
 });
+
+test('dp-fedavg takes the mean of the sites that take part, whatever the scenario planned', async () => {
+  const privacy = { mechanism: 'dp-fedavg', epsilon: 4, mock: true };
+  const sites = [0.25, 0.5, 0.75, 0.9].map((weight) => ({ count: 10, weight }));
+  const faults = [{ id: 'gone', at: 'round 1', leave: { id: 'worker-03' }, roster: true }];
+  const project = new SiteProject({ ...readingSites, privacy, rounds: 3, quorum: '70%' }, sites, { faults });
+  const run = await project.run();
+  expect(run, run.stderr).toMatchObject({ verdict: 'pass', rounds: 3 });
+  expect(project.lastWeight()).toBeCloseTo(0.5, 5);
+});

@@ -9,11 +9,11 @@ import { addSums, isReachable, meanOf, samplesUnitFor, sumUpdates } from '../../
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
 import { declaredEncoding, formatOf, type Shape } from '../../../src/protocols/learning/training/site-shape.ts';
 
-function read(sites: Shape, entries: readonly FolderEntry[], label?: string): SiteParts {
+function read(sites: Shape, entries: readonly FolderEntry[], label?: string, protectsRows = false): SiteParts {
   const encoding = declaredEncoding({ dataset: 'sites', model: 'mlp', label: 'y', sites })!;
   const { vocabulary, heldOut = 0 } = sites;
   const reading = { format: formatOf(sites)!, encoding, vocabulary, heldOut, seed: 1, gunzip: gunzipSync };
-  return readSite({ name: 'site', bytes: packFolder(entries) }, { ...reading, options: { label } });
+  return readSite({ name: 'site', bytes: packFolder(entries) }, { ...reading, protectsRows, options: { label } });
 }
 
 const file = (text: string, name: string = 'rows.csv'): FolderEntry => ({ name, bytes: Buffer.from(text) });
@@ -130,4 +130,28 @@ test('the sites that a run of commit 99024b2d stored are read whole, the one fro
   const shape: Shape = { columns: { age: 'number', smoker: [false, true] }, classes: 2 };
   const rowsOf = (site: FolderEntry): number => read(shape, unpackFolder(site)).train.labels.length;
   expect(unpackFolder({ name: 'sites', bytes }).map(rowsOf)).toEqual([30, 200, 90]);
+});
+
+test('under DP-SGD, a row that changes its class and place exchanges at most one row of the training set', () => {
+  const shape: Shape = { columns: { x: 'number' }, classes: 2, heldOut: 0.2 };
+  const rows = Array.from({ length: 100 }, (_, x) => `${x},${x % 2}`);
+  const trained = (lines: readonly string[], protectsRows: boolean): number[] => {
+    const { train } = read(shape, [file(['x,y', ...lines].join('\n'))], undefined, protectsRows);
+    return 'values' in train ? [...train.values] : [];
+  };
+  const exchanged = (x: number, protectsRows: boolean): number => {
+    const before = new Set(trained(rows, protectsRows));
+    const after = trained([...rows.toSpliced(x, 1), `100,${1 - (x % 2)}`], protectsRows);
+    return after.filter((value) => !before.has(value)).length;
+  };
+  expect(exchanged(0, false)).toBeGreaterThan(5);
+  fc.assert(
+    fc.property(fc.nat(99), (x) => exchanged(x, true) <= 1),
+    { numRuns: 20 },
+  );
+  const copies = trained(
+    rows.map((_, row) => `${row % 10},0`),
+    true,
+  );
+  expect([copies.length, new Set(copies).size]).toEqual([80, 10]);
 });

@@ -43,7 +43,7 @@ import { enoughApplied } from './joining.ts';
 import { offeredParts, timeOf } from './leadership.ts';
 import { isUnread, readParts } from './listing.ts';
 import { compareClaims } from './removing.ts';
-import { firstWeightsTask, mergeTask, totalsFields } from './verifying.ts';
+import { expectedAtSites, firstWeightsTask, mergeTask, totalsFields } from './verifying.ts';
 
 export const mergeSumsTask = 'learning/merge-sums';
 
@@ -203,7 +203,7 @@ export const merge = step((draft) => {
       kind: 'totals',
       totals: totals.map(({ total }) => total),
       exposed,
-      ...defined({ clip: clipOf(context) }),
+      ...defined({ clip: clipOf(context), expected: expectedAtSites(context) }),
     } as const;
     patch(draft, { summing: null, merging: { key, parts, evidence } });
     const input = { ...common, before: ledger.modelBefore, ...totalsFields(context, evidence) };

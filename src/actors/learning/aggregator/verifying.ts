@@ -20,7 +20,7 @@ import {
   verify,
   type HeldEntry,
 } from '../../../protocols/learning/round-commit/committee.ts';
-import { takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import { countTakingPart, takingPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import type {
   CountedUpdate,
   Evidence,
@@ -28,6 +28,7 @@ import type {
   ModelName,
 } from '../../../protocols/learning/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
+import { clientsMax } from '../../../protocols/learning/secure-sum/options.ts';
 import { compressionField } from '../../../protocols/learning/training/compression.ts';
 import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
 import { isWitnessOf } from '../../../protocols/learning/work-sharing/rules.ts';
@@ -128,12 +129,24 @@ export const beginVerifying = step((draft) => {
   );
 });
 
+/**
+ * The updates that DP-FedAvg expects of a group in the open round. Sites join and leave, so the scenario's number would
+ * make steps too long or too short. The size of a Poisson sample must not enter the model.
+ */
+export function expectedAtSites({ options, ledger }: AggregatorContext): number | undefined {
+  const { sites, privacy, secureAggregation } = options;
+  if (sites === undefined || privacy?.mechanism !== 'dp-fedavg') return undefined;
+  const { count } = present(ledger.selection, 'the selection of a sum');
+  const workers = privacy.samplingRate < 1 ? privacy.samplingRate * countTakingPart(ledger) : count;
+  return Math.min(clientsMax, Math.max(1, workers / secureAggregation!.groups));
+}
+
 /** The input fields with which the totals of a secure sum are read. */
 export function totalsFields(
   context: AggregatorContext,
-  { totals, exposed, clip }: Extract<Evidence, { kind: 'totals' }>,
+  { totals, exposed, clip, expected = context.options.privacy?.expected }: Extract<Evidence, { kind: 'totals' }>,
 ): ValueMap {
-  const { expected, countShare } = context.options.privacy ?? {};
+  const { countShare } = context.options.privacy ?? {};
   return {
     totals,
     rule: ruleWithout(context, exposed),

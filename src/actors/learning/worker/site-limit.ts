@@ -8,7 +8,12 @@ import {
   type SiteUse,
 } from '../../../protocols/learning/private-training/site-budget.ts';
 import { refusalWords } from '../../../protocols/learning/private-training/worker-acts.ts';
-import { trainingOptionsOf } from '../../../protocols/learning/training/options.ts';
+import {
+  selectionNeedsMetrics,
+  trainingOptionsOf,
+  type TrainingOptions,
+} from '../../../protocols/learning/training/options.ts';
+import { sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { hostSettingsOf, type HostSettings, type WorkerContext } from './context.ts';
 
 export const siteUseOf = (worker: HostSettings & Pick<WorkerContext, 'options'>): SiteUse => ({
@@ -16,6 +21,16 @@ export const siteUseOf = (worker: HostSettings & Pick<WorkerContext, 'options'>)
   training: worker.trainingNumber ?? 1,
   epsilonMax: worker.epsilonMax ?? null,
 });
+
+/** No deployable scenario gives such options, but a site gets them ready-made from its coordinator. */
+function bypassesNoise(options: TrainingOptions): boolean {
+  const { privacy, secureAggregation, consent } = options;
+  if (privacy === undefined) return false;
+  // DP-FedAvg adds its noise while it masks, and under `consent` the site's account is not charged.
+  const isMasked = privacy.mechanism === 'dp-fedavg' && secureAggregation !== undefined;
+  const isNoised = privacy.mechanism === 'dp-sgd' || isMasked;
+  return !isNoised || consent !== undefined || sharesMetrics(options) || selectionNeedsMetrics(options);
+}
 
 /** A site stays out of a training whose first round it cannot pay for, so it sends no metrics either. */
 export function whySiteDeclines(config: ValueMap, vault: Pick<ActContext, 'get'>): string | null {
@@ -30,6 +45,7 @@ export function whySiteDeclines(config: ValueMap, vault: Pick<ActContext, 'get'>
       const limit = use.epsilonMax ?? siteAccountIn(vault).limit ?? 'off';
       return limit === 'off' ? null : 'the site has a privacy limit (epsilonMax), which needs `dataset: sites`';
     }
+    if (bypassesNoise(options)) return 'the training has privacy, but would send updates or metrics without noise';
     // A site that restarts after its last charge still gets the model.
     const hasPaid = use.privacy !== null && siteAccountIn(vault).training === use.training;
     if (!hasPaid) chargedSiteAccount(vault, use);

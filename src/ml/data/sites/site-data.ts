@@ -14,6 +14,7 @@ import { scalesOf } from '../recoding.ts';
 import type { Split } from '../splits.ts';
 import { scaledRows } from '../standardised-features.ts';
 import { quoted } from '../table/values.ts';
+import { rowsByOwnRank } from './private-split.ts';
 import { SiteRefused } from './site-refused.ts';
 import { categoryKey, siteTable } from './site-table.ts';
 
@@ -24,6 +25,8 @@ export interface SiteReading {
   readonly vocabulary: number | undefined;
   readonly options: OwnOptions;
   readonly heldOut: number;
+  /** Whether the training protects single rows, by DP-SGD. */
+  readonly protectsRows?: boolean;
   readonly seed: number;
   readonly gunzip: Gunzip;
 }
@@ -102,14 +105,20 @@ function withDeclaredOutputs(samples: OwnSamples, { shape, predicts, outputs }: 
   return { ...samples, classes: outputs.length, outputs, labels };
 }
 
-/** The site's own test data, or else a share of each class. Every class keeps a sample for training. */
-function splitOf({ labels, firstTested }: OwnSamples, { heldOut, seed }: SiteReading): Split {
+/** The site's own test data, or else a share of each class, or under DP-SGD of all rows, but never the last one. */
+function splitOf(samples: OwnSamples, { heldOut, seed, protectsRows }: SiteReading): Split {
+  const { labels, firstTested } = samples;
   const rows = [...labels.keys()];
   if (firstTested !== undefined) return { train: rows.slice(0, firstTested), test: rows.slice(firstTested) };
   const key = childKey(seedKey(seed, 0), 'held out at a site');
+  const testedOf = (count: number): number => Math.min(count - 1, Math.round(heldOut * count));
+  if (protectsRows === true && heldOut > 0) {
+    const [ranked, count] = [rowsByOwnRank(samples, key), testedOf(rows.length)];
+    return { train: ranked.slice(count), test: ranked.slice(0, count) };
+  }
   const isTested = new Uint8Array(rows.length);
   for (const [label, members] of Map.groupBy(rows, (row) => labels[row]!)) {
-    const count = Math.min(members.length - 1, Math.round(heldOut * members.length));
+    const count = testedOf(members.length);
     const order = permutation(members.length, streamOf(numberedKey(key, label)));
     for (const place of order.subarray(0, count)) isTested[members[place]!] = 1;
   }

@@ -103,6 +103,8 @@ const siteAssumptions = [
     'bound (`orrery privacy spent` shows it at each site)',
   'it is public how many rows a site has: ε compares a true row with one that contributes nothing',
   "the scenario's columns, classes and scaling are public, and so is whether a site's data fit them",
+  "it is public how long a site's training takes, and whether it fails",
+  'the aggregators asked for no more rounds than they reported: otherwise only the budget bounds ε',
 ];
 
 function commonAssumptions({ origin, hasDataset, isAtSites, trustsTrainer }: PrivateTerms): string[] {

@@ -45,6 +45,7 @@ export const siteDelta = 1e-5;
 
 export const siteRefusals = {
   unreadableAccount: "the site's privacy account is damaged, or a later Orrery wrote it",
+  unfitNoise: "the training's privacy settings are outside the accountant's range",
   noiseRequired: "the site has a privacy limit, and this training adds no noise (its owner's key: epsilonMax)",
   spentSiteBudget: "the site's privacy budget for all trainings is spent (its owner's key: epsilonMax)",
   restoredAccount: "the site's backup may lack charges, and its owner has not run `orrery privacy reset` since",
@@ -91,6 +92,8 @@ export function chargedSiteAccount(vault: Entries, use: SiteUse): SiteAccount {
   if (use.training < account.training) throw new ActRefused('earlierTraining');
   // A row is one of several at its site.
   const charge = chargeOf(noise, 2);
+  // The coordinator has prepared these numbers, and negative steps would be a refund.
+  if (!Schema.is(Charge)(charge) || !Schema.is(Limit)(noise)) throw new ActRefused('unfitNoise');
   const charges = withCharge(account.charges, charge);
   const chargesOfTraining = withCharge(use.training === account.training ? account.chargesOfTraining : [], charge);
   if (!isWithin(chargesOfTraining, noise)) throw new ActRefused('spentBudget');

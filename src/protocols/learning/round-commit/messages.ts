@@ -18,6 +18,7 @@ import {
   type EntriesAppended as RaftEntriesAppended,
   type RaftMessage,
 } from '../../raft/messages.ts';
+import { clientsMax } from '../secure-sum/options.ts';
 import { largestModel, largestState, largestSum } from '../training/blob-sizes.ts';
 import { BestSchema, EarlyEndSchema, EvaluationSchema } from '../training/early-stopping.ts';
 import { PooledEvaluationSchema } from '../training/site-figures.ts';
@@ -169,6 +170,8 @@ export const EvidenceSchema = Schema.Union([
     totals: listOf(BlobRefSchema, workersPerCheckpointMax),
     exposed: CountSchema,
     clip: optionalClip,
+    /** Under DP-FedAvg at sites: by how many updates each total is divided, in place of the planned number. */
+    expected: Schema.optionalKey(Schema.Finite.check(Schema.isBetween({ minimum: 1, maximum: clientsMax }))),
   }),
   Schema.Struct({ kind: Schema.Literal('model'), model: BlobRefSchema, ...serverStateFields }),
 ]);

@@ -36,6 +36,8 @@ export const siteDelivery: DeliveryDefinition = {
   kind: 'model-received',
   bestField: 'best',
   isFor: (role, { sites }) => role === 'client' || (role === 'worker' && sites !== undefined),
+  // Aggregators may have seen the updates of the round in which a training stopped.
+  roundsBegun: ({ round, stopped }) => Number(round) + (stopped === undefined ? 0 : 1),
   metrics: ({ round, bestRound, stopped, evaluation }) => ({ format: 1, round, bestRound, stopped, evaluation }),
 };
 

@@ -26,7 +26,7 @@ import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenan
 import { faultOfCount, type SiteData, type SiteRefusal, type Sites } from './site-options.ts';
 import { declaredEncoding, formatOf, hasSites, probeOf, sidesOf, type SiteWords } from './site-shape.ts';
 
-type Words = SiteWords & StartWords & { readonly seed: number };
+type Words = SiteWords & StartWords & { readonly seed: number; readonly privacy?: { readonly mechanism: string } };
 type Files = Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>;
 
 const limitsOf = ({ sites }: SiteWords): Pick<Sites, 'heldOut' | 'samplesMax'> => ({
@@ -131,7 +131,8 @@ const lastRead = new WeakMap<Uint8Array, { readonly key: string; readonly sites:
 function readSites(words: Words, encoding: Encoding, bytes: Uint8Array, gunzip: Files['gunzip']): readonly ReadSite[] {
   const { sites: shape, seed } = words;
   const form = { format: formatOf(shape)!, encoding, vocabulary: shape?.vocabulary };
-  const reading = { ...form, ...limitsOf(words), options: ownOptionsOf(words), seed, gunzip };
+  const protectsRows = words.privacy?.mechanism === 'dp-sgd';
+  const reading = { ...form, ...limitsOf(words), protectsRows, options: ownOptionsOf(words), seed, gunzip };
   const [key, known] = [JSON.stringify(reading), lastRead.get(bytes)];
   if (known?.key === key) return known.sites;
   const partsOf = (site: FolderEntry): ReadSite['parts'] => {

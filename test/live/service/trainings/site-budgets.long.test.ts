@@ -1,6 +1,7 @@
 /** The privacy limits of deployed sites, through several trainings. */
+import { cpSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { patients, tableSites } from '../../../support/site-project.ts';
+import { patients, readingSites, tableSites } from '../../../support/site-project.ts';
 import { coordinator, federation, scenarioText } from './federation.ts';
 
 test("each owner's limit decides, charges add up, and the artifact recalls a training without noise", async () => {
@@ -33,4 +34,33 @@ test("each owner's limit decides, charges add up, and the artifact recalls a tra
   const verified = await net.done(`privacy verify ${folder}/artifact.json --model ${folder}/model.safetensors`);
   expect(verified).toMatch(/ε ≤ 1.35\d at δ = 0.00001 for one row in this training/u);
   expect(verified).toContain('What an earlier training of this network revealed without noise is not protected');
+});
+
+test('a late site pays for its own rounds, another base is refused, and a stopped round counts', async () => {
+  const own = (digit: string) => ({ count: 9, weight: 1, base: { name: 'table', sha256: digit.repeat(64) } });
+  const { trainer } = readingSites;
+  const privacy = { mechanism: 'dp-fedavg', epsilon: 1_000, noiseMultiplier: 100, clip: 0.001 };
+  const files = { 'own.json': JSON.stringify(own('a')) };
+  const net = await federation({ trainer, privacy, rounds: 10_000 }, ['a', 'a', 'b'].map(own), files);
+  cpSync(net.at('site-0'), net.at('site-3'), { recursive: true });
+  const registrar = net.start(coordinator('client'));
+  for (const role of ['bootstrap', 'aggregator']) net.start(coordinator(role));
+  await registrar.says('listening');
+  const flags = ['--site', 'own.json', '--trainer', trainer];
+  for (const site of [0, 1]) await net.join(site, ...flags);
+  await (await net.join(2, ...flags)).says('another base');
+  await net.reachesRound(1, 3);
+  await net.done('node invite worker --config live');
+  cpSync(net.at('worker-03.invitation'), net.at('live/invitations/worker-03.invitation'));
+  await (await net.join(3, ...flags)).says('update-masked');
+  await net.training('stop');
+  await net.modelAt(3, 'study');
+
+  const received = (name: string) => JSON.parse(net.read(`site-3/worker-03/models/study/${name}.json`));
+  const spentAt = async (site: number): Promise<number> =>
+    JSON.parse(await net.done(`privacy spent site-${site}/worker-0${site} --json`)).site.spent;
+  expect(received('artifact').rounds).toBe(received('metrics').round + 1);
+  expect(await spentAt(0)).toBeLessThanOrEqual(received('artifact').epsilon);
+  expect(await spentAt(3)).toBeLessThan(await spentAt(0));
+  expect(await spentAt(3)).toBeGreaterThan(0);
 });

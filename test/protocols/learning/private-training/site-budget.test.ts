@@ -116,3 +116,15 @@ test('a site declines a new training that it cannot pay for, but returns to the 
   expect(declines(1, { dataset: 'sites' })).toContain('adds no noise');
   expect(declines(2, { dataset: 'digits' })).toContain('needs `dataset: sites`');
 });
+
+test.each([
+  [{ privacy: { ...privacy, mechanism: 'dp-fedavg', noiseMultiplier: 8 } }, 'without noise'],
+  [{ privacy: { ...privacy, mechanism: 'other' }, secureAggregation: {} }, 'without noise'],
+  [{ siteMetrics: 'shared' }, 'without noise'],
+  [{ selection: { by: 'oort' } }, 'without noise'],
+  [{ consent: { rows: 'dealt' } }, 'without noise'],
+  [{ privacy: { ...privacy, steps: -1 } }, "outside the accountant's range"],
+] as const)('a site declines the prepared options %j', (changed, words) => {
+  const training = { dataset: 'sites', privacy, ...changed };
+  expect(whySiteDeclines({ training, epsilonMax: 10 }, new Map())).toContain(words);
+});
