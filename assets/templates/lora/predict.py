@@ -1,6 +1,7 @@
 """Continues a text with the tuned model, and can save it as an adapter for PeftModel.from_pretrained."""
 import argparse
 import os
+import warnings
 
 from safetensors import safe_open
 from safetensors.torch import load_file
@@ -15,7 +16,11 @@ given = parser.parse_args()
 
 needed = (safe_open(given.file, "pt").metadata() or {}).get("orrery.base")
 if needed != BASE:
-    parser.error(f"{given.file} needs the base {needed}, and model.py has {BASE}")
+    difference = f"{given.file} needs the base {needed}, and model.py has {BASE}"
+    # A copy of the base has another path at each site.
+    if needed is None or not (os.path.isabs(BASE) or os.path.isabs(needed)):
+        parser.error(difference)
+    warnings.warn(f"{difference}, which is taken for a copy of it")
 if given.adapter and os.path.exists(given.adapter):
     parser.error(f"{given.adapter} exists: name a new folder")
 
