@@ -1,26 +1,26 @@
 """What of a strategy cannot work in Orrery, and what has no effect."""
-from .flower_strategies import ListStrategy
+import re
 
+from .flower_code import FOLDER
+from .flower_strategies import ListStrategy, is_flowers
+
+SEED_AT_IMPORT = re.compile(rb"^[\w.]*seed\w*\(", re.MULTILINE)
 AVERAGING = {"FedAvg", "FaultTolerantFedAvg"}
 OF_THE_MEAN = AVERAGING | {"FedAvgM", "FedAdam", "FedAdagrad", "FedYogi"}
 MINIMUMS = ("min_available_clients", "min_fit_clients", "min_evaluate_clients", "min_available_nodes", "min_train_nodes", "min_evaluate_nodes")
 POOLING = ("fit_metrics_aggregation_fn", "evaluate_metrics_aggregation_fn", "train_metrics_aggr_fn", "evaluate_metrics_aggr_fn")
 
 
-def _is_flowers(thing):
-    return getattr(thing, "__module__", "").startswith("flwr.")
-
-
 def _aggregates_as(strategy, names):
     author = strategy.author(strategy.aggregation)
-    return _is_flowers(author) and author.__name__ in names
+    return is_flowers(author) and author.__name__ in names
 
 
 def refuse_unfit(strategy, plan, asked):
     """`asked` is what the scenario says, as in the first request."""
     name, aggregates = type(strategy.own).__name__, "strategy" in asked
     for kind in (kind for layer in strategy.layers for kind in type(layer).__mro__):
-        if _is_flowers(kind) and kind.__name__.startswith(("DifferentialPrivacy", "DPFedAvg")):
+        if is_flowers(kind) and kind.__name__.startswith(("DifferentialPrivacy", "DPFedAvg")):
             raise ValueError(f"the noise of {kind.__name__} would be no secret, since members recompute it: use training.privacy")
     for key in MINIMUMS:
         if strategy.setting(key, 0) > plan["workers"]:
@@ -29,7 +29,7 @@ def refuse_unfit(strategy, plan, asked):
         return
     if not aggregates and not asked["choosesAggregation"]:
         raise ValueError(f"the project's ServerApp aggregates with {name}: add strategy: flower:{plan['server']}, or strategy: fedavg for the mean")
-    is_known = _is_flowers(strategy.author(strategy.aggregation))
+    is_known = is_flowers(strategy.author(strategy.aggregation))
     if aggregates and not asked["getsEach"] and is_known and not _aggregates_as(strategy, OF_THE_MEAN):
         raise ValueError(f"{name} needs each update, and behind masks or training.aggregate it gets only their aggregate: take a rule of training.aggregate in its place")
     has_start = "start" in asked and not asked["isResumed"]
@@ -42,7 +42,7 @@ def advice_on(strategy, plan, asked, unkept):
     name, started = type(strategy.own).__name__, strategy.started
 
     def is_own(method):
-        return hasattr(strategy.own, method) and not _is_flowers(strategy.author(method))
+        return hasattr(strategy.own, method) and not is_flowers(strategy.author(method))
 
     rounds = started.get("num_rounds", getattr(started.get("config"), "num_rounds", plan["rounds"]))
     if rounds != plan["rounds"]:
@@ -57,12 +57,14 @@ def advice_on(strategy, plan, asked, unkept):
         yield f"{name} is told of no failures: training.quorum says how many updates a round needs."
     if started.get("evaluate_fn") or strategy.setting("evaluate_fn") or is_own("evaluate"):
         yield "the server's own evaluation (evaluate_fn) is not run: the sites evaluate."
-    pooling = [key for key in POOLING if strategy.setting(key) and not _is_flowers(strategy.setting(key))]
+    pooling = [key for key in POOLING if strategy.setting(key) and not is_flowers(strategy.setting(key))]
     for key in pooling + list(filter(is_own, ["aggregate_evaluate"])):
-        yield f"{key} has no effect: metrics are averaged by their counts."
+        yield f"{key} has no effect on Orrery's metrics, which are averaged by their counts."
     if is_own("start") or started.get("server") or started.get("client_manager"):
         yield "your own start(), Server or ClientManager is not run: Orrery leads the rounds."
     if "strategy" not in asked:
+        if is_own(strategy.configuration):
+            yield f"{name}.{strategy.configuration} sees only the first weights, unless you add strategy: flower:{plan['server']}."
         if not _aggregates_as(strategy, AVERAGING):
             yield f"{name} gives only first weights and configuration: the scenario says how to aggregate."
         return
@@ -71,3 +73,15 @@ def advice_on(strategy, plan, asked, unkept):
         yield f"in this scenario, {name}.{strategy.aggregation} gets {given} without the clients' metrics."
     if unkept:
         yield f"changes within these attributes of {name} do not reach other aggregators: {', '.join(unkept)}."
+
+
+def advice_on_project(plan, asked, files):
+    """`files` are those of the project that its code has imported."""
+    scripts = [FOLDER / name for name in files if name.endswith(".py")]
+    seeding = next((path for path in scripts if SEED_AT_IMPORT.search(path.read_bytes())), None)
+    if seeding:
+        yield f"{seeding.name} sets a seed when it is imported, and each call is seeded anew: set it in the function that draws."
+    beside = (path.with_name(name) for path in scripts for name in ("server.py", "server_app.py"))
+    server = next((path for path in beside if path.is_file()), None)
+    if server and not plan["server"] and not asked["choosesAggregation"]:
+        yield f"{server.name} is not used, so the sites' mean is taken: name it as strategy: flower:…, or write strategy: fedavg."

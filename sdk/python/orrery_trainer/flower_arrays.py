@@ -46,6 +46,14 @@ class Layout:
         named = {name: arrays[key] for key, name, _ in self._rows}
         return [floats(tensor["name"], named[tensor["name"]], tuple(tensor["shape"])) for tensor in self._tensors]
 
+    def refuse_fractions(self, vector, parts):
+        """First weights such as np.array([0, 0]) are integers by accident, and a merge would round what they learn."""
+        given = split(vector, self._tensors)
+        integers = {name for _, name, dtype in self._rows if np.dtype(dtype).kind != "f"}
+        for name, part in zip(given, parts):
+            if name in integers and np.mod(part, 1).any() and not np.mod(given[name], 1).any():
+                raise ValueError(f"array {name} began as integers, and the client returned fractions: make its first values floats")
+
 
 def _typed(array, dtype):
     """A strategy's mean of integers may have a fraction. Flower then gives it as float64."""

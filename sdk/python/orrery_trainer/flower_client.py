@@ -74,13 +74,14 @@ class Client:
         else:
             keys = _only(reply.array_records, "ArrayRecord"), _only(reply.metric_records, "MetricRecord")
             trained, (count, metrics) = from_record(reply[keys[0]]), _counted(reply, plan)
-        attached = {}
+        parts, attached = layout.parts(trained, "the client"), {}
+        layout.refuse_fractions(arrays["weights"], parts)
         # A worker that keeps something saves its update. After a restart, it does not send one from other draws.
         if context.state or head.get("live"):
             attached["kept"] = pack(context.state)
         if plan["sharesMetrics"]:
             attached["note"] = pack((*keys, metrics, {} if self.takes_lists else dict(reply.config_records)))
-        return with_attached(_reported(metrics, count, "train"), layout.parts(trained, "the client"), attached)
+        return with_attached(_reported(metrics, count, "train"), parts, attached)
 
     def evaluate(self, plan, head, arrays):
         context = _context(plan, head, arrays)
@@ -100,8 +101,10 @@ class Client:
     def _ask(self, plan, head, arrays, context):
         """The content of the reply; None if the client is not asked or lacks the function."""
         call, number = head["call"], max(1, head.get("round", 1))
-        if call == "train" and number > 1 and plan["aggregates"] and "broadcast" not in arrays:
-            raise ValueError("the earlier run left no configuration for this round: take its model with training.start")
+        if call == "train" and plan["aggregates"] and "broadcast" not in arrays:
+            if plan["isResumed"]:
+                raise ValueError("the earlier run left no configuration for this round: take its model with training.start")
+            number = 1  # Any earlier rounds were skipped.
         orders = unpack(arrays["broadcast"]) if "broadcast" in arrays else scheduled(plan[call], number)
         order = order_for(orders, context.node_id, number)
         if order is None:

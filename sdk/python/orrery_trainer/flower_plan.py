@@ -5,12 +5,12 @@ import json
 import numpy as np
 from flwr.app import ConfigRecord
 
-from .flower_advice import advice_on, refuse_unfit
+from .flower_advice import advice_on, advice_on_project, refuse_unfit
 from .flower_arrays import floats, marks_of, names_of, numbered, watching_state_dicts
 from .flower_client import UNORDERED
 from .flower_code import files_of, quietly, read_project
 from .flower_orders import order_of, schedule_of
-from .flower_rounds import attributes_of, training_orders
+from .flower_rounds import attributes_of, refuse_hidden_state, training_orders
 from .flower_server import built_in, find_server, is_built_in, strategy_of
 from .job import Job
 from .seeding import seed_all
@@ -22,7 +22,7 @@ NO_WEIGHTS = "name a ServerApp or Strategy with first weights as strategy: flowe
 def plan_training(client, head):
     asked, config, advice, seen = head["flower"], head.get("config", {}), [], []
     run_config, project_server = read_project()
-    plan = {key: asked[key] for key in ("workers", "rounds", "sharesMetrics")}
+    plan = {key: asked[key] for key in ("workers", "rounds", "sharesMetrics", "isResumed")}
     plan.update(seed=Job(head, {}).seed, config=config, runConfig={**run_config, **config}, isOrdered=True)
     plan.update(server=asked.get("strategy", project_server), options=asked.get("options", {}), aggregates="strategy" in asked)
     seed_all(plan["seed"])
@@ -51,6 +51,7 @@ def plan_training(client, head):
     named = dict(zip(names, arrays.values()))
     tensors = [{"name": name, "shape": array.shape, **marks_of(name, array, named, asked)} for name, array in named.items()]
     files = sorted({*own_files(), *files_of(client.reference), *files_of(plan["server"] or client.reference), "pyproject.toml"})
+    advice += advice_on_project(plan, asked, files)
     reply = {"tensors": tensors, "plan": json.dumps(plan), "files": files, "advice": [f"Flower: {line}" for line in advice]}
     return reply, [floats(name, array, array.shape) for name, array in named.items()]
 
@@ -112,6 +113,8 @@ def _plan_rounds(strategy, plan, asked, arrays):
         return []
     refuse_unfit(strategy, plan, asked)
     attributes, model = attributes_of(strategy), strategy.model(arrays)
+    if plan["aggregates"]:
+        refuse_hidden_state(strategy, attributes, plan, model)
     # A strategy that aggregates gives the orders of each later training with its model.
     plan["train"] = schedule_of(lambda number: training_orders(strategy, plan, number, model), 1 if "strategy" in asked else rounds)
     plan["evaluate"] = schedule_of(lambda number: strategy.orders("evaluate", number, model), rounds)

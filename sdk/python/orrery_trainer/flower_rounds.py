@@ -1,5 +1,7 @@
 """An aggregator's side: one step of a strategy, which depends only on its request."""
 import collections
+import contextlib
+import hashlib
 import warnings
 
 from flwr.app import ConfigRecord, MetricRecord, RecordDict
@@ -13,11 +15,12 @@ from .flower_values import pack, unpack
 from .seeding import seed_all
 from .serving import with_attached
 
+TRIED_ROUNDS_MAX = 50
 Result = collections.namedtuple("Result", "node arrays count arrays_key metrics_key metrics configs")
 
 
 def attributes_of(strategy):
-    return Attributes([strategy.configs, *strategy.layers])
+    return Attributes([strategy.configs, *strategy.layers, strategy.progress])
 
 
 def training_orders(strategy, plan, number, model):
@@ -25,19 +28,39 @@ def training_orders(strategy, plan, number, model):
     return strategy.orders("train", number, model)
 
 
+def refuse_hidden_state(strategy, attributes, plan, model):
+    """Each aggregator configures a round more than once, so a global rate that decays would decay too often."""
+    def trial():
+        digest = hashlib.sha256()
+        with contextlib.suppress(Exception):  # A later round may need results.
+            for number in range(1, min(plan["rounds"], TRIED_ROUNDS_MAX) + 1):
+                digest.update(pack(training_orders(strategy, plan, number, model)))
+        attributes.restore(None)
+        return digest.digest()
+
+    if trial() != trial():
+        remedy = "compute it from the round and the strategy's attributes, and not from a global variable or the clock"
+        raise ValueError(f"the clients' configuration of one round differs from call to call: {remedy}")
+
+
 class Aggregator:
     def __init__(self):
         self._plan = self._strategy = self._attributes = None
 
     def step(self, plan, head, arrays):
-        number, layout = head["round"], Layout(plan, head)
-        if number > 1 and "state" not in arrays:
+        layout = Layout(plan, head)
+        if plan["isResumed"] and "state" not in arrays:
             raise ValueError("the earlier run has no state of this strategy: take its model with training.start")
         before = layout.arrays(arrays["weights"])
         strategy = self._restored(plan, before, arrays.get("state"))
+        if "state" not in arrays:
+            strategy.start_from(before)
+        # The strategy does not count a round that was skipped, whose orders the next one has repeated.
+        number = strategy.progress.rounds = strategy.progress.rounds + 1
         # The state is from before the round's configuration, in which a strategy may note the model.
         training_orders(strategy, plan, number, strategy.model(before))
-        after = strategy.aggregate(number, _results(head, arrays, layout, isinstance(strategy, MessageStrategy)))
+        with strategy.pooling_only_if_read(plan["sharesMetrics"]):
+            after = strategy.aggregate(number, _results(head, arrays, layout, isinstance(strategy, MessageStrategy)))
         if after is None:
             warnings.warn(f"the strategy gave no model in round {number}, so the model stays as it is")
         parts = layout.parts(before if after is None else after, "the strategy")

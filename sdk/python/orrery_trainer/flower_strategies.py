@@ -1,11 +1,13 @@
 """Flower's two kinds of strategy behind one interface. `ListStrategy` is flwr.server's, `MessageStrategy` flwr.serverapp's."""
+import contextlib
 import types
+from unittest.mock import patch
 
 import flwr.server.strategy
 import flwr.serverapp.strategy
 import numpy as np
 from flwr.app import ConfigRecord, Message, MetricRecord, RecordDict
-from flwr.common import Code, FitRes, Status, ndarrays_to_parameters, parameters_to_ndarrays
+from flwr.common import Code, FitRes, Parameters, Status, ndarrays_to_parameters, parameters_to_ndarrays
 from flwr.server import SimpleClientManager
 from flwr.server.client_proxy import ClientProxy
 
@@ -41,8 +43,16 @@ class _Proxy(ClientProxy):
     get_properties = get_parameters = fit = evaluate = reconnect = _unreachable
 
 
+def is_flowers(thing):
+    return getattr(thing, "__module__", "").startswith("flwr.")
+
+
+def _are_same(arrays, others):
+    return len(arrays) == len(others) and all(map(np.array_equal, arrays, others))
+
+
 def _require_same(sent, model):
-    if len(sent) != len(model) or not all(map(np.array_equal, sent, model)):
+    if not _are_same(sent, model):
         raise ValueError("the strategy sends clients other arrays than the round's model, and Orrery sends only that")
 
 
@@ -56,6 +66,7 @@ class _Strategy:
             self.layers += [inner for inner in vars(layer).values() if isinstance(inner, STRATEGIES) and inner not in self.layers]
         configs = {call: started.get(f"{call}_config") or ConfigRecord(config) for call in ("train", "evaluate")}
         self.configs = types.SimpleNamespace(**configs)
+        self.progress = types.SimpleNamespace(rounds=0)
         self.count_key = self.setting("weighted_by_key", "num-examples")
         self.asks_some, self.is_of_class = set(), started.get("is_of_class", False)
 
@@ -66,6 +77,27 @@ class _Strategy:
         """The class that defines a method."""
         return next(kind for kind in type(self.own).__mro__ if method in vars(kind))
 
+    def start_from(self, arrays):
+        """Replaces the strategy's copies of its first weights, which this process may have drawn in another way."""
+        first, model = list(self.first.values()), list(arrays.values())
+        if not first or _are_same([*map(np.float32, first)], [*map(np.float32, model)]):
+            return
+        for layer in self.layers:
+            for name, value in vars(layer).items():
+                if type(value) is Parameters and _are_same(parameters_to_ndarrays(value), first):
+                    setattr(layer, name, ndarrays_to_parameters(model))
+                elif type(value) is list and _are_same(value, first):
+                    setattr(layer, name, [array.copy() for array in model])
+
+    @contextlib.contextmanager
+    def pooling_only_if_read(self, has_metrics):
+        """A function that pools metrics could fail on missing ones, and only a user's aggregation reads its result."""
+        with contextlib.ExitStack() as patches:
+            if not has_metrics or is_flowers(self.author(self.aggregation)):
+                for layer in (layer for layer in self.layers if self.pooling in vars(layer)):
+                    patches.enter_context(patch.object(layer, self.pooling, lambda *_: self.metrics_type()))
+            yield
+
     def orders(self, call, number, model):
         by_node = dict(self._configure(call, number, model))
         if 0 < len(by_node) < len(self.grid.nodes):
@@ -74,7 +106,8 @@ class _Strategy:
 
 
 class ListStrategy(_Strategy):
-    aggregation = "aggregate_fit"
+    aggregation, configuration, pooling = "aggregate_fit", "configure_fit", "fit_metrics_aggregation_fn"
+    metrics_type = dict
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
@@ -102,14 +135,13 @@ class ListStrategy(_Strategy):
     def aggregate(self, number, results):
         success = Status(Code.OK, "Success")
         given = [(_Proxy(one.node), FitRes(success, self.model(one.arrays), one.count, one.metrics)) for one in results]
-        for layer in self.layers:  # Nothing reads its result, and behind masks it would miss its metrics.
-            layer.fit_metrics_aggregation_fn = None
         parameters, _ = self.own.aggregate_fit(number, given, [])
         return numbered(parameters_to_ndarrays(parameters)) if parameters else None
 
 
 class MessageStrategy(_Strategy):
-    aggregation = "aggregate_train"
+    aggregation, configuration, pooling = "aggregate_train", "configure_train", "train_metrics_aggr_fn"
+    metrics_type = MetricRecord
     model = staticmethod(to_record)
 
     def __init__(self, *arguments):

@@ -1,6 +1,7 @@
 """The adapter's answers, without Orrery around it. Every step is taken by a used process and by a new one."""
 import importlib
 import json
+import sys
 import unittest
 from pathlib import Path
 
@@ -73,6 +74,46 @@ class Adapter(unittest.TestCase):
                     expected = np.concatenate(by_flower(module, {**RUN_CONFIG, "strategy": name}))
                     np.testing.assert_allclose(training.weights, expected, rtol=0, atol=1e-5)
 
+    def test_a_strategy_does_not_see_skipped_rounds(self):
+        for module in ("lists", "messages"):
+            training = Training(f"{module}:client", {"strategy": "FedAvgM"}, strategy=f"{module}:server")
+            for number in (2, 3, 5, 6):
+                training.round(number)
+            expected = np.concatenate(by_flower(module, {**RUN_CONFIG, "strategy": "FedAvgM"}))
+            np.testing.assert_allclose(training.weights, expected, rtol=0, atol=1e-5)
+
+    def test_a_strategy_steps_from_the_model_whatever_its_process_draws(self):
+        written("drawing", """import itertools
+levels = itertools.count()
+def first(): return flwr.common.ndarrays_to_parameters([np.full(shape, next(levels), "f4") for shape in ((2, 3), 3)])
+def adam(): return FedAdam(initial_parameters=first(), eta=1e-6)
+def momentum(): return FedAvgM(initial_parameters=first(), server_learning_rate=1e-6)""")
+        for name in ("adam", "momentum"):
+            training = Training("lists:client", strategy=f"drawing:{name}")
+            first = training.weights
+            training.round(1)
+            np.testing.assert_allclose(training.weights, first, rtol=0, atol=1e-3)
+
+    def test_an_own_aggregation_reads_its_pooled_metrics(self):
+        written("pooling", """class Counting(FedAvg):
+    def aggregate_fit(self, *given):
+        global pooled
+        parameters, pooled = super().aggregate_fit(*given)
+        return parameters, pooled
+def strategy(): return Counting(fit_metrics_aggregation_fn=lambda each: {"sites": len(each)})""")
+        Training("lists:client", strategy="pooling:strategy").round(1)
+        self.assertEqual(sys.modules["pooling"].pooled, {"sites": 3})
+
+    def test_integers_that_learn_are_refused(self):
+        written("whole", NOISY.replace("np.zeros(2)", "np.array([0, 0])").replace("float64", "int64"))
+        self.assertRaisesRegex(ValueError, "0000 began as integers", Training("whole:one").train)
+
+    def test_a_seed_at_import_and_an_unused_server_are_named(self):
+        written("seeded", f"np.random.seed(42){NOISY}")
+        written("server", "")
+        advice = " ".join(Training("seeded.py", choosesAggregation=False).first["advice"])
+        self.assertRegex(advice, "seeded.py sets a seed.*server.py is not used")
+
     def test_class_instance_and_script_are_clients(self):
         written("noisy", NOISY)
         for reference in ("noisy:Client", "noisy:one", "noisy.py"):
@@ -128,6 +169,12 @@ flwr.server.start_server(server_address="127.0.0.1:0", strategy=strategy, config
 
     def test_what_cannot_work_is_refused(self):
         written("unfit", """private = DifferentialPrivacyServerSideFixedClipping(FedAvg(), 1, 1, 3)
+rate = 1
+def decay(number):
+    global rate
+    rate /= 2 if number == 3 else 1
+    return {"lr": rate}
+decaying = FedAvg(on_fit_config_fn=decay)
 class Keeping(FedAvg):
     def aggregate_fit(self, number, results, failures):
         self.results = results
@@ -135,6 +182,7 @@ class Keeping(FedAvg):
         for words, asked in {
             "would be no secret": {"strategy": "unfit:private"},
             "attribute results holds a": {"strategy": "unfit:Keeping"},
+            "differs from call to call": {"strategy": "unfit:decaying"},
             "needs each update": {"strategy": "FedMedian", "getsEach": False},
             "min_fit_clients=5": {"strategy": "FedAvg", "options": {"min_fit_clients": 5}},
             "no strategy FedNone": {"strategy": "FedNone"},

@@ -111,3 +111,15 @@ test("deployed without data, a live committee gives a site Flower's model", asyn
   const folder = 'net/127.0.0.1/worker-02/data';
   expect(flower.differenceFromFlower('messages', adaptive.trainerConfig, named, folder)).toBeLessThan(1e-5);
 });
+
+test('a strategy behind masks goes on after a first round that is skipped', async () => {
+  const faults = [
+    { id: 'site', at: { record: 'sum-step-begun', where: { step: 'mask' } }, kill: 'worker-01', restart: '1s' },
+  ];
+  const strategy = { name: 'flower:FedAvgM', server_momentum: 0.7 };
+  const training = { trainer: 'flower:lists:client_fn', strategy, secureAggregation: {}, rounds: 5 };
+  const expected = [{ sometimes: 'round-skipped' }, { eventually: 'training finished' }];
+  const project = new FlowerProject(training, { faults, expect: expected });
+  await project.pass();
+  expect(project.differenceFromFlower('lists', { strategy: 'FedAvgM', decays: false }, numbered)).toBeLessThan(1e-5);
+});
