@@ -137,7 +137,7 @@ export function limitsUnder(faults: LiveNetwork['scenario']['faults']): Partial<
   return alters ? { refusalsOfPeer: { perSecond: 1e9, burst: 1e9 } } : {};
 }
 
-/** A busy worker checks and hashes an update at this rate at least, and answers nobody meanwhile. */
+/** A busy worker checks and hashes an update at this rate at least, and answers no peer meanwhile. */
 const handledBytesPerMs = 20_000;
 
 function keepAliveTimeoutMsFor(sections: LiveNetwork['sections']): number {
