@@ -1,7 +1,7 @@
-import { hash } from 'node:crypto';
 /**
  * A trainer process under every verb that runs a scenario. It needs no Python, and never gives the same answer twice.
  */
+import { hash } from 'node:crypto';
 import { appendFileSync, cpSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';

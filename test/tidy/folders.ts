@@ -200,6 +200,7 @@ export const libraryRules: readonly LibraryRule[] = [
       'src/scenario/',
       'src/live/service/control-addresses.ts',
       'src/analysis/shrink/tell.ts',
+      'src/apps/learning/cli/data/data-shape.ts',
       'src/deploy/',
       'src/apps/tunnels/',
     ],

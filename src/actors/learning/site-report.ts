@@ -1,6 +1,7 @@
 /** What the report of a training of sites says of each: its own figures, and what went wrong with it. */
 import { inIdOrder } from '../../kernel/ids.ts';
 import { tableOf, type Cell, type Table } from '../../kernel/table.ts';
+import { isKind, type SiteEvaluated } from '../../protocols/learning/training/site-delivery.ts';
 import type { ReportDefinition, ReportReader, SeenObservation } from '../system.ts';
 
 const warningKinds: ReadonlySet<string> = new Set([
@@ -13,20 +14,14 @@ const warningKinds: ReadonlySet<string> = new Set([
 const warningsMax = 20;
 const figuresMax = 8;
 
-type Evaluated = {
-  readonly round: number;
-  readonly samples: number;
-  readonly figures: Readonly<Record<string, number>>;
-};
-
-function tableOfSites(latest: ReadonlyMap<string, Evaluated>): Table {
-  const all = [...new Set([...latest.values()].flatMap(({ figures }) => Object.keys(figures)))];
+function tableOfSites(latest: ReadonlyMap<string, SiteEvaluated>): Table {
+  const all = [...new Set([...latest.values()].flatMap(({ figures = {} }) => Object.keys(figures)))];
   const names = all
     .filter((name) => !name.startsWith('train.'))
     .sort()
     .slice(0, figuresMax);
   const rows = inIdOrder([...latest.keys()]).map((site): Cell[] => {
-    const { round, samples, figures } = latest.get(site)!;
+    const { round, samples, figures = {} } = latest.get(site)!;
     return [
       site,
       round,
@@ -38,11 +33,12 @@ function tableOfSites(latest: ReadonlyMap<string, Evaluated>): Table {
 }
 
 function readAlso(reader: ReportReader): ReportReader {
-  const latest = new Map<string, Evaluated>();
+  const latest = new Map<string, SiteEvaluated>();
   const warnings = new Map<string, number>();
-  const note = ({ node, kind, data }: SeenObservation): void => {
-    const { warning, figures } = data;
-    if (kind === 'site-evaluated' && figures) latest.set(node, data as Evaluated);
+  const note = (observation: SeenObservation): void => {
+    const { node, kind, data } = observation;
+    const { warning } = data;
+    if (isKind(observation, 'site-evaluated') && observation.data.figures) latest.set(node, observation.data);
     if (!warningKinds.has(kind) || typeof warning !== 'string') return;
     if (warnings.has(warning) || warnings.size < warningsMax) warnings.set(warning, (warnings.get(warning) ?? 0) + 1);
   };

@@ -91,7 +91,8 @@ class TrainingView implements WorkView {
     return {
       phase: this.#phase,
       round: this.#round,
-      quality: this.#accuracy, ...(this.#reason !== undefined && { reason: this.#reason }),
+      quality: this.#accuracy,
+      ...(this.#reason !== undefined && { reason: this.#reason }),
       ...(this.#metrics && { metrics: this.#metrics }),
     };
   }

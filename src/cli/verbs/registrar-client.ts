@@ -1,7 +1,10 @@
 /** Finds the control server that a subcommand of `orrery node` asks, and turns its errors into refusals. */
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { NoAnswer, NodeApiError, NodeClient, Refused } from '../../live/client/node-client.ts';
+import { answerBytesMax, ControlClient } from '../../live/client/control-client.ts';
+import { NoAnswer, NodeApiError, Refused } from '../../live/client/errors.ts';
+import { rosterOperations } from '../../live/node/control/roster-operations.ts';
+import { trainingOperations } from '../../live/node/control/training-operations.ts';
 import { configurationsIn, readControlAddresses } from '../../live/service/control-addresses.ts';
 import { readStoredRoster } from '../../live/service/membership/roster-store.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
@@ -19,6 +22,9 @@ export interface RegistrarFlags {
 
 export const refusalOfProblems = (problems: readonly Problem[]): Error =>
   new CommandRefused(problems.map((problem) => problemText(problem)).join('\n'));
+
+const operations = { ...rosterOperations, ...trainingOperations };
+type RegistrarClient = ControlClient<typeof operations>;
 
 const unsignedWords = 'has no signed roster: orrery deploy --invite ROLE makes one';
 
@@ -49,7 +55,7 @@ function addressOf({ id, control }: NodeConfiguration): string {
   return `${control.host.includes(':') ? `[${control.host}]` : control.host}:${control.port}`;
 }
 
-export async function registrarClient(flags: RegistrarFlags, environment: Environment): Promise<NodeClient> {
+export async function registrarClient(flags: RegistrarFlags, environment: Environment): Promise<RegistrarClient> {
   const place = flags.config ?? (environment[configVariable] || undefined);
   const node = place === undefined ? undefined : await nodeAt(place, environment);
   const address = flags.control ?? (node && addressOf(node));
@@ -59,14 +65,14 @@ export async function registrarClient(flags: RegistrarFlags, environment: Enviro
   const tokenFile = flags.tokenFile ?? node?.tokenFile;
   const token = tokenFile === undefined ? undefined : readToken(tokenFile);
   if (token?.kind === 'refused') throw refusalOfProblems([token.problem]);
-  return new NodeClient(read.nodes[0]!.address, { token: token?.text });
+  return new ControlClient(read.nodes[0]!.address, { operations, resultBytesMax: answerBytesMax, token: token?.text });
 }
 
 /** Runs requests to the node that the flags name. Throws `CommandRefused`. */
 export async function withRegistrar<Result>(
   flags: RegistrarFlags,
   environment: Environment,
-  use: (client: NodeClient) => Promise<Result>,
+  use: (client: RegistrarClient) => Promise<Result>,
 ): Promise<Result> {
   const client = await registrarClient(flags, environment);
   try {

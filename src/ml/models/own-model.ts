@@ -134,7 +134,7 @@ function call<Name extends 'firstWeights' | 'gradients' | 'evaluate'>(
   ...given: Parameters<Trainable[Name]>
 ): Fields {
   const owner = exportOf(model);
-  if (typeof owner['then'] === 'function') refuseFile(model, 'it exports a promise; write export default await …');
+  if (typeof owner['catch'] === 'function') refuseFile(model, 'it exports a promise; write export default await …');
   const own = owner[name];
   if (typeof own !== 'function') {
     refuseFile(

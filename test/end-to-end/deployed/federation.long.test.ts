@@ -158,6 +158,8 @@ test('hospitals rehearse, train behind masks, grow, lose one, train privately an
       String(age),
       Buffer.from(Float32Array.of((age - 55) / 15, (pulse - 80) / 12).buffer),
     ]);
-  const elsewhere = new Set(Buffer.concat([hub, ...sites.slice(1)].flatMap(contentsOf)));
-  expect([key, ...rows].filter((secret) => elsewhere.has(secret))).toEqual([]);
+  const secretsAt = (machine: HiddenMachine) =>
+    contentsOf(machine).flatMap((file) => [key, ...rows].filter((secret) => file.includes(secret)));
+  expect(secretsAt(sites[0]!)).toEqual(expect.arrayContaining([key, rows[0]]));
+  expect([hub, ...sites.slice(1)].flatMap(secretsAt)).toEqual([]);
 });

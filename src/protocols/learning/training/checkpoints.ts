@@ -14,6 +14,7 @@ import type { Carried } from '../round-commit/carried.ts';
 import { blobsIn, writeCheckpoint } from './checkpoint-file.ts';
 import type { TrainingOptions } from './options.ts';
 import { strategyWordsOf } from './resume.ts';
+import { isKind } from './site-delivery.ts';
 
 /** A node's observation of a round, with the bytes of its blobs: the store frees those once the node has moved on. */
 interface Held {
@@ -97,15 +98,18 @@ class TrainingCheckpoints implements CheckpointWatch {
   }
 
   /** Sites evaluate a model after its round, so only then is it known to be the best. */
-  #noteEvaluation(data: ValueMap): void {
+  #noteEvaluation(observation: Observation): void {
+    if (!isKind(observation, 'evaluation-committed') || !observation.honest) return;
+    const { data } = observation;
     const closed = this.#closed;
-    if (closed === undefined || closed.round !== data['round'] || !isBestRound(data)) return;
-    this.#closed = { ...closed, value: data['carried'] as ValueMap };
+    if (closed === undefined || closed.round !== data.round || !isBestRound(data)) return;
+    this.#closed = { ...closed, value: data.carried };
     this.#best = this.#closed;
   }
 
-  observe({ kind, node, data, honest }: Observation): boolean {
-    if (kind === 'evaluation-committed' && honest) this.#noteEvaluation(data);
+  observe(observation: Observation): boolean {
+    const { kind, node, data, honest } = observation;
+    this.#noteEvaluation(observation);
     if (kind === 'update-counted') this.#taken.set(String(data['worker']), Number(data['round']));
     if (kind !== 'worker-state-kept' && kind !== 'round-closed') return false;
     const { round, weights } = data;

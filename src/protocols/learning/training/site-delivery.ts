@@ -1,6 +1,15 @@
 /** What is observed of the sites' errands, and the files and properties of a delivered model. */
+import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
-import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
+import {
+  observing,
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Property,
+} from '../../../kernel/properties.ts';
 import type { DeliveryDefinition } from '../../delivery.ts';
 import { shownEvaluation } from './site-figures.ts';
 import type { FinishedModel } from './site-messages.ts';
@@ -15,6 +24,17 @@ export const siteRecords = {
   'sites-absent': 'the first round has waited in vain for some sites',
   'delivery-overdue': 'the leader ends the training, although a site that seems alive lacks the model',
 } as const;
+
+export type SiteEvaluated = {
+  readonly round: number;
+  readonly samples: number;
+  readonly figures?: Readonly<Record<string, number>>;
+};
+
+export const { isKind } = observing<{
+  'site-evaluated': SiteEvaluated;
+  'evaluation-committed': { readonly round: number; readonly carried: ValueMap };
+}>();
 
 export function figuresRefused(round: number, worker: string, reason: string): RecordCommand {
   const warning = `the figures of ${worker} do not count: ${reason}`;

@@ -1,8 +1,8 @@
 import * as core from '@tensorflow/tfjs-core';
 import * as tf from '@tensorflow/tfjs-layers';
+import { loadTfjsWeights, tfjsTrainable, type Batch, type TfjsData, type Trainable } from 'orrery/ml';
 import { expect, test } from 'vitest';
 import { seedKey } from '../../../../src/kernel/draws.ts';
-import { loadTfjsWeights, tfjsTrainable, type Batch, type TfjsData, type Trainable } from '../../../../src/ml.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { streamOf } from '../../../../src/ml/streams.ts';
 

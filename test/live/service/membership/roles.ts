@@ -1,5 +1,5 @@
 /** Hubs that follow the roster, and sites that greet them with signed messages. */
-import { Count, protocol, role, Schema } from '../../../../src/index.ts';
+import { Count, protocol, role, Schema } from 'orrery';
 import { asItWas } from '../../../../src/kernel/recovery.ts';
 
 const greetings = protocol('greetings', { messages: { Hello: {} }, signed: ['Hello'], observations: { greeted: {} } });

@@ -3,6 +3,7 @@ import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { registrarClient } from '../../../../src/cli/verbs/registrar-client.ts';
+import { NodeClient } from '../../../../src/live/client/node-client.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { patiently } from '../../../support/patience.ts';
 import { SiteProject } from '../../../support/site-project.ts';
@@ -35,7 +36,8 @@ export async function federation(
   }
   for (const [name, text] of Object.entries(files)) writeFileSync(at(name), text);
   await done(`${made.deploy} --invite worker`);
-  const client = await registrarClient({ config: at('live') }, {});
+  const { address } = await registrarClient({ config: at('live') }, {});
+  const client = new NodeClient(address, { token: readFileSync(at('live/keys/control.token'), 'utf8').trim() });
   const listed = async (number: number) => (await client.call('training.list', {})).trainings[number - 1];
   return {
     ...made,
