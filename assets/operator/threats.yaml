@@ -27,7 +27,7 @@ boundaries:
             - an invitation admits one key, until it expires or is withdrawn, and joining can be repeated
             - running nodes admit an unforeseen site and cut off a removed one, and a node that was down catches up
       - id: link-submitted-code
-        category: elevation
+        category: elevation of privilege
         threat: A submitted training makes a site run a command, import a module or read a file.
         control: A site declines a training that names anything but what its owner has listed under `trainer`.
         remaining: The installed trainer gets the coordinator's weights and configuration.

@@ -42,6 +42,6 @@ test('the type check knows the entry points of the package, and no other path', 
 
 test('an unknown built-in model is refused with the known names', async () => {
   await expect(builtInModel('toString' as BuiltInModelName)).rejects.toThrow(
-    'there is no built-in model "toString"; choose one of handshake, market,',
+    'there is no built-in model "toString"; choose one of committee-change, handshake, market,',
   );
 });

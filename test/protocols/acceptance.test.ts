@@ -68,7 +68,21 @@ function isSameVerdict(
 ): boolean {
   const meant = verdictOf(() => meantBy(schema)(value) && !(sealed && hasUndeclared(schema.ast, value)), value);
   const verdict = verdictOf(accepts, value);
-  return verdict === meant || (meant === 'throws' && verdict === false);
+  return verdict === meant || (verdict === false && (meant === 'throws' || hasMapAsRecord(schema.ast, value)));
+}
+
+/** Effect takes a Map for a record without fields. A receiver refuses it on purpose. */
+function hasMapAsRecord(ast: AST, value: unknown): boolean {
+  if (ast._tag === 'Union') return ast.types.some((type) => hasMapAsRecord(type, value));
+  if (ast._tag === 'Arrays' && Array.isArray(value)) {
+    return ast.rest.some((type) => value.some((item) => hasMapAsRecord(type, item)));
+  }
+  if (ast._tag !== 'Objects' || typeof value !== 'object' || value === null) return false;
+  return (
+    value instanceof Map ||
+    ast.indexSignatures.some(({ type }) => Object.values(value).some((item) => hasMapAsRecord(type, item))) ||
+    ast.propertySignatures.some(({ name, type }) => hasMapAsRecord(type, Reflect.get(value, name)))
+  );
 }
 
 function verdictOf(accepts: (value: unknown) => boolean, value: unknown): boolean | 'throws' {

@@ -16,6 +16,8 @@ export interface ModelKeeperParts {
   readonly role: Pick<RoleDefinition, 'protocols' | 'confidential'> & { readonly name?: string };
   /** The name of the training, for the artifact of a model that the node receives. */
   readonly job?: string;
+  /** Whether the files move to a folder of their training when it ends. The log then names that folder. */
+  readonly areFilesMoved?: boolean;
   readonly sections: LiveNetwork['sections'];
   readonly folder: string;
   readonly log: Pick<NodeLog, 'say'>;
@@ -101,7 +103,7 @@ export class ModelKeeper {
         fileOf,
         hasOtherSettings,
       });
-      log.say('info', `the finished model is in ${file}`);
+      log.say(this.#parts.areFilesMoved === true ? 'debug' : 'info', `the finished model is in ${file}`);
     } catch (error) {
       const remedy = 'Mend that and restart the node, which then receives it again';
       log.say('error', `the finished model was not written to ${folder}: ${(error as Error).message}. ${remedy}`);

@@ -101,6 +101,7 @@ export class NodeService {
     } = parts;
     this.models = new ModelKeeper({
       job: parts.loaded.network.scenario.name,
+      areFilesMoved: 'trainingRun' in parts.loaded.specification.config,
       role,
       sections,
       folder,

@@ -137,7 +137,11 @@ test.each<[string, (planted: ThreatTable) => unknown, RegExp]>([
   ],
   ['a missing boundary', (planted) => planted.boundaries.pop(), /Personal data is missing/u],
   ['a missing category', (planted) => planted.methods['STRIDE']!.pop(), /methods must be equal/u],
-  ['an empty cell', ({ boundaries: [one] }) => one!.threats.splice(1, 1), /Peer link has no tampering/u],
+  [
+    'an empty cell',
+    ({ boundaries: [one] }) => (one!.threats = one!.threats.filter(({ category }) => category !== 'tampering')),
+    /Peer link has no tampering/u,
+  ],
 ])('a planted omission is found: %s', (_, plant, finding) => {
   const planted = structuredClone(table);
   plant(planted);

@@ -5,6 +5,7 @@ import { choose } from '../../../kernel/draws.ts';
 import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
+import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import { act, compute, record, reject, save, send, stampOf, type Effects, type IssuedCommand } from '../../define.ts';
 import { deviceReportOf, repeatedDeviceReport } from '../device-reports.ts';
@@ -89,9 +90,14 @@ export const saveShard = act<WorkerContext, WorkerEvent>(({ context, event }) =>
 export const confirm = act<WorkerContext, WorkerEvent>(({ context }) => {
   const { held, attempt } = context;
   const samples = present(held, 'the shard that was saved').samples;
+  // For a site that number is only the limit of its count.
+  const stored = context.options.sites === undefined ? samples : siteDataOf(context.options).samples;
   return {
     context: { attempt: 0, ...afterAnAnswer },
-    commands: [record('shard-stored', { samples }), send(toAggregator(context), { kind: 'JoinConfirmed', attempt })],
+    commands: [
+      record('shard-stored', { samples: stored }),
+      send(toAggregator(context), { kind: 'JoinConfirmed', attempt }),
+    ],
   };
 });
 

@@ -47,7 +47,7 @@ describe('a member at the beginning', () => {
     expect(member.followers.map(({ node }) => node)).toEqual(['aggregator-00', 'aggregator-02']);
   });
 
-  it('must be a member', () => {
-    expect(() => firstMember('aggregator-07', committeeOf(3), 0)).toThrow('not a member');
+  it('that is no founder counts in no majority', () => {
+    expect(firstMember('aggregator-07', committeeOf(3), 0)).toMatchObject({ members: committeeOf(3), quorum: 2 });
   });
 });

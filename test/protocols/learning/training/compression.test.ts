@@ -44,7 +44,7 @@ it.each<[RegExp, object]>([
 });
 
 it('refuses an update that no blob holds', () => {
-  const model = { name: 'bowl', dimensions: 67_108_864 } as const;
+  const model = { name: 'bowl', dimensions: 850_000_000 } as const;
   expect(() => prepareCompression({ compression: { name: 'top-k', keep: 1 } }, { model })).toThrow(
     /top-k of 100% has \d+ bytes/u,
   );
