@@ -103,7 +103,10 @@ export const environmentWords = {
   disk: optional(
     Schema.Struct({
       save: described(optional(DurationUs), 'Time until a save is acknowledged.'),
-      size: described(optional(SizeBytes), 'Capacity of each disk.'),
+      size: described(
+        optional(SizeBytes),
+        'Capacity of each disk. At 1 GiB, it grows to hold 16 of the largest model or data set.',
+      ),
     }).annotate({ description: 'How fast and large disks are.' }),
   ),
   clock: optional(

@@ -36,6 +36,10 @@ test('a run that keeps checksums is repeated by its trainer, if that is allowed 
   const replayed = async (): Promise<string> => (await project.orrery('replay', 'run')).stderr.replaceAll(/\s+/gu, ' ');
   await project.run();
   expect(readdirSync('run/answers').filter((name) => name.endsWith('.checksum'))).toHaveLength(4);
+  const checksum = readdirSync('run/answers').find((name) => name.endsWith('.checksum'))!;
+  expect(project.read(join('run/answers', checksum))).toMatch(
+    /^\{"format":1,"reply":\{"loss":1\},"bytes":16,"crc32":\d+\} *\n$/u,
+  );
   expect(await replayed()).toContain('ORRERY_TRUST_RUN=1 allows');
   vi.stubEnv('ORRERY_TRUST_RUN', '1');
   expect(await replayed()).toContain('gave another answer');
