@@ -42,6 +42,12 @@ const covering = [
   // The acts of a chain are tested through the roles that call them.
   'test/actors/chain/validator.test.ts',
   'test/actors/chain/client/',
+  // So are the options and rules of trainings at sites.
+  'test/actors/learning/site',
+  'test/faults/members/roster.test.ts',
+  'test/live/service/trainings/',
+  'test/ml/data/site-data.test.ts',
+  'test/ml/privacy/trainer-noise.test.ts',
 ];
 const exploring = /\/(?:acceptance|echoes|proof|random)\.test\.ts$/u;
 

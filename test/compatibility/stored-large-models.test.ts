@@ -1,0 +1,21 @@
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { expect, it, onTestFinished } from 'vitest';
+import { joinChunks } from '../../src/live/node/storage/blob-chunks.ts';
+import { AnswersInFolder } from '../../src/platform/programs/kept-answers.ts';
+
+it('a stored checksum tells its answer from another', () => {
+  const answers = new AnswersInFolder(join(import.meta.dirname, 'stored/checksums'));
+  const compare = (text: string) => answers.requireSame('first', { head: { loss: 1 }, body: Buffer.from(text) });
+  expect(() => compare('123456789')).not.toThrow();
+  expect(() => compare('123456780')).toThrow('gave another answer');
+});
+
+// A whole file of records with such a blob would take 256 MiB.
+it('a stored blob has rows of 8 MiB, numbered from 0', () => {
+  const database = new DatabaseSync(':memory:');
+  onTestFinished(() => database.close());
+  database.exec(`CREATE TABLE blobs (name, bytes);
+    INSERT INTO blobs VALUES ('abc/1', x'0709'), ('abc/0', zeroblob(8388608))`);
+  expect(joinChunks(database, 'abc')!.slice(8_388_607).join()).toBe('0,7,9');
+});
