@@ -170,6 +170,8 @@ export interface WorkDefinition {
   readonly gauges: Readonly<Record<string, { readonly about: string; readonly figure: 'round' | 'quality' }>>;
   /** The files that the work leaves in the asker's folder, the main one first. Every site gets them. */
   readonly results?: readonly string[];
+  /** The kind of observation with which a node leaves the work early. The registrar is told its `reason`. */
+  readonly leaving?: string;
   /** Begins to follow one node. */
   readonly follow: () => WorkView;
 }

@@ -156,8 +156,9 @@ function invitationParagraph({ folder, entry }: SystemdPlan, registrar: NodeId):
   const config = `--config ${shellWord(folder)}`;
   return [
     `Send each site its file from ${folder}/invitations, in secret. While ${registrar} runs, the site joins and starts:`,
-    '  npx orrery node join FILE',
+    '  npx orrery node join FILE --site DATA --trainer "COMMAND"',
     '  npx orrery node --config node.yaml',
+    "DATA is the site's own file or folder, and COMMAND the scenario's trainer, letter for letter. Leave out what the scenario does not use.",
     `On the machine of ${registrar}, list, invite and remove nodes:`,
     ...['roster', 'invite ROLE', 'remove ID'].map((words) => `  node ${entry} node ${words} ${config}`),
     '',

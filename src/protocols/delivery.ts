@@ -10,6 +10,6 @@ export interface DeliveryDefinition {
   readonly isFor: (role: string, section: ValueMap) => boolean;
   /** How many rounds may have had updates, from the data of that observation. */
   readonly roundsBegun: (data: ValueMap) => number;
-  /** The content of metrics.json, from the data of that observation. */
-  readonly metrics: (data: ValueMap) => object;
+  /** The content of metrics.json, from the data of that observation. It must be equal on all nodes. */
+  readonly metrics: (data: ValueMap, section: ValueMap) => object;
 }

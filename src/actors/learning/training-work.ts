@@ -116,5 +116,6 @@ export const trainingWork: WorkDefinition = {
     },
   },
   results: ['model.safetensors', 'best-model.safetensors', 'metrics.json', 'artifact.json'],
+  leaving: 'site-left',
   follow: () => new TrainingView(),
 };

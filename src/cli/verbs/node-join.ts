@@ -4,23 +4,23 @@
  * The key is on the disk before the registrar hears of it, and the registrar answers the same key again. So the command
  * can be repeated after a kill at any point. It receives no code and no scenario.
  */
-import { existsSync, mkdirSync } from 'node:fs';
-import { dirname, isAbsolute, join, relative } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { toHex } from '../../kernel/bytes.ts';
 import { shellWord } from '../../kernel/plain-words.ts';
-import { openIdentity } from '../../live/node/storage/identity.ts';
+import { identityFileName, openIdentity } from '../../live/node/storage/identity.ts';
 import { nodeFileNames } from '../../live/node/storage/node-folder.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { transportOptionsOf } from '../../live/service/load-node.ts';
 import { parseInvitation, type Invitation } from '../../live/service/membership/invitation.ts';
-import { redeem } from '../../live/service/membership/redeem.ts';
+import { InvitationSpent, redeem } from '../../live/service/membership/redeem.ts';
 import { networkKeyOf, parseSignedRoster, signedRosterText } from '../../live/service/membership/signed-roster.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
 import { flagOf, nodeKeyNames, nodeKeys } from '../../live/service/node-keys.ts';
 import type { NodeFlags } from '../../live/service/node-layers.ts';
 import { NodeRefused } from '../../live/service/node-refused.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
-import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
+import { gitIgnoreName, keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { createFile, replaceFile } from '../../platform/whole-file.ts';
 import { readText } from '../../scenario/load.ts';
@@ -60,7 +60,9 @@ export async function joinNetwork(
     const advice = 'edit it if this site has joined already, and join in another folder otherwise';
     throw new CommandRefused(`${config} exists with other settings, and stays as it is: ${advice}`);
   }
+  const hadFolder = existsSync(resolve(configuration.data));
   const publicKey = await enter(invitation, configuration, terminal).catch((error: unknown) => {
+    if (error instanceof InvitationSpent && !hadFolder) removeUnusedKey(configuration.data);
     throw error instanceof NodeRefused || error instanceof NodeFolderRefused
       ? new CommandRefused(error.message)
       : error;
@@ -70,6 +72,11 @@ export async function joinNetwork(
   terminal.words(`Its secret key stays in ${configuration.data}. Start it:`);
   terminal.words(`  npx orrery node --config ${shellWord(config)}`);
   return exitCodes.pass;
+}
+
+function removeUnusedKey(folder: string): void {
+  const hasOnlyKey = readdirSync(folder).every((name) => name === identityFileName || name === gitIgnoreName);
+  if (hasOnlyKey) rmSync(folder, { recursive: true });
 }
 
 async function readInvitation(file: string): Promise<Invitation> {

@@ -165,7 +165,8 @@ function show(trainings: readonly ListedTraining[], { flags, terminal }: Trainin
 function linesOf({ number, name, state, round, reason, waitsFor, declined }: ListedTraining, nameWidth = 0): string[] {
   const facts: string[] = [reason === null ? state : `${state}: ${reason}`];
   if (round !== null) facts.push(`round ${round}`);
-  if (waitsFor.length > 0) facts.push(`waits for ${waitsFor.join(', ')}`);
+  const missing = state === 'preparing' ? 'waits for' : 'hears nothing from';
+  if (waitsFor.length > 0) facts.push(`${missing} ${waitsFor.join(', ')}`);
   const declines = declined.map((decline) => `   ${decline.node} declined: ${decline.reason}`);
   return [`${number}  ${name.padEnd(nameWidth)}  ${facts.join(', ')}`, ...declines].map(printable);
 }

@@ -72,7 +72,7 @@ export function writeDelivered(folder: string, delivered: DeliveredModel): strin
   // A restarted node receives its model again, and the artifact keeps its first date.
   const hasArtifact = existsSync(join(folder, 'artifact.json')) && holds(path, model);
   if (!hasArtifact) put(folder, 'artifact.json', artifactOf(folder, delivered, model));
-  put(folder, 'metrics.json', jsonOf(metrics(data)));
+  put(folder, 'metrics.json', jsonOf(metrics(data, delivered.section)));
   put(folder, 'best-model.safetensors', typeof best === 'string' ? fileOf(best) : undefined);
   put(folder, 'model.safetensors', model);
   return path;

@@ -18,6 +18,30 @@ const warningsMax = 1_000;
 /** Maximum number of peers whose lost connection is remembered. */
 const lostPeersMax = 1_000;
 
+/** Decides at which level the lines about incarnations and connections are logged. */
+export interface LinkLog {
+  began(line: string): void;
+  up(peer: string, line: string): void;
+  down(peer: string, line: string): void;
+}
+
+/** Until a link is up again, its further failures are logged at level `debug`. */
+function everyChangeIn(log: Pick<NodeLog, 'say'>): LinkLog {
+  const lostPeers = new Set<string>();
+  return {
+    began: (line) => log.say('info', line),
+    up(peer, line) {
+      lostPeers.delete(peer);
+      log.say('info', line);
+    },
+    down(peer, line) {
+      log.say(lostPeers.has(peer) ? 'debug' : 'info', line);
+      if (lostPeers.size >= lostPeersMax) lostPeers.clear();
+      lostPeers.add(peer);
+    },
+  };
+}
+
 export class LogWatcher implements NodeWatcher {
   readonly #log: Pick<NodeLog, 'takes' | 'say'>;
   readonly #node: NodeId;
@@ -30,14 +54,16 @@ export class LogWatcher implements NodeWatcher {
   readonly #noted = new Map<string, string>();
   /** The number of times that each warning occurred. */
   readonly #warnings = new Map<string, number>();
-  readonly #lostPeers = new Set<string>();
+  readonly #links: LinkLog;
 
   constructor(
     log: Pick<NodeLog, 'takes' | 'say'>,
     node: NodeId,
     isConfidential: boolean = false,
     logged: readonly string[] = [],
+    links: LinkLog = everyChangeIn(log),
   ) {
+    this.#links = links;
     this.#logged = logged;
     this.#log = log;
     this.#isConfidential = isConfidential;
@@ -52,7 +78,7 @@ export class LogWatcher implements NodeWatcher {
     switch (entry.entry) {
       case 'life':
         this.#incarnation = entry.incarnation;
-        return this.#log.say('info', `life ${entry.incarnation} begins`);
+        return this.#links.began(`life ${entry.incarnation} begins`);
       case 'input':
         this.#input = entry;
         return this.#tellInput(entry);
@@ -73,11 +99,11 @@ export class LogWatcher implements NodeWatcher {
 
   #tellInput(entry: InputTaken): void {
     const { event } = entry.input;
-    if (event.type === 'linkUp') {
-      this.#lostPeers.delete(String(event['peer']));
-      return this.#log.say('info', `connected to ${String(event['peer'])}`);
+    const peer = typeof event['peer'] === 'string' ? event['peer'] : '';
+    if (event.type === 'linkUp') return this.#links.up(peer, `connected to ${peer}`);
+    if (event.type === 'linkDown') {
+      return this.#links.down(peer, `no connection to ${peer} any more: ${String(event['reason'])}`);
     }
-    if (event.type === 'linkDown') return this.#tellLost(String(event['peer']), String(event['reason']));
     if (event.type === 'saveFailed') return this.#warn(`a record was not saved: ${String(event['reason'])}`);
     if (event.type === 'computeFailed') {
       return this.#warn(`${String(event['task'])} was not computed: ${String(event['reason'])}`);
@@ -85,14 +111,6 @@ export class LogWatcher implements NodeWatcher {
     if (!this.#log.takes('debug')) return;
     const frame = frameOfInput(this.#node, entry);
     this.#log.say('debug', `took ${event.type}`, frame === undefined ? {} : { frame });
-  }
-
-  /** Until the link is up again, further failures are logged at level `debug`. */
-  #tellLost(peer: string, reason: string): void {
-    const level = this.#lostPeers.has(peer) ? 'debug' : 'info';
-    if (this.#lostPeers.size >= lostPeersMax) this.#lostPeers.clear();
-    this.#lostPeers.add(peer);
-    this.#log.say(level, `no connection to ${peer} any more: ${reason}`);
   }
 
   #tellSent({ to, key, occurrence, message: { kind } }: Extract<JournalEntry, { entry: 'sent' }>): void {

@@ -6,7 +6,7 @@ import { StepSpans } from '../node/telemetry/step-spans.ts';
 import { ClockWatch } from './clock-watch.ts';
 import { JournalLimit } from './journal-limit.ts';
 import type { LoadedNode } from './load-node.ts';
-import { LogWatcher } from './log-watcher.ts';
+import { LogWatcher, type LinkLog } from './log-watcher.ts';
 import { serveAsMember } from './membership/serve-member.ts';
 import { NodeControl, type NodeControlOptions } from './node-control.ts';
 import { NodeService, type NodeEnd } from './node-service.ts';
@@ -20,6 +20,8 @@ export interface ServeNodeOptions extends NodeControlOptions {
   readonly loaded: LoadedNode;
   /** Set in a network that runs one training after another. */
   readonly participant?: Participant | undefined;
+  readonly linkLog?: LinkLog;
+  readonly watcher?: NodeWatcher | undefined;
   readonly traces: TraceSettings | undefined;
   /** Triggers a graceful shutdown. */
   readonly signal: AbortSignal;
@@ -54,7 +56,8 @@ async function serveScenario(options: ServeNodeOptions, control: Pick<NodeContro
   } = loaded.specification;
   if (confidential) log.say('info', `the role ${name} is confidential: this node keeps no journal`);
   // Watchers that are added later get all entries from then on.
-  const watchers: NodeWatcher[] = [new LogWatcher(log, id, confidential, logged)];
+  const watchers: NodeWatcher[] = [new LogWatcher(log, id, confidential, logged, options.linkLog)];
+  if (options.watcher !== undefined) watchers.push(options.watcher);
   const warn = (line: string): void => log.say('warn', line);
   const exporter = traces === undefined ? undefined : await exporterOf({ ...traces, warn }, loaded);
   if (exporter !== undefined) watchers.push(new StepSpans(loaded.run, id, exporter.push));

@@ -747,7 +747,7 @@ class ListedTraining(TypedDict):
     reason: Optional[str]
     #: Its results, once it has ended.
     files: List[TrainingFile]
-    #: Until its first round: the nodes that the registrar misses.
+    #: Until it has ended: the nodes that the registrar misses.
     waitsFor: List[str]
     #: The registrar knows this of all nodes, and any other node of itself.
     declined: List[ListedTrainingDeclinedItem]

@@ -32,6 +32,13 @@ function bypassesNoise(options: TrainingOptions): boolean {
   return !isNoised || consent !== undefined || sharesMetrics(options) || selectionNeedsMetrics(options);
 }
 
+/** A further sentence about a limit that the owner's settings do not show. */
+function originOfLimit({ epsilonMax }: SiteUse, vault: Pick<ActContext, 'get'>): string {
+  const { limit } = siteAccountIn(vault);
+  if (epsilonMax !== null || limit === null) return '';
+  return `. No epsilonMax is set: the site's first private training, or an earlier epsilonMax, set the limit of ε = ${limit.epsilon}`;
+}
+
 /** A site stays out of a training whose first round it cannot pay for, so it sends no metrics either. */
 export function whySiteDeclines(config: ValueMap, vault: Pick<ActContext, 'get'>): string | null {
   const options = trainingOptionsOf(config);
@@ -43,7 +50,8 @@ export function whySiteDeclines(config: ValueMap, vault: Pick<ActContext, 'get'>
     if (!isAtSites(options)) {
       // A trainer could read the site's data in such a training too.
       const limit = use.epsilonMax ?? siteAccountIn(vault).limit ?? 'off';
-      return limit === 'off' ? null : 'the site has a privacy limit (epsilonMax), which needs `dataset: sites`';
+      const why = 'the site has a privacy limit, which needs `dataset: sites` (its owner can write epsilonMax: off)';
+      return limit === 'off' ? null : why + originOfLimit(use, vault);
     }
     if (bypassesNoise(options)) return 'the training has privacy, but would send updates or metrics without noise';
     // A site that restarts after its last charge still gets the model.
@@ -51,7 +59,8 @@ export function whySiteDeclines(config: ValueMap, vault: Pick<ActContext, 'get'>
     if (!hasPaid) chargedSiteAccount(vault, use);
     return null;
   } catch (error) {
-    if (error instanceof ActRefused) return refusalWords(error.message);
-    throw error;
+    if (!(error instanceof ActRefused)) throw error;
+    const isOfLimit = ['noiseRequired', 'spentSiteBudget'].includes(error.message);
+    return refusalWords(error.message) + (isOfLimit ? originOfLimit(use, vault) : '');
   }
 }

@@ -37,7 +37,7 @@ export const trainingFields = {
 
 const Listed = Schema.Struct({
   ...trainingFields,
-  waitsFor: Schema.Array(Schema.String).annotate(about('Until its first round: the nodes that the registrar misses.')),
+  waitsFor: Schema.Array(Schema.String).annotate(about('Until it has ended: the nodes that the registrar misses.')),
   declined: Schema.Array(Schema.Struct({ node: Schema.String, reason: Schema.String })).annotate(
     about('The registrar knows this of all nodes, and any other node of itself.'),
   ),

@@ -48,12 +48,14 @@ export class Bootstraps {
     const { node, directory, limits, log } = this.#parts;
     const { signal } = this.#over;
     let complaint = '';
+    let failures = 0;
     let target = address;
     while (!signal.aborted) {
       try {
         const patience = AbortSignal.any([signal, AbortSignal.timeout(limits.dialTimeoutMs)]);
         const connection = await node.dial(target, { signal: patience });
         complaint = '';
+        failures = 0;
         void directory.tell(connection);
         // With its peer id, libp2p reuses an existing connection.
         if (target === address && !text.includes('/p2p/')) {
@@ -62,7 +64,8 @@ export class Bootstraps {
         await closed(connection, signal);
       } catch (error) {
         if (signal.aborted || isSelf(error)) return;
-        const words = isOvertaken(error) ? '' : wordsFor(error);
+        failures += 1;
+        const words = isOvertaken(error) || failures <= limits.bootstrapQuietFailures ? '' : wordsFor(error);
         if (words !== '' && words !== complaint) log(`the bootstrap address ${text} ${words}; it is tried again`);
         complaint = words;
         target = address;

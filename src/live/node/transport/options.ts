@@ -91,6 +91,8 @@ export interface TransportLimits extends GuardLimits {
   readonly questionTimeoutMs: number;
   /** Delay before a bootstrap address is dialed again after a failure or a closed connection. */
   readonly bootstrapRetryMs: number;
+  /** How many dials of a bootstrap address may fail in a row before one is logged. */
+  readonly bootstrapQuietFailures: number;
   /**
    * How long a node waits for an incoming connection before it asks peers to dial it; each further wait is
    * twice as long.
@@ -119,6 +121,7 @@ export const defaultLimits: TransportLimits = {
   dialRetryMs: 250,
   questionTimeoutMs: 5_000,
   bootstrapRetryMs: 2_000,
+  bootstrapQuietFailures: 0,
   reachPatienceMs: 15_000,
   keepAliveMs: 5_000,
   keepAliveTimeoutMs: 10_000,

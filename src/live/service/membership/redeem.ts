@@ -33,6 +33,9 @@ export interface Applicant extends Pick<Application, 'addresses' | 'usesRelay'> 
   readonly warn: (line: string) => void;
 }
 
+/** The registrar has said that the invitation is used, expired or void. */
+export class InvitationSpent extends NodeRefused {}
+
 /** The registrar does not listen between two of its incarnations. */
 const attemptsMax = 5;
 const retryMs = 250;
@@ -44,7 +47,10 @@ export async function redeem(invitation: Invitation, applicant: Applicant): Prom
   const publicKey = toHex(signer.publicKey);
   const proof = signDocument(signer, applicationOf(registrar.publicKey, node));
   const answer = await askRegistrar(invitation, { publicKey, proof, addresses, usesRelay, hasScenario }, applicant);
-  if (isRefusal(answer)) throw new NodeRefused(printable(answer.refused.slice(0, 500)));
+  if (isRefusal(answer)) {
+    const words = printable(answer.refused.slice(0, 500));
+    throw answer.isFinal === true ? new InvitationSpent(words) : new NodeRefused(words);
+  }
   const roster = hasRoster(answer) ? parseSignedRoster(answer.roster) : 'is missing';
   if (typeof roster === 'string') throw new NodeRefused(`the roster from ${registrar.id} ${roster}`);
   const entry = entryOf(roster, node);

@@ -13,14 +13,16 @@ import { buildName } from '../../../scenario/identity.ts';
 import type { AskPeer, ChangingRoster } from '../../node/transport/changing-roster.ts';
 import { OperationDeclined } from '../host-operations.ts';
 import type { Membership } from './membership.ts';
-import { Application, redeemed, withEntries } from './roster-changes.ts';
+import { Application, redeemed, standingOf, withEntries } from './roster-changes.ts';
 import { entriesMax, entryOf, signedRosterText, type Entry } from './signed-roster.ts';
 
 const isSummary = Schema.is(Schema.Struct({ version: Schema.Int, signature: Schema.String }));
 const isRemoval = Schema.is(Schema.Struct({ removed: Schema.String }));
 export const hasRoster = Schema.is(Schema.Struct({ roster: Schema.String }));
 export const hasBuild = Schema.is(Schema.Struct({ build: Schema.String }));
-export const isRefusal = Schema.is(Schema.Struct({ refused: Schema.String }));
+export const isRefusal = Schema.is(
+  Schema.Struct({ refused: Schema.String, isFinal: Schema.optionalKey(Schema.Boolean) }),
+);
 
 const wholeOf = ({ roster }: Membership) => ({ roster: signedRosterText(roster), signature: roster.signature });
 
@@ -86,6 +88,7 @@ function answerGuest(membership: Membership, { id, publicKey }: NodeKey, questio
     return {
       refused:
         error instanceof FolderRefused ? 'the registrar cannot write to its disk: try again later' : error.message,
+      isFinal: error instanceof OperationDeclined && standingOf(entry, Date.now()) !== 'invited',
     };
   }
 }

@@ -7,6 +7,7 @@
 import type { WorkView } from '../../../actors/system.ts';
 import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
+import type { NodeWatcher } from '../../node/host/watcher.ts';
 import { countLives } from '../../node/storage/journals.ts';
 import { openNodeFolder } from '../../node/storage/open-node-folder.ts';
 import { beginRecords, trainingOfRecords } from '../../node/storage/training-records.ts';
@@ -18,6 +19,7 @@ import type { NodeEnd, NodeService } from '../node-service.ts';
 import type { ServeNodeOptions } from '../serve-node.ts';
 import { Attendance } from './attendance.ts';
 import { whyTrainingNeeds } from './committee-guard.ts';
+import { LastingLinks } from './lasting-links.ts';
 import { ModelDelivery } from './model-delivery.ts';
 import type { Participant } from './participant.ts';
 import { foundersOf } from './submission.ts';
@@ -32,6 +34,8 @@ type ServeScenario = (options: ServeNodeOptions, control: Pick<NodeControl, 'sho
 
 /** After so many crashes of its actor, a node sits the training out. A supervisor would restart it for ever. */
 const crashesMax = 3;
+/** A bootstrap node does not listen for some seconds when a training begins or ends. */
+const bootstrapQuietFailures = 5;
 
 /** `options.loaded` is the idle node. Ends only by the signal, or by `NodeRefused`. */
 export async function serveTrainings(
@@ -60,6 +64,7 @@ class TrainingsProcess {
   readonly #delivery: ModelDelivery;
   readonly #loader: TrainingLoader;
   readonly #control: NodeControl;
+  readonly #linkLog: LastingLinks;
   /** Whether no process has run in the folder before. */
   readonly #isNew: boolean;
   #playing: { readonly service: NodeService; readonly progress: WorkView } | undefined;
@@ -71,6 +76,7 @@ class TrainingsProcess {
     this.#options = options;
     this.#participant = participant;
     this.#serveScenario = serveScenario;
+    this.#linkLog = new LastingLinks(log);
     this.#isNew = countLives(data) === 0;
     this.#list = new TrainingList(data, membership);
     this.#files = new TrainingFiles(data, work.results ?? []);
@@ -102,6 +108,7 @@ class TrainingsProcess {
     try {
       await untilFirstEnds(this.#options.signal, tasks);
     } finally {
+      this.#linkLog.close();
       await this.#control.close();
     }
   }
@@ -143,12 +150,24 @@ class TrainingsProcess {
     log.say('info', `takes part in training ${number} (${training.name})`);
     const bound = this.#boundTo(training, loaded);
     for (let crashes = 0; crashes < crashesMax && !over.aborted; crashes += 1) {
-      const { how, words } = await this.#play(bound, over);
+      const { how, words } = await this.#play(bound, over, this.#reportingLeave(number, over));
       if (how === 'finished') await this.#queue?.finish(number, this.#playing!.progress.state);
       if (how !== 'crashed') return;
       log.say('error', `crashed, which is a bug in its role or in Orrery: ${words}`);
     }
     await this.#exchange.report({ number, reason: 'its actor keeps crashing: see its log' }, over);
+  }
+
+  /** Tells the registrar when the actor leaves a training that it has begun. */
+  #reportingLeave(number: number, over: AbortSignal): NodeWatcher {
+    const warn = (error: Error): void => this.#options.log.say('warn', `cannot report that it left: ${error.message}`);
+    return {
+      wrote: (entry) => {
+        if (entry.entry !== 'observed' || entry.kind !== this.#participant.work.leaving) return;
+        this.#exchange.report({ number, reason: String(entry.data['reason']) }, over).catch(warn);
+      },
+      settled: () => {},
+    };
   }
 
   /** A node that declines stays idle until the training is over. */
@@ -183,10 +202,11 @@ class TrainingsProcess {
     if (how === 'crashed') throw new NodeRefused(`cannot wait for a training: ${words}`);
   }
 
-  async #play(node: LoadedNode, signal: AbortSignal): Promise<NodeEnd> {
+  async #play(node: LoadedNode, signal: AbortSignal, watcher?: NodeWatcher): Promise<NodeEnd> {
     const ended = new AbortController();
     const committee = async (_peer: string, id: unknown) => this.#playing?.service.committeeView(id) ?? null;
-    const transportOptions = { ...node.transportOptions, answers: { ...this.#exchange.answers, committee } };
+    const limits = { ...node.transportOptions.limits, bootstrapQuietFailures };
+    const transportOptions = { ...node.transportOptions, limits, answers: { ...this.#exchange.answers, committee } };
     const loaded = { ...node, transportOptions, run: this.#options.loaded.run };
     const configuration = { ...this.#options.configuration, start: 'now' as const };
     const show: NodeControl['show'] = (parts) => {
@@ -195,7 +215,8 @@ class TrainingsProcess {
       return this.#control.show(parts);
     };
     try {
-      return await this.#serveScenario({ ...this.#options, configuration, loaded, signal }, { show });
+      const options = { ...this.#options, configuration, loaded, signal, watcher, linkLog: this.#linkLog };
+      return await this.#serveScenario(options, { show });
     } finally {
       ended.abort();
     }

@@ -60,16 +60,18 @@ export class TrainingLoader {
 
   /** Undefined if the node declines, or if the signal fires first. On the registrar, it lets the training begin. */
   async load(number: number, signal: AbortSignal): Promise<LoadedNode | undefined> {
-    const { list, queue, exchange } = this.#parts;
+    const { list, queue, exchange, log } = this.#parts;
     try {
       await list.until(() => list.numbered(number) !== undefined, signal);
       if (queue !== undefined && !signal.aborted) await this.#announce(list.numbered(number)!, queue, signal);
       await list.until(() => list.numbered(number)?.state !== 'queued', signal);
       const training = list.numbered(number);
       if (training === undefined || hasEnded(training)) return undefined;
+      log.say('info', `loads training ${number} (${training.name}), with any data and trainer of this node`);
       for (const file of inputsOf(training)) await this.#fetch(number, file, signal);
       if (signal.aborted) return undefined;
       const loaded = await this.#loadNode(training);
+      log.say('info', `is ready for training ${number}`);
       await exchange.report({ number, reason: null }, signal);
       await queue?.begin(number, foundersOf(loaded.network.scenario), signal);
       return loaded;

@@ -31,12 +31,13 @@ export class TrainingQueue {
     this.#parts = parts;
   }
 
-  /** The nodes that keep a training from beginning, or that its first round may lack for a quorum. */
-  waitsFor({ state }: TrainingEntry, round: number | null): readonly NodeId[] {
+  /** The nodes that keep a training from beginning, or that are silent while it runs. */
+  waitsFor({ number, state }: TrainingEntry): readonly NodeId[] {
     const { membership, attendance } = this.#parts;
     if (state === 'preparing') return this.#waitsFor;
-    if (state !== 'running' || (round ?? 0) > 0) return [];
-    const others = membership.peers.map(({ id }) => id).filter((id) => id !== membership.registrar);
+    if (state !== 'running' && state !== 'stopping') return [];
+    const excused = new Set([membership.registrar, ...attendance.declinesOf(number).map(({ node }) => node)]);
+    const others = membership.peers.map(({ id }) => id).filter((id) => !excused.has(id));
     return others.filter((id) => attendance.silenceMs(id) >= silenceMsMax);
   }
 

@@ -67,8 +67,11 @@ function numbered(number: number, { list, self }: RequestParts): TrainingEntry {
 function listed(training: TrainingEntry, parts: RequestParts): ListedTraining {
   const { number, name, state, reason, files } = training;
   const round = hasBegun(training) && !hasEnded(training) ? parts.round() : training.round;
-  const waitsFor = parts.queue?.waitsFor(training, round) ?? [];
-  return { number, name, state, round, reason, files, waitsFor, declined: parts.attendance.declinesOf(number) };
+  const waitsFor = parts.queue?.waitsFor(training) ?? [];
+  // The reason of a removed node still explains how an earlier training ended.
+  const matters = (node: NodeId): boolean => hasEnded(training) || parts.membership.peers.some(({ id }) => id === node);
+  const declined = parts.attendance.declinesOf(number).filter(({ node }) => matters(node));
+  return { number, name, state, round, reason, files, waitsFor, declined };
 }
 
 /** The members; and the invited nodes while the first training waits for them. */

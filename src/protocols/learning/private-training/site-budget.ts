@@ -46,8 +46,10 @@ export const siteDelta = 1e-5;
 export const siteRefusals = {
   unreadableAccount: "the site's privacy account is damaged, or a later Orrery wrote it",
   unfitNoise: "the training's privacy settings are outside the accountant's range",
-  noiseRequired: "the site has a privacy limit, and this training adds no noise (its owner's key: epsilonMax)",
-  spentSiteBudget: "the site's privacy budget for all trainings is spent (its owner's key: epsilonMax)",
+  noiseRequired:
+    'the site has a privacy limit, and this training adds no noise (its owner can write epsilonMax: off in node.yaml)',
+  spentSiteBudget:
+    "the site's privacy budget for all trainings is spent (its owner can write a higher epsilonMax in node.yaml)",
   restoredAccount: "the site's backup may lack charges, and its owner has not run `orrery privacy reset` since",
 } as const;
 

@@ -13,6 +13,7 @@ import {
 import type { DeliveryDefinition } from '../../delivery.ts';
 import { shownEvaluation } from './site-figures.ts';
 import type { FinishedModel } from './site-messages.ts';
+import { sharesMetrics } from './site-metrics.ts';
 
 export const siteRecords = {
   'site-evaluated': "a site's own figures of a round: of the committed model on held-out data, and of its training",
@@ -52,13 +53,27 @@ export function modelReceived({ round, weights, best, evaluation, stopped }: Fin
   return { type: 'record', kind: 'model-received', data };
 }
 
+function noteOnMetrics(section: ValueMap): string | undefined {
+  if (section['sites'] === undefined || sharesMetrics(section)) return undefined;
+  const why =
+    section['privacy'] === undefined ? 'training.siteMetrics is local' : 'training.privacy adds no noise to them';
+  return `No figures leave a site, because ${why}. Each site's own are in its log, in the lines site-evaluated.`;
+}
+
 export const siteDelivery: DeliveryDefinition = {
   kind: 'model-received',
   bestField: 'best',
   isFor: (role, { sites }) => role === 'client' || (role === 'worker' && sites !== undefined),
   // Aggregators may have seen the updates of the round in which a training stopped.
   roundsBegun: ({ round, stopped }) => Number(round) + (stopped === undefined ? 0 : 1),
-  metrics: ({ round, bestRound, stopped, evaluation }) => ({ format: 1, round, bestRound, stopped, evaluation }),
+  metrics: ({ round, bestRound, stopped, evaluation }, section) => ({
+    format: 1,
+    round,
+    bestRound,
+    stopped,
+    evaluation,
+    note: noteOnMetrics(section),
+  }),
 };
 
 type Newest = { round: number; weights: string; isDelivered: boolean };

@@ -81,6 +81,16 @@ describe('a bootstrap address', () => {
     await a.until(() => a.arrived.length === 1);
   });
 
+  it('is told only after the failures that are to stay quiet', async () => {
+    const nodes = await LiveNodes.of('tcp', 3);
+    const options = { bootstrap: nodes.peers[0]!.addresses, peers: withoutAddresses(nodes.peers) };
+    const start = (index: number, bootstrapQuietFailures: number) =>
+      nodes.start(index, { ...options, limits: { bootstrapRetryMs: 20, bootstrapQuietFailures } });
+    const [patient, hasty] = [await start(1, Infinity), await start(2, 3)];
+    await hasty.until(() => hasty.logged.length === 1);
+    expect([patient.logged, hasty.logged]).toEqual([[], [expect.stringContaining('refuses the connection')]]);
+  });
+
   it('that is another node than it says, or nobody of ours, is told apart', async () => {
     const nodes = await LiveNodes.of('tcp', 3);
     const b = await nodes.start(0);

@@ -61,6 +61,7 @@ test('an invitation admits one key, until it expires or is withdrawn, and joinin
   const { done, refused, registrar, at, read } = await running();
   const line = joining('live/invitations/site-00', 'a');
   expect(await refused('node join live/invitations/site-00.invitation')).toContain('add --scenario FILE');
+  expect(existsSync(at('site-00/identity.pem'))).toBe(true);
   const welcome = await done(line);
   rmSync(at('a/node.yaml'));
   expect(await done(`${line} --listen /ip4/127.0.0.1/tcp/9`)).toContain('the roster keeps the addresses');
@@ -69,6 +70,9 @@ test('an invitation admits one key, until it expires or is withdrawn, and joinin
   expect(await done(line)).toBe(welcome);
   expect(await refused(joining('live/invitations/site-00', 'b'))).toContain('invitation of site-00 was already used');
   expect(existsSync(at('b/node.yaml'))).toBe(false);
+  expect(existsSync(at('b/site-00'))).toBe(false);
+  expect(await refused('node join live/invitations/site-00.invitation')).toContain('already used');
+  expect(existsSync(at('site-00/identity.pem'))).toBe(true);
   expect(await refused(joining('live/invitations/site-01', 'a'))).toContain('a/node.yaml exists with other settings');
 
   writeFileSync(at('site-02.invitation'), 'mine');
@@ -80,6 +84,7 @@ test('an invitation admits one key, until it expires or is withdrawn, and joinin
   // The registrar decides, whatever the file says.
   writeFileSync(at('site-01.invitation'), read('site-01.invitation').replace(/"expires": "2/u, '"expires": "3'));
   expect(await refused(joining('site-01', 'b'))).toContain('invitation of site-01 expired');
+  expect(existsSync(at('b/site-01'))).toBe(false);
   await done('node remove site-01 --config live');
   expect(await refused(joining('site-01', 'b'))).toContain('site-01 was removed');
 

@@ -78,6 +78,29 @@ test('masks, other columns and a budget that carries over decide who takes part'
   await net.modelAt(0, 'noisy');
   const files = readdirSync(net.at('site-0/worker-00/models/noisy'));
   expect(files).toEqual(['artifact.json', 'metrics.json', 'model.safetensors']);
+  const noteOf = (name: string): unknown => JSON.parse(net.read(`site-0/worker-00/models/${name}/metrics.json`)).note;
+  expect(noteOf('noisy')).toMatch(/training\.privacy.*site-evaluated/u);
+  expect(noteOf('study')).toBeUndefined();
+});
+
+test('the list names a site that left and the nodes that are silent, until they are removed', async () => {
+  const sites = [10, 10, 1e15].map((count) => ({ weight: 1, count }));
+  const net = await federation({ trainer, rounds: 100_000 }, sites);
+  expect(net.read('live/README.txt')).toContain('join FILE --site DATA --trainer');
+  const [registrar, aggregator] = ['client', 'aggregator', 'bootstrap'].map((role) => net.start(coordinator(role)));
+  await registrar!.says('listening');
+  const enter = (index: number) => net.join(index, '--site', '.', '--trainer', trainer);
+  const [staying, lost, refused] = [await enter(0), await enter(1), await enter(2)];
+  const list = (): Promise<string> => net.training('list');
+  await net.reachesRound(1, 2);
+  await expect.poll(list, patiently).toContain('worker-02 declined: its count of samples is above');
+  for (const node of [aggregator!, lost, refused]) await node.stop();
+  await expect.poll(list, patiently).toMatch(/running, round \d+, hears nothing from aggregator-00, worker-01\n/u);
+  for (const node of ['worker-01', 'worker-02']) await net.done(`node remove ${node} --config live`);
+  await expect.poll(list, patiently).toMatch(/hears nothing from aggregator-00\n$/u);
+  await staying.says('no connection to aggregator-00');
+  expect(staying.log()).toMatch(/loads training 1.*is ready for training 1.*takes part/su);
+  expect(staying.log().match(/life \d+ begins/gu)).toHaveLength(1);
 });
 
 test('a site runs its own copy of a module, and declines if that differs', async () => {

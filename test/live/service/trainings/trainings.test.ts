@@ -8,12 +8,14 @@ import { receiveFile } from '../../../../src/live/client/pieces.ts';
 import { pieceBytes } from '../../../../src/live/node/control/training-operations.ts';
 import { isSignatureOf, signDocument } from '../../../../src/live/service/membership/signed-roster.ts';
 import { Attendance } from '../../../../src/live/service/trainings/attendance.ts';
+import { LastingLinks } from '../../../../src/live/service/trainings/lasting-links.ts';
 import { signingWithin, withinTraining } from '../../../../src/live/service/trainings/training-fence.ts';
 import { TrainingFiles } from '../../../../src/live/service/trainings/training-files.ts';
 import { TrainingList, type TrainingEntry } from '../../../../src/live/service/trainings/training-list.ts';
 import { TrainingQueue } from '../../../../src/live/service/trainings/training-queue.ts';
 import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { replaceFile } from '../../../../src/platform/whole-file.ts';
+import { patiently } from '../../../support/patience.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const signerOf = (seed: number) => ed25519Node.signerOf(new Uint8Array(32).fill(seed));
@@ -124,4 +126,15 @@ test.each([
   for (const node of committeeFrom(replaced)) parts.attendance.note(node, { number: 1, reason: null });
   await queue.begin(1, committeeFrom(0), new AbortController().signal);
   expect(parts.list.numbered(1)?.state).toBe(state);
+});
+
+test('a connection that comes back at once is no news, and a lasting loss is logged once', async () => {
+  const lines: string[] = [];
+  const links = new LastingLinks({ say: (level, line) => void (level === 'info' && lines.push(line)) }, 0);
+  for (const peer of ['a', 'b']) links.up(peer, `${peer} up`);
+  for (const peer of ['a', 'b', 'b']) links.down(peer, `${peer} down`);
+  links.up('a', 'a back');
+  await expect.poll(() => lines.length, patiently).toBeGreaterThan(2);
+  links.up('b', 'b back');
+  expect(lines).toEqual(['a up', 'b up', 'b down, 0 s ago', 'b back']);
 });

@@ -115,6 +115,11 @@ test('a site declines a new training that it cannot pay for, but returns to the 
   expect(declines(2, { dataset: 'sites', privacy })).toContain('budget for all trainings is spent');
   expect(declines(1, { dataset: 'sites' })).toContain('adds no noise');
   expect(declines(2, { dataset: 'digits' })).toContain('needs `dataset: sites`');
+  for (const training of [{ dataset: 'sites', privacy }, { dataset: 'sites' }, { dataset: 'digits' }] as ValueMap[]) {
+    expect(declines(2, training)).toMatch(/owner can write .*first private training.* ε = 1\.5$/u);
+    const limited = { training, trainingRun: { number: 2 }, epsilonMax: 1 };
+    expect(vault.transact((entries) => whySiteDeclines(limited, entries))).not.toContain('first private');
+  }
 });
 
 test.each([
