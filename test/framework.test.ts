@@ -98,6 +98,8 @@ const otherwiseUsed = new Set([
   'phone',
   // A key of workloads.
   'mix',
+  // Which nodes a registrar hears from.
+  'attendance',
   // The framework defines these, and systems use them.
   ...Object.keys(securityRecords),
   ...securityProperties.map(({ name }) => name),

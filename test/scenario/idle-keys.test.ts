@@ -9,7 +9,9 @@ import { createRegistry } from '../../src/scenario/registry.ts';
 import { runScenario, scenarioOf, type ScenarioRun } from '../../src/testing/run-scenario.ts';
 import { fixtures as folder, folderWith } from '../apps/learning/data/own-data.ts';
 import { orreryHere } from '../support/orrery-here.ts';
+import { needs } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
+import { idleCase } from './idle-case.ts';
 import { idleCases } from './idle-key-cases.ts';
 
 /** These observations only repeat a node's options. */
@@ -30,11 +32,33 @@ test.each(idleCases)('$title: the keys with a warning change no result', async (
   expect(resultsOf(await runScenario(scenario, { folder, set }))).toEqual(resultsOf(plain));
 });
 
+const ofFlower = idleCase(
+  'a Flower client',
+  { bootstrap: 1, aggregator: 1, worker: 1, client: 1 },
+  { training: { dataset: 'sites', trainer: 'flower:client:Client', rounds: 2 } },
+  { training: { localEpochs: 3, batch: 1, rate: 9, momentum: 0, weightDecay: 1 } },
+);
+
+const flowerClient = `import flwr, numpy
+class Client(flwr.client.NumPyClient):
+    def get_parameters(self, config): return [numpy.zeros(2, "float32")]
+    def fit(self, weights, config): return [weights[0] + 1], 5, {}
+    def evaluate(self, weights, config): return float(weights[0][0]), 5, {}
+`;
+
+test('the keys with a warning change nothing that a Flower client learns', async (context) => {
+  needs(context, 'flwr');
+  const project = folderWith({ 'client.py': flowerClient });
+  const { observations } = await runScenario(ofFlower.scenario, { folder: project, set: ofFlower.idle });
+  const evaluations = observations.filter(({ kind }) => kind === 'round-evaluated');
+  expect(evaluations.map(({ data }) => data['loss'])).toEqual([1, 2]);
+});
+
 test('each rule applies in some case', async () => {
   const rules = [...new Set([...createRegistry(systems).sections.values()].flatMap(({ idleKeys = [] }) => idleKeys))];
   const spies = rules.map((rule) => vi.spyOn(rule, 'why'));
   onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
-  for (const { scenario, idle: set } of idleCases) await scenarioOf(scenario, { set });
+  for (const { scenario, idle: set } of [...idleCases, ofFlower]) await scenarioOf(scenario, { set });
   const unused = rules.filter((_, at) => spies[at]!.mock.results.every(({ value }) => value === undefined));
   expect(unused.map(({ keys }) => keys)).toEqual([]);
   const { scenario, registry } = await scenarioOf(idleCases[0]!.scenario);

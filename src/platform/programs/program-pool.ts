@@ -11,7 +11,8 @@ import { ProgramProcess, type CallOptions } from './program-process.ts';
 
 /** The absolute paths of the files or folders that a program reads. */
 export interface ProgramSites {
-  /** For the requests that name a `worker`. */
+  /** A request names its node in the field with the name of this role. */
+  readonly role: string;
   readonly byNode: ReadonlyMap<string, string>;
   /** For the request `initialize`, since a program may open its data as it starts. */
   readonly first: string | undefined;
@@ -84,7 +85,7 @@ export class ProgramPool {
 
   #siteOf({ head }: ProgramRequest): string | undefined {
     const { sites } = this.#options;
-    return head['call'] === 'initialize' ? sites?.first : sites?.byNode.get(String(head['worker']));
+    return head['call'] === 'initialize' ? sites?.first : sites?.byNode.get(String(head[sites.role]));
   }
 
   #take(site: string | undefined): ProgramProcess {

@@ -9,7 +9,8 @@ export const cases: SystemCases = {
   appliedKeys: {
     asynchronous: `dataset label ignore categories decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
-      trainerTimeout trainerProcesses seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
+      trainerConfig trainerTimeout trainerProcesses
+      seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression buffer stalenessMax stalenessExponent concurrency patience retryAfter aggregate
       byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize dncFilter
       dncCoordinates dncIterations rootSamples aggregateOptions strategy strategies serverRate serverRateSchedule`,

@@ -50,7 +50,8 @@ export const cases: SystemCases = {
     membership: 'announceEvery presenceTimeout exchangeEvery retryAfter',
     training: `dataset label ignore categories decimal missing predict targets features testData testLabel inputs
       channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
-      trainerTimeout trainerProcesses seed rounds quorum roundTimeout joinTimeout selection earlyStopping resume
+      trainerConfig trainerTimeout trainerProcesses
+      seed rounds quorum roundTimeout joinTimeout selection earlyStopping resume
       aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize
       dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions localEpochs batch momentum
       strategy strategies serverRate serverRateSchedule rateSchedule optimizer weightDecay personal averagePersonal

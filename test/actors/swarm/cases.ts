@@ -25,13 +25,15 @@ export const cases: SystemCases = {
   appliedKeys: {
     'gossip-averaging': `dataset label ignore categories decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
-      trainerTimeout trainerProcesses seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
+      trainerConfig trainerTimeout trainerProcesses
+      seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression topology neighbours aggregate byzantine preAggregate clippingRadius
       clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery`,
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
     swarm: `method dataset label ignore categories decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
-      trainerTimeout trainerProcesses seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
+      trainerConfig trainerTimeout trainerProcesses
+      seed rounds localSteps batch optimizer momentum weightDecay rateSchedule
       evaluateEvery compression outerRate outerMomentum divideBySpeed topology aggregate byzantine clippingRadius
       clippingIterations smoothing smoothingIterations preAggregate bucketSize crossCheck crossCheckTolerance
       lostParts slack bandwidth minGroup groupWait requestTimeout heartbeatEvery stateTimeout linger`,

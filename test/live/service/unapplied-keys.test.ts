@@ -67,7 +67,7 @@ training: { model: bowl, rounds: 1 }
 expect: [{ sometimes: round-closed }]
 `;
 
-const everything = `${plain.replace('rounds: 1', 'saveEvery: 1')}world: sim
+const everything = `${plain.replace('rounds: 1', 'saveEvery: 1, trainerAnswers: whole')}world: sim
 network: { profile: lan, latency: 1ms, loss: 1%, bandwidth: 1 Gbit/s, duplicate: 0%, reorder: 0%, corrupt: 0%, mtu: 1400 B,
   retransmit: 1s, stallLimit: 9s, keepAlive: 4s, dialTimeout: 4s, guarded: false }
 device: { speed: 1 GFLOP/s, spread: 0.1, service: 1ms }
@@ -84,6 +84,12 @@ warm: { until: 1s }
 faults: [{ id: dies, at: 2s, kill: { worker: 1 } }]
 chaos: { until: 9s, atOnce: { worker: 1 }, kinds: [pause] }
 `;
+
+const learnerNodes = {
+  asynchronous: '{ parameter-server: 1, async-worker: 2 }',
+  swarm: '{ swarm-peer: 3 }',
+  'gossip-averaging': '{ gossip-learner: 3 }',
+};
 
 const withCalls = shelfScenario(`${script}workload: { mix: { put: 1 } }\nlimits: { afterCalls: 1s }`).replace(
   /^faults:\n(?: .*\n)+/mu,
@@ -119,6 +125,10 @@ test.for(['run', 'soak', 'deployment'] as const)(
   async (use) => {
     const notes = await notesOn(everything, use, use === 'deployment' ? flagsOf(refusedInRuns) : []);
     notes.push(...(await notesOn(withCalls, use)).filter((note) => !notes.includes(note)));
+    for (const [section, nodes] of Object.entries(learnerNodes)) {
+      const text = `name: keys\nnodes: ${nodes}\n${section}: { trainer: train, trainerAnswers: whole }\nexpect: [sometimes: round-evaluated]`;
+      notes.push(...(await notesOn(text, use)).filter((note) => note.includes('trainerAnswers')));
+    }
     const named = notes.flatMap((note) => /([^:]+): not applied/u.exec(note)![1]!.trim().split(', '));
     const refused = Object.keys({ ...refusedEverywhere, ...(use !== 'deployment' && refusedInRuns) });
     const classified = [...applied[use], ...refused, ...named];

@@ -27,7 +27,7 @@ import {
 } from '../training/learning.ts';
 import { modelModules } from '../training/model.ts';
 import { strategyWords } from '../training/strategy.ts';
-import { trainerProgram, trainerWords } from '../training/trainer.ts';
+import { simulatedTrainerKeys, trainerProgram, trainerWords } from '../training/trainer.ts';
 
 /** A section spreads these into its schema, and may then give some of them another default or description. */
 export const learnerWords = {
@@ -102,6 +102,7 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
     about,
     schema,
     sizes: ['rounds'],
+    simulatedKeys: simulatedTrainerKeys,
     files: (section) => learningFiles(wordsOf(section)),
     modules: (section) => [...modelModules(wordsOf(section)), ...(definition.modules?.(wordsOf(section)) ?? [])],
     notesOnFiles: (section, input) => notesOnData(wordsOf(section), input).map(renamed),

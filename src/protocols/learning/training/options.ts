@@ -75,7 +75,7 @@ import {
 } from './strategy.ts';
 import { contradictedKey } from './summary-check.ts';
 import { timeoutWords, withDefaultTimeouts, withStretchedTimeouts, type TimeoutOptions } from './timeouts.ts';
-import { trainerProgram, trainerWords } from './trainer.ts';
+import { simulatedTrainerKeys, trainerProgram, trainerWords } from './trainer.ts';
 import { prepareWeighing, weighingAdvice, withShareOfRound } from './weighing.ts';
 
 const integer = (minimum: number, maximum: number) => Schema.Int.check(Schema.isBetween({ minimum, maximum }));
@@ -296,6 +296,9 @@ export const trainingSection: SectionDefinition = {
     (privacy as ValueMap | undefined)?.['mechanism'] === 'dp-sgd'
       ? 'DP-SGD runs only on the WebAssembly kernels'
       : undefined,
-  simulatedKeys: { saveEvery: 'live nodes continue from their own records, and keep no models of earlier rounds' },
+  simulatedKeys: {
+    ...simulatedTrainerKeys,
+    saveEvery: 'live nodes continue from their own records, and keep no models of earlier rounds',
+  },
   undeployable: (section) => whyUndeployable(section as unknown as Words) ?? whyMetricsLeak(section),
 };

@@ -57,6 +57,8 @@ export const trainerWords = {
   }),
 } as const;
 
+export const simulatedTrainerKeys = { trainerAnswers: 'live nodes keep no answers of their trainers' };
+
 type Origin = { readonly start: string; readonly resume?: string; readonly trainerConfig?: typeof TrainerConfig.Type };
 
 type TrainerWords = Schema.Struct<typeof trainerWords>['Type'] &
