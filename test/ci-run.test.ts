@@ -124,7 +124,7 @@ test('names the failures of the first run again at the end', () => {
 
 test('installs NumPy into an environment of its own', () => {
   expect(runWith(allWell).stdout).toMatch(
-    /^python -m pip install .*numpy.*\npython: NumPy and TensorBoard were installed$/mu,
+    /^python -m pip install .*numpy.*\npython: NumPy, TensorBoard and Flower were installed$/mu,
   );
 });
 

@@ -13,7 +13,7 @@ const modelOf = ({ folder }: SiteProject) => readSafetensors(readFileSync(join(f
 /** The sizes of the models and updates that messages carried. */
 async function sentBytes(project: SiteProject): Promise<number[]> {
   const lines = [...(await project.events('RoundOpened')), ...(await project.events('UpdateSubmitted'))];
-  const sizes = lines.join().matchAll(/"blob":"\w+","bytes":(\d+)/gu);
+  const sizes = JSON.stringify(lines.map((line) => JSON.parse(line).sent)).matchAll(/"blob":"\w+","bytes":(\d+)/gu);
   return [...new Set(Array.from(sizes, ([, bytes]) => Number(bytes)))];
 }
 

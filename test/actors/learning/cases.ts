@@ -61,6 +61,7 @@ export const cases: SystemCases = {
   },
   storingScenarios: {
     'scenarios/budget-runs-out.yaml': ['training.model=bowl'],
+    'scenarios/calm.yaml': ['training.model=bowl', 'training.dataset=sites', 'training.rounds=2'],
     'scenarios/drifting-clients.yaml': ['training.model=bowl'],
     'scenarios/five-die-while-unmasking.yaml': ['training.model=bowl'],
   },

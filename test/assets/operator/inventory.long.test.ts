@@ -12,7 +12,7 @@ const scenarios = systemCases.flatMap(({ storingScenarios = {} }) => Object.entr
 /**
  * Entries that no scenario here writes: only live hosts and commands do. The test of the runbook finds `personal-rows`.
  */
-const ofOwners = ['orrery/provenance', 'orrery/best-model', 'personal-rows'];
+const ofOwners = ['orrery/provenance', 'orrery/best-model', 'orrery/training', 'personal-rows'];
 
 test('the inventory lists every record and vault entry that the roles write, and no entry that none writes', async () => {
   const inventory = await readInventory();
