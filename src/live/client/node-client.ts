@@ -13,7 +13,7 @@ import { trainingOperations, type ListedTraining } from '../node/control/trainin
 import { answerBytesMax, ControlClient, type CallOptions, type ClientOptions } from './control-client.ts';
 import { fetchTraining, waitForTraining } from './trainings.ts';
 
-export type { ListedTraining };
+export type { ListedTraining } from '../node/control/training-operations.ts';
 export type { Health, NodePeers, NodeStatus } from '../node/control/answers.ts';
 export { ControlClient, type CallOptions, type ClientOptions, type ResultOf } from './control-client.ts';
 export {
