@@ -18,7 +18,14 @@ import { chainProtocol } from '../../../protocols/chain/protocol.ts';
 import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
 import type { ProtocolDefinition } from '../../../protocols/define.ts';
 import { timerId } from '../../alarms.ts';
-import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../../define.ts';
+import {
+  act,
+  defineRole,
+  roleSetup,
+  type IssuedCommand,
+  type OperationDefinition,
+  type RoleDefinition,
+} from '../../define.ts';
 import {
   beginSurvey,
   checkpointRecords,
@@ -200,6 +207,15 @@ function handlersOf(parts: readonly Part[]): Record<string, Handler> {
   return handlers;
 }
 
+function operate(step: Step, parts: readonly Part[], { id, name, input }: Happened<'operation'>): void {
+  const part = activeOf(step, parts).find(({ operations = {} }) => name in operations);
+  if (part === undefined) return step.decline(id, 'notOnThisChain');
+  part.operations![name]!.serve(step, ownOf(step, part), id, input as never);
+}
+
+const definitionsOf = (parts: readonly Part[]): [string, OperationDefinition][] =>
+  parts.flatMap(({ operations = {} }) => Object.entries(operations)).map(([name, one]) => [name, one.definition]);
+
 /** Tells the wallet and the parts what the step has brought. */
 function conclude(step: Step, parts: readonly Part[], sourceBefore: NodeId | null): void {
   const active = activeOf(step, parts).map((part) => [part, ownOf(step, part)] as const);
@@ -268,8 +284,13 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
       return { wholeContext: step.context as Context, commands: step.commands as IssuedCommand[] };
     });
   const tickTimer = timerId(name, 'tick');
+  const hasOperations = definitionsOf(parts).length > 0;
+  const declining = (reason: string) => ({
+    operation: { actions: action((step, { id }: Happened<'operation'>) => step.decline(id, reason)) },
+  });
   const running = Object.entries<Handler>({
     ...handlersOf(parts),
+    ...(hasOperations && { operation: (step: Step, event: Happened<'operation'>) => operate(step, parts, event) }),
     [tickTimer](step) {
       step.arm(tickTimer, step.profile.statusEvery);
       tick(step);
@@ -287,6 +308,7 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
     states: {
       starting: {
         on: {
+          ...(hasOperations && declining('starting')),
           restored: { actions: action((step, event) => open(step, parts, event)) },
           vaultDone: { target: 'running', actions: start },
           vaultRefused: {
@@ -295,7 +317,7 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
           },
         },
       },
-      withoutGenesis: {},
+      withoutGenesis: hasOperations ? { on: declining('withoutGenesis') } : {},
       running: { on: Object.fromEntries(running.map(([type, handle]) => [type, { actions: action(handle) }])) },
     },
   });
@@ -316,6 +338,7 @@ export const clientNeeds = {
 } as const;
 
 export function clientRole({ name, about, protocols, tasks, parts, knows = [] }: ClientParts): RoleDefinition {
+  const operations = definitionsOf(parts);
   return defineRole({
     name,
     about,
@@ -325,5 +348,6 @@ export function clientRole({ name, about, protocols, tasks, parts, knows = [] }:
     protocols: [...clientNeeds.protocols, ...protocols],
     knows: [...clientNeeds.knows, ...knows],
     acts: [...clientNeeds.acts, ...parts.flatMap(({ acts = [] }) => acts)],
+    ...(operations.length > 0 && { operations: Object.fromEntries(operations) }),
   });
 }

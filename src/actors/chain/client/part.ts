@@ -5,6 +5,7 @@ import type { HostEvent, StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import type { Order } from '../../../protocols/chain/light-client/wallet-acts.ts';
+import type { OperationDefinition } from '../../define.ts';
 import type { Step } from './step.ts';
 
 export type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
@@ -16,6 +17,20 @@ export interface Own<State> {
 }
 
 type Hook<State, Given extends unknown[] = []> = (step: Step, own: Own<State>, ...given: Given) => void;
+
+/** An operation with its handler, which ends `call` by `step.answer` or `step.decline`, in this step or a later one. */
+export interface ServedOperation<State> {
+  readonly definition: OperationDefinition;
+  readonly serve: Hook<State, [call: string, input: never]>;
+}
+
+export type ServedOperations<State> = { readonly [name: string]: ServedOperation<State> };
+
+/** Gives the handler the type of the operation's input. */
+export const serving = <State, Definition extends OperationDefinition>(
+  definition: Definition,
+  serve: Hook<State, [call: string, input: Definition['input']['Type']]>,
+): ServedOperation<State> => ({ definition, serve });
 
 export interface Part<State extends ValueMap = ValueMap> {
   readonly name: string;
@@ -37,6 +52,8 @@ export interface Part<State extends ValueMap = ValueMap> {
   /** An order was confirmed, or refused for a reason. It may be told again after a restart. */
   readonly ended?: Hook<State, [account: string, order: Order, reason: string | null]>;
   readonly on?: { readonly [kind: string]: Hook<State, [from: NodeId, message: never]> };
+  /** What the node's owner may ask. A node on which the part has no work declines them as `notOnThisChain`. */
+  readonly operations?: ServedOperations<State>;
   readonly computed?: Hook<State, [event: Happened<'computed' | 'computeFailed'>]>;
   /** The vault's answer to `askVault`; null if it refused. */
   readonly answered?: Hook<State, [about: string, result: Value]>;

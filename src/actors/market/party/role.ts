@@ -19,7 +19,7 @@ import type { Side, Strategy } from '../../../protocols/market/strategies.ts';
 import { populationOf, workloadOf } from '../../../protocols/market/workload.ts';
 import { clientRole } from '../../chain/client/chart.ts';
 import { nodesOf } from '../../chain/client/job.ts';
-import { definePart, type Happened, type Own, type Part } from '../../chain/client/part.ts';
+import { definePart, type Happened, type Own, type Part, type ServedOperations } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf, mayOrder, orderBy, pendingOf, withdrawLate } from '../../chain/client/wallet.ts';
@@ -44,7 +44,7 @@ export interface Conduct<State extends Party> {
   readonly initial: (start: StartInput, party: Party) => State;
   /** The names whose account keys `start` gets. */
   readonly others?: (state: State) => readonly string[];
-  readonly start?: (own: Own<State>, keys: readonly string[]) => void;
+  readonly start?: (own: Own<State>, keys: readonly string[], records: ValueMap) => void;
   /** The participant to which the account belongs; by default the node. */
   readonly owner?: (state: State) => NodeId;
   /**
@@ -62,6 +62,11 @@ export interface Conduct<State extends Party> {
   /** The height of a proof, other than its job's, which shows that the call has become pointless. */
   readonly overtakenAt: (state: State, call: Call) => number | undefined;
   readonly opener?: Opener;
+  readonly operations?: ServedOperations<State>;
+  /** The wish of this name was executed, or refused for a reason. After a restart the name may be empty. */
+  readonly ended?: (step: Step, own: Own<State>, wish: string, reason: string | null) => void;
+  /** It gets the end of every save, also of an item's. */
+  readonly saved?: (step: Step, own: Own<State>, event: Happened<'saved' | 'saveFailed'>) => void;
   /** For a task that makes no item. */
   readonly computed?: (step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>) => void;
 }
@@ -236,7 +241,7 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
       const name = conduct.owner?.(own.state) ?? step.profile.self;
       (own as Own<Party>).set({ account });
       restoreFolders(own, records);
-      conduct.start?.(own, keys);
+      conduct.start?.(own, keys, records);
       step.observe('participant-declared', { name, account, side: conduct.side, strategy, worth, interestPpm });
     },
     poll: (step, own) => poll(conduct, step, own),
@@ -245,14 +250,21 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
       conduct.proved(step, own, key, value);
     },
     advance: (step, own) => advance(conduct, step, own),
-    ended: (step, own, _, __, reason) => ended(step, own, reason),
+    operations: { ...conduct.operations },
+    ended(step, own, _, __, reason) {
+      ended(step, own, reason);
+      conduct.ended?.(step, own, own.state.ordered, reason);
+    },
     computed(step, own, event) {
       if (event.type === 'computeFailed') (own as Own<Party>).set({ failedIn: step.context.ticks });
       if (event.key in own.state.making) taskEnded(step, own, event);
       else conduct.computed?.(step, own, event);
     },
     answered: (_, own, key, result) => endMaking(own, key, result),
-    saved: itemSaved,
+    saved(step, own, event) {
+      itemSaved(step, own, event);
+      conduct.saved?.(step, own, event);
+    },
     on: {
       BundleWanted: wanted,
       StateWanted: wanted,
