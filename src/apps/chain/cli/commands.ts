@@ -8,10 +8,10 @@ import type { ModuleView } from './module-view.ts';
 import type { Shown } from './outcomes.ts';
 
 type End = (exitCode: number) => void;
-type Implementation = (call: Call, ...parameters: never[]) => Shown | Promise<Shown>;
+type Implementation = (call: Call<never>, ...parameters: never[]) => Shown | Promise<Shown>;
 
 /** `example` has the words after the verb's name. */
-type Verb = readonly [
+export type Verb = readonly [
   usage: string,
   about: string,
   example: string,
@@ -19,7 +19,7 @@ type Verb = readonly [
   load: () => Promise<Implementation>,
 ];
 
-const repeated = (usage: string, about: string): Option =>
+export const repeated = (usage: string, about: string): Option =>
   new Option(usage, `${about}; may be repeated`).argParser((value: string, values: readonly string[] = []) => [
     ...values,
     value,
@@ -27,7 +27,7 @@ const repeated = (usage: string, about: string): Option =>
 const from = (): Option =>
   new Option('--from <wallet>', 'the wallet that signs: a name or a file').makeOptionMandatory();
 
-const local = (): Option[] => [
+export const local = (): Option[] => [
   new Option('--net <dir>', 'the folder of the network (default: $ORRERY_CHAIN or chain)'),
 ];
 const asking = (): Option[] => [
@@ -213,7 +213,7 @@ const councilVerbs = (): readonly Verb[] => [
 
 type LoadView = () => Promise<ModuleView>;
 
-/** For each verb `chain` that is declared in full, the views that other systems have added. */
+/** For each command that is declared in full, the views that other systems have added. */
 const viewsOf = new WeakMap<Command, LoadView[]>();
 
 /** Returns the example of each verb. */
@@ -235,7 +235,8 @@ function addVerbs(
         const flags = command.opts<ChainFlags>();
         const [{ show }, verb] = await Promise.all([import('./outcomes.ts'), load()]);
         const views = await Promise.all((viewsOf.get(parent) ?? []).map((loadView) => loadView()));
-        const called = () => verb({ ...surroundings, flags, views }, ...(command.processedArgs as never[]));
+        const called = () =>
+          verb({ ...surroundings, flags: flags as never, views }, ...(command.processedArgs as never[]));
         end(await show(called, flags.json === true, surroundings.terminal));
       });
     return [about, line];
@@ -281,10 +282,21 @@ export function extendChain(
   end: End,
   module: { readonly verbs: readonly Verb[]; readonly loadView: LoadView },
 ): void {
-  const chain = program.commands.find((command) => viewsOf.has(command));
+  const chain = program.commands.find((command) => command.name() === 'chain' && viewsOf.has(command));
   if (chain === undefined) return;
   viewsOf.get(chain)?.push(module.loadView);
   addVerbs(chain, 'chain', module.verbs, surroundings, end);
+}
+
+/** Adds verbs with the outcomes of `orrery chain` to a module's own command. */
+export function addModuleVerbs(
+  parent: Command,
+  surroundings: Surroundings,
+  end: End,
+  module: { readonly verbs: readonly Verb[]; readonly loadView: LoadView },
+): void {
+  viewsOf.set(parent, [module.loadView]);
+  addVerbs(parent, parent.name(), module.verbs, surroundings, end);
 }
 
 export const verbs: Verbs = { chain: addChain };

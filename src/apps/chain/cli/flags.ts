@@ -18,6 +18,7 @@ import type { ModuleView } from './module-view.ts';
 export interface ChainFlags {
   readonly net?: string;
   readonly node?: string;
+  readonly party?: string;
   readonly tokenFile?: string;
   readonly checkpoint?: string;
   readonly json?: boolean;
@@ -33,9 +34,9 @@ export interface ChainFlags {
   readonly set?: readonly string[];
 }
 
-/** One call of a verb. */
-export interface Call extends Surroundings {
-  readonly flags: ChainFlags;
+/** One call of a verb, which may have flags of its own. */
+export interface Call<OwnFlags = unknown> extends Surroundings {
+  readonly flags: ChainFlags & OwnFlags;
   readonly views: readonly ModuleView[];
 }
 

@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
-import { extendChain, reading } from '../../../chain/cli/commands.ts';
+import { addModuleVerbs, extendChain, reading, type Verb } from '../../../chain/cli/commands.ts';
 import type { EstimateFlags } from './estimate.ts';
 import type { MarketFlags } from './market-scenario.ts';
 
@@ -79,20 +79,26 @@ function addDeterrence(market: Command, surroundings: Surroundings, end: End): v
     });
 }
 
+const loadView = async () => (await import('../chain/market.ts')).marketView;
+
+/** The commands for a running market. */
+const liveVerbs = (): readonly Verb[] => [];
+
 function addToChain(program: Command, surroundings: Surroundings, end: End): void {
   const about = 'show the market for training, or one member, sponsor or job of it';
   extendChain(program, surroundings, end, {
     verbs: [['market [name]', about, '', reading, async () => (await import('../chain/market.ts')).market]],
-    loadView: async () => (await import('../chain/market.ts')).marketView,
+    loadView,
   });
 }
 
 function addMarket(program: Command, surroundings: Surroundings, end: End, inFull: boolean): void {
   const market = program
     .command('market')
-    .description('estimate the price of a training job, and check that cheating is a loss')
+    .description('join a market for training, post jobs, fetch their models, and estimate prices')
     .helpCommand(false)
     .addHelpText('after', examples(estimateExample, deterrenceExample));
+  if (inFull) addModuleVerbs(market, surroundings, end, { verbs: liveVerbs(), loadView });
   if (inFull) for (const add of [addEstimate, addDeterrence]) add(market, surroundings, end);
   addToChain(program, surroundings, end);
 }
