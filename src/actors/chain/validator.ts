@@ -51,6 +51,7 @@ import {
 } from './validator/restoring.ts';
 import {
   giveCheckpoint,
+  giveEntries,
   giveHead,
   giveHistory,
   giveProof,
@@ -90,6 +91,7 @@ type Takers = {
 const fromAnyNode: Takers = {
   HeadWanted: giveHead,
   ProofWanted: giveProof,
+  EntriesWanted: giveEntries,
   CheckpointWanted: giveCheckpoint,
   TransactionSubmitted: (step, from, { transaction }) => takeTransaction(step, { by: 'client', from }, transaction),
 };

@@ -4,9 +4,9 @@ import type { Value } from '../../kernel/codec.ts';
 import { CountSchema, DigestSchema, NodeIdSchema } from '../define.ts';
 import { CheckpointSchema, HeadSchema } from './heads.ts';
 import { BlockSchema, HeaderSchema } from './ledger/blocks.ts';
-import { StateProofSchema } from './ledger/state-tree.ts';
+import { PartStartSchema, StateProofSchema } from './ledger/state-tree.ts';
 import { TransactionSchema } from './ledger/transactions.ts';
-import { StateKeySchema } from './messages.ts';
+import { provedPartFields, StateKeySchema } from './messages.ts';
 import { schemeNames } from './simplex/signatures.ts';
 import { CertificateSchema, SignatureSchema, VoteKeySchema } from './simplex/votes.ts';
 
@@ -68,6 +68,13 @@ export const chainOperations = {
       value: Schema.Unknown as Schema.Codec<Value>,
       proof: StateProofSchema,
     }),
+  },
+  'chain.entries': {
+    about:
+      'All entries of a subtree of the newest final state, with its proof. Declined as `noFinalBlock` at the genesis.',
+    changes: false,
+    input: Schema.Struct({ start: PartStartSchema }),
+    result: Schema.Struct(provedPartFields),
   },
   'chain.handover': {
     about: 'The head that ends an epoch, with the next validators. Declined as `notFinal` or `pruned`.',

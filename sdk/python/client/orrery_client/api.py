@@ -556,6 +556,19 @@ class ChainProveResult(TypedDict):
     proof: ChainProveResultProof
 
 
+class ChainEntriesResultEntriesItem(TypedDict):
+    key: str
+    value: Any
+
+
+class ChainEntriesResult(TypedDict):
+    header: Header
+    certificate: Certificate
+    start: str
+    entries: List[ChainEntriesResultEntriesItem]
+    siblings: List[Optional[bytes]]
+
+
 class ValidatorSetMembersItem(TypedDict):
     account: str
     node: str
@@ -826,6 +839,11 @@ class NodeClient(Connection):
     def chain_prove(self, *, key: str) -> ChainProveResult:
         """An entry of the newest final state, with its proof. Declined as `noFinalBlock` at the genesis. Roles: validator."""
         result: ChainProveResult = self._operate(ChainProveResult, "chain.prove", {"key": key})
+        return result
+
+    def chain_entries(self, *, start: str) -> ChainEntriesResult:
+        """All entries of a subtree of the newest final state, with its proof. Declined as `noFinalBlock` at the genesis. Roles: validator."""
+        result: ChainEntriesResult = self._operate(ChainEntriesResult, "chain.entries", {"start": start})
         return result
 
     def chain_handover(self, *, epoch: int) -> Head:

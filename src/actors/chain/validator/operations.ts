@@ -7,7 +7,7 @@ import { sizeOf } from '../../../protocols/chain/mempool.ts';
 import { chainOperations, type OperationResults, type Standing } from '../../../protocols/chain/operations.ts';
 import { readHandover, readStored } from '../../../protocols/chain/validator-acts.ts';
 import { provePossession, slotNumber } from '../../../protocols/chain/vote-log.ts';
-import { checkpointOf, proofOf, takeTransaction } from './serving.ts';
+import { checkpointOf, partOf, proofOf, takeTransaction } from './serving.ts';
 import type { Continuation, Step } from './step.ts';
 import { nearBlocks, trust } from './syncing.ts';
 
@@ -88,6 +88,7 @@ const operations: {
     return epoch >= step.set.epoch || writes.some(({ what }) => what === 'handover') ? 'notFinal' : 'pruned';
   },
   'chain.prove': (step, _, { key }: { key: string }) => proofOf(step, key) ?? 'noFinalBlock',
+  'chain.entries': (step, _, { start }: { start: string }) => partOf(step, start) ?? 'noFinalBlock',
   'chain.checkpoint': checkpointOf,
   'chain.submit': (step, id, { transaction }: { transaction: Transaction }) =>
     takeTransaction(step, { by: 'owner', id }, transaction),

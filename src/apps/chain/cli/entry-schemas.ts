@@ -37,7 +37,7 @@ const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
   reputation: struct({ score: Schema.Int, at: Count }),
   job: struct({
     sponsor: Digest,
-    status: Text,
+    status: Schema.Literals(['open', 'finished', 'expired']),
     model: Digest,
     round: Count,
     rounds: Count,
@@ -57,12 +57,14 @@ const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
     title: Text,
     changes: list(struct({ parameter: Text, value: Amount })),
     status: Text,
+    deposit: Amount,
     poll: orNull(Poll),
     executesAt: orNull(Count),
   }),
   parameters: struct(
     Object.fromEntries(parameterNames.map((name) => [name, parameterRules[name].max === null ? Amount : Count])),
   ),
+  supply: struct({ minted: Amount, treasury: Amount, burned: Amount }),
   council: struct({ members: Digests, threshold: Count, nonce: Count }),
   set: ValidatorSetSchema,
   candidates: Digests,

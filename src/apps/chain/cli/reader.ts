@@ -4,6 +4,8 @@ import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Head } from '../../../protocols/chain/heads.ts';
 import { blockDigest, type Block, type Header } from '../../../protocols/chain/ledger/blocks.ts';
 import { parametersKey, type Key } from '../../../protocols/chain/ledger/entries.ts';
+import { verifyPart } from '../../../protocols/chain/ledger/state-tree.ts';
+import type { OperationResults } from '../../../protocols/chain/operations.ts';
 import type { Certificate } from '../../../protocols/chain/simplex/votes.ts';
 import { entrySchemaOf } from './entry-schemas.ts';
 import { readFile } from './files.ts';
@@ -83,8 +85,27 @@ export class Reader {
 
   async proved(key: string): Promise<Proved> {
     const proved = await this.validator.ask('chain.prove', { key });
-    const { height } = proved.header;
     if (proved.key !== key) throw notVerified('otherKey', `${this.validator.name} proved another entry than ${key}`);
+    this.#checkRecent(proved.header);
+    await this.verifier.checkProof(proved, this.#handoverOf);
+    this.#noteHeight(proved.header);
+    return proved;
+  }
+
+  /** The part of the state that begins at `start`. */
+  async part(start: string): Promise<OperationResults['chain.entries']> {
+    const part = await this.validator.ask('chain.entries', { start });
+    const { header, certificate } = part;
+    this.#checkRecent(header);
+    await this.verifier.checkFinal(header, certificate, this.#handoverOf);
+    if (!verifyPart(header.state, start, part)) {
+      throw notVerified('badProof', `block ${header.height} has other entries than those that were shown`);
+    }
+    this.#noteHeight(header);
+    return part;
+  }
+
+  #checkRecent({ height }: Header): void {
     if (height < this.verifier.anchor.height) {
       throw new ChainFailed(
         'unavailable',
@@ -100,18 +121,22 @@ export class Reader {
         `${this.validator.name} claims block ${this.status.height}, and proves ${height}`,
       );
     }
-    await this.verifier.checkProof(proved, this.#handoverOf);
+  }
+
+  #noteHeight({ height }: Header): void {
     const [lowest, highest] = this.#heights ?? [height, height];
     this.#heights = [Math.min(lowest, height), Math.max(highest, height)];
-    return proved;
   }
 
   /** `entry` is null if it is proved to be absent. */
   async read<Entry extends Value>(key: Key<Entry>): Promise<{ readonly entry: Entry | null; readonly header: Header }> {
     const { value, header } = await this.proved(key);
-    if (value === null || Schema.is(entrySchemaOf(key, this.#views))(value)) {
-      return { entry: value as Entry | null, header };
-    }
+    return { entry: this.checked(key, value), header };
+  }
+
+  /** A proved value, if it has the form of its key. */
+  checked<Entry extends Value>(key: Key<Entry>, value: Value): Entry | null {
+    if (value === null || Schema.is(entrySchemaOf(key, this.#views))(value)) return value as Entry | null;
     throw notVerified('malformedEntry', `the entry ${key} does not have the form that this Orrery knows`);
   }
 

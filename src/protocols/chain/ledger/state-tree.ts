@@ -16,6 +16,7 @@ import { assert } from '../../../kernel/assert.ts';
 import { compareBytes, equalBytes, toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
 import { acceptanceOf } from '../../acceptance.ts';
+import { AnyValueSchema } from '../../define.ts';
 import { rememberedByIdentity } from '../../remembered.ts';
 import type { Digest } from '../simplex/votes.ts';
 import { hashOfPair, hashOfValue, sizeOfValue } from './state-hashes.ts';
@@ -303,4 +304,66 @@ export function verifyProof(
   } catch {
     return false; // The value has no canonical bytes, so no tree holds it.
   }
+}
+
+/** All entries of one subtree. `siblings` lead from the root down to it. */
+export type StatePart = Schema.Struct<typeof statePartFields>['Type'];
+
+export const statePartFields = {
+  entries: Schema.Array(Schema.Struct({ key: Schema.String, value: AnyValueSchema })),
+  siblings: StateProofSchema.fields.siblings,
+};
+
+/** Where a part begins: the first bits of a path, which zeros follow. The first part begins at the empty text. */
+export const PartStartSchema = Schema.String.check(Schema.isPattern(/^[01]{0,256}$/u));
+
+/** What the names of its two fields add to an entry of a part. */
+const entryFramingBytes = 10;
+
+function fitsOnePart({ trees, count }: ProofNode): boolean {
+  const bytes = trees.reduce((sum, tree) => sum + (tree?.[0].bytes ?? 0), 0);
+  return bytes + count * entryFramingBytes <= entryBytesMax;
+}
+
+/** The largest subtree that begins at `start` and fits into a frame. */
+export function partAt(tree: StateTree, start: string): StatePart {
+  const siblings: (Uint8Array | null)[] = [];
+  let node = proofNodeOfTree(tree);
+  for (let depth = 0; node.count > 1 && (depth < start.length || !fitsOnePart(node)); depth += 1) {
+    const halves = node.halves(depth);
+    const bit = Number(start[depth] ?? 0);
+    const sibling = halves[1 - bit]!;
+    siblings.push(sibling.count === 0 ? null : sibling.hash);
+    node = halves[bit]!;
+  }
+  return { entries: node.trees.flatMap(leavesOf).map(({ key, value }) => ({ key, value })), siblings };
+}
+
+const bitsOfPart = (start: string, { siblings }: StatePart): number[] =>
+  siblings.map((_, depth) => Number(start[depth] ?? 0));
+
+/** Whether the subtree at `start` has exactly these entries under `root`. */
+export function verifyPart(root: Digest, start: string, part: StatePart): boolean {
+  const { entries, siblings } = part;
+  const bits = bitsOfPart(start, part);
+  try {
+    const leaves = entries.flatMap(({ key, value }) => changeOf(key, value).leaf ?? []);
+    if (new Set(leaves.map(({ key }) => key)).size < entries.length) return false;
+    if (!leaves.every(({ path }) => bits.every((bit, depth) => bitAt(path, depth) === bit))) return false;
+    let hash = hashOfLeaves(leaves.toSorted(byPath), bits.length);
+    for (let depth = bits.length - 1; depth >= 0; depth -= 1) {
+      const sibling = siblings[depth] ?? emptyHash;
+      hash = bits[depth] === 0 ? hashOfPair(nodePrefix, hash, sibling) : hashOfPair(nodePrefix, sibling, hash);
+    }
+    return toHex(hash) === root;
+  } catch {
+    return false; // An entry has no canonical bytes, so no tree holds it.
+  }
+}
+
+/** Where the next part begins; undefined after the last. */
+export function startAfter(start: string, part: StatePart): string | undefined {
+  const bits = bitsOfPart(start, part);
+  const turn = bits.lastIndexOf(0);
+  return turn < 0 ? undefined : `${bits.slice(0, turn).join('')}1`;
 }

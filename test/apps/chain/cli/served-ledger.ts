@@ -17,7 +17,7 @@ import { admissionRefusal, buildBlock } from '../../../../src/protocols/chain/le
 import { genesisOf } from '../../../../src/protocols/chain/ledger/genesis.ts';
 import { ledgerOptionsOf } from '../../../../src/protocols/chain/ledger/options.ts';
 import { planOf } from '../../../../src/protocols/chain/ledger/plan.ts';
-import { prove, valueAt } from '../../../../src/protocols/chain/ledger/state-tree.ts';
+import { partAt, prove, valueAt } from '../../../../src/protocols/chain/ledger/state-tree.ts';
 import {
   signatureChecksOf,
   transactionId,
@@ -169,7 +169,10 @@ export class ServedLedger {
     return { id: transactionId(transaction) };
   }
 
-  #answer(name: Name, input: { height: number; key: string; epoch: number; transaction: Transaction }): Value {
+  #answer(
+    name: Name,
+    input: { height: number; key: string; start: string; epoch: number; transaction: Transaction },
+  ): Value {
     const [{ header, digest, state, set }, chain, node] = [this.tip, this.id, 'validator-00'];
     const { height, epoch, view } = header;
     switch (name) {
@@ -202,6 +205,10 @@ export class ServedLedger {
           value: valueAt(state, key) ?? null,
           proof: prove(state, key),
         };
+      }
+      case 'chain.entries': {
+        const { start } = input;
+        return { header, certificate: this.finals.at(-1)!.certificate, start, ...partAt(state, start) };
       }
       case 'chain.handover': {
         const final = this.finals.find(({ block }) => block.header.epoch === input.epoch && block.header.next !== null);
