@@ -1,0 +1,72 @@
+/** The training that a requester wants on an owner's data. A lease holds its digest, and a message the terms. */
+import * as Schema from 'effect/Schema';
+import { sha256Pure } from '../../../crypto/digest.ts';
+import { toHex } from '../../../kernel/bytes.ts';
+import { encode } from '../../../kernel/codec.ts';
+import { LayersModel } from '../../../ml/models/models.ts';
+import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
+import { optimizerNames } from '../../../ml/training/optimizer.ts';
+import { between, DigestSchema } from '../../define.ts';
+import { Delta, Epsilon } from '../../personal-data/budget.ts';
+import { Name } from '../../personal-data/documents.ts';
+import { described } from '../../quantities.ts';
+
+const number = (minimum: number, maximum: number): Schema.Finite =>
+  Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
+
+const Layers = Schema.Struct({ layers: LayersModel.fields.layers, loss: Schema.optionalKey(LayersModel.fields.loss) });
+
+/** No field holds code: a name stands for a model that the owner has. */
+export const LeaseTraining = Schema.Struct({
+  model: described(Schema.Union([Name, Layers]), 'softmax, mlp, cnn, a model that the owner has installed, or layers.'),
+  hidden: described(between(1, 10_000), 'Width of the hidden layer of the mlp.'),
+  rounds: described(between(1, 1_000), 'Each round is charged to the budgets, and paid, by itself.'),
+  localEpochs: described(between(1, 100), 'A round has localEpochs / samplingRate steps.'),
+  optimizer: described(Schema.Literals(optimizerNames), 'Its state is reset in each round.'),
+  rate: described(number(0, 1_000), 'Learning rate.'),
+  momentum: described(number(0, 1), 'Momentum of sgd.'),
+  seed: described(between(0, 0xffff_ffff), 'Seed of the first weights.'),
+  epsilon: described(Epsilon, 'What all rounds together cost each person. The noise follows from it.'),
+  delta: described(Delta, 'δ of the guarantee.'),
+  clip: described(number(clipRange.minimum, clipRange.maximum), "The largest norm of a row's gradient."),
+  samplingRate: described(number(0.001, 1), 'Each step takes each person with this probability.'),
+  start: described(Schema.NullOr(DigestSchema), 'The SHA-256 of a .safetensors file with the first weights.'),
+});
+
+export type LeaseTraining = typeof LeaseTraining.Type;
+
+export const trainingDefaults: LeaseTraining = {
+  model: 'softmax',
+  hidden: 32,
+  rounds: 10,
+  localEpochs: 1,
+  optimizer: 'sgd',
+  rate: 0.5,
+  momentum: 0,
+  seed: 1,
+  epsilon: 2,
+  delta: 1e-5,
+  clip: 1,
+  samplingRate: 0.1,
+  start: null,
+};
+
+export const trainingDigest = (training: LeaseTraining): string =>
+  toHex(sha256Pure(encode(['orrery lease training v1', training])));
+
+export const stepsOfRound = ({ localEpochs, samplingRate }: LeaseTraining): number =>
+  Math.round(localEpochs / samplingRate);
+
+/** The `job` of a lease's artifact. */
+export const jobOfLease = (lease: string): string => `lease ${lease}`;
+
+/** The hashes of consent manifests, sorted, one on each line. The chain holds the SHA-256 of this file. */
+export const manifestsFile = (hashes: readonly string[]): Uint8Array =>
+  new TextEncoder().encode(
+    hashes
+      .toSorted()
+      .map((hash) => `${hash}\n`)
+      .join(''),
+  );
+
+export const hashesIn = (file: Uint8Array): string[] => new TextDecoder().decode(file).split('\n').slice(0, -1);
