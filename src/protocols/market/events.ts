@@ -35,10 +35,15 @@ const Subject = Literals(['segment', 'lease', 'delivery']);
 const ofLease = { job: Digest, lease: Count };
 
 export const marketEventFields = {
-  'market-opened': Object.fromEntries(marketParameterNames.map((name) => [name, Count])) as Record<
-    MarketParameterName,
-    typeof Count
-  >,
+  'market-opened': {
+    ...(Object.fromEntries(marketParameterNames.map((name) => [name, Count])) as Record<
+      MarketParameterName,
+      typeof Count
+    >),
+    rules: Schema.optionalKey(Schema.Literal(2)),
+    plantRateBps: Schema.optionalKey(Count),
+    fineBps: Schema.optionalKey(Count),
+  },
   'consent-registered': {
     consent: Digest,
     owner: Account,

@@ -1,20 +1,44 @@
 /** What a scenario may set under `ledger.market`. */
 import * as Schema from 'effect/Schema';
+import * as Getter from 'effect/SchemaGetter';
 import { between, SectionRefused } from '../define.ts';
 import { described, withDefault } from '../quantities.ts';
 import { deterrenceRefusal } from './deterrence.ts';
-import { marketParameterNames, marketParameterRules, type MarketParameters } from './parameters.ts';
+import {
+  checkingParameterRules,
+  hasRules2,
+  marketParameterNames,
+  marketParameterRules,
+  rules2Defaults,
+  samplesMax,
+  type MarketParameters,
+} from './parameters.ts';
 
 export type MarketOptions = MarketParameters & { readonly allowProfitableCheating: boolean };
 
 /** The roles whose nodes get `ledger.balance` where there is a market. */
 export const marketRoles = ['requester', 'provider', 'auditor'] as const;
 
-export const MarketSchema = Schema.Struct({
+const laterDefaults: Readonly<Record<string, number>> = rules2Defaults;
+
+const withLaterDefault = (name: string, about: string): string =>
+  name in laterDefaults ? `${about} Under rules 2 its default is ${laterDefaults[name]}.` : about;
+
+const FilledSchema = Schema.Struct({
+  rules: described(
+    Schema.optionalKey(Schema.Literals([1, 2])),
+    'The version of the rules; 1 if absent. Write 2 for a new chain: it adds planted errors and sealed findings.',
+  ),
   ...Object.fromEntries(
     Object.entries(marketParameterRules).map(([name, { usual, min, max, about }]) => [
       name,
-      described(withDefault(between(min, max), usual), about),
+      described(withDefault(between(min, max), usual), withLaterDefault(name, about)),
+    ]),
+  ),
+  ...Object.fromEntries(
+    Object.entries(checkingParameterRules).map(([name, { usual, min, max, about }]) => [
+      name,
+      described(Schema.optionalKey(between(min, max)), `${about} By default ${usual}.`),
     ]),
   ),
   allowProfitableCheating: described(
@@ -23,12 +47,43 @@ export const MarketSchema = Schema.Struct({
   ),
 });
 
-export const marketParametersOf = (options: MarketOptions): MarketParameters =>
-  Object.fromEntries(marketParameterNames.map((name) => [name, options[name]])) as MarketParameters;
+type Written = typeof FilledSchema.Encoded;
+
+/** Rules 1 are never named in a decoded section, so that writing them changes no genesis. */
+function withDefaultsOfRules({ rules, ...written }: Written): Written {
+  return rules === 2 ? { rules, ...rules2Defaults, ...written } : written;
+}
+
+export const MarketSchema = Schema.toEncoded(FilledSchema).pipe(
+  Schema.decodeTo(FilledSchema, {
+    decode: Getter.transform(withDefaultsOfRules),
+    encode: Getter.passthrough(),
+  }),
+);
+
+export function marketParametersOf(options: MarketOptions): MarketParameters {
+  const common = Object.fromEntries(marketParameterNames.map((name) => [name, options[name]])) as MarketParameters;
+  if (!hasRules2(options)) return common;
+  return { ...common, rules: 2, plantRateBps: options.plantRateBps, fineBps: options.fineBps };
+}
+
+function checkRules(options: MarketOptions): void {
+  const { rules, samples, segments } = options;
+  const idle = Object.keys(checkingParameterRules).find((name) => name in options);
+  if (rules !== 2 && idle !== undefined) {
+    throw new SectionRefused('belongs to rules 2: write `rules: 2` beside it, or remove it', ['market', idle]);
+  }
+  if (rules === 2 && samples < segments) {
+    const remedy = `set both to ${Math.min(segments, samplesMax)}`;
+    const message = `is ${segments}, and samples is ${samples}, but under rules 2 an audit checks every segment: ${remedy}`;
+    throw new SectionRefused(message, ['market', 'segments']);
+  }
+}
 
 /** Throws `SectionRefused` for parameters under which cheating pays. */
 export function checkMarket(options: MarketOptions): void {
   const { assumedWithholders, beaconMembers, allowProfitableCheating } = options;
+  checkRules(options);
   if (assumedWithholders >= beaconMembers) {
     const message = `is ${beaconMembers}, and assumedWithholders is ${assumedWithholders}: the beacon needs an honest member, so raise it`;
     throw new SectionRefused(message, ['market', 'beaconMembers']);

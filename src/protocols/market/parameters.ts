@@ -116,6 +116,32 @@ export const marketParameterRules = {
 } as const;
 
 export type MarketParameterName = keyof typeof marketParameterRules;
-export type MarketParameters = { readonly [Name in MarketParameterName]: number };
+
+/** The parameters that only rules 2 have. */
+export const checkingParameterRules = {
+  plantRateBps: share(5_000, 'With rules 2: the share of audits in which the worker must plant an error'),
+  fineBps: count(
+    4 * wholeBps,
+    0,
+    100 * wholeBps,
+    "With rules 2: what an auditor loses for a wrong or unopened finding, in basis points of the lease's pay.",
+  ),
+} as const;
+
+/** The defaults that rules 2 add or change. */
+export const rules2Defaults = {
+  auditRateBps: 1_000,
+  stakeBps: 30 * wholeBps,
+  plantRateBps: checkingParameterRules.plantRateBps.usual,
+  fineBps: checkingParameterRules.fineBps.usual,
+} as const;
+
+export type CheckingParameters = { readonly rules: 2; readonly plantRateBps: number; readonly fineBps: number };
+
+/** A market of rules 1 has none of the checking parameters, so stored chains keep their state roots. */
+export type MarketParameters = { readonly [Name in MarketParameterName]: number } & Partial<CheckingParameters>;
+
+export const hasRules2 = (parameters: MarketParameters): parameters is MarketParameters & CheckingParameters =>
+  parameters.rules === 2;
 
 export const marketParameterNames = Object.keys(marketParameterRules) as readonly MarketParameterName[];
