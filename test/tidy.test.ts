@@ -106,7 +106,11 @@ test('every file of src is reached from the command line, and every file of the 
     findDeadFiles(sources, ['src/cli/main.ts', 'page/main.tsx', ...testing, ...models, ...roles, ...pages], 'src/'),
   );
   expectNone(
-    findDeadFiles(sources, ['page/main.tsx', 'page/peer/main.tsx', 'page/chat/main.tsx', pageBuilder], 'page/'),
+    findDeadFiles(
+      sources,
+      ['page/main.tsx', 'page/peer/main.tsx', 'page/chat/main.tsx', 'page/live/main.tsx', pageBuilder],
+      'page/',
+    ),
   );
 });
 

@@ -7,8 +7,9 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { OfferedView, ShownPage } from '../../src/explorer/view-api.ts';
 import type { Explorer } from '../state/explorer.ts';
 import type { RunOnPage } from '../state/run-on-page.ts';
-import { Cell, secondsText, Table, type Links } from './cells.tsx';
+import { secondsText, type Links } from './cells.tsx';
 import { columnWidth, Graph } from './graph.tsx';
+import { FactsAndTables, Filter, Menu } from './page-parts.tsx';
 import { Replay } from './replay.tsx';
 
 /**
@@ -87,18 +88,7 @@ export function SystemView({ explorer, run: first, view: { system, title, menu }
   return (
     <div class="system-view" role="region" aria-label={title}>
       <nav aria-label={`Pages of ${title}`}>
-        {menu.map((one) => (
-          <button
-            key={one.page}
-            type="button"
-            class="tab"
-            aria-current={one.page === page}
-            onClick={() => links.toPage(one.page)}
-          >
-            {one.title}
-          </button>
-        ))}
-        <span class="space" />
+        <Menu menu={menu} page={page} links={links} />
         {second === undefined ? null : (
           <select
             aria-label="Shown run"
@@ -111,13 +101,7 @@ export function SystemView({ explorer, run: first, view: { system, title, menu }
             ))}
           </select>
         )}
-        <input
-          type="search"
-          aria-label="Filter rows"
-          placeholder="Filter rows"
-          value={parameters['filter'] ?? ''}
-          onInput={({ currentTarget }) => choose({ page, filter: currentTarget.value })}
-        />
+        <Filter text={parameters['filter'] ?? ''} change={(filter) => choose({ page, filter })} />
       </nav>
       <div ref={body} class="pages" tabIndex={0}>
         {typeof shown === 'object' ? (
@@ -141,7 +125,7 @@ interface PageProps {
 }
 
 function Page({ shown, run, selectedUs, links, move }: PageProps): JSX.Element {
-  const { page, title, lead, facts, graph, replay, tables, readUntilUs } = shown;
+  const { page, title, lead, graph, replay, readUntilUs } = shown;
   return (
     <>
       <h2>{title}</h2>
@@ -153,19 +137,7 @@ function Page({ shown, run, selectedUs, links, move }: PageProps): JSX.Element {
       {replay === undefined ? null : (
         <Replay replay={replay} run={run} selectedUs={selectedUs} links={links} move={move} />
       )}
-      <dl class="facts">
-        {facts.map(([name, cell]) => (
-          <div key={name}>
-            <dt>{name}</dt>
-            <dd>
-              <Cell cell={cell} links={links} />
-            </dd>
-          </div>
-        ))}
-      </dl>
-      {tables.map((table, index) => (
-        <Table key={table.title} table={table} links={links} move={(from) => move(`from${index}`, from)} />
-      ))}
+      <FactsAndTables shown={shown} links={links} move={move} />
     </>
   );
 }

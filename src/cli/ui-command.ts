@@ -1,6 +1,7 @@
 /** Declares the verb `ui` and its flags; verbs/ has the implementation, which is imported when it is needed. */
 import { Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
+import { liveViewsOf } from '../terminal/live-views.ts';
 import { parsePort } from '../terminal/port-option.ts';
 import type { Surroundings, UiFlags } from '../terminal/surroundings.ts';
 import { budgetOption } from './check-command.ts';
@@ -15,7 +16,7 @@ export function addUi(program: Command, surroundings: Surroundings, end: (exitCo
   program
     .command('ui')
     .description('explore runs or a model in a browser, with time travel and branching')
-    .argument('[run]', 'a run folder, "latest", or a model file (.ts)', 'latest')
+    .argument('[run]', 'a run folder, "latest", a model file (.ts), or the folder of a live network', 'latest')
     .addOption(
       new Option('--set <name=value>', 'models: set a parameter; may be repeated')
         .argParser(collect)
@@ -33,6 +34,12 @@ export function addUi(program: Command, surroundings: Surroundings, end: (exitCo
       ),
     )
     .action(async (run: string, flags: UiFlags) => {
+      const { offerFor, watchNetwork } = await import('./verbs/ui-live.ts');
+      const offer = offerFor(run, flags, liveViewsOf(program));
+      if (offer !== undefined) {
+        end(await watchNetwork(run, flags, offer, surroundings));
+        return;
+      }
       if (/\.[cm]?[jt]s$/u.test(run) || flags.budget !== undefined) {
         const { walkModel } = await import('./verbs/ui-model.ts');
         end(await walkModel(run, flags, surroundings));

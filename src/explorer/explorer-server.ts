@@ -44,13 +44,16 @@ export interface ExplorerServerOptions {
 
 const bodyBytesMax = 1_048_576;
 
-/** Starts the server. Throws `PortRefused`. */
-export async function serveExplorer({
-  explorer,
-  pageFiles,
-  port,
-  gating,
-}: ExplorerServerOptions): Promise<ExplorerServer> {
+/** Answers the requests below /api/ with bytes, or with a value for JSON. */
+interface Api {
+  answer(method: string, words: readonly string[], query: Query, body: unknown): Promise<unknown>;
+}
+
+/** Serves a page, and its API behind a new token. Throws `PortRefused`. */
+export async function serveWithToken(
+  api: Api,
+  { pageFiles, port, gating }: Omit<ExplorerServerOptions, 'explorer'>,
+): Promise<{ readonly gated: GatedServer; readonly token: string; readonly address: string }> {
   const token = randomBytes(24).toString('base64url');
   const callerOf = (request: IncomingMessage): Caller =>
     askedOf(request)?.pathname.startsWith('/api/') === true ? callerByToken(tokenIn(request), token) : 'guest';
@@ -66,13 +69,19 @@ export async function serveExplorer({
           if (callerOf(request) !== 'owner') {
             throw new RequestRefused(401, 'open the whole address that orrery ui printed, with its token');
           }
-          return apiAnswer(explorer, request, path, query);
+          return apiAnswer(api, request, path, query);
         }),
     },
     gating,
   );
+  const taken = await listening(gated.server, port);
+  return { gated, token, address: `http://127.0.0.1:${taken}/?token=${token}` };
+}
+
+/** Starts the server. Throws `PortRefused`. */
+export async function serveExplorer({ explorer, ...options }: ExplorerServerOptions): Promise<ExplorerServer> {
+  const { gated, token, address } = await serveWithToken(explorer, options);
   const { server } = gated;
-  const taken = await listening(server, port);
   const closeLive = serveLive(server, explorer, (request) => {
     const asked = askedOf(request);
     const shown =
@@ -80,7 +89,7 @@ export async function serveExplorer({
     return gated.admitsUpgrade(request, shown ?? '', token);
   });
   return {
-    address: `http://127.0.0.1:${taken}/?token=${token}`,
+    address,
     close: async () => {
       closeLive();
       await closeServer(server);
@@ -153,16 +162,11 @@ async function filesAnswer(
   return found;
 }
 
-async function apiAnswer(
-  explorer: Explorer,
-  request: IncomingMessage,
-  path: string,
-  query: URLSearchParams,
-): Promise<Content> {
+async function apiAnswer(api: Api, request: IncomingMessage, path: string, query: URLSearchParams): Promise<Content> {
   const words = path.slice('/api/'.length).split('/').map(decoded);
   const { method = 'GET' } = request;
   const body = method === 'POST' ? await bodyOf(request) : undefined;
-  const answered = await explorer.answer(method, words, new Query(query), body);
+  const answered = await api.answer(method, words, new Query(query), body);
   if (answered instanceof Uint8Array) return { type: 'application/octet-stream', bytes: answered };
   return { type: 'application/json', bytes: JSON.stringify(answered) };
 }

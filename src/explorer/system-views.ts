@@ -78,21 +78,37 @@ export async function answerView(run: ShownRun, system: string, query: Query): P
   if (page === undefined) {
     throw new RequestRefused(404, `this run has no page ${JSON.stringify(path.slice(0, 200))} in ${view.title}`);
   }
-  const words = (query.text('filter') ?? '')
+  return {
+    ...factsAndTables(path, page, query, (cell) => shownCell(run, cell)),
+    readUntilUs,
+    graph: page.graph === undefined || page.graph.columns.length === 0 ? null : shownGraph(page.graph, query),
+    ...(page.replay === undefined ? {} : { replay: shownReplay(run, page.replay, filterOf(query), query) }),
+  };
+}
+
+/** A running network has no events to which a time could link. */
+export const shownLivePage = (path: string, page: ViewPage, query: Query): ShownPage =>
+  factsAndTables(path, page, query, (cell) => (typeof cell === 'object' && 'sequence' in cell ? '' : cell));
+
+const filterOf = (query: Query): string[] =>
+  (query.text('filter') ?? '')
     .toLowerCase()
     .split(/\s+/u, 16)
     .filter((word) => word !== '');
+
+type ShowCell = (cell: ViewCell) => ShownCell;
+
+function factsAndTables(path: string, page: ViewPage, query: Query, show: ShowCell): ShownPage {
   return {
     page: path,
     title: page.title,
     lead: page.lead,
-    readUntilUs,
-    facts: page.facts.map(([name, cell]) => [name, shownCell(run, cell)]),
-    graph: page.graph === undefined || page.graph.columns.length === 0 ? null : shownGraph(page.graph, query),
-    ...(page.replay === undefined ? {} : { replay: shownReplay(run, page.replay, words, query) }),
+    readUntilUs: null,
+    facts: page.facts.map(([name, cell]) => [name, show(cell)]),
+    graph: null,
     tables: page.tables
       .filter(({ rows }) => rows.length > 0)
-      .map((table, index) => shownTable(run, table, words, query.number(`from${index}`, { otherwise: 0 }))),
+      .map((table, index) => shownTable(show, table, filterOf(query), query.number(`from${index}`, { otherwise: 0 }))),
   };
 }
 
@@ -108,14 +124,14 @@ function hasAll(words: readonly string[], text: string): boolean {
 }
 
 function shownTable(
-  run: ShownRun,
+  show: ShowCell,
   { title, columns, rows }: ViewTable,
   words: readonly string[],
   asked: number,
 ): ShownTable {
   const kept = words.length === 0 ? rows : rows.filter((row) => hasAll(words, row.map(textOf).join(' ')));
   const from = asked < kept.length ? asked : 0;
-  const shown = kept.slice(from, from + rowsPerAnswer).map((row) => row.map((cell) => shownCell(run, cell)));
+  const shown = kept.slice(from, from + rowsPerAnswer).map((row) => row.map(show));
   return { title, columns, rows: shown, from, step: rowsPerAnswer, total: kept.length };
 }
 

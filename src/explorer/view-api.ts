@@ -95,3 +95,11 @@ export const ShownPage = Schema.Struct({
   readUntilUs: Schema.NullOr(Schema.Int),
 });
 export type ShownPage = typeof ShownPage.Type;
+
+/** The answer to `GET /api/view` for a running network (live-view.ts). */
+export interface LiveAnswer extends Omit<OfferedView, 'system'> {
+  /** Why the reading is missing, or may be out of date. */
+  readonly problem: string | null;
+  /** The last one that succeeded. `shown` is null if it has no such page. */
+  readonly reading: { readonly source: string; readonly ageMs: number; readonly shown: ShownPage | null } | null;
+}

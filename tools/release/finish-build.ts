@@ -11,7 +11,7 @@ import { licenceProblems } from './licences.ts';
 import { installedIn, readLock, type Lock } from './lock.ts';
 import { sbomOf } from './sbom.ts';
 
-const pages = { 'dist/page': '', 'dist/pages/peer': 'peer', 'dist/pages/chat': 'chat' };
+const pages = { 'dist/page': '', 'dist/pages/peer': 'peer', 'dist/pages/chat': 'chat', 'dist/pages/live': 'live' };
 
 async function buildPages(lock: Lock): Promise<Bundled> {
   // The WebAssembly kernels contain parts of AssemblyScript's standard library.
