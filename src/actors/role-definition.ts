@@ -69,6 +69,10 @@ export interface RoleDefinition {
    * `operation`.
    */
   readonly operations?: OperationDefinitions;
+  /** Those of `operations` that any visitor of an open network may call, without a token. */
+  readonly publicOperations?: readonly string[];
+  /** The kinds of messages that it takes from strangers in an open network; none by default. */
+  readonly kindsOfStrangers?: readonly string[];
   /** Operations that a program of the role's own serves, such as `orrery peer`. Scenarios can call them too. */
   readonly hostedOperations?: Readonly<Record<string, HostedOperation>>;
   /** Makes its node a proxy in the simulator: all connections of the clients lead through it (simulator/proxying). */

@@ -23,9 +23,14 @@ export interface NodeIdParts {
   readonly index: number;
 }
 
+const strangerPattern = /^([a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*)-x[0-9a-v]{22}-(\d{6})$/u;
+
+/** Whether the id follows from a key, as in an open network (live/node/open). Its index then means nothing. */
+export const isStrangerId = (id: string): boolean => id.length > 31 && strangerPattern.test(id);
+
 /** Splits a node id; undefined if the text is not one. */
 export function parseNodeId(id: string): NodeIdParts | undefined {
-  const match = pattern.exec(id);
+  const match = (isStrangerId(id) ? strangerPattern : pattern).exec(id);
   return match === null ? undefined : { role: match[1]!, index: Number(match[2]) };
 }
 

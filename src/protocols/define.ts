@@ -286,6 +286,8 @@ export interface SectionDefinition {
   readonly switches?: Readonly<Record<string, readonly string[]>>;
   /** Why a valid section is unsafe outside of a test. `orrery node` and `orrery deploy` then refuse it. */
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
+  /** Set where the section opens a deployed network to nodes outside its roster. */
+  readonly opening?: (section: ValueMap) => NetworkOpening | undefined;
   /** Keys that live nodes do not apply, each with the words that follow "because" in the warning. */
   readonly simulatedKeys?: Readonly<Record<string, string>>;
   /** Why WebGPU cannot do the training of a prepared section, although it could train its `model`. */
@@ -300,6 +302,13 @@ export interface SectionDefinition {
     counts: PrepareInput['counts'],
     beside?: PrepareInput['beside'],
   ) => readonly string[];
+}
+
+export interface NetworkOpening {
+  /** The roles that strangers may take. */
+  readonly roles: readonly string[];
+  /** A public value that no other network has. */
+  readonly identity: Value;
 }
 
 export type { ProgramDefinition, SummaryUse };

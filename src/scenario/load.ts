@@ -99,7 +99,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   if (versions.kind === 'refused') return versions;
   const roles = [...givenRoles, ...own.roles, ...versions.roles];
   const parts = { written, roles, isStored: isResolvedText(text.text) };
-  const needed = await loadSystems(request.systems, roleNamesIn(written.root));
+  const needed = await loadSystems(request.systems, roleNamesIn(written.root).concat(request.strangerRole ?? []));
   const loaded = await loadAmong(needed, parts, request);
   if (loaded.kind === 'loaded' || !needed.some(isUnloaded)) return loaded;
   // The file may name an adversary of another system, and a message should offer the names of all.

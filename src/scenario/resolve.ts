@@ -61,6 +61,8 @@ export interface ResolveOptions {
   readonly world?: ResolvedScenario['world'];
   /** Whether the run is to re-create a live one, whose recording the file does not name yet. */
   readonly recreates?: boolean;
+  /** The role of a stranger that loads the scenario. It is in use even where `nodes` has none of it. */
+  readonly strangerRole?: string | undefined;
   /** Whether the scenario only configures nodes, so that it needs no `expect`. */
   readonly isUnjudged?: boolean;
   /** Where the file does not say after how long a run is stalled: the default if left out, or null for never. */
@@ -136,8 +138,8 @@ class Resolver {
     const seed = words.seed ?? this.#options.seed ?? 1;
     const salt = words.salt ?? 0;
     const draws = this.#draws(words);
-    const nodes = this.#nodes(words.nodes);
-    const present = Object.keys(nodes).filter((role) => nodes[role]!.length > 0);
+    const nodes = { ...this.#roleOfStranger(), ...this.#nodes(words.nodes) };
+    const present = Object.keys(nodes).filter((role) => nodes[role]!.length > 0 || role === this.#options.strangerRole);
     const vocabulary = vocabularyOf(this.#registry, present);
     this.#checkOutcomes(vocabulary);
     const sections = this.#sections(words, vocabulary);
@@ -195,6 +197,11 @@ class Resolver {
     }
     if (this.#problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(this.#problems) };
     return { kind: 'resolved', scenario, root: this.#root, ...(this.#notes.length > 0 && { notes: this.#notes }) };
+  }
+
+  #roleOfStranger(): ResolvedScenario['nodes'] {
+    const { strangerRole = '' } = this.#options;
+    return this.#registry.roles.has(strangerRole) ? { [strangerRole]: [] } : {};
   }
 
   #versionFiles(): (readonly [title: string, path: string])[] {
