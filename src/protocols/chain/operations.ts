@@ -2,8 +2,9 @@
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
 import { CountSchema, DigestSchema, NodeIdSchema } from '../define.ts';
+import { AnyBlockSchema, FrozenBlockSchema } from './frozen-blocks.ts';
 import { CheckpointSchema, HeadSchema } from './heads.ts';
-import { BlockSchema, HeaderSchema } from './ledger/blocks.ts';
+import { HeaderSchema } from './ledger/blocks.ts';
 import { PartStartSchema, StateProofSchema } from './ledger/state-tree.ts';
 import { TransactionSchema } from './ledger/transactions.ts';
 import { provedPartFields, StateKeySchema } from './messages.ts';
@@ -51,11 +52,17 @@ export const chainOperations = {
     }),
   },
   'chain.block': {
-    about: 'A final block. Declined as `notFinal` or `pruned`.',
+    about: 'A final block. Declined as `notFinal`, `pruned`, or `laterActions` if only `chain.anyBlock` can show it.',
     changes: false,
     input: Schema.Struct({ height: CountSchema }),
     // A block has no certificate of its own where a descendant made it final.
-    result: Schema.Struct({ block: BlockSchema, certificate: Schema.NullOr(CertificateSchema) }),
+    result: Schema.Struct({ block: FrozenBlockSchema, certificate: Schema.NullOr(CertificateSchema) }),
+  },
+  'chain.anyBlock': {
+    about: 'A final block, whose transactions may be of types that later releases add.',
+    changes: false,
+    input: Schema.Struct({ height: CountSchema }),
+    result: Schema.Struct({ block: AnyBlockSchema, certificate: Schema.NullOr(CertificateSchema) }),
   },
   'chain.prove': {
     about: 'An entry of the newest final state, with its proof. Declined as `noFinalBlock` at the genesis.',

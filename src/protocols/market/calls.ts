@@ -103,7 +103,8 @@ const ChunkSchema = Schema.Uint8Array.check(Schema.isMaxLength(chunkBytes));
 const OpenedSchema = Schema.Struct({ digest: DigestSchema, proof: listOf(HashSchema, 7) });
 const EndsSchema = Schema.Struct({ before: OpenedSchema, after: OpenedSchema });
 
-export const CallSchema = Schema.Union([
+/** The calls of rules 1. The node API has frozen them: they may gain only optional fields. */
+export const FirstCallSchema = Schema.Union([
   typed('grant-consent', { manifest: Consent, data: DigestSchema, sponsor: DigestSchema, until: CountSchema }),
   typed('revoke-consent', { consent: DigestSchema }),
   typed('join', {
@@ -155,3 +156,5 @@ export const CallSchema = Schema.Union([
   }),
   typed('claim', { job }),
 ]);
+
+export const CallSchema = Schema.Union([...FirstCallSchema.members]);

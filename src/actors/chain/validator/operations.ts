@@ -57,6 +57,24 @@ const reading: Continuation<string> = {
   refused: declining,
 };
 
+const readingFrozen: Continuation<string> = {
+  name: 'readingFrozen',
+  done(step, id, [stored]) {
+    const isFrozen = acceptanceOf(chainOperations['chain.block'].result, 'refused');
+    return isFrozen(stored!) ? step.answer(id, stored!) : step.decline(id, 'laterActions');
+  },
+  refused: declining,
+};
+
+function showBlock(step: Step, id: string, height: number, continuation: Continuation<string>): string | void {
+  const { archive } = step.context;
+  if (height > archive.height) {
+    return 'notFinal';
+  }
+  const ref = archive.blocks.find((block) => block.height === height)?.ref;
+  return ref === undefined ? 'pruned' : step.ask(continuation, id, readStored.call({ ref }));
+}
+
 const provingPossession: Continuation<string> = {
   name: 'provingPossession',
   done(step, id, [proof]) {
@@ -70,12 +88,8 @@ const operations: {
   readonly [Name in keyof OperationResults]: (step: Step, id: string, input: never) => Value | void;
 } = {
   'chain.status': statusOf,
-  'chain.block'(step, id, { height }: { height: number }) {
-    const { archive } = step.context;
-    const ref = archive.blocks.find((block) => block.height === height)?.ref;
-    if (height > archive.height) return 'notFinal';
-    return ref === undefined ? 'pruned' : step.ask(reading, id, readStored.call({ ref }));
-  },
+  'chain.block': (step, id, { height }: { height: number }) => showBlock(step, id, height, readingFrozen),
+  'chain.anyBlock': (step, id, { height }: { height: number }) => showBlock(step, id, height, reading),
   'chain.handover'(step, id, { epoch }: { epoch: number }) {
     const {
       archive: { handovers },
@@ -108,4 +122,4 @@ export function operate(step: Step, id: string, name: string, input: ValueMap): 
   else if (result !== undefined) step.answer(id, result);
 }
 
-export const operationContinuations: readonly Continuation[] = [reading, provingPossession];
+export const operationContinuations: readonly Continuation[] = [reading, readingFrozen, provingPossession];

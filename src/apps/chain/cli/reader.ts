@@ -153,7 +153,12 @@ export class Reader {
 
   /** A block whose body is that of its header, and that is not yet known to be final. */
   async unverifiedBlock(height: number): Promise<{ block: Block; digest: string; certificate: Certificate | null }> {
-    const { block, certificate } = await this.validator.ask('chain.block', { height });
+    const { block, certificate } = await this.validator.ask('chain.block', { height }).catch((error: unknown) => {
+      if (error instanceof ChainFailed && error.reason === 'laterActions') {
+        return this.validator.ask('chain.anyBlock', { height });
+      }
+      throw error;
+    });
     const digest = blockDigest(block);
     if (digest === null || block.header.height !== height) {
       throw notVerified('badBlock', `the block ${height} that was shown is not whole`);

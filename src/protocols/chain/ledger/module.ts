@@ -33,6 +33,8 @@ export interface ModuleTypes {
 export interface ModuleDeclaration<Types extends ModuleTypes = ModuleTypes> {
   readonly actionType: Types['action']['type'];
   readonly actionSchema: Schema.Top;
+  /** The part of `actionSchema` that version 1 of the node API describes in blocks; by default all. */
+  readonly frozenActionSchema?: Schema.Top;
   /** The first part of the keys of its entries. */
   readonly keyKind: string;
   /** The fields and the description of each kind of event that it emits. */
