@@ -3,21 +3,27 @@ import * as Schema from 'effect/Schema';
 import type { ModuleDeclaration, ModuleTypes } from '../chain/ledger/module.ts';
 import type { MarketRules } from './books.ts';
 import { CallSchema, type Call } from './calls.ts';
+import { dataCallSchemas, type DataCall } from './data-leases/calls.ts';
+import { dataEventFields, dataEventWords } from './data-leases/events.ts';
+import type { DataRules } from './data-leases/rules.ts';
 import { marketEventFields, marketEventWords } from './events.ts';
 import type { MarketOptions } from './options.ts';
 import type { MarketParameters } from './parameters.ts';
 
 export interface Types extends ModuleTypes {
-  readonly action: { readonly type: 'market'; readonly call: Call };
+  readonly action: { readonly type: 'market'; readonly call: Call | DataCall };
   readonly options: { readonly market?: MarketOptions };
   readonly plan: { readonly market?: MarketParameters };
-  readonly rules: MarketRules;
+  readonly rules: MarketRules & { readonly dataLeases?: DataRules };
 }
 
 export const declaration = {
   actionType: 'market',
-  actionSchema: Schema.Struct({ type: Schema.Literal('market'), call: CallSchema }),
+  actionSchema: Schema.Struct({
+    type: Schema.Literal('market'),
+    call: Schema.Union([...CallSchema.members, ...dataCallSchemas]),
+  }),
   keyKind: 'market',
-  eventFields: marketEventFields,
-  eventWords: marketEventWords,
+  eventFields: { ...marketEventFields, ...dataEventFields },
+  eventWords: { ...marketEventWords, ...dataEventWords },
 } satisfies ModuleDeclaration<Types>;

@@ -5,6 +5,9 @@ import type { Unsigned } from '../../kernel/integers.ts';
 import type { LedgerModule, ModuleOptions } from '../chain/ledger/module.ts';
 import { SectionRefused, type PrepareInput } from '../define.ts';
 import { described, switchable } from '../quantities.ts';
+import { isDataCall } from './data-leases/calls.ts';
+import type { DataLease } from './data-leases/entries.ts';
+import { callDataLeases, endDataLeasesBlock } from './data-leases/rules.ts';
 import type { MarketJob, Member } from './entries.ts';
 import { declaration, type Types } from './ledger-declaration.ts';
 import { checkMarket, marketParametersOf, marketRoles, MarketSchema } from './options.ts';
@@ -57,6 +60,7 @@ const options: ModuleOptions<Types> = {
 function lockedIn(key: string, value: Value): Unsigned[] {
   const kind = key.split('/', 2)[1];
   if (kind === 'member') return [(value as Member).stake];
+  if (kind === 'data-lease') return [(value as DataLease).escrow];
   if (kind !== 'job') return [];
   const { escrow, dispute } = value as MarketJob;
   return [escrow, dispute?.deposit ?? 0];
@@ -68,10 +72,15 @@ export const ledgerModule: LedgerModule<Types> = {
   options,
   fundedRoles: ({ market }) => (market === undefined ? [] : marketRoles),
   genesis: ({ market }, origin) => (market === undefined ? [] : marketGenesis(market, origin)),
-  call: (draft, { from }, { call }) => callMarket(draft, from, call),
+  call: (draft, { from }, { call }) =>
+    isDataCall(call) ? callDataLeases(draft, from, call) : callMarket(draft, from, call),
   // A party that is refused would lose its stake at its deadline. The market bounds what its other calls add, and
   // deletes it again.
-  ignoresStateLimit: ({ call }) => !['grant-consent', 'join', 'draft'].includes(call.type),
-  endBlock: endMarketBlock,
+  ignoresStateLimit: ({ call }) =>
+    !['grant-consent', 'join', 'draft', 'offer-product', 'lease-data'].includes(call.type),
+  endBlock(draft) {
+    endMarketBlock(draft);
+    endDataLeasesBlock(draft);
+  },
   lockedIn,
 };

@@ -65,10 +65,15 @@ function canonicalJson(value: unknown): string {
   return `{${fields.map(([key, field]) => `${JSON.stringify(key)}:${canonicalJson(field)}`).join(',')}}`;
 }
 
+/** The canonical JSON of all fields but `hash`. */
+export function hashedBytesOf(document: object): Uint8Array {
+  const { hash: _, ...content } = document as { readonly hash?: string };
+  return new TextEncoder().encode(canonicalJson(content));
+}
+
 /** The document with its `hash`: the SHA-256 of the canonical JSON of all other fields. */
 export function withHash<Document extends object>(document: Document): Document & { readonly hash: string } {
-  const { hash: _, ...content } = document as { readonly hash?: string };
-  return { ...document, hash: toHex(sha256Pure(new TextEncoder().encode(canonicalJson(content)))) };
+  return { ...document, hash: toHex(sha256Pure(hashedBytesOf(document))) };
 }
 
 export const hasOwnHash = (document: { readonly hash: string }): boolean => withHash(document).hash === document.hash;

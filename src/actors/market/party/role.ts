@@ -5,6 +5,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Call } from '../../../protocols/market/calls.ts';
+import { isDataCall, type DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import { dutyOf, type Duty } from '../../../protocols/market/duties.ts';
 import { economyProtocol } from '../../../protocols/market/economy.ts';
 import { marketJobKey, memberKey, uploadsKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';
@@ -172,8 +173,9 @@ function overtakenAt<State extends Party>(
   conduct: Conduct<State>,
   step: Step,
   state: State,
-  call: Call,
+  call: Call | DataCall,
 ): number | undefined {
+  if (isDataCall(call)) return undefined;
   const height = conduct.overtakenAt(state, call);
   if (height !== undefined || !('job' in call)) return height;
   const folder = state.folders[call.job];

@@ -11,6 +11,7 @@ import type { VaultCall } from '../../../kernel/vault.ts';
 import { signOrder, type Ordered } from '../../../protocols/chain/light-client/wallet-acts.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { Call } from '../../../protocols/market/calls.ts';
+import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import type { MarketJob } from '../../../protocols/market/entries.ts';
 import type { Wanted } from '../../../protocols/market/exchange/messages.ts';
 import type { MarketParameters } from '../../../protocols/market/parameters.ts';
@@ -107,7 +108,7 @@ export type Wish = {
 };
 
 export const signing =
-  (call: Call): Wish['sign'] =>
+  (call: Call | DataCall): Wish['sign'] =>
   (ordered) =>
     signOrder.call({ ...ordered, action: { type: 'market', call } });
 

@@ -1,0 +1,39 @@
+/** What owners of data and their requesters may ask of the ledger. A call travels in the action `market`. */
+import * as Schema from 'effect/Schema';
+import { AmountSchema } from '../../chain/ledger/amounts.ts';
+import { between, CountSchema, DigestSchema, NodeIdSchema } from '../../define.ts';
+import { dataLeaseLimits, listingFields, ReasonSchema } from './fields.ts';
+import { ArtifactChunksSchema } from './stated-artifact.ts';
+
+const typed = <Type extends string, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
+  Schema.Struct({ type: Schema.Literal(type), ...fields });
+
+const lease = DigestSchema;
+
+export const dataCallSchemas = [
+  /** Also updates the sender's product of that name. */
+  typed('offer-product', listingFields),
+  typed('withdraw-product', { product: DigestSchema }),
+  /** It repeats `price` and `manifests`, so that it fails if the owner changes them first. */
+  typed('lease-data', {
+    number: CountSchema,
+    node: NodeIdSchema,
+    product: DigestSchema,
+    price: AmountSchema,
+    manifests: DigestSchema,
+    terms: DigestSchema,
+    rounds: between(1, dataLeaseLimits.rounds),
+  }),
+  typed('accept-lease', { lease }),
+  typed('deliver-round', { lease, artifact: ArtifactChunksSchema }),
+  typed('confirm-round', { lease, artifact: DigestSchema }),
+  typed('end-lease', { lease, reason: ReasonSchema }),
+  typed('cancel-lease', { lease }),
+] as const;
+
+export type DataCall = (typeof dataCallSchemas)[number]['Type'];
+export type DataCalls = { [Call in DataCall as Call['type']]: Call };
+
+const callTypes: ReadonlySet<string> = new Set(dataCallSchemas.map(({ fields }) => fields.type.literal));
+
+export const isDataCall = (call: { readonly type: string }): call is DataCall => callTypes.has(call.type);

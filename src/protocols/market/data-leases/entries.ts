@@ -1,0 +1,78 @@
+/** The keys of data products and their leases in the ledger's state. No entry holds a pseudonym or a row. */
+import * as Schema from 'effect/Schema';
+import { AmountSchema } from '../../chain/ledger/amounts.ts';
+import { digestOf } from '../../chain/ledger/blocks.ts';
+import type { Key } from '../../chain/ledger/entries.ts';
+import type { Digest } from '../../chain/simplex/votes.ts';
+import { CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
+import { Name } from '../../personal-data/documents.ts';
+import { dataLeaseLimits, endStatuses, listingFields, openStatuses, ReasonSchema, type OpenStatus } from './fields.ts';
+
+export type Product = typeof ProductSchema.Type;
+export const ProductSchema = Schema.Struct({
+  ...listingFields,
+  id: DigestSchema,
+  owner: DigestSchema,
+  /** A withdrawn product stays until its leases have ended. */
+  isOffered: Schema.Boolean,
+  /** Those that have not ended, oldest first. */
+  leases: listOf(DigestSchema, dataLeaseLimits.openOfProduct),
+});
+
+/** The `hash` of a round's artifact, and the SHA-256 of the model's file that the artifact names. */
+export type Delivery = typeof DeliverySchema.Type;
+const DeliverySchema = Schema.Struct({ artifact: DigestSchema, model: DigestSchema });
+
+/** A lease copies what it needs of its product, so a later offer changes nothing in it. */
+export type DataLease = typeof DataLeaseSchema.Type;
+export const DataLeaseSchema = Schema.Struct({
+  id: DigestSchema,
+  requester: DigestSchema,
+  node: NodeIdSchema,
+  product: DigestSchema,
+  name: Name,
+  owner: DigestSchema,
+  ownerNode: NodeIdSchema,
+  purpose: Name,
+  manifests: DigestSchema,
+  /** The hash of the training's settings, which travel between the parties. */
+  terms: DigestSchema,
+  price: AmountSchema,
+  turnBlocks: CountSchema,
+  rounds: CountSchema,
+  /** The rounds that the requester has confirmed. */
+  done: CountSchema,
+  escrow: AmountSchema,
+  /** What the owner has got. */
+  spent: AmountSchema,
+  status: Schema.Literals([...openStatuses, ...endStatuses]),
+  /** The last block that takes the next move; of an ended lease, the height at which it ended. */
+  deadline: CountSchema,
+  /** Why it ended. */
+  reason: Schema.NullOr(ReasonSchema),
+  /** Round `done` + 1, if the owner has delivered it. */
+  delivered: Schema.NullOr(DeliverySchema),
+  /** Round `done`. */
+  confirmed: Schema.NullOr(DeliverySchema),
+});
+
+/** `count` is the number of the account's next lease, and `leases` are those that have not ended. */
+export type Lessee = { readonly count: number; readonly leases: readonly Digest[] };
+
+export const noLessee: Lessee = { count: 0, leases: [] };
+
+export const isOpen = (status: DataLease['status']): status is OpenStatus =>
+  openStatuses.some((open) => open === status);
+
+export const productIdOf = (owner: string, name: string): Digest => digestOf('data-product', [owner, name]);
+export const dataLeaseIdOf = (requester: string, number: number): Digest => digestOf('data-lease', [requester, number]);
+
+export const productKey = (product: Digest): Key<Product> => `market/product/${product}`;
+export const dataLeaseKey = (lease: Digest): Key<DataLease> => `market/data-lease/${lease}`;
+export const lesseeKey = (account: string): Key<Lessee> => `market/lessee/${account}`;
+/** All products. The first has gone longest without an offer or a paid round. */
+export const productsKey: Key<readonly Digest[]> = 'market/products';
+/** Oldest first. */
+export const endedLeasesKey: Key<readonly Digest[]> = 'market/data-ended';
+/** The open leases whose deadline a block is. */
+export const dueLeasesKey = (height: number): Key<readonly Digest[]> => `market/data-due/${height}`;

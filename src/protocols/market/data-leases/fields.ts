@@ -1,0 +1,55 @@
+/** What the calls, events and entries of data leases share. The schema of blocks loads it, so it cannot import that. */
+import * as Schema from 'effect/Schema';
+import { AmountSchema } from '../../chain/ledger/amounts.ts';
+import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../define.ts';
+import { Name } from '../../personal-data/documents.ts';
+
+export const dataLeaseLimits = {
+  products: 128,
+  openOfProduct: 4,
+  openOfRequester: 16,
+  /** Ended leases that stay in the state. A further one deletes the oldest. */
+  ended: 256,
+  rounds: 10_000,
+  aboutLength: 1_000,
+  turnBlocks: 1_000_000,
+} as const;
+
+/** What an owner says of its product. The ledger cannot check it. */
+export const listingFields = {
+  /** The `dataProduct` of its consents. */
+  name: Name,
+  node: NodeIdSchema,
+  purpose: Name,
+  /** Of one round. */
+  price: AmountSchema,
+  /** The most ε of one lease, in thousandths. The owner enforces it. */
+  epsilonMaxMilli: CountSchema,
+  /** With one round, a requester that breaks off would get a whole training at half its price. */
+  roundsMin: between(1, dataLeaseLimits.rounds),
+  /** For readers: its columns, classes and installed models. */
+  about: Schema.String.check(Schema.isMaxLength(dataLeaseLimits.aboutLength)),
+  /** The time for each move of either party: accepting, delivering a round, and confirming it. */
+  turnBlocks: between(1, dataLeaseLimits.turnBlocks),
+  /** The SHA-256 of the file that lists the hashes of its consents. */
+  manifests: DigestSchema,
+  /** `inputs` are the dimensions of one row. */
+  shape: Schema.Struct({
+    persons: CountSchema,
+    rows: CountSchema,
+    inputs: listOf(CountSchema, 4),
+    classes: CountSchema,
+  }),
+};
+
+export type Listing = Schema.Struct<typeof listingFields>['Type'];
+
+/** The owner is on turn in the first two states, and the requester in the third. */
+export const openStatuses = ['requested', 'running', 'delivered'] as const;
+/** The owner ends a lease as `refused` or, after accepting it, as `stopped`. */
+export const endStatuses = ['settled', 'refused', 'stopped', 'cancelled', 'expired'] as const;
+
+export type OpenStatus = (typeof openStatuses)[number];
+export type DataLeaseEnd = (typeof endStatuses)[number];
+
+export const ReasonSchema = Schema.String.check(Schema.isPattern(/^[a-z][A-Za-z]{0,39}$/u));

@@ -1,0 +1,174 @@
+/**
+ * The life of a data lease.
+ *
+ * The ledger cannot see whether a model has arrived, so models and pay are exchanged one round at a time. If the
+ * requester breaks off, the round under way costs half its price. That half is the most that either party can take from
+ * the other.
+ */
+import { checkedScale, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
+import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
+import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
+import type { Digest } from '../../chain/simplex/votes.ts';
+import type { DataCalls } from './calls.ts';
+import {
+  dataLeaseIdOf,
+  dataLeaseKey,
+  dueLeasesKey,
+  endedLeasesKey,
+  isOpen,
+  lesseeKey,
+  noLessee,
+  productKey,
+  productsKey,
+  type DataLease,
+} from './entries.ts';
+import { dataLeaseLimits, type DataLeaseEnd, type OpenStatus } from './fields.ts';
+import { except, putLast, putProduct, removeFrom } from './products.ts';
+import { statedArtifactOf } from './stated-artifact.ts';
+
+type Ending = { readonly status: DataLeaseEnd; readonly reason: string; readonly by: string | null };
+
+/** Undefined if no account could hold so much. */
+export const escrowOf = (price: Unsigned, rounds: number): Unsigned | undefined => checkedScale(price, rounds, 1);
+
+function beginTurn(draft: Draft, lease: DataLease, status: OpenStatus): void {
+  const deadline = draft.height + lease.turnBlocks;
+  removeFrom(draft, dueLeasesKey(lease.deadline), lease.id);
+  putLast(draft, dueLeasesKey(deadline), lease.id);
+  draft.set(dataLeaseKey(lease.id), { ...lease, status, deadline });
+}
+
+/** The caller stores the result. */
+export function payOwner(draft: Draft, lease: DataLease, amount: Unsigned): DataLease {
+  draft.credit(lease.owner, amount);
+  return { ...lease, escrow: minus(lease.escrow, amount), spent: plus(lease.spent, amount) };
+}
+
+const payHalfRound = (draft: Draft, lease: DataLease): DataLease => payOwner(draft, lease, shareOf(lease.price, 1, 2));
+
+function listAsEnded(draft: Draft, lease: DataLease): void {
+  const product = draft.need(productKey(lease.product));
+  putProduct(draft, { ...product, leases: except(product.leases, lease.id) });
+  const lessee = draft.need(lesseeKey(lease.requester));
+  draft.set(lesseeKey(lease.requester), { ...lessee, leases: except(lessee.leases, lease.id) });
+  removeFrom(draft, dueLeasesKey(lease.deadline), lease.id);
+  const ended = [...(draft.get(endedLeasesKey) ?? []), lease.id];
+  if (ended.length > dataLeaseLimits.ended) draft.set(dataLeaseKey(ended.shift()!), null);
+  draft.set(endedLeasesKey, ended);
+}
+
+/** Refunds what is left of the escrow. */
+export function closeLease(draft: Draft, lease: DataLease, ending: Ending): void {
+  const { id, owner, requester, escrow: refund, spent, done, rounds } = lease;
+  const { status, reason } = ending;
+  listAsEnded(draft, lease);
+  draft.set(dataLeaseKey(id), { ...lease, status, reason, escrow: 0, deadline: draft.height });
+  draft.credit(requester, refund);
+  draft.emit('lock-ended', { lock: id, purpose: 'escrow', account: requester, returned: refund, spent });
+  const artifact = lease.confirmed?.artifact ?? null;
+  draft.emit('data-lease-ended', { ...ending, lease: id, owner, requester, done, rounds, artifact, spent, refund });
+}
+
+/** The open lease, if the sender is that party of it; otherwise the reason. */
+function leaseFor(draft: Draft, id: Digest, party: 'owner' | 'requester', from: string): DataLease | string {
+  const lease = draft.get(dataLeaseKey(id));
+  if (lease === undefined) return 'unknownLease';
+  if (from !== lease[party]) return party === 'owner' ? 'notOwner' : 'notRequester';
+  return isOpen(lease.status) ? lease : 'leaseEnded';
+}
+
+export function leaseData(draft: Draft, requester: string, call: DataCalls['lease-data']): Refusal {
+  const { number, node, price, manifests, terms, rounds } = call;
+  const lessee = draft.get(lesseeKey(requester)) ?? noLessee;
+  if (number !== lessee.count) return 'wrongNumber';
+  const product = draft.get(productKey(call.product));
+  if (product?.isOffered !== true) return 'unknownProduct';
+  if (compareUnsigned(price, product.price) !== 0) return 'priceChanged';
+  if (manifests !== product.manifests) return 'manifestsChanged';
+  if (rounds < product.roundsMin) return 'tooFewRounds';
+  if (product.leases.length >= dataLeaseLimits.openOfProduct) return 'productBusy';
+  if (lessee.leases.length >= dataLeaseLimits.openOfRequester) return 'tooManyLeases';
+  const escrow = escrowOf(price, rounds);
+  if (escrow === undefined) return 'insufficientFunds';
+  const refusal = draft.debit(requester, escrow);
+  if (refusal !== undefined) return refusal;
+
+  const id = dataLeaseIdOf(requester, number);
+  const { owner, node: ownerNode, name, purpose, turnBlocks } = product;
+  const agreed = { product: product.id, owner, requester, manifests, terms, price, rounds, turnBlocks };
+  const unbegun = { status: 'requested', done: 0, spent: 0, reason: null, delivered: null, confirmed: null } as const;
+  const lease = { ...agreed, ...unbegun, id, node, ownerNode, name, purpose, escrow, deadline: draft.height };
+  beginTurn(draft, lease, 'requested');
+  putProduct(draft, { ...product, leases: [...product.leases, id] });
+  draft.set(lesseeKey(requester), { count: number + 1, leases: [...lessee.leases, id] });
+  draft.emit('lock-opened', { lock: id, purpose: 'escrow', account: requester, amount: escrow });
+  draft.emit('data-lease-requested', { ...agreed, lease: id });
+  return undefined;
+}
+
+export function acceptLease(draft: Draft, by: string, call: DataCalls['accept-lease']): Refusal {
+  const lease = leaseFor(draft, call.lease, 'owner', by);
+  if (typeof lease === 'string') return lease;
+  if (lease.status !== 'requested') return 'wrongLeaseState';
+  beginTurn(draft, lease, 'running');
+  draft.emit('data-lease-accepted', { lease: lease.id, by });
+  return undefined;
+}
+
+/** An artifact may account for more rounds than were delivered: a round that is trained again is charged again. */
+export function deliverRound(draft: Draft, by: string, call: DataCalls['deliver-round']): Refusal {
+  const lease = leaseFor(draft, call.lease, 'owner', by);
+  if (typeof lease === 'string') return lease;
+  if (lease.status !== 'running') return 'wrongLeaseState';
+  const stated = statedArtifactOf(call.artifact);
+  if (stated === undefined) return 'invalidArtifact';
+  if (stated.job !== lease.id) return 'artifactOfOtherLease';
+  const round = lease.done + 1;
+  if (stated.rounds < round || stated.hash === lease.confirmed?.artifact) return 'artifactOfEarlierRound';
+  const delivered = { artifact: stated.hash, model: stated.model.sha256 };
+  beginTurn(draft, { ...lease, delivered }, 'delivered');
+  draft.emit('data-round-delivered', { ...delivered, lease: lease.id, by, round, artifactOf: stated.job });
+  return undefined;
+}
+
+export function confirmRound(draft: Draft, by: string, { lease: id, artifact }: DataCalls['confirm-round']): Refusal {
+  const lease = leaseFor(draft, id, 'requester', by);
+  if (typeof lease === 'string') return lease;
+  const { delivered, owner, price } = lease;
+  if (delivered === null) return 'wrongLeaseState';
+  if (artifact !== delivered.artifact) return 'wrongArtifact';
+  const round = lease.done + 1;
+  const paid = { ...payOwner(draft, lease, price), done: round, delivered: null, confirmed: delivered };
+  putLast(draft, productsKey, lease.product);
+  draft.emit('data-round-paid', { lease: id, by, round, artifact, owner, amount: price });
+  if (round < lease.rounds) beginTurn(draft, paid, 'running');
+  else closeLease(draft, paid, { status: 'settled', reason: 'allRounds', by });
+  return undefined;
+}
+
+/** The owner may always stop, since a consent may be revoked at any time. It gets nothing for the round under way. */
+export function endLease(draft: Draft, by: string, { lease: id, reason }: DataCalls['end-lease']): Refusal {
+  const lease = leaseFor(draft, id, 'owner', by);
+  if (typeof lease === 'string') return lease;
+  closeLease(draft, lease, { status: lease.status === 'requested' ? 'refused' : 'stopped', reason, by });
+  return undefined;
+}
+
+/** A round that has begun has used privacy budget, even if it is not delivered yet. */
+export function cancelLease(draft: Draft, by: string, call: DataCalls['cancel-lease']): Refusal {
+  const lease = leaseFor(draft, call.lease, 'requester', by);
+  if (typeof lease === 'string') return lease;
+  const paid = lease.status === 'requested' ? lease : payHalfRound(draft, lease);
+  closeLease(draft, paid, { status: 'cancelled', reason: 'byRequester', by });
+  return undefined;
+}
+
+/** Ends the leases whose deadline is this block, without a call of either party. */
+export function expireLeases(draft: Draft): void {
+  for (const id of draft.get(dueLeasesKey(draft.height)) ?? []) {
+    const lease = draft.need(dataLeaseKey(id));
+    const isDelivered = lease.status === 'delivered';
+    const paid = isDelivered ? payHalfRound(draft, lease) : lease;
+    closeLease(draft, paid, { status: 'expired', reason: isDelivered ? 'notConfirmed' : 'ownerSilent', by: null });
+  }
+}

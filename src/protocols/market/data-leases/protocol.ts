@@ -1,0 +1,36 @@
+/** Data leases as a protocol. Their rules are a part of the ledger, so validators observe their events. */
+import type { Property } from '../../../kernel/properties.ts';
+import { defineProtocol } from '../../define.ts';
+import { sometimes as sometimesObserved } from '../../sometimes.ts';
+import type { DataEvents } from './events.ts';
+import { dataLeaseInvariants } from './invariants.ts';
+
+/** With the type of the event's data. */
+const sometimes = sometimesObserved as <Kind extends keyof DataEvents>(
+  name: string,
+  kind: Kind,
+  holds?: (data: DataEvents[Kind]) => boolean,
+) => Property<null>;
+
+export const dataLeasesProtocol = defineProtocol({
+  name: 'data-leases',
+  about: 'Requesters pay owners, round by round, for private training on data that stays with its owner.',
+  version: 1,
+  transport: 'stream',
+  tolerates: {
+    crash: 'any: every state of a lease has a deadline',
+    byzantine: 'any requesters, which can take one round at half its price; owners are trusted to train as they state',
+    liars: ['requester'],
+  },
+  messages: [],
+  records: {},
+  invariants: dataLeaseInvariants,
+  phrases: [
+    sometimes('a data lease was settled', 'data-lease-ended', ({ status }) => status === 'settled'),
+    sometimes('a data lease was refused', 'data-lease-ended', ({ status }) => status === 'refused'),
+    sometimes('a data lease was stopped', 'data-lease-ended', ({ status }) => status === 'stopped'),
+    sometimes('a data lease was cancelled', 'data-lease-ended', ({ status }) => status === 'cancelled'),
+    sometimes('a data lease expired', 'data-lease-ended', ({ status }) => status === 'expired'),
+  ],
+  measures: [],
+});
