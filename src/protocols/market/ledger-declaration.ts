@@ -2,7 +2,7 @@
 import * as Schema from 'effect/Schema';
 import type { ModuleDeclaration, ModuleTypes } from '../chain/ledger/module.ts';
 import type { MarketRules } from './books.ts';
-import { CallSchema, type Call } from './calls.ts';
+import { CallSchema, FirstCallSchema, type Call } from './calls.ts';
 import { dataCallSchemas, type DataCall } from './data-leases/calls.ts';
 import { dataEventFields, dataEventWords } from './data-leases/events.ts';
 import type { DataRules } from './data-leases/rules.ts';
@@ -23,6 +23,7 @@ export const declaration = {
     type: Schema.Literal('market'),
     call: Schema.Union([...CallSchema.members, ...dataCallSchemas]),
   }),
+  frozenActionSchema: Schema.Struct({ type: Schema.Literal('market'), call: FirstCallSchema }),
   keyKind: 'market',
   eventFields: { ...marketEventFields, ...dataEventFields },
   eventWords: { ...marketEventWords, ...dataEventWords },
