@@ -14,6 +14,7 @@ import {
 } from '../../protocols/market/entries.ts';
 import { tokensOf } from '../../protocols/market/profits.ts';
 import { identityStakesOf } from '../../protocols/market/strategies.ts';
+import { isHolder } from '../../protocols/market/unaudited.ts';
 import { providerStakeOf } from '../../protocols/market/workload.ts';
 import { read } from '../chain/client/reader.ts';
 import { dropItems, eraOf, putItem, stateLabel } from './party/folders.ts';
@@ -68,7 +69,7 @@ export const provider = partyRole<State>('Stakes, trains the leases that the mar
       if (key === consentKey(job.consent)) putItem(own, job.id, consentLabel(job), eraOf(job), value ?? false);
     }
     // The next worker, or a sponsor that was away, may need the model that it made.
-    memberProved(step, own, key, value, ({ holder }) => holder === step.profile.self);
+    memberProved(step, own, key, value, (held) => isHolder(held, step.profile.self));
     const [id, job] = [folderAt(own.state, key), value as MarketJob | null];
     if (id !== undefined && job !== null && hasEnded(job.status)) {
       dropItems(step, own, id, (label) => label !== stateLabel(job.artifact));

@@ -24,6 +24,7 @@ import {
   type Candidate,
   type MarketJob,
 } from './entries.ts';
+import { lacksRoomFor } from './unaudited.ts';
 import { segmentCount } from './work-proof/terms.ts';
 
 /** Panels that one audit tries. */
@@ -60,7 +61,7 @@ export function drawChallenge(books: Books, job: MarketJob, round: number, value
   const { draft, parameters, height } = books;
   const lease = job.lease!;
   const seed = digestOf('market-challenge', [value, job.id, lease.number, lease.commitment!.root]);
-  const cause = causeOf(books, lease.worker, seed, isBiased);
+  const cause = lacksRoomFor(job, lease.worker) ? 'probation' : causeOf(books, lease.worker, seed, isBiased);
   const candidates = books.list(candidatesKey).filter(({ account }) => account !== job.sponsor);
   const evenly = Array.from({ length: segmentCount(lease, parameters.segments) }, () => 1n);
   const segments = cause === null ? [] : drawDistinct(seed, 'segment', evenly, parameters.samples);

@@ -53,7 +53,9 @@ export function sweep(books: Books): void {
   const key = sweepKey(height % sweepBlocks);
   const jobs = books.list(key).map((id) => books.job(id)!);
   const deleted = jobs.filter(({ status, deadline }) => hasEnded(status) && height >= deadline + sweepBlocks);
-  for (const job of jobs) {
+  for (const { id } of jobs) {
+    // A conviction in an earlier job may have changed this one.
+    const job = books.job(id)!;
     if (deleted.includes(job)) draft.set(marketJobKey(job.id), null);
     else if (isOverdue(job, height)) books.rules.timeOut(books, job);
     // The few workers that it has passed over may be all that there are.

@@ -10,6 +10,7 @@ import type { Digest } from '../chain/simplex/votes.ts';
 import type { Consent } from '../personal-data/consent.ts';
 import { prefixing } from '../remembered.ts';
 import type { MarketParameters } from './parameters.ts';
+import type { Mark } from './unaudited.ts';
 import type { Span, Terms } from './work-proof/terms.ts';
 
 export type EndStatus = 'settled' | 'expired' | 'cancelled' | 'failed';
@@ -71,6 +72,8 @@ export type Lease = Offer & {
   readonly seats: readonly Seat[];
   /** What the sponsor has done about it. */
   readonly review: readonly ('approved' | 'disputed' | 'demanded')[];
+  /** Under rules 2: its worker was convicted in another job while it ran. */
+  readonly isConvicted?: boolean;
 };
 
 export type Range = Span & Ends;
@@ -134,6 +137,9 @@ export type MarketJob = {
   readonly offer: Offer | null;
   readonly lease: Lease | null;
   readonly dispute: Dispute | null;
+  /** Under rules 2: where a conviction would send it back to, and how many steps convictions have undone. */
+  readonly unaudited?: readonly Mark[];
+  readonly redone?: number;
 };
 
 /** A paused member gets no offer and enters no round of the beacon until it sends `update`. */

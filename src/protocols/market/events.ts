@@ -90,6 +90,20 @@ export const marketEventFields = {
     spent: Amount,
     refund: Amount,
   },
+  /**
+   * `lease` is the first that is undone, and `pay` is the reward of the undone `steps`. The job had spent `owed` since
+   * then, of which the stake of `worker` has `repaid` some or all.
+   */
+  'job-rewound': {
+    ...ofLease,
+    worker: Account,
+    done: Count,
+    artifact: Digest,
+    steps: Count,
+    pay: Amount,
+    owed: Amount,
+    repaid: Amount,
+  },
   'lease-offered': { job: Digest, offer: Count, worker: Account, steps: Count, speed: Count },
   'lease-begun': {
     ...ofLease,
@@ -168,6 +182,7 @@ export const marketEventWords: Readonly<Record<keyof MarketEvents, string>> = {
   'job-drafted': 'a sponsor described a job for the market',
   'job-moved': 'a job of the market entered a state, or got a new deadline in it',
   'job-closed': 'a job of the market ended: its steps, its last model, what it cost, and the refund',
+  'job-rewound': "a job went back to the model before a convict's unaudited work, and the convict refilled its escrow",
   'lease-offered': 'the ledger offered steps of a job to a worker',
   'lease-begun': 'a worker accepted an offer: the consent, the model, the steps, the pay and the stake',
   'lease-committed': 'a worker committed to the checkpoints of its lease',

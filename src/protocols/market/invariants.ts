@@ -18,6 +18,7 @@ import {
 } from './invariants/jobs.ts';
 import { consentIsValid, leasesEndOnce, paidBySteps, slashedOnce } from './invariants/leases.ts';
 import { speedIsMeasured, stakeStaysBonded, targetsFollowSchedule, ticketsMeetTargets } from './invariants/members.ts';
+import { convictsAreRedone } from './invariants/redo.ts';
 
 export const marketInvariants: readonly Property[] = [
   lifeCycle,
@@ -31,6 +32,7 @@ export const marketInvariants: readonly Property[] = [
   leasesEndOnce,
   paidBySteps,
   slashedOnce,
+  convictsAreRedone,
   challengesComeLater,
   withholdingAudits,
   panelsAreFull,

@@ -6,6 +6,7 @@ import { Books, type Handler } from './books.ts';
 import { consentRefusal } from './consents.ts';
 import { jobIdOf, pricesKey, queueKey, sponsorKey, sweepKey, type EndStatus, type MarketJob } from './entries.ts';
 import { escrowOf, priceOf, unitsOf } from './prices.ts';
+import { withOldestMarks } from './unaudited.ts';
 
 /** Jobs that hold an escrow at one time. Lists of them fit one entry. */
 export const fundedMax = 256;
@@ -148,7 +149,7 @@ export function closeJob(books: Books, job: MarketJob, status: EndStatus, reason
   books.remove(queueKey, id);
   const entry = draft.need(sponsorKey(sponsor));
   draft.set(sponsorKey(sponsor), { ...entry, jobs: entry.jobs.filter((other) => other !== id) });
-  books.moveJob({ ...job, escrow: 0, offer: null, passedOver: [] }, status, books.height);
+  books.moveJob({ ...withOldestMarks(books, job, 0), escrow: 0, offer: null, passedOver: [] }, status, books.height);
   books.rules.endEscrow(books, job);
   draft.emit('job-closed', { job: id, sponsor, status, reason, done, steps, artifact, spent, refund });
 }

@@ -12,6 +12,7 @@ import { drawWeighted } from './draws.ts';
 import { beaconKey, pricesKey, queueKey, rosterKey, type MarketJob, type Offer } from './entries.ts';
 import { closeJob, enqueue, fundedMax, passedOver } from './jobs.ts';
 import { payOf, priceOf, stakeFor, stepsFor } from './prices.ts';
+import { affords } from './redo.ts';
 
 /**
  * A sponsor declares its steps' gas, so it can make a friend look fast. Speed therefore weighs this many times a
@@ -40,13 +41,15 @@ function supplierOf(books: Books, account: string): Supplier[] {
   return [{ account, speed, priceMin, free, weight }];
 }
 
-/** The steps that the worker's speed allows, halved until its stake covers them. */
-function offerTo({ parameters }: Books, job: MarketJob, { account: worker, speed, free }: Supplier): Offer | undefined {
+/** The steps that the worker's speed allows, halved until its stake and the escrow cover them. */
+function offerTo(books: Books, job: MarketJob, { account: worker, speed, free }: Supplier): Offer | undefined {
+  const { parameters } = books;
   for (
     let steps = Math.min(job.steps - job.done, stepsFor(speed, job.terms.stepGas, parameters));
     steps > 0;
     steps >>= 1
   ) {
+    if (!affords(books, job, steps)) continue;
     const pay = payOf(job, { first: job.done, steps });
     const stake = stakeFor(pay, parameters);
     if (stake !== undefined && !isLess(free, stake)) return { worker, first: job.done, steps, pay, stake };
@@ -85,7 +88,7 @@ export function makeOffers(books: Books): void {
   for (const id of queue) {
     if (suppliers.length === 0) break;
     const job = books.job(id)!;
-    const refusal = consentRefusal(books, job);
+    const refusal = affords(books, job, 1) ? consentRefusal(books, job) : 'escrowSpent';
     if (refusal !== undefined) closeJob(books, job, 'failed', refusal);
     const offer = refusal === undefined && height < job.expiresAt ? findOffer(books, job, suppliers) : undefined;
     if (offer === undefined) continue;

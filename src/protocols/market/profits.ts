@@ -64,12 +64,12 @@ type Sums = {
 
 type Account = Omit<Reports['participant-declared'], 'account'> & Sums;
 
-/** `cheaters` are those of its current lease, and `isSpoilt` says that a false lease was paid. */
+/** `cheaters` are those of its current lease, and `spoiltBy` is the first false lease on which its model rests. */
 type OpenJob = {
   readonly pay: number;
   readonly lease: number;
   readonly cheaters: readonly string[];
-  readonly isSpoilt: boolean;
+  readonly spoiltBy: number | null;
 };
 
 /** `book` replaces the entries of these maps, and changes no entry. `booked` has the next index of each height. */
@@ -81,9 +81,21 @@ export type Profits = {
   jobs: { [job: Digest]: OpenJob };
   /** The account of the latest charge, from which a bounty comes. */
   charged: string;
+  /** The jobs that ended with false work in their model, and the steps that convictions have undone. */
+  spoiltJobs: number;
+  redoneSteps: number;
 };
 
-export const noProfits = (): Profits => ({ height: 0, booked: {}, owners: {}, accounts: {}, jobs: {}, charged: '' });
+export const noProfits = (): Profits => ({
+  height: 0,
+  booked: {},
+  owners: {},
+  accounts: {},
+  jobs: {},
+  charged: '',
+  spoiltJobs: 0,
+  redoneSteps: 0,
+});
 
 const noSums: Sums = {
   earned: 0,
@@ -99,7 +111,7 @@ const noSums: Sums = {
   spoils: 0,
   slashed: 0,
 };
-const noJob: OpenJob = { pay: 0, lease: 0, cheaters: [], isSpoilt: false };
+const noJob: OpenJob = { pay: 0, lease: 0, cheaters: [], spoiltBy: null };
 
 export const tokensOf = (amount: Unsigned): number => (typeof amount === 'number' ? amount : Number(toBigInt(amount)));
 
@@ -168,16 +180,26 @@ const bookings: Bookings = {
   },
   'lease-ended'({ job, lease, outcome, pay }, profits) {
     const before = profits.jobs[job] ?? noJob;
-    const isSpoilt = before.isSpoilt || (outcome === 'paid' && before.lease === lease && before.cheaters.length > 0);
+    const spoils = outcome === 'paid' && before.lease === lease && before.cheaters.length > 0;
     profits.jobs[job] = {
       ...before,
       pay: before.pay + tokensOf(pay),
       cheaters: before.lease > lease ? before.cheaters : [],
-      isSpoilt,
+      spoiltBy: before.spoiltBy ?? (spoils ? lease : null),
     };
   },
+  'job-rewound'({ job, lease, worker, steps, pay, repaid, height }, profits) {
+    const before = profits.jobs[job] ?? noJob;
+    const spoiltBy = before.spoiltBy !== null && before.spoiltBy < lease ? before.spoiltBy : null;
+    profits.jobs[job] = { ...before, pay: before.pay - tokensOf(pay), spoiltBy };
+    profits.redoneSteps += steps;
+    const lost = tokensOf(repaid);
+    add(profits, worker, { charged: lost, slashed: lost, ...holding(-lost, height) });
+  },
   'job-closed'({ job, sponsor }, profits) {
-    const { pay, isSpoilt } = profits.jobs[job] ?? noJob;
+    const { pay, spoiltBy } = profits.jobs[job] ?? noJob;
+    const isSpoilt = spoiltBy !== null;
+    if (isSpoilt) profits.spoiltJobs += 1;
     add(profits, sponsor, { received: isSpoilt ? 0 : pay * (ownerOf(profits, sponsor)?.worth ?? 0) });
     delete profits.jobs[job];
   },

@@ -24,6 +24,7 @@ const phrases = [
   sometimes('a lease was paid', 'lease-ended', ({ outcome }) => outcome === 'paid'),
   sometimes('a worker fell silent', 'lease-ended', ({ outcome }) => outcome === 'silent' || outcome === 'unrevealed'),
   sometimes('a worker was refuted', 'lease-ended', ({ outcome }) => outcome === 'refuted'),
+  sometimes('a job went back after a conviction', 'job-rewound'),
   sometimes('a lease was audited', 'challenge-drawn', ({ cause }) => cause !== null),
   sometimes('a secret of the beacon was withheld', 'beacon-closed', ({ withheld }) => withheld.length > 0),
   sometimes('the referee ran a step', 'step-refereed'),

@@ -7,6 +7,7 @@ import { undrawnKey, uploadsKey, witnessKey, type Lease, type MarketJob } from '
 import type { LeaseOutcome } from './events.ts';
 import { closeJob, enqueue, passedOver } from './jobs.ts';
 import { auditPayFor } from './prices.ts';
+import { convict, rewound, withLeaseNoted } from './redo.ts';
 
 export type Leased = MarketJob & { readonly lease: Lease };
 
@@ -60,14 +61,14 @@ export function payLease(books: Books, reviewed: Leased): void {
   const auditPay = auditPayFor(pay, parameters);
   for (const { account } of auditors) books.pay(account, 'audit', auditPay, id);
   const cost = plus(pay, shareOf(auditPay, auditors.length, 1));
-  const after = {
-    ...endLease(books, job, 'paid', pay, 0),
+  const after = rewound(books, {
+    ...withLeaseNoted(books, endLease(books, job, 'paid', pay, 0), lease),
     done: job.done + steps,
     artifact: result!,
     holder: node,
     escrow: minus(job.escrow, cost),
     spent: plus(job.spent, cost),
-  };
+  });
   if (after.done === after.steps) closeJob(books, after, 'settled', 'done');
   else enqueue(books, after);
 }
@@ -90,11 +91,13 @@ export function dropLease(
     outcome === 'void' ? 0 : outcome === 'silent' ? least(stake, shareOf(pay, parameters.silenceBps)) : stake;
   books.remove(undrawnKey, id);
   if (commitment === null) books.changeMember(worker, { speed: Math.ceil(books.member(worker).speed / 2) });
-  const after = passedOver({ ...endLease(books, job, outcome, 0, slashed), failures: job.failures + 1 }, worker);
+  const ended = passedOver({ ...endLease(books, job, outcome, 0, slashed), failures: job.failures + 1 }, worker);
   books.slash(worker, outcome === 'silent' ? 'silence' : 'fraud', slashed, id, winner);
   if (outcome !== 'void') books.setStanding(worker, outcome === 'refuted' ? 'banned' : 'paused');
+  const isConvicted = outcome !== 'void' && outcome !== 'silent';
   // A worker that may only have been down can return, but begins its probation again.
-  if (outcome !== 'void' && outcome !== 'silent') books.changeMember(worker, { paid: 0 });
+  if (isConvicted) books.changeMember(worker, { paid: 0 });
+  const after = rewound(books, isConvicted ? convict(books, ended, worker) : ended);
   if (after.failures >= parameters.failuresMax) closeJob(books, after, 'failed', 'tooManyFailures');
   else enqueue(books, after);
 }

@@ -37,6 +37,7 @@ import {
   targetsFollowSchedule,
   ticketsMeetTargets,
 } from '../../../src/protocols/market/invariants/members.ts';
+import { convictsAreRedone } from '../../../src/protocols/market/invariants/redo.ts';
 import { observed } from '../../support/observations.ts';
 import { digest, v0, v1, violationsOf } from '../chain/ledger/test-chain.ts';
 import { historyOf, nameOf, TestMarket, truth } from './test-market.ts';
@@ -75,6 +76,10 @@ function story(): TestMarket {
   return market;
 }
 
+/** The story has rules 1. The properties of rules 2 have their plants beside the tests of those rules. */
+const ofRules2 = new Set<Property>([convictsAreRedone]);
+const ofRules1 = marketInvariants.filter((property) => !ofRules2.has(property));
+
 const market = story();
 const history = market.observations;
 const finalized = (node: string, height: number): Observation => observed(0, node, 'block-finalized', { height });
@@ -84,7 +89,7 @@ test('every property holds in the story, and applies', () => {
     history.filter(({ kind }) => property.watches.includes(kind)).map((one) => property.observe(state, one));
   expect(market.violations()).toEqual([]);
   expect(
-    marketInvariants.filter((property) => !outcomesOf(property).some(({ applies }) => applies)).map(({ name }) => name),
+    ofRules1.filter((property) => !outcomesOf(property).some(({ applies }) => applies)).map(({ name }) => name),
   ).toEqual([]);
 });
 
@@ -246,5 +251,5 @@ test.each(plants.map(([property, plant, words]) => [property.name, words, proper
 );
 
 test('every property has a plant', () => {
-  expect(new Set(plants.map(([property]) => property))).toEqual(new Set(marketInvariants));
+  expect(new Set(plants.map(([property]) => property))).toEqual(new Set(ofRules1));
 });

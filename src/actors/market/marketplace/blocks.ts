@@ -20,7 +20,7 @@ import { reject, save, type IssuedCommand } from '../../define.ts';
 import { actAsAuditor } from './auditor.ts';
 import { accountOf, Floor, type Market, type Participant, type Pending, type Setting } from './floor.ts';
 import { marketplaceOptionsOf } from './options.ts';
-import { resultsOf } from './results.ts';
+import { resultsOf, unsavedResultsOf } from './results.ts';
 import { actAsSponsor, isFinished } from './sponsor.ts';
 import { actAsWorker, newIdentity } from './worker.ts';
 
@@ -205,7 +205,7 @@ export function advance(market: Market, dice: Dice): Advanced {
   if (isOver || floor.height % auditBlocks === 0) {
     announce(floor, [auditOf(ledger)], ledger);
     const results = resultsOf(after);
-    if (isOver) floor.observe('market-closed', results);
+    if (isOver) floor.observe('market-closed', { ...results, ...unsavedResultsOf(after) });
     // The hash of a trace leaves observations out. This makes it cover every block and the profits.
     floor.commands.push(save('head', { digest: ledger.digest, results }));
   }

@@ -10,7 +10,8 @@ import { marketJobKey, type Lease, type MarketJob } from '../../../protocols/mar
 import type { MarketParameters } from '../../../protocols/market/parameters.ts';
 import { book, tokensOf, type Effort, type Profits, type Reports } from '../../../protocols/market/profits.ts';
 import type { Player, Side, Strategy } from '../../../protocols/market/strategies.ts';
-import type { Terms, Work } from '../../../protocols/market/work-proof/terms.ts';
+import { marksOf } from '../../../protocols/market/unaudited.ts';
+import { stateDigest, type Terms, type Work } from '../../../protocols/market/work-proof/terms.ts';
 import { costOf, type Workload } from '../../../protocols/market/workload.ts';
 import { observe, type IssuedCommand } from '../../define.ts';
 import type { MarketplaceOptions } from './options.ts';
@@ -67,6 +68,8 @@ export type Report = {
  */
 export type Desk = {
   readonly state: Uint8Array;
+  /** The models to which a conviction may send the job back. */
+  readonly earlier?: { readonly [state: Digest]: Uint8Array };
   readonly lease: number;
   readonly report: Report | null;
   readonly tasks: { readonly [task: string]: number };
@@ -163,11 +166,14 @@ export class Floor {
     }
   }
 
-  deskOf({ id, artifact, lease }: Leased): Desk {
+  deskOf(job: Leased): Desk {
+    const { id, artifact, lease } = job;
     const desk = this.desks[id]!;
     if (desk.lease === lease.number) return desk;
-    const state = desk.report?.digests.at(-1) === artifact ? desk.report.checkpoints.at(-1)! : desk.state;
-    return (this.desks[id] = { state, lease: lease.number, report: null, tasks: {} });
+    const held = { ...desk.earlier, [stateDigest(desk.state)]: desk.state };
+    const state = held[artifact] ?? desk.report!.checkpoints.at(-1)!;
+    const earlier = Object.fromEntries(marksOf(job).map((mark) => [mark.artifact, held[mark.artifact]!]));
+    return (this.desks[id] = { state, earlier, lease: lease.number, report: null, tasks: {} });
   }
 
   /**

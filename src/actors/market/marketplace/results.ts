@@ -46,6 +46,8 @@ export const marketplaceMeasures: readonly Measure[] = [
   measure('jobs-settled', 'jobs', 'The jobs of a marketplace that were done to their last step.', { min: 0 }),
   measure('jobs-unsettled', 'jobs', 'Its jobs that expired, failed or were refused.', { min: 0 }),
   measure('false-leases-paid', 'leases', 'The leases with false work that a marketplace paid.', { min: 0 }),
+  measure('jobs-spoiled', 'jobs', 'Its jobs that ended with false work in their model.', { min: 0 }),
+  measure('steps-redone', 'steps', 'The paid steps that convictions have undone.', { min: 0 }),
   measure('market-blocks', 'blocks', 'The height at which the last job of a marketplace ended.', { min: 0 }),
 ];
 
@@ -87,4 +89,9 @@ export function resultsOf({
     'false-leases-paid': ends['false'] ?? 0,
     'market-blocks': height,
   };
+}
+
+/** Results that are observed but not saved, because pinned traces cover the saved ones. */
+export function unsavedResultsOf({ profits }: Market): ValueMap {
+  return { 'jobs-spoiled': profits.spoiltJobs, 'steps-redone': profits.redoneSteps };
 }

@@ -7,6 +7,7 @@ import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { MarketJob } from '../../../protocols/market/entries.ts';
 import type { MarketTask } from '../../../protocols/market/exchange/tasks.ts';
 import type { Effort } from '../../../protocols/market/profits.ts';
+import { neededStatesOf } from '../../../protocols/market/unaudited.ts';
 import { prefixing } from '../../../protocols/remembered.ts';
 import { askVault, type Happened, type Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
@@ -182,11 +183,12 @@ export function dropFolder(step: Step, own: Own<Party>, id: Digest): void {
   own.set({ folders: without(own.state.folders, id) });
 }
 
-/** Of an earlier lease only the job's current model stays. */
+/** Of an earlier lease only the models stay from which the job may continue. */
 export function takeJob(step: Step, own: Own<Party>, job: MarketJob): void {
   const [before, era] = [own.state.folders[job.id]!.job, eraOf(job)];
   changeFolder(own, job.id, { job, shownAt: step.height });
   if (before !== null && eraOf(before) === era && before.offers === job.offers) return;
   changeFolder(own, job.id, { asking: {} });
-  dropItems(step, own, job.id, (label, item) => item.era !== 0 && item.era < era && label !== stateLabel(job.artifact));
+  const needed = new Set(neededStatesOf(job).map((state) => stateLabel(state)));
+  dropItems(step, own, job.id, (label, item) => item.era !== 0 && item.era < era && !needed.has(label));
 }

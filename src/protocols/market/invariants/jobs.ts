@@ -166,6 +166,10 @@ export const escrowEnds = always(
         escrow.paid = `${BigInt(escrow.paid) + big(amount)}`;
       }
     },
+    'job-rewound'({ job, repaid }, escrows) {
+      const escrow = escrows[job];
+      if (escrow !== undefined) escrow.paid = `${BigInt(escrow.paid) - big(repaid)}`;
+    },
     'job-closed'({ job, status }, escrows) {
       const escrow = take(escrows, job);
       if (escrow === undefined || escrow.locked === '0') return undefined;

@@ -97,6 +97,7 @@ export const paidBySteps = always('a lease is paid once, and exactly by its step
       `${leaseWords(ended)} ended as ${ended.outcome}, ${isPaid ? 'with' : 'without'} pay`
     );
   },
+  'job-rewound': ({ job, done, artifact }, jobs) => void Object.assign(jobs[job] ?? {}, { done, model: artifact }),
   'job-closed'({ job: id, status }, jobs) {
     const job = take(jobs, id);
     if (job === undefined) return undefined;
