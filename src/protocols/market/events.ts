@@ -35,15 +35,11 @@ const Subject = Literals(['segment', 'lease', 'delivery']);
 const ofLease = { job: Digest, lease: Count };
 
 export const marketEventFields = {
-  'market-opened': {
-    ...(Object.fromEntries(marketParameterNames.map((name) => [name, Count])) as Record<
-      MarketParameterName,
-      typeof Count
-    >),
-    rules: Schema.optionalKey(Schema.Literal(2)),
-    plantRateBps: Schema.optionalKey(Count),
-    fineBps: Schema.optionalKey(Count),
-  },
+  'market-opened': Object.fromEntries(marketParameterNames.map((name) => [name, Count])) as Record<
+    MarketParameterName,
+    typeof Count
+  >,
+  'market-rules-chosen': { rules: Schema.Literal(2), plantRateBps: Count, fineBps: Count },
   'consent-registered': {
     consent: Digest,
     owner: Account,
@@ -129,6 +125,12 @@ export const marketEventFields = {
     auditors: List(Account),
     candidates: Count,
   },
+  'checkpoints-shown': { ...ofLease, worker: Account, root: Digest },
+  'finding-sealed': { ...ofLease, auditor: Account },
+  /** `root` is null if the auditor got no data. */
+  'finding-unsealed': { ...ofLease, auditor: Account, root: NullOr(Digest) },
+  /** `root` is the committed one, and `plant` the segment whose shown end was a planted error. */
+  'trial-ended': { ...ofLease, root: Digest, plant: NullOr(Count) },
   'lease-revealed': { ...ofLease, worker: Account, result: Digest },
   'lease-attested': { ...ofLease, auditor: Account, finding: Literals(['sound', 'unavailable', 'disputed', 'silent']) },
   /** `speed` is the worker's after this lease. */
@@ -173,6 +175,7 @@ export type MarketEvents = {
 
 export const marketEventWords: Readonly<Record<keyof MarketEvents, string>> = {
   'market-opened': 'the first block of a chain with a market: its parameters',
+  'market-rules-chosen': 'the first block of a market with rules 2: the parameters that those add',
   'consent-registered': 'the owner of some data registered a consent for the jobs of one sponsor',
   'consent-cancelled': 'the owner of some data revoked a consent, so no further lease begins under it',
   'member-joined': 'an account joined the market as a worker or an auditor',
@@ -189,6 +192,10 @@ export const marketEventWords: Readonly<Record<keyof MarketEvents, string>> = {
   'beacon-opened': 'a round of the beacon asked its members for their secrets',
   'beacon-closed': 'a round of the beacon ended: its value, and the members that withheld their secrets',
   'challenge-drawn': 'the beacon decided whether a lease is audited, in which segments, and by which auditors',
+  'checkpoints-shown': 'a worker showed its auditors checkpoints, which may hold a planted error',
+  'finding-sealed': 'an auditor committed to its finding',
+  'finding-unsealed': 'an auditor opened its finding: the root of the checkpoints that it holds to be true',
+  'trial-ended': 'a worker revealed the root of its checkpoints, and where it had to plant an error',
   'lease-revealed': 'a worker revealed its result and the ends of the sampled segments',
   'lease-attested': 'an auditor gave its finding, or missed its deadline',
   'lease-ended': 'a lease was paid, or ended unpaid',

@@ -79,7 +79,9 @@ function booksOf(draft: Draft, caller: string | null): Books | undefined {
   if (parameters === undefined) return undefined;
   // Before all other events of the market, whose properties need it.
   if (draft.height === 1 && !draft.events.some(({ kind }) => kind === 'market-opened')) {
-    draft.emit('market-opened', parameters);
+    const { rules, plantRateBps = 0, fineBps = 0, ...common } = parameters;
+    draft.emit('market-opened', common);
+    if (rules !== undefined) draft.emit('market-rules-chosen', { rules, plantRateBps, fineBps });
   }
   return new Books(draft, parameters, draft.marketRules ?? soundRules, caller);
 }

@@ -69,6 +69,9 @@ export function always<Memory extends ValueMap>(
       [history.memory, history.isWhole] = [fresh(), false];
     }
     if (isKind(observation, 'market-opened')) history.parameters ??= observation.data;
+    if (isKind(observation, 'market-rules-chosen')) {
+      history.parameters &&= { ...history.parameters, ...observation.data };
+    }
     if (height < history.height || (height === history.height && index <= history.index)) return undefined;
     const isNewBlock = height > history.height;
     [history.height, history.index] = [height, index];
@@ -80,7 +83,7 @@ export function always<Memory extends ValueMap>(
   return {
     name,
     kind: 'always',
-    watches: [...Object.keys(ofKinds), 'market-opened', 'block-finalized', 'world-restored'],
+    watches: [...Object.keys(ofKinds), 'market-opened', 'market-rules-chosen', 'block-finalized', 'world-restored'],
     start: () => ({ height: 0, index: -1, isWhole: true, parameters: null, ended: 0, reporting: {}, memory: fresh() }),
     observe(history, observation): Outcome {
       const judgement = judgementOf(history, observation);
