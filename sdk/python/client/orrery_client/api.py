@@ -538,6 +538,58 @@ class ChainBlockResult(TypedDict):
     certificate: Optional[Certificate]
 
 
+AnyTransaction = TypedDict("AnyTransaction", {
+    "from": str,
+    "nonce": int,
+    "fee": Union[int, bytes],
+    "action": Any,
+    "signature": bytes,
+})
+
+
+class AnyBlockEvidenceItemFirstBallot(TypedDict):
+    vote: Literal["notarize", "nullify", "finalize"]
+    epoch: int
+    view: int
+    parent: int
+    digest: str
+
+
+class AnyBlockEvidenceItemFirst(TypedDict):
+    ballot: AnyBlockEvidenceItemFirstBallot
+    signature: bytes
+
+
+class AnyBlockEvidenceItemSecondBallot(TypedDict):
+    vote: Literal["notarize", "nullify", "finalize"]
+    epoch: int
+    view: int
+    parent: int
+    digest: str
+
+
+class AnyBlockEvidenceItemSecond(TypedDict):
+    ballot: AnyBlockEvidenceItemSecondBallot
+    signature: bytes
+
+
+class AnyBlockEvidenceItem(TypedDict):
+    key: str
+    first: AnyBlockEvidenceItemFirst
+    second: AnyBlockEvidenceItemSecond
+
+
+class AnyBlock(TypedDict):
+    header: Header
+    transactions: List[AnyTransaction]
+    evidence: List[AnyBlockEvidenceItem]
+
+
+class ChainAnyBlockResult(TypedDict):
+    block: AnyBlock
+    certificate: Optional[Certificate]
+
+
 class ChainProveResultProofOther(TypedDict):
     path: bytes
     value: bytes
@@ -576,7 +628,11 @@ class ValidatorSetMembersItem(TypedDict):
     power: int
 
 
-class ValidatorSet(TypedDict):
+class _ValidatorSet(TypedDict, total=False):
+    turns: List[int]
+
+
+class ValidatorSet(_ValidatorSet):
     epoch: int
     members: List[ValidatorSetMembersItem]
     leaders: List[int]
@@ -597,6 +653,129 @@ class Checkpoint(TypedDict):
 
 class ChainSubmitResult(TypedDict):
     id: str
+
+
+class TransactionInputActionMarketCallOfferProductShape(TypedDict):
+    persons: int
+    rows: int
+    inputs: List[int]
+    classes: int
+
+
+class TransactionInputActionMarketCallOfferProduct(TypedDict):
+    type: Literal["offer-product"]
+    name: str
+    node: str
+    purpose: str
+    price: Union[int, bytes]
+    epsilonMaxMilli: int
+    roundsMin: int
+    about: str
+    turnBlocks: int
+    manifests: str
+    shape: TransactionInputActionMarketCallOfferProductShape
+
+
+class TransactionInputActionMarketCallWithdrawProduct(TypedDict):
+    type: Literal["withdraw-product"]
+    product: str
+
+
+class TransactionInputActionMarketCallLeaseData(TypedDict):
+    type: Literal["lease-data"]
+    number: int
+    node: str
+    product: str
+    price: Union[int, bytes]
+    manifests: str
+    terms: str
+    rounds: int
+
+
+class TransactionInputActionMarketCallAcceptLease(TypedDict):
+    type: Literal["accept-lease"]
+    lease: str
+
+
+class TransactionInputActionMarketCallDeliverRound(TypedDict):
+    type: Literal["deliver-round"]
+    lease: str
+    artifact: List[bytes]
+
+
+class TransactionInputActionMarketCallConfirmRound(TypedDict):
+    type: Literal["confirm-round"]
+    lease: str
+    artifact: str
+
+
+class TransactionInputActionMarketCallEndLease(TypedDict):
+    type: Literal["end-lease"]
+    lease: str
+    reason: str
+
+
+class TransactionInputActionMarketCallCancelLease(TypedDict):
+    type: Literal["cancel-lease"]
+    lease: str
+
+
+class TransactionInputActionMarket(TypedDict):
+    type: Literal["market"]
+    call: Union[
+        TransactionActionMarketCallGrantConsent,
+        TransactionActionMarketCallRevokeConsent,
+        TransactionActionMarketCallJoin,
+        TransactionActionMarketCallUpdate,
+        TransactionActionMarketCallLeave,
+        TransactionActionMarketCallWithdraw,
+        TransactionActionMarketCallDraft,
+        TransactionActionMarketCallFund,
+        TransactionActionMarketCallCancel,
+        TransactionActionMarketCallAccept,
+        TransactionActionMarketCallDecline,
+        TransactionActionMarketCallCommit,
+        TransactionActionMarketCallBeacon,
+        TransactionActionMarketCallReveal,
+        TransactionActionMarketCallAttest,
+        TransactionActionMarketCallApprove,
+        TransactionActionMarketCallDispute,
+        TransactionActionMarketCallSplit,
+        TransactionActionMarketCallChoose,
+        TransactionActionMarketCallWitness,
+        TransactionActionMarketCallClaim,
+        TransactionInputActionMarketCallOfferProduct,
+        TransactionInputActionMarketCallWithdrawProduct,
+        TransactionInputActionMarketCallLeaseData,
+        TransactionInputActionMarketCallAcceptLease,
+        TransactionInputActionMarketCallDeliverRound,
+        TransactionInputActionMarketCallConfirmRound,
+        TransactionInputActionMarketCallEndLease,
+        TransactionInputActionMarketCallCancelLease,
+    ]
+
+
+TransactionInput = TypedDict("TransactionInput", {
+    "from": str,
+    "nonce": int,
+    "fee": Union[int, bytes],
+    "action": Union[
+        TransactionActionTransfer,
+        TransactionActionStake,
+        TransactionActionUnstake,
+        TransactionActionRegister,
+        TransactionActionUnjail,
+        TransactionActionPropose,
+        TransactionActionVote,
+        TransactionActionCouncil,
+        TransactionActionPostJob,
+        TransactionActionContribute,
+        TransactionActionCloseRound,
+        TransactionActionSettleReceipt,
+        TransactionInputActionMarket,
+    ],
+    "signature": bytes,
+})
 
 
 class ChainTrustResult(TypedDict):
@@ -832,8 +1011,13 @@ class NodeClient(Connection):
         return result
 
     def chain_block(self, *, height: int) -> ChainBlockResult:
-        """A final block. Declined as `notFinal` or `pruned`. Roles: validator."""
+        """A final block. Declined as `notFinal`, `pruned`, or `laterActions` if only `chain.anyBlock` can show it. Roles: validator."""
         result: ChainBlockResult = self._operate(ChainBlockResult, "chain.block", {"height": height})
+        return result
+
+    def chain_any_block(self, *, height: int) -> ChainAnyBlockResult:
+        """A final block, whose transactions may be of types that later releases add. Roles: validator."""
+        result: ChainAnyBlockResult = self._operate(ChainAnyBlockResult, "chain.anyBlock", {"height": height})
         return result
 
     def chain_prove(self, *, key: str) -> ChainProveResult:
@@ -856,7 +1040,7 @@ class NodeClient(Connection):
         result: Checkpoint = self._operate(Checkpoint, "chain.checkpoint", {})
         return result
 
-    def chain_submit(self, *, transaction: Transaction) -> ChainSubmitResult:
+    def chain_submit(self, *, transaction: TransactionInput) -> ChainSubmitResult:
         """Takes a signed transaction into the mempool and passes it on. Declined with the reason of its refusal. Roles: validator."""
         result: ChainSubmitResult = self._operate(ChainSubmitResult, "chain.submit", {"transaction": transaction})
         return result

@@ -179,29 +179,42 @@ export async function account(call: Call, name: string): Promise<Shown> {
 export async function validators(call: Call): Promise<Shown> {
   const reader = await readerOf(call);
   const {
-    entry: { epoch, members },
+    entry: { epoch, members, turns },
   } = await reader.need(setKey);
   const { entry: candidates } = await reader.need(candidatesKey);
   const listed = [];
   for (const id of new Set([...members.map((member) => member.account), ...candidates])) {
     const { entry } = await reader.need(validatorKey(id));
-    const power = members.find((member) => member.account === id)?.power ?? 0;
+    const seat = members.findIndex((member) => member.account === id);
+    const power = members[seat]?.power ?? 0;
     const bonded = decimal((await reader.entry(stakeKey(id)))?.bonded ?? 0);
     const standing = sanctionOf(entry) ?? (power === 0 ? 'candidate' : candidates.includes(id) ? 'member' : 'leaving');
     listed.push({
       node: entry.node,
       standing,
       power,
+      ...(turns && { turnsBps: turns[seat] ?? 0 }),
       bonded,
       missed: entry.turns.replaceAll('.', '').length,
       account: id,
       key: entry.key,
     });
   }
-  const rows = listed.map((one) => [one.node, one.standing, one.power, one.bonded, one.missed, one.account]);
+  const rows = listed.map((one) => [
+    one.node,
+    one.standing,
+    one.power,
+    ...(one.turnsBps === undefined ? [] : [`${one.turnsBps / 100} %`]),
+    one.bonded,
+    one.missed,
+    one.account,
+  ]);
   return reader.shown({ epoch, validators: listed }, [
     `Epoch ${epoch} has ${counted(members.length, 'validator')}.`,
-    ...tableLines([['node', 'standing', 'power', 'bonded', 'missed turns', 'account'], ...rows]),
+    ...tableLines([
+      ['node', 'standing', 'power', ...(turns ? ['turns'] : []), 'bonded', 'missed turns', 'account'],
+      ...rows,
+    ]),
   ]);
 }
 

@@ -5,10 +5,20 @@ import type { SchemeName } from '../simplex/signatures.ts';
 import { epochMax, powerMax, type Member, type ValidatorSet } from '../simplex/votes.ts';
 import { isLess, least, shareOf } from './amounts.ts';
 import type { Draft, Refusal } from './draft.ts';
-import { candidatesKey, chainKey, epochEndKey, ownerKey, setKey, validatorKey, type Term } from './entries.ts';
+import {
+  candidatesKey,
+  chainKey,
+  epochEndKey,
+  ownerKey,
+  setKey,
+  turnsKey,
+  validatorKey,
+  type Term,
+} from './entries.ts';
 import type { Parameters } from './parameters.ts';
 import { beginUnbonding, stakeOf } from './stakes.ts';
 import type { ActionOf } from './transactions.ts';
+import { noWork, turnsOf, type UsefulWork } from './turns.ts';
 
 export const candidatesMax = 256;
 export const termsMax = 32;
@@ -104,7 +114,7 @@ const powersOf = (members: readonly Member[]) => new Map(members.map(({ account,
  * The set of the next epoch, if this block ends its own. Without a candidate the validators stay, and so does their
  * stake.
  */
-export function elect(draft: Draft): ValidatorSet | undefined {
+export function elect(draft: Draft, takeWork: (draft: Draft) => UsefulWork = () => noWork): ValidatorSet | undefined {
   const {
     parent: { set: old },
     parameters,
@@ -125,8 +135,10 @@ export function elect(draft: Draft): ValidatorSet | undefined {
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
     (account) => before.get(account) !== after.get(account),
   );
-  if (changed.length === 0) return undefined;
-  const set: ValidatorSet = { epoch: old.epoch + 1, members, leaders: [] };
+  const rules = draft.get(turnsKey);
+  const turns = rules && turnsOf(members, takeWork(draft), rules);
+  if (changed.length === 0 && turns?.join() === old.turns?.join()) return undefined;
+  const set: ValidatorSet = { epoch: old.epoch + 1, members, leaders: [], ...(turns && { turns }) };
   for (const account of changed) changeTerm(draft, account, set.epoch, after.get(account) ?? 0);
   draft.set(epochEndKey(old.epoch), height);
   draft.set(setKey, set);
@@ -137,6 +149,7 @@ export function elect(draft: Draft): ValidatorSet | undefined {
     joined: members.filter(({ account }) => !before.has(account)).map(({ node }) => node),
     left: old.members.filter(({ account }) => !after.has(account)).map(({ node }) => node),
   });
+  if (turns) draft.emit('turns-shared', { epoch: set.epoch, nodes: members.map(({ node }) => node), turns });
   return set;
 }
 

@@ -10,6 +10,7 @@ import type { SchemeName } from '../simplex/signatures.ts';
 import type { Digest, ValidatorSet } from '../simplex/votes.ts';
 import type { ParameterChange, Parameters } from './parameters.ts';
 import { valueAt, type StateTree } from './state-tree.ts';
+import type { TurnRules } from './turns.ts';
 
 /** A key that carries the type of its value. */
 export type Key<Entry extends Value> = string & { readonly entry?: Entry };
@@ -174,6 +175,8 @@ export const supplyKey: Key<SupplyEntry> = 'supply';
 export const councilKey: Key<CouncilEntry> = 'council';
 /** The validators that vote on the next block. */
 export const setKey: Key<ValidatorSet> = 'set';
+/** Absent where all validators have equal turns. */
+export const turnsKey: Key<TurnRules> = 'turns';
 /** The accounts that stand for election. */
 export const candidatesKey: Key<readonly string[]> = 'candidates';
 /** Active and queued proposals, oldest first. */
@@ -198,6 +201,7 @@ export const keyKinds: readonly string[] = [
   supplyKey,
   councilKey,
   setKey,
+  turnsKey,
   candidatesKey,
   openProposalsKey,
   ...declarations.map(({ keyKind }) => keyKind),

@@ -67,6 +67,7 @@ const eventFields = {
   },
   'validator-jailed': { ...who, until: Count },
   'validator-unjailed': who,
+  'turns-shared': { epoch: Count, nodes: List(Node), turns: List(Count) },
   'validators-changed': { epoch: Count, nodes: List(Node), powers: List(Count), joined: List(Node), left: List(Node) },
   'reputation-changed': { account: Account, score: Count },
   /** `timelock` is the parameter at that height. */
@@ -145,6 +146,7 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
   'validator-slashed': 'a validator lost stake for a double vote or for downtime',
   'validator-jailed': 'a validator missed too many turns as leader, and stands for no election',
   'validator-unjailed': 'a jailed validator returned',
+  'turns-shared': "an election shared out the next epoch's turns as proposer, in basis points",
   'validators-changed': 'a block ended its epoch: the validators of the next one, and their power',
   'reputation-changed': 'pay raised the reputation of an account, or a slash lowered it',
   'proposal-moved': 'a proposal became active, defeated, queued, cancelled or executed',

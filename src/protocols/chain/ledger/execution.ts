@@ -35,6 +35,7 @@ import { judgeTurns, punishDoubleVote } from './slashing.ts';
 import { releaseUnbonded } from './stakes.ts';
 import { rootOf, stateLimits, withChanges, type StateTree } from './state-tree.ts';
 import { transactionId, transactionSize, type Transaction } from './transactions.ts';
+import { noWork, type UsefulWork } from './turns.ts';
 
 export { auditOf } from './audit.ts';
 
@@ -85,6 +86,9 @@ function reportBalances(draft: Draft, proposer: string, fees: Unsigned): void {
   }
 }
 
+const takeWork = (draft: Draft): UsefulWork =>
+  ledgerModules.flatMap((module) => module.takeWork?.(draft) ?? [])[0] ?? noWork;
+
 /** The end of a block, which cannot fail. */
 function finish(draft: Draft, view: number, body: Digest, transactions: readonly Transaction[]): Executed {
   const { parent, height } = draft;
@@ -95,7 +99,7 @@ function finish(draft: Draft, view: number, body: Digest, transactions: readonly
   for (const module of ledgerModules) module.endBlock?.(draft);
   releaseUnbonded(draft);
   expireEpoch(draft);
-  const elected = draft.bytes > stateLimits.elections ? undefined : elect(draft);
+  const elected = draft.bytes > stateLimits.elections ? undefined : elect(draft, takeWork);
   advanceProposals(draft);
   reportBalances(draft, proposer, fees);
   const state = withChanges(parent.state, draft.writes);

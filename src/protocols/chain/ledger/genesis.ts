@@ -18,6 +18,7 @@ import {
   setKey,
   stakeKey,
   supplyKey,
+  turnsKey,
   validatorKey,
   type Key,
 } from './entries.ts';
@@ -26,6 +27,7 @@ import { ledgerOptionsOf } from './options.ts';
 import { planOf, supplyOf, type Cast, type GenesisPlan } from './plan.ts';
 import { noStake } from './stakes.ts';
 import { emptyTree, rootOf, withChanges } from './state-tree.ts';
+import { noWork, turnsOf } from './turns.ts';
 
 export { namesIn, type GenesisPlan } from './plan.ts';
 
@@ -39,7 +41,7 @@ export interface GenesisKeys {
 export const genesisPlanOf = (config: ValueMap): GenesisPlan =>
   planOf(ledgerOptionsOf(config), (config['known'] ?? {}) as Cast);
 
-function firstSet({ validators, leaders, parameters }: GenesisPlan, keysOf: GenesisKeys): ValidatorSet {
+function firstSet({ validators, leaders, turns, parameters }: GenesisPlan, keysOf: GenesisKeys): ValidatorSet {
   const members = inSetOrder(
     validators.map(({ node, stake }) => ({
       account: keysOf.account(node),
@@ -52,6 +54,7 @@ function firstSet({ validators, leaders, parameters }: GenesisPlan, keysOf: Gene
     epoch: 0,
     members,
     leaders: leaders.map((leader) => members.findIndex(({ node }) => node === leader)).filter((at) => at >= 0),
+    ...(turns && { turns: turnsOf(members, noWork, turns) }),
   };
 }
 
@@ -88,6 +91,7 @@ export function genesisOf(plan: GenesisPlan, keysOf: GenesisKeys): Ledger {
     nonce: 0,
   });
   put(setKey, set);
+  if (plan.turns !== undefined) put(turnsKey, plan.turns);
   put(
     candidatesKey,
     set.members.map(({ account }) => account),

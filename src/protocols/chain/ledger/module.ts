@@ -15,6 +15,7 @@ import type { PrepareInput } from '../../define.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
 import type { Digest } from '../simplex/votes.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';
+import type { UsefulWork } from './turns.ts';
 
 type Counts = PrepareInput['counts'];
 
@@ -60,6 +61,8 @@ export interface LedgerModule<Types extends ModuleTypes = ModuleTypes> extends M
   ignoresStateLimit?(action: Types['action']): boolean;
   /** Runs after the transactions of every block, and cannot fail. */
   endBlock?(draft: Draft): void;
+  /** At an election with `ledger.turns`: the useful work since the last call. One module at most has any. */
+  takeWork?(draft: Draft): UsefulWork | undefined;
   /** The tokens that one of its entries locks, for the audit of the supply. */
   lockedIn?(key: string, value: Value): readonly Unsigned[];
 }
@@ -74,6 +77,8 @@ export interface ModuleOptions<Types extends ModuleTypes> {
   advise?(options: Types['options'], counts: Counts): readonly string[];
   /** Why a network with these options must not be deployed. */
   undeployable?(options: Types['options']): string | undefined;
+  /** Whether `takeWork` may find work. */
+  creditsWork?(options: Types['options']): boolean;
   /** Whether it has deadlines that faster blocks would shorten. */
   needsSteadyBlocks?(options: Types['options']): boolean;
 }

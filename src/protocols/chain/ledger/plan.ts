@@ -8,6 +8,7 @@ import type { SchemeName } from '../simplex/signatures.ts';
 import { isLess } from './amounts.ts';
 import { powerOf, voteKeyLengths } from './elections.ts';
 import { parameterNames, parameterRules, type ParameterName, type Parameters } from './parameters.ts';
+import type { TurnRules } from './turns.ts';
 
 /** A number, or decimal digits for an amount beyond 2^53 − 1. */
 export type WrittenAmount = number | string;
@@ -26,6 +27,7 @@ export type LedgerOptions = {
   readonly stake: WrittenAmount;
   readonly stakes: { readonly [node: NodeId]: WrittenAmount };
   readonly leaders: readonly NodeId[];
+  readonly turns?: TurnRules;
   readonly balance: WrittenAmount;
   readonly balances: { readonly [name: string]: WrittenAmount };
   readonly supply?: WrittenAmount;
@@ -38,6 +40,7 @@ export type GenesisPlan = {
   readonly signatures: SchemeName;
   readonly validators: readonly { readonly node: NodeId; readonly stake: Unsigned }[];
   readonly leaders: readonly NodeId[];
+  readonly turns?: TurnRules;
   readonly accounts: readonly { readonly name: string; readonly balance: Unsigned }[];
   readonly council: Council;
   readonly parameters: Parameters;
@@ -58,7 +61,7 @@ const amountAt = (path: readonly string[], written: WrittenAmount): Unsigned =>
   fromBigInt(BigInt(written)) ?? refuse(path, 'is more than 2^256 − 1, the largest amount: write a smaller one');
 
 export function planOf(options: LedgerOptions, cast: Cast): GenesisPlan {
-  const { signatures, validators: chosen, stakes, leaders, council, keys } = options;
+  const { signatures, validators: chosen, stakes, leaders, turns, council, keys } = options;
   const idsOf = (role: string): NodeId[] => inIdOrder(cast[role] ?? []);
   const count = typeof chosen === 'number' ? chosen : options.setSizeMax;
   const nodes = typeof chosen === 'object' ? inIdOrder(chosen) : idsOf('validator').slice(0, count);
@@ -89,7 +92,17 @@ export function planOf(options: LedgerOptions, cast: Cast): GenesisPlan {
   ) as Parameters;
   const ofModules: PlanOfModules = {};
   for (const module of ledgerModules) Object.assign(ofModules, module.options?.plan(options));
-  return { signatures, validators, leaders, accounts, council, parameters, ...ofModules, keys };
+  return {
+    signatures,
+    validators,
+    leaders,
+    ...(turns && { turns }),
+    accounts,
+    council,
+    parameters,
+    ...ofModules,
+    keys,
+  };
 }
 
 /** Every name whose account key the genesis needs, sorted. The nodes of `plan.validators` also need a vote key. */

@@ -56,9 +56,25 @@ export function quorumOf(set: ValidatorSet): number {
   return (twice - (twice % 3)) / 3 + 1;
 }
 
-/** The index of a view's leader. Members take turns, and each epoch begins with another one. */
-export const leaderOf = ({ epoch, members, leaders }: ValidatorSet, view: number): number =>
-  leaders[view - 1] ?? (epoch + view - 1) % members.length;
+/** 2^32 times the fractional parts of the golden ratio and of the root of 2. */
+const viewStride = 0x9e37_79b9;
+const epochStride = 0x6a09_e667;
+const circle = 0x1_0000_0000;
+
+/**
+ * Members own arcs of a circle, and each view moves on by the golden ratio (Fibonacci hashing: Knuth, The Art of
+ * Computer Programming, volume 3, section 6.4). So any run of views is close to the shares, and needs no state.
+ */
+function leaderByShare(turns: readonly number[], epoch: number, view: number): number {
+  const point = (Math.imul(view, viewStride) + Math.imul(epoch, epochStride)) >>> 0;
+  const place = Math.floor((point * turns.reduce((sum, share) => sum + share)) / circle);
+  let end = 0;
+  return turns.findIndex((share) => (end += share) > place);
+}
+
+/** The index of a view's leader. Without shares, members take turns, and each epoch begins with another one. */
+export const leaderOf = ({ epoch, members, leaders, turns }: ValidatorSet, view: number): number =>
+  leaders[view - 1] ?? (turns === undefined ? epoch + view - 1 : leaderByShare(turns, epoch, view)) % members.length;
 
 export function bitmapOf(set: ValidatorSet, signers: readonly number[]): Uint8Array {
   const bitmap = new Uint8Array(Math.ceil(set.members.length / 8));
@@ -151,11 +167,12 @@ const MemberSchema = Schema.Struct({
 
 /**
  * The validators of one epoch. `leaders` names members by index for the first views; it is empty unless a genesis sets
- * it.
+ * it. `turns` is each member's share of the other views, in basis points; it is absent without `ledger.turns`.
  */
 export type ValidatorSet = typeof ValidatorSetSchema.Type;
 export const ValidatorSetSchema = Schema.Struct({
   epoch: EpochSchema,
   members: listOf(MemberSchema, validatorsMax).check(Schema.isMinLength(1)),
   leaders: listOf(between(0, validatorsMax - 1), leadersMax),
+  turns: Schema.optionalKey(listOf(between(1, 10_000), validatorsMax).check(Schema.isMinLength(1))),
 }).annotate({ identifier: 'ValidatorSet' });
