@@ -11,6 +11,7 @@ import { definitionOf } from '../../ml/strategies/strategy.ts';
 import type { UpdateForm } from '../../ml/tasks/compressed-updates.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
 import { notWith } from '../idle-keys.ts';
+import { sparsityAdvice } from '../learning/compression-options.ts';
 import { learnerOptionsOf, learnerSection, learnerWords, type LearnerOptions } from '../learning/learner/options.ts';
 import {
   aggregationAdvice,
@@ -160,7 +161,11 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
   const atOnce = Math.min(concurrency, counts['async-worker'] ?? 0);
   const usual = Math.floor((atOnce - 1) / buffer);
   const lag = `With ${atOnce} workers at a time and a buffer of ${buffer}, an update lags by about ${counted(usual, 'version')}`;
-  const advice = [...strategyAdvice(words), ...aggregationAdvice({ ...words, quorum: 1 }, buffer)];
+  const advice = [
+    ...strategyAdvice(words),
+    ...aggregationAdvice({ ...words, quorum: 1 }, buffer),
+    ...sparsityAdvice(words),
+  ];
   if (usual > stalenessMax) {
     advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or buffer.`);
   }

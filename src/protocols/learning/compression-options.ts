@@ -48,3 +48,19 @@ export function compressionOf({ compression = 'off' }: CompressionWords): Compre
   if (name === 'top-k') return { name, keep, errorFeedback };
   return name === 'qsgd' ? { name, levels, errorFeedback } : { name, errorFeedback };
 }
+
+/** The rules that drop the extreme values of each coordinate. */
+const trimmingRules: ReadonlySet<string> = new Set(['median', 'trimmed-mean', 'meamed', 'bulyan']);
+
+/** Where few workers send a coordinate, their values are its extremes, and such a rule leaves it at 0. */
+export function sparsityAdvice(words: CompressionWords & { readonly aggregate?: string }): readonly string[] {
+  const { aggregate = 'mean' } = words;
+  const method = trimmingRules.has(aggregate) ? compressionOf(words) : null;
+  if (method?.name !== 'top-k' || method.keep > 0.5) {
+    return [];
+  }
+  return [
+    `training.aggregate ${aggregate} drops the coordinates that few workers send, so with top-k the model may ` +
+      'not change at all: take geometric-median, or the compression int8.',
+  ];
+}

@@ -8,6 +8,7 @@ import { localStepsMax } from '../../ml/tasks/task-inputs.ts';
 import { momentsOf } from '../../ml/training/optimizer.ts';
 import { between, SectionRefused } from '../define.ts';
 import { idleIf, onlyWith } from '../idle-keys.ts';
+import { sparsityAdvice } from '../learning/compression-options.ts';
 import {
   learnerOptionsOf,
   learnerSection,
@@ -118,6 +119,7 @@ export const swarmSection = learnerSection({
       'set crossCheck to true',
     ),
   ],
+  advise: sparsityAdvice,
   prepare(options) {
     const {
       method,

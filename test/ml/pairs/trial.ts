@@ -124,13 +124,19 @@ export function expectWeighedBySamples(marks: Float32Array, what: string): void 
   expect(ratios, what).toEqual(sizes.map((size) => expect.closeTo(size / sizes[0]!, 3)));
 }
 
+/** Whether a model that has not moved can be the right result. */
+function mayStandStill(options: Options): boolean {
+  // Top-k sends one coordinate of this model, and a robust rule gives 0 unless workers choose the same one.
+  const isTooSparse = includes(options, /top-k/u) && options.some(isRobust);
+  // Noise can turn every update away from the direction that these rules trust.
+  const isAllDistrusted = includes(options, /^privacy/u) && includes(options, /fltrust|signguard/u);
+  return isTooSparse || isAllDistrusted || includes(options, /fedbn|personal personal/u);
+}
+
 function expectRightValues(way: Way, options: Options, tensors: Tensors): void {
   const { counts, head, pull } = tensors;
   const isNoisy = includes(options, /^privacy/u);
-  expect(
-    [...head!, ...pull!].some((weight) => weight !== 0) || includes(options, /fedbn|personal personal/u),
-    'it learns',
-  ).toBe(true);
+  expect([...head!, ...pull!].some((weight) => weight !== 0) || mayStandStill(options), 'it learns').toBe(true);
   if (counts !== undefined) expect(counts[0], 'the count of steps').toBe(isNoisy ? 0 : rounds * countPerStep);
   if (tensors['level'] !== undefined) expect(tensors['level'][0], 'a statistic').not.toBe(0);
   if (isNoisy || way === 'asynchronous' || includes(options, /own rule/u)) return;

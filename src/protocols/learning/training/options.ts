@@ -15,7 +15,7 @@ import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { DurationUs, DurationUsOrOff, Off, Share, withDefault } from '../../quantities.ts';
 import type { SummaryUse } from '../../section-supplies.ts';
-import { compressionWords } from '../compression-options.ts';
+import { compressionWords, sparsityAdvice } from '../compression-options.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
   isPrivate,
@@ -288,7 +288,7 @@ export const trainingSection: SectionDefinition = {
       ...siteMetricsAdvice(words),
       ...deltaAdvice(words, counts['worker'] ?? 0),
     ];
-    const ofRule = [...aggregationAdvice(words, perRound), ...weighingAdvice(words)];
+    const ofRule = [...aggregationAdvice(words, perRound), ...weighingAdvice(words), ...sparsityAdvice(words)];
     return [...learningAdvice(words), ...partitionAdvice(words), ...strategyAdvice(words), ...ofRule, ...ofPrivacy];
   },
   switches: { MOCK_DP: ['privacy', 'mock'] },

@@ -106,6 +106,12 @@ describe('advice', () => {
     expect(adviceFor({ aggregate: 'mean', byzantine: 10, model: 'mlp' })).toEqual([]);
   });
 
+  it.each(['median', 'trimmed-mean', 'meamed', 'bulyan'])('says that %s can erase sparse updates', (aggregate) => {
+    const adviceWith = (compression: unknown) => adviceFor({ aggregate, byzantine: 1, compression });
+    expect(adviceWith('top-k')).toEqual([expect.stringContaining('the model may not change at all')]);
+    expect([...adviceWith('int8'), ...adviceWith({ name: 'top-k', keep: 0.6 })]).toEqual([]);
+  });
+
   it('asks against how many liars a rule is to hold', () => {
     expect(adviceFor({ aggregate: 'krum' })).toEqual([expect.stringMatching(/krum assumes no Byzantine workers/u)]);
   });
