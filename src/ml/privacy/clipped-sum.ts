@@ -27,6 +27,8 @@ const rowsTimesPersonsMax = 4_398_046_511_104; // 2^42
 export interface PersonClipping {
   readonly clip: number;
   readonly rowsOfPersons: readonly number[];
+  /** Whether a gradient that is not finite counts as zero. A refusal would tell, without noise, that a row had one. */
+  readonly skipsUnfit?: boolean;
 }
 
 export interface ClippedSum extends Omit<LoadedModel, 'gradient'> {
@@ -52,7 +54,7 @@ export function loadClippedSum(
   weights: Float32Array,
   shard: Dataset | null,
   options: TrainingOptions,
-  { clip, rowsOfPersons }: PersonClipping,
+  { clip, rowsOfPersons, skipsUnfit = false }: PersonClipping,
 ): ClippedSum {
   assert(model.name !== 'process', 'a trainer process gives no per-example gradients');
   assert(
@@ -69,9 +71,10 @@ export function loadClippedSum(
   assert(firstRows.at(-1) === shard?.labels.length, 'the rows of the persons are those of the shard');
   const shares = new Float64Array(firstRows.at(-1)!);
   for (const [person, rows] of rowsOfPersons.entries()) shares.fill(1 / rows, firstRows[person], firstRows[person + 1]);
-  const factorOf = (row: number, squaredNorm: number): number => shares[row]! * clippingFactor(squaredNorm, clip);
+  const factorOf = (row: number, squaredNorm: number): number =>
+    skipsUnfit && !Number.isFinite(squaredNorm) ? 0 : shares[row]! * clippingFactor(squaredNorm, clip);
   const batch = new Uint32Array(shares.length);
-  const { add, ...loaded } = loadExampleGradients(model, weights, shard);
+  const { add, ...loaded } = loadExampleGradients(model, weights, shard, skipsUnfit);
   const sumOf: ClippedSum['sumOf'] = (persons, dropout) => {
     let count = 0;
     for (const person of persons) {

@@ -14,11 +14,11 @@ import type { Model } from '../models/models.ts';
 import { isStatistic, untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { optimizerOf } from '../training/optimizer.ts';
 import type { TrainingOptions, TrainingResult } from '../training/training.ts';
-import { clipUnits, loadClippedSum } from './clipped-sum.ts';
+import { clipUnits, loadClippedSum, type PersonClipping } from './clipped-sum.ts';
 import { noiseDeviation } from './contribution.ts';
 import { addDiscreteGaussian, poissonSample, type Entropy } from './samplers.ts';
 
-export interface DpSgdOptions {
+export interface DpSgdOptions extends Pick<PersonClipping, 'skipsUnfit'> {
   readonly clip: number;
   /** 0 adds no noise and gives no privacy; clipping and sampling stay. */
   readonly noiseMultiplier: number;

@@ -24,7 +24,7 @@ export const chunkRows = 128;
 /** Sizes of tools/assembly/clipping.ts. */
 const [entryBytes, stripBytes] = [16, 128];
 
-/** The factor of a row's gradient. It throws if the squared norm is not finite. */
+/** The factor of a row's gradient. If the squared norm is not finite, it throws or gives 0. */
 export type FactorOf = (row: number, squaredNorm: number) => number;
 
 export interface ExampleGradients extends Omit<LoadedModel, 'gradient'> {
@@ -42,11 +42,12 @@ export function loadExampleGradients(
   model: Exclude<Model, ProcessModel | { name: 'bowl' }>,
   weights: Float32Array,
   shard: Dataset | null,
+  skipsUnfit: boolean = false,
 ): ExampleGradients {
   const data = present(shard, `the shard of model ${model.name}`);
-  if (model.name === 'layers') return rowByRow(loadLayers(model, weights, data, 1), weights.length);
+  if (model.name === 'layers') return rowByRow(loadLayers(model, weights, data, 1), weights.length, skipsUnfit);
   if (model.name === 'file') {
-    return rowByRow(loadObjective(forgetfulObjective(model, data, weights), weights), weights.length);
+    return rowByRow(loadObjective(forgetfulObjective(model, data, weights), weights), weights.length, skipsUnfit);
   }
   return byOuterProducts(networkOf(model), weights, data);
 }
@@ -67,7 +68,7 @@ function forgetfulObjective(model: FileModel, data: Dataset, start: Float32Array
   };
 }
 
-function rowByRow(loaded: LoadedModel, count: number): ExampleGradients {
+function rowByRow(loaded: LoadedModel, count: number, skipsUnfit: boolean): ExampleGradients {
   const {
     memory,
     memory: { kernels },
@@ -81,11 +82,13 @@ function rowByRow(loaded: LoadedModel, count: number): ExampleGradients {
         loaded.gradient(rows.subarray(index, index + 1), streamOf(numberedKey(dropout, row, 0)));
       } catch (error) {
         if (!(error instanceof ModelRefused)) throw error;
+        if (skipsUnfit) continue;
         // Its message may quote the row or its gradient.
         const what = 'the model failed on an example, or gave numbers that are not finite';
         throw new TaskRefused(`DP-SGD: ${what}, so nothing is released; train it without privacy to see the reason`);
       }
-      kernels.addWidened(sums, gradients, count, factorOf(row, kernels.squaredNorm(gradients, count)));
+      const factor = factorOf(row, kernels.squaredNorm(gradients, count));
+      if (factor > 0) kernels.addWidened(sums, gradients, count, factor);
     }
   };
   return { memory, parameters, gradients, sums, add };
@@ -143,7 +146,8 @@ function byOuterProducts(network: Network, weights: Float32Array, shard: Dataset
     }
     for (let index = 0; index < count; index += 1) {
       factors[index] = factorOf(rows[index]!, factors[index]! + (convolutions?.write(index) ?? 0));
-      if (convolutions !== undefined) kernels.addWidened(sums, gradients, convolutions.count, factors[index]!);
+      if (factors[index] === 0) clearRow(memory, layers, index, columns);
+      else if (convolutions !== undefined) kernels.addWidened(sums, gradients, convolutions.count, factors[index]!);
     }
     for (const { gradient, inputRows, outputs, inputs, weight, bias } of layers) {
       kernels.addOuterProducts(
@@ -162,6 +166,17 @@ function byOuterProducts(network: Network, weights: Float32Array, shard: Dataset
     }
   };
   return { memory, parameters, gradients, sums, add };
+}
+
+type DenseBuffers = Readonly<Record<'gradient' | 'inputRows' | 'inputs' | 'outputs', number>>;
+
+/** A factor of 0 does not remove a row whose numbers are not finite. */
+function clearRow(memory: LoadedModel['memory'], layers: readonly DenseBuffers[], row: number, columns: number): void {
+  for (const { gradient, inputRows, inputs, outputs } of layers) {
+    memory.floatsAt(inputRows + row * inputs * floatBytes, inputs).fill(0);
+    const byOutput = memory.floatsAt(gradient, outputs * columns);
+    for (let output = 0; output < outputs; output += 1) byOutput[output * columns + row] = 0;
+  }
 }
 
 /** Runs the rows forward, and writes the gradient of each row's loss by its scores to `address`. */

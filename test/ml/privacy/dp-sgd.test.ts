@@ -278,3 +278,19 @@ test('running statistics are refused with a remedy', () => {
     TaskRefused,
   );
 });
+
+test.each([softmax, mlp, cnn, layers, file])(
+  'with skipsUnfit, a row that overflows $name counts as absent',
+  (model) => {
+    const data = dataOf(6);
+    data.values.fill(Infinity, 2 * 324, 3 * 324);
+    const clipping = { clip: 1, rowsOfPersons: singles(6), skipsUnfit: true };
+    const loaded = loadClippedSum(model, firstWeights(model, 1), data, options, clipping);
+    const sumOf = (persons: number[]) => loaded.sumOf(persons, seedKey(1, 0)).slice();
+    const without = sumOf([0, 1, 3, 4, 5]);
+    expect(without.some((sum) => Math.abs(sum) > 0)).toBe(true);
+    expect(sumOf([0, 1, 2, 3, 4, 5])).toEqual(without);
+    expect(sumOf([0, 1, 3, 4, 5])).toEqual(without);
+    loaded.memory.free();
+  },
+);
