@@ -128,11 +128,11 @@ export interface OperationDefinition {
    * the ids of live calls are unique among all nodes.
    */
   readonly isTyped?: boolean;
+  /** Fields of the input, texts or bytes, that go into the node's vault. The actor gets a `PrivateRef` for each. */
+  readonly privateFields?: readonly string[];
 }
 
 export interface HostedOperation extends OperationDefinition {
-  /** Fields of the input, texts or bytes, that go into the node's vault. The actor gets a `PrivateRef` for each. */
-  readonly privateFields?: readonly string[];
   /** Whether a call that was declined for this reason may have taken effect. Its outcome is then `unknown`. */
   readonly isInDoubt?: (reason: string) => boolean;
 }

@@ -30,11 +30,14 @@ export interface ProgramDefinition {
   readonly keeps?: KeptAnswers | undefined;
   /** Set where the program reads a site for each node of a role. In a run, `folder` has those sites. */
   readonly sites?: { readonly role: string; readonly folder: string | undefined };
-  /** The first request, from the files or from a section that was prepared elsewhere. Throws `SectionRefused`. */
+  /**
+   * The first request, from the files or from a section that was prepared elsewhere; undefined if only tasks know what to
+   * ask. Throws `SectionRefused`.
+   */
   opening(
     input: DataFiles & { readonly counts?: Readonly<Record<string, number>> },
     prepared?: ValueMap,
-  ): ProgramRequest;
+  ): ProgramRequest | undefined;
   /** Further keys that name code which the program of this node loads. Without a summary, it loads all. */
   readonly otherCode?: (
     node: string,

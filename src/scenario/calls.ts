@@ -125,12 +125,14 @@ class CallReader {
 
   /** The nodes that have one of these operations or, if there are none, any operation. */
   #nodesWith(names: readonly string[], path: KeyPath): readonly NodeId[] {
-    const having = (isWanted: (name: string) => boolean): NodeId[] =>
+    const having = (isWanted: (name: string, role: string) => boolean): NodeId[] =>
       [...this.#context.nodes].flatMap(([role, nodes]) =>
-        Object.keys(this.#operationsOf(role)).some(isWanted) ? nodes : [],
+        Object.keys(this.#operationsOf(role)).some((name) => isWanted(name, role)) ? nodes : [],
       );
     const named = having((name) => names.includes(name));
-    const nodes = named.length > 0 ? named : having(() => true);
+    // A node whose operations all take secrets is called only on request.
+    const isPlain = (name: string, role: string): boolean => !this.#operationsOf(role)[name]!.privateFields?.length;
+    const nodes = named.length > 0 ? named : having(isPlain);
     if (nodes.length === 0) this.#report(path, 'has nothing to call: no role of this scenario has `operations`');
     return nodes;
   }

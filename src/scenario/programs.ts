@@ -191,10 +191,12 @@ export async function openProgram(
 
 type Parts = Pick<Program, 'pool' | 'stored'> & Required<Pick<Program, 'opening'>>;
 
+const noReply: ProgramReply = { head: {}, body: new Uint8Array(0) };
+
 async function started(
   definition: ProgramDefinition & { readonly isLive: boolean },
   folder: string,
-  request: ProgramRequest,
+  request: ProgramRequest | undefined,
   sites: ProgramSites | undefined,
   signal?: AbortSignal,
 ): Promise<Parts> {
@@ -202,11 +204,14 @@ async function started(
   const pool = new ProgramPool({ ...definition, folder, sites });
   const ofSites = sites && { sites: digestOfSites(sites) };
   let output = '';
-  const answer = await pool.call(() => request, {
-    timeoutMs,
-    signal,
-    log: (text) => (output = (output + text).slice(-65_536)),
-  });
+  const answer =
+    request === undefined
+      ? noReply
+      : await pool.call(() => request, {
+          timeoutMs,
+          signal,
+          log: (text) => (output = (output + text).slice(-65_536)),
+        });
   if ('fault' in answer) {
     await stopIdlePrograms();
     const lines = linesOf(output).slice(-12);

@@ -12,6 +12,7 @@ import { workerRecovery } from '../../protocols/learning/private-training/recove
 import { workerActs } from '../../protocols/learning/private-training/worker-acts.ts';
 import { trainingOptionsOf } from '../../protocols/learning/training/options.ts';
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
+import { revocationOperations, revokeSubject } from '../../protocols/personal-data/revocation.ts';
 import { defineRole, raise } from '../define.ts';
 import { presencePoints, presenceRegion } from './presence.ts';
 import { workerTasks } from './tasks.ts';
@@ -244,6 +245,11 @@ const working = {
   left: { type: 'final' },
 } as const;
 
+const vaultAnswers = [
+  { guard: 'isOfSum', actions: 'answerSum' },
+  { guard: 'isRevocation', actions: 'answerRevocation' },
+] as const;
+
 function workerChart() {
   return workerSetup().createMachine({
     id: 'worker',
@@ -254,8 +260,9 @@ function workerChart() {
       deviceRead: { actions: 'takeReading' },
       ReachProbed: { actions: 'confirmReach' },
       SumAsked: { actions: 'askVaultForAnswer' },
-      vaultDone: { guard: 'isOfSum', actions: 'answerSum' },
-      vaultRefused: { guard: 'isOfSum', actions: 'answerSum' },
+      operation: { actions: 'revoke' },
+      vaultDone: vaultAnswers,
+      vaultRefused: vaultAnswers,
     },
     states: {
       presence: presenceRegion<WorkerContext, WorkerEvent>(),
@@ -290,7 +297,8 @@ export const worker = defineRole({
   recovery: workerRecovery,
   ticks: true,
   tasks: workerTasks,
-  acts: workerActs,
+  acts: [...workerActs, revokeSubject],
+  operations: revocationOperations,
   needsVault: (config) => isPrivate(config) || isAtSites((config['training'] ?? {}) as ValueMap),
   whyUnwilling: whySiteDeclines,
   sensesDevice: (config) => trainingOptionsOf(config).selection?.devices !== undefined,

@@ -102,7 +102,13 @@ export const isAwaited = (
 
 /** The plan for the header of a trace. Beside a role with private fields it has no values, which may be secrets. */
 export function withoutSecrets(plan: CallPlan, roles: readonly RoleDefinition[]): CallPlan {
-  if (roles.every(({ hostedOperations }) => hostedOperations === undefined)) return plan;
+  const named = [
+    ...plan.written.map(({ name }) => name),
+    ...plan.workloads.flatMap(({ mix }) => Object.keys(mix ?? {})),
+  ];
+  const getsSecrets = ({ hostedOperations, operations = {} }: RoleDefinition): boolean =>
+    hostedOperations !== undefined || named.some((name) => operations[name]?.privateFields !== undefined);
+  if (!roles.some(getsSecrets)) return plan;
   const written = plan.written.map(({ expect: _expect, ...call }) => ({ ...call, input: {} }));
   return { ...plan, written, workloads: plan.workloads.map(({ fields: _fields, ...workload }) => workload) };
 }

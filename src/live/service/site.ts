@@ -82,8 +82,10 @@ async function checkProgram(
   if (program === undefined) return undefined;
   const { definition, pool, opening } = program;
   if (opening !== undefined || typeof pool === 'string') return undefined;
+  const request = definition.opening({ files: new Map(), gunzip: gunzipData }, section);
+  if (request === undefined) return undefined;
   let output = '';
-  const answer = await pool.call(() => definition.opening({ files: new Map(), gunzip: gunzipData }, section), {
+  const answer = await pool.call(() => request, {
     timeoutMs: definition.timeoutMs,
     log: (text) => (output = (output + text).slice(-65_536)),
   });

@@ -70,7 +70,7 @@ export const ledgerModule: LedgerModule<Types> = {
   ...declaration,
   title: 'the market',
   options,
-  fundedRoles: ({ market }) => (market === undefined ? [] : marketRoles),
+  fundedRoles: ({ market }) => (market === undefined ? [] : [...marketRoles, ...(market.rules === 2 ? ['owner'] : [])]),
   genesis: ({ market }, origin) => (market === undefined ? [] : marketGenesis(market, origin)),
   call: (draft, { from }, { call }) =>
     isDataCall(call) ? callDataLeases(draft, from, call) : callMarket(draft, from, call),

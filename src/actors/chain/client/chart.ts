@@ -162,9 +162,11 @@ function vaultRefused(step: Step, { ticket, reason }: Happened<'vaultRefused'>):
 }
 
 /** False if no part has asked. */
-function answerParts(step: Step, parts: readonly Part[], ticket: Value, result: Value): boolean {
+function answerParts(step: Step, parts: readonly Part[], ticket: Value, result: Value, refusal?: string): boolean {
   if (!Array.isArray(ticket) || ticket[0] !== 'part') return false;
-  for (const part of activeOf(step, parts)) part.answered?.(step, ownOf(step, part), ticket[1] as string, result);
+  for (const part of activeOf(step, parts)) {
+    part.answered?.(step, ownOf(step, part), ticket[1] as string, result, refusal);
+  }
   return true;
 }
 
@@ -189,7 +191,7 @@ function handlersOf(parts: readonly Part[]): Record<string, Handler> {
       if (!answerParts(step, parts, event.ticket, event.results[0]!)) vaultDone(step, event);
     },
     vaultRefused(step, event: Happened<'vaultRefused'>) {
-      if (answerParts(step, parts, event.ticket, null)) step.reject(event.reason);
+      if (answerParts(step, parts, event.ticket, null, event.reason)) step.reject(event.reason);
       else vaultRefused(step, event);
     },
     saved,

@@ -56,7 +56,7 @@ export interface Part<State extends ValueMap = ValueMap> {
   readonly operations?: ServedOperations<State>;
   readonly computed?: Hook<State, [event: Happened<'computed' | 'computeFailed'>]>;
   /** The vault's answer to `askVault`; null if it refused. */
-  readonly answered?: Hook<State, [about: string, result: Value]>;
+  readonly answered?: Hook<State, [about: string, result: Value, refusal?: string]>;
   readonly saved?: Hook<State, [event: Happened<'saved' | 'saveFailed'>]>;
 }
 

@@ -32,10 +32,13 @@ import { answerRequest, type ClientAnswer } from '../../../protocols/learning/se
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { unitField } from '../../../protocols/learning/training/site-options.ts';
+import { revokeSubject, type Revoked } from '../../../protocols/personal-data/revocation.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import {
   act,
+  answer,
   compute,
+  decline,
   observe,
   reject,
   save,
@@ -74,9 +77,15 @@ export const isMasking = hasTicket('mask');
 export const isOfSum = ({ event }: WorkerArguments): boolean => typeof ticketOf(event) === 'object';
 export const sumsSecurely = ({ context }: WorkerArguments): boolean => context.options.secureAggregation !== undefined;
 
+const revoking = 'revoke ';
+export const isRevocation = ({ event }: WorkerArguments): boolean => {
+  const ticket = ticketOf(event);
+  return typeof ticket === 'string' && ticket.startsWith(revoking);
+};
+
 /** A refusal that the disk caused may not recur. */
 export const diskRefused = (given: WorkerArguments): boolean =>
-  given.event.type === 'vaultRefused' && given.event.call < 0 && !isOfSum(given);
+  given.event.type === 'vaultRefused' && given.event.call < 0 && !isOfSum(given) && !isRevocation(given);
 
 const termsOf = ({ options: { consent, privacy }, presence }: WorkerContext, atUs: Micros): Terms => ({
   node: presence.self,
@@ -118,6 +127,23 @@ export const saveSealed = act<WorkerContext, WorkerEvent>(({ context, event }) =
     shard: null,
     sealed: { rows: resultOf<BlobRef | null>(event), of: held.shard?.blob ?? null },
   });
+});
+
+// A revocation while the worker runs. Each round opens the rows again, so the next one leaves the person out.
+
+export const revoke = act<WorkerContext, WorkerEvent>(({ context: { enrolled, held }, event }) => {
+  if (event.type !== 'operation') return {};
+  const { subject = null, dataProduct = null } = event.input;
+  const rows = enrolled ?? held?.sealed?.rows ?? null;
+  return { commands: [vault(revoking + event.id, revokeSubject.call({ subject, dataProduct, rows, atUs: event.at }))] };
+});
+
+export const answerRevocation = act<WorkerContext, WorkerEvent>(({ context: { round }, event }) => {
+  const call = (ticketOf(event) as string).slice(revoking.length);
+  if (event.type === 'vaultRefused') return { commands: [decline(call, event.reason)] };
+  const { revocations, places: persons } = resultOf<Revoked>(event);
+  const observed = persons.length === 0 ? [] : [observe('consent-revoked', { round, persons })];
+  return { commands: [...observed, answer(call, revocations)] };
 });
 
 // Training.
@@ -255,9 +281,9 @@ export const answerSum = act<WorkerContext, WorkerEvent>(({ event }) => {
     return { commands: [observe('sum-declined', declined), send(from, { kind: 'SumDeclined', ...declined })] };
   }
   const { body, revealed } = resultOf<ClientAnswer>(event);
-  const answer = send(from, { kind: 'SumAnswered', ...place, body });
+  const reply = send(from, { kind: 'SumAnswered', ...place, body });
   return {
     commands:
-      revealed === undefined ? [answer] : [observe('shares-revealed', { round: place.round, ...revealed }), answer],
+      revealed === undefined ? [reply] : [observe('shares-revealed', { round: place.round, ...revealed }), reply],
   };
 });

@@ -228,11 +228,9 @@ export class LiveNode {
     signal?: AbortSignal,
   ): Promise<OperationOutcome> {
     if (this.#ended || this.#transport === undefined) return { declined: 'nodeStopped' };
-    return this.#operations.begin(
-      { name, input, privateFields },
-      signal,
-      this.#hosted.role.operations?.[name]?.isTyped,
-    );
+    const definition = this.#hosted.role.operations?.[name];
+    const operation = { name, input, privateFields: definition?.privateFields ?? privateFields };
+    return this.#operations.begin(operation, signal, definition?.isTyped);
   }
 
   /** Whether it takes no more inputs. */

@@ -28,7 +28,7 @@ const number = (minimum: number, maximum: number): Schema.Finite =>
 const Positive = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1));
 
 /** A charge may halve it (`chargeOf`), and must stay within the accountant's range. */
-const noiseRange = [2 * accountingRanges.noiseMultiplier[0], 1_000] as const;
+export const noiseRange = [2 * accountingRanges.noiseMultiplier[0], 1_000] as const;
 
 const PrivacyWords = Schema.Struct({
   mechanism: described(
@@ -241,7 +241,10 @@ function prepareConsent(words: Words, { workers, rowsPerWorker }: Training): Con
 }
 
 /** Every run of a hunt asks for the same one. 0 if there is none. */
-const leastNoise = rememberedByText(64, (text) => noiseFor(...(JSON.parse(text) as Parameters<typeof noiseFor>)) ?? 0);
+export const leastNoise = rememberedByText(
+  64,
+  (text) => noiseFor(...(JSON.parse(text) as Parameters<typeof noiseFor>)) ?? 0,
+);
 
 /** The rounds that a budget is planned for. A worker that is sampled more often than mean + 2σ sits out the rest. */
 function roundsOfWorker({ rounds }: Words, share: number): number {

@@ -10,11 +10,11 @@ import { toHex } from '../../../kernel/bytes.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
 import { addSums, mergeableMean, type PartialSum, type WeightedUpdate } from '../../../ml/merging/merge.ts';
-import { forwardOperations, parameterCount } from '../../../ml/models/models.ts';
+import { forwardOperations, parameterCount, type Model } from '../../../ml/models/models.ts';
 import { clearRanges, unreleasedRangesOf, untrainedTensorsOf } from '../../../ml/models/tensor-kinds.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { contributionLength, decodeClipped, decodeWeighted } from '../../../ml/privacy/contribution.ts';
-import { trainPrivately } from '../../../ml/privacy/dp-sgd.ts';
+import { trainPrivately, type DpSgdOptions } from '../../../ml/privacy/dp-sgd.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { beginTraining, finishTraining, type BegunTraining } from '../../../ml/tasks/local-training.ts';
 import { applyMean, applyRule, lengthOf } from '../../../ml/tasks/merging-tasks.ts';
@@ -49,11 +49,14 @@ const PrivateTrainInput = Schema.Struct({
   }),
 });
 
-type PrivateTrainInput = typeof PrivateTrainInput.Type;
+type NoisedTraining = {
+  readonly model: Model;
+  readonly privacy: Omit<(typeof PrivateTrainInput.Type)['privacy'], 'entropy'> & Pick<DpSgdOptions, 'skipsUnfit'>;
+};
 
 const sumOf = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0);
 
-function trainInKernels({ model, privacy }: PrivateTrainInput, begun: BegunTraining, seed: Uint8Array): TrainingResult {
+function trainInKernels({ model, privacy }: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
   const { rowsOfPersons = Array<number>(begun.samples).fill(1) } = privacy;
   if (begun.data !== null && sumOf(rowsOfPersons) !== begun.data.labels.length) {
     throw new TaskRefused("rowsOfPersons: they do not add up to the shard's rows");
@@ -63,7 +66,7 @@ function trainInKernels({ model, privacy }: PrivateTrainInput, begun: BegunTrain
 }
 
 /** A trainer's metrics and untrained tensors have no noise, and are dropped. Its count is public. */
-function trainInProcess({ model, privacy }: PrivateTrainInput, begun: BegunTraining, seed: Uint8Array): TrainingResult {
+function trainInProcess({ model, privacy }: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
   const { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons = [] } = privacy;
   if (rowsOfPersons.some((rows) => rows > 1)) {
     throw new TaskRefused("a trainer's DP-SGD protects single rows, and a person has several: use dp-fedavg");
@@ -84,21 +87,32 @@ function trainInProcess({ model, privacy }: PrivateTrainInput, begun: BegunTrain
   };
 }
 
+/** DP-SGD with any model. `seed` is secret. Throws `TaskRefused`. */
+export function trainByDpSgd(training: NoisedTraining, begun: BegunTraining, seed: Uint8Array): TrainingResult {
+  const train = training.model.name === 'process' ? trainInProcess : trainInKernels;
+  return train(training, begun, seed);
+}
+
+/** The floating-point operations of DP-SGD on so many rows. */
+export function workOfDpSgd(model: Model, rows: number, samplingRate: number, steps: number): number {
+  const batch = samplingRate * rows;
+  return Math.ceil(steps * (4 * forwardOperations(model) * batch + operationsOfNoise * parameterCount(model)));
+}
+
 /** `learning/train` by DP-SGD. `entropy` names a seed from the vault, so that the journal holds only its hash. */
 export const trainPrivatelyTask = defineLearningTask({
   name: 'train-privately',
   version: 1,
   input: PrivateTrainInput,
   work({ model, shard, privacy: { steps, samplingRate, rowsOfPersons } }) {
-    const rows = samplingRate * (rowsOfPersons === undefined ? samplesOf(model, shard) : sumOf(rowsOfPersons));
-    return Math.ceil(steps * (4 * forwardOperations(model) * rows + operationsOfNoise * parameterCount(model)));
+    const rows = rowsOfPersons === undefined ? samplesOf(model, shard) : sumOf(rowsOfPersons);
+    return workOfDpSgd(model, rows, samplingRate, steps);
   },
   run(input, context) {
-    const { model, privacy } = input;
+    const { privacy } = input;
     const begun = beginTraining(input, context);
     if (privacy.entropy.bytes !== keyBytes) throw new TaskRefused(`entropy: a seed has ${keyBytes} bytes`);
-    const train = model.name === 'process' ? trainInProcess : trainInKernels;
-    return finishTraining(input, begun, train(input, begun, context.read(privacy.entropy)), context);
+    return finishTraining(input, begun, trainByDpSgd(input, begun, context.read(privacy.entropy)), context);
   },
 });
 

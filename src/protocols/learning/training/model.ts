@@ -56,13 +56,15 @@ interface ModelWords {
   readonly privacy?: object;
 }
 
+type ModelInput = Pick<PrepareInput, 'counts' | 'module'>;
+
 /** The file of a model that has one. */
 export function modelModules({ model }: Pick<ModelWords, 'model'>): readonly string[] {
   return typeof model === 'string' && isModulePath(model) ? [model] : [];
 }
 
 /** The model of a section, with the inputs and outputs of the data. Throws `SectionRefused`. */
-export function modelFor(words: ModelWords, data: Dataset, input: PrepareInput): DataModel {
+export function modelFor(words: ModelWords, data: Dataset, input: ModelInput): DataModel {
   try {
     return fittedModel(words, data, input);
   } catch (error) {
@@ -73,7 +75,7 @@ export function modelFor(words: ModelWords, data: Dataset, input: PrepareInput):
 function fittedModel(
   { model, hidden, seed, batch = 1, privacy }: ModelWords,
   data: Dataset,
-  input: PrepareInput,
+  input: ModelInput,
 ): DataModel {
   if (typeof model !== 'string') {
     const layered: LayersModel = {

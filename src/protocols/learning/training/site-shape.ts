@@ -28,7 +28,7 @@ const names = (most: number) =>
     Schema.isMaxLength(most),
   );
 
-const Shape = Schema.Struct({
+export const Shape = Schema.Struct({
   format: optional(
     Schema.Literals(ownFormats),
     "The format of the sites' files; csv beside columns. Without one, the trainer reads the data.",

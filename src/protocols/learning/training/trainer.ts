@@ -126,10 +126,10 @@ function adviceOnTimeouts(words: TrainerWords, tensors: unknown): readonly strin
 const dpSgd = { mechanism: 'dp-sgd' } as const;
 
 /** A trainer says at the start whether it can add noise, so that no budget is spent on finding out. */
-const askingForNoise = (request: ProgramRequest, { privacy }: TrainerWords): ProgramRequest =>
+export const askingForNoise = (request: ProgramRequest, { privacy }: Pick<TrainerWords, 'privacy'>): ProgramRequest =>
   privacy?.mechanism === 'dp-sgd' ? { ...request, head: { ...request.head, privacy: dpSgd } } : request;
 
-function refuseWithoutNoise(reply: ProgramReply, privacy: TrainerWords['privacy']): void {
+export function refuseWithoutNoise(reply: ProgramReply, privacy: TrainerWords['privacy']): void {
   if (privacy?.mechanism !== 'dp-sgd' || unconfirmedSetting(reply, dpSgd) === undefined) return;
   const why = 'this trainer draws its own batches and adds no noise';
   throw new SectionRefused(`${why}: use serve_torch with Opacus, or dp-fedavg`, ['privacy', 'mechanism']);

@@ -57,9 +57,6 @@ export const trainingDigest = (training: LeaseTraining): string =>
 export const stepsOfRound = ({ localEpochs, samplingRate }: LeaseTraining): number =>
   Math.round(localEpochs / samplingRate);
 
-/** The `job` of a lease's artifact. */
-export const jobOfLease = (lease: string): string => `lease ${lease}`;
-
 /** The hashes of consent manifests, sorted, one on each line. The chain holds the SHA-256 of this file. */
 export const manifestsFile = (hashes: readonly string[]): Uint8Array =>
   new TextEncoder().encode(

@@ -176,10 +176,15 @@ function addInforming(privacy: Command, surroundings: Surroundings, end: End): v
 function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End): void {
   privacy
     .command('revoke')
-    .description("withdraw a person's consent at a stopped worker, so that no further round uses their rows")
+    .description("withdraw a person's consent at a worker or an owner, so that no further round uses their rows")
     .argument('<subject>', 'the pseudonym of the person')
     .argument('<folder>', 'the folder of the worker')
     .option('--data-product <name>', 'only the consent to this data product (default: all)')
+    .option(
+      '--control <address>',
+      'the control server of a running node (default: from the node.yaml beside the folder)',
+    )
+    .option('--token-file <file>', "the file with that server's token")
     .addHelpText(
       'after',
       examples(
@@ -188,7 +193,7 @@ function addWithdrawing(privacy: Command, surroundings: Surroundings, end: End):
       ),
     )
     .action(async (subject: string, folder: string, flags: { dataProduct?: string }) => {
-      end((await import('./withdraw.ts')).revoke(subject, folder, flags.dataProduct, surroundings));
+      end(await (await import('./withdraw.ts')).revoke(subject, folder, flags, surroundings));
     });
   privacy
     .command('delete')

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { shardKey } from '../../../../actors/learning/worker/context.ts';
 import { ActRefused, type ActContext } from '../../../../crypto/acts.ts';
 import { equalBytes } from '../../../../kernel/bytes.ts';
-import { makeNodeId, type NodeId } from '../../../../kernel/ids.ts';
+import { makeNodeId, parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
 import { counted } from '../../../../kernel/plain-words.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, selectSamples } from '../../../../ml/data/dataset.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
@@ -15,7 +15,7 @@ import { gunzipData } from '../../../../platform/gunzip.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { largeDelta } from '../../../../protocols/learning/private-training/delta-advice.ts';
 import { rowsMaxOf, type EnrolledWeights } from '../../../../protocols/learning/private-training/enrolled-weights.ts';
-import { readPersonalRows } from '../../../../protocols/learning/private-training/personal-rows.ts';
+import { readPersonalRows, type RowForm } from '../../../../protocols/learning/private-training/personal-rows.ts';
 import type { TrainingOptions } from '../../../../protocols/learning/training/options.ts';
 import { budgetFaults, type Limit } from '../../../../protocols/personal-data/budget.ts';
 import { consentFaults, faultOfConsent, type Consent, type Use } from '../../../../protocols/personal-data/consent.ts';
@@ -66,8 +66,8 @@ function refuse(message: string): never {
   throw new CommandRefused(`${message}. No person was enrolled.`);
 }
 
-/** By subject. A consent that begins later is taken; the worker waits for it. */
-function readConsents(path: string, use: Use): Map<string, Consent> {
+/** By subject. A consent that begins later is taken; the worker waits for it. The first one completes the use. */
+export function readConsents(path: string, wanted: Pick<Use, 'at'> & Partial<Use>): Map<string, Consent> {
   const files = orRefuse('read', path, () =>
     statSync(path).isDirectory()
       ? readdirSync(path)
@@ -85,8 +85,11 @@ function readConsents(path: string, use: Use): Map<string, Consent> {
       dataProduct,
       retention: { from },
     } = consent;
+    const [first = consent] = consents.values();
+    const use = { purpose: first.purpose, dataProduct: first.dataProduct, ...wanted };
+    const source = wanted.purpose === undefined ? 'the first one covers' : 'the scenario needs';
     const fault = faultOfConsent(consent, subject, { ...use, at: from > use.at ? from : use.at });
-    const uses = `: it covers ${purpose} on ${dataProduct}, and the scenario needs ${use.purpose} on ${use.dataProduct}`;
+    const uses = `: it covers ${purpose} on ${dataProduct}, and ${source} ${use.purpose} on ${use.dataProduct}`;
     if (fault !== undefined) {
       refuse(`${where} (${subject}): ${consentFaults[fault]}${fault === 'otherUse' ? uses : ': get a new consent'}`);
     }
@@ -104,19 +107,24 @@ function readRows(
   flags: EnrolFlags,
   say: (line: string) => void,
 ): Map<string, Uint8Array> {
-  const { rows: name, subjectColumn } = flags;
+  const { rows: name } = flags;
   if (training.options['train'] === null) {
     if (name !== undefined) refuse('the quadratic model learns from no rows: leave --rows out');
     return new Map(Array.from(subjects, (subject) => [subject, new Uint8Array(0)]));
   }
-  if (name === undefined) return new Map();
+  return name === undefined ? new Map() : readRowsOf(subjects, name, rowFormIn(training), flags.subjectColumn, say);
+}
+
+/** Encoded data sets, by subject. Throws `CommandRefused`. */
+export function readRowsOf(
+  subjects: ReadonlySet<string>,
+  name: string,
+  form: RowForm,
+  subjectColumn: string,
+  say: (line: string) => void,
+): Map<string, Uint8Array> {
   try {
-    const { persons, notes } = readPersonalRows(
-      { name, bytes: readBytes(name, 512) },
-      rowFormIn(training),
-      subjectColumn,
-      gunzipData,
-    );
+    const { persons, notes } = readPersonalRows({ name, bytes: readBytes(name, 512) }, form, subjectColumn, gunzipData);
     if (persons.has('') && (subjects.size > 1 || subjectColumn !== 'subject')) {
       refuse(
         `${name} has no column "${subjectColumn}" that says whose each row is: add it, or name another with --subject-column`,
@@ -260,7 +268,9 @@ export async function enrol(
   const { file, scenario } = training;
   const { consent: terms, privacy, modelProvenance, enrolledWeights } = training.options as unknown as TrainingOptions;
   if (terms === undefined) refuse(`the workers of ${file} train on dealt rows: set training.consent.rows to enrolled`);
-  if (!scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node)) {
+  // An owner of the market takes only the data set, the purpose and the budget from the scenario.
+  const isWorker = parseNodeId(node)?.role === 'worker';
+  if (isWorker && !scenario.nodes['worker']?.some((index) => makeNodeId('worker', index) === node)) {
     refuse(`${file} has no ${node}: correct --id`);
   }
   if (privacy === undefined && flags.epsilon !== undefined) {
@@ -286,7 +296,7 @@ export async function enrol(
       0,
     );
     terminal.result(`Enrolled ${counted(consents.size, 'person')} with ${counted(rows, 'new row')} at ${node}.`);
-    notes.push(...weightWarnings(enrolledWeights, node, rows));
+    if (isWorker) notes.push(...weightWarnings(enrolledWeights, node, rows));
     for (const remark of [...notes, ...remarksOn(accounts, enrolment)]) terminal.words(remark);
     if (flags.rows !== undefined) {
       terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);

@@ -2,44 +2,52 @@
 import { shardKey, trainedKey } from '../../../../actors/learning/worker/context.ts';
 import { resetSiteAccount } from '../../../../protocols/learning/private-training/site-budget.ts';
 import { forgetRounds } from '../../../../protocols/learning/secure-sum/client.ts';
+import { revokeConsents, type Revocation } from '../../../../protocols/personal-data/revocation.ts';
 import { deletePerson, enrolledPersons, revokePerson } from '../../../../protocols/personal-data/store.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { now } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
-import { blobOfRows, requireNodeFolder, StoppedWorker, workerOf } from './worker-folder.ts';
+import { revokeAtRunning, type ControlFlags } from './running-node.ts';
+import { blobOfRows, requireNodeFolder, StoppedWorker, workerOf, WorkerRunning } from './worker-folder.ts';
 
 const listingWords = '`orrery privacy spent` lists the persons';
 const learnedWords = 'Models, checkpoints and updates keep what they learned from these rows.';
 
-export function revoke(
+/** Undefined if the node is running. */
+function revokeAtStopped(folder: string, subject: string, only: string | null): readonly Revocation[] | undefined {
+  let worker: StoppedWorker | undefined;
+  try {
+    worker = new StoppedWorker(folder);
+    return worker.change((vault) => revokeConsents(vault, subject, only, now()));
+  } catch (error) {
+    if (error instanceof WorkerRunning) return undefined;
+    throw error;
+  } finally {
+    worker?.close();
+  }
+}
+
+export async function revoke(
   subject: string,
   folder: string,
-  dataProduct: string | undefined,
+  flags: ControlFlags & { readonly dataProduct?: string },
   { terminal }: Surroundings,
-): number {
+): Promise<number> {
   nameOf('The subject', subject);
-  const only = dataProduct === undefined ? undefined : nameOf('--data-product', dataProduct);
+  const only = flags.dataProduct === undefined ? null : nameOf('--data-product', flags.dataProduct);
   requireNodeFolder(folder);
-  const worker = new StoppedWorker(folder);
-  try {
-    const lines = worker.change((vault) =>
-      enrolledPersons(vault, subject)
-        .filter((one) => one.dataProduct === (only ?? one.dataProduct))
-        .map(
-          (one) =>
-            `The consent of ${subject} to ${one.dataProduct} ${revokePerson(vault, one, now()) ? 'is' : 'was already'} revoked.`,
-        ),
+  const revocations =
+    revokeAtStopped(folder, subject, only) ??
+    (await revokeAtRunning(folder, { subject, ...(only !== null && { dataProduct: only }) }, flags, terminal));
+  if (revocations.length === 0) {
+    throw new CommandRefused(
+      `${folder} has no consent of ${subject}${only === null ? '' : ` to ${only}`}: ${listingWords}`,
     );
-    if (lines.length === 0) {
-      throw new CommandRefused(
-        `${folder} has no consent of ${subject}${only === undefined ? '' : ` to ${only}`}: ${listingWords}`,
-      );
-    }
-    for (const line of lines) terminal.result(line);
-  } finally {
-    worker.close();
+  }
+  for (const { dataProduct, isNew } of revocations) {
+    terminal.result(`The consent of ${subject} to ${dataProduct} ${isNew ? 'is' : 'was already'} revoked.`);
   }
   terminal.result(
     `No further round uses the rows. They stay stored, encrypted, until \`orrery privacy delete\`. ${learnedWords}`,

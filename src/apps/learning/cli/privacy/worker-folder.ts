@@ -90,7 +90,7 @@ export function workerOf(folder: string, given: string | undefined): NodeId {
     throw new CommandRefused(`${folder} is the folder of ${known}: correct --id`);
   }
   const id = given ?? known ?? basename(resolve(folder));
-  if (parseNodeId(id)?.role === 'worker') return id;
+  if (['worker', 'owner'].includes(parseNodeId(id)?.role ?? '')) return id;
   if (known !== undefined) {
     throw new CommandRefused(`${folder} is the folder of ${known}, and only workers hold personal data`);
   }
@@ -146,6 +146,8 @@ export function peek<Result>(folder: string, look: (vault: ActContext) => Result
   }
 }
 
+export class WorkerRunning extends CommandRefused {}
+
 /** A worker's folder under its lock. Every method throws `CommandRefused`. */
 export class StoppedWorker {
   readonly #folder: string;
@@ -166,7 +168,7 @@ export class StoppedWorker {
       this.close = lockFolder(folder);
     } catch (error) {
       if ((error as Error).name !== 'NodeFolderInUse') throw refusalOf(error);
-      throw new CommandRefused(
+      throw new WorkerRunning(
         `${folder} is in use, and stays as it is: stop the worker, repeat this command, and start the worker again`,
       );
     }

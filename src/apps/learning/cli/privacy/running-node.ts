@@ -1,0 +1,70 @@
+/** Revokes a consent at a node that is running, through its control server. */
+import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { ControlClient } from '../../../../live/client/control-client.ts';
+import { NodeApiError } from '../../../../live/client/errors.ts';
+import { readControlAddresses } from '../../../../live/service/control-addresses.ts';
+import { readNodeConfiguration, type NodeConfiguration } from '../../../../live/service/node-configuration.ts';
+import { readToken } from '../../../../live/service/secret-file.ts';
+import { revocationOperations, type Revocation } from '../../../../protocols/personal-data/revocation.ts';
+import { problemText } from '../../../../scenario/problems.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import type { Terminal } from '../../../../terminal/terminal.ts';
+import { workerOf } from './worker-folder.ts';
+
+export interface ControlFlags {
+  readonly control?: string;
+  readonly tokenFile?: string;
+}
+
+const otherwise = 'or stop the worker, repeat this command, and start the worker again';
+
+async function configurationBeside(folder: string, { environment }: Terminal): Promise<NodeConfiguration | undefined> {
+  const file = join(dirname(resolve(folder)), 'node.yaml');
+  if (!existsSync(file)) return undefined;
+  const read = await readNodeConfiguration({ file, flags: {}, environment, hostname: hostname() });
+  return read.kind !== 'refused' && resolve(read.configuration.data) === resolve(folder)
+    ? read.configuration
+    : undefined;
+}
+
+async function clientOf(
+  folder: string,
+  flags: ControlFlags,
+  terminal: Terminal,
+): Promise<ControlClient<typeof revocationOperations>> {
+  const node = await configurationBeside(folder, terminal);
+  const { host, port } = node?.control ?? {};
+  const address = flags.control ?? (host && `${host.includes(':') ? `[${host}]` : host}:${port}`);
+  if (address === undefined) {
+    throw new CommandRefused(`${folder} is in use, and stays as it is: give its node's --control, ${otherwise}`);
+  }
+  const read = readControlAddresses(address);
+  if (read.kind === 'refused') throw new CommandRefused(read.words);
+  const tokenFile = flags.tokenFile ?? node?.tokenFile;
+  const token = tokenFile === undefined ? undefined : readToken(tokenFile);
+  if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
+  return new ControlClient(read.nodes[0]!.address, { operations: revocationOperations, token: token?.text });
+}
+
+/** Throws `CommandRefused`. */
+export async function revokeAtRunning(
+  folder: string,
+  input: { readonly subject: string; readonly dataProduct?: string },
+  flags: ControlFlags,
+  terminal: Terminal,
+): Promise<readonly Revocation[]> {
+  const client = await clientOf(folder, flags, terminal);
+  try {
+    // Another worker may know the same pseudonym, and would confirm a revocation that this one never got.
+    const node = workerOf(folder, undefined);
+    if ((await client.status()).node !== node) {
+      throw new CommandRefused(`another node than ${node} answers at ${client.address}: correct --control`);
+    }
+    return await client.call('privacy.revoke', input, { signal: terminal.interrupted });
+  } catch (error) {
+    if (!(error instanceof NodeApiError)) throw error;
+    throw new CommandRefused(`the revocation is not confirmed (${error.message}): try again, ${otherwise}`);
+  }
+}

@@ -1,0 +1,25 @@
+/** The words with which an owner refuses or stops a lease. None of them depends on the values in a row. */
+export const ownerReasons = {
+  notOffered: 'the owner does not offer the product now',
+  offerChanged: 'the price, purpose or deadlines are not those of the present offer: lease it again',
+  manifestsChanged: "the product's consents have changed: lease it again",
+  badTerms: 'the rounds of the terms are not those of the lease',
+  epsilonTooHigh: "ε is above the product's limit for one lease: lower it",
+  deltaTooHigh: "δ is above that of the persons' budgets: lower it",
+  epsilonTooLow: 'no noise keeps so small an ε: raise it, or train fewer rounds',
+  unknownModel: "the owner has installed no model of this name: the product's description lists them",
+  unfitModel: "the model does not fit the product's inputs and outputs, or the owner's trainer does not start",
+  modelNotPrivate: 'DP-SGD cannot train the model: it has running statistics, or its trainer adds no noise',
+  severalRows: "a trainer's DP-SGD protects single rows, and a person has several: take another model",
+  unfitWeights: 'the first weights are not those of this model and product',
+  tooMuchWork: 'the model or a round is larger than the owner computes: take a smaller model or fewer epochs',
+  consentRevoked: 'a person revoked or replaced a consent: lease the product again, with the remaining ones',
+  consentExpired: 'a consent has expired: lease the product again, with the remaining ones',
+  budgetSpent: "a person's privacy budget cannot pay another round",
+  trainingFailed: "the training diverged, or the owner's trainer failed",
+  dataLost: 'the owner has lost its rows, budgets or the state of the training',
+} as const;
+
+export type OwnerReason = keyof typeof ownerReasons;
+
+export const isOwnerReason = (word: string): word is OwnerReason => Object.hasOwn(ownerReasons, word);
