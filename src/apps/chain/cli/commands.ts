@@ -51,6 +51,7 @@ const sending = (): Option[] => [
   ...reading(),
 ];
 const founding = (): Option[] => [
+  new Option('--market', 'found an open market for training, with auditors, a requester and a provider'),
   new Option('--validators <n>', 'the number of validator nodes (default: that of the scenario, or 4)'),
   repeated('--account <name[=balance]>', 'a wallet with tokens (default balance: 1000000)'),
   repeated('--set <path=value>', 'replace one value of the scenario'),
@@ -60,6 +61,8 @@ const running = (): Option[] => [
   new Option('--log-level <level>', 'what the nodes log; info shows each vote')
     .choices(['debug', 'info', 'warn', 'error'])
     .default('warn'),
+  new Option('--host <name>', 'at the first start: the name by which others reach this machine (default: 127.0.0.1)'),
+  new Option('--port <n>', 'at the first start: the lowest port of the nodes (default: 4001)'),
   ...local(),
 ];
 const withRound = (): Option[] => [
@@ -91,7 +94,7 @@ const networkVerbs = (): readonly Verb[] => [
   ],
   [
     'start [nodes...]',
-    'run the deployed nodes of this machine until interrupted',
+    'run the nodes of this machine until interrupted; deploy them if necessary',
     '',
     running,
     of(() => import('./start.ts'), 'start'),

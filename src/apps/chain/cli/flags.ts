@@ -29,6 +29,7 @@ export interface ChainFlags {
   readonly wait?: boolean;
   readonly logLevel?: string;
   readonly round?: string;
+  readonly market?: boolean;
   readonly validators?: string;
   readonly account?: readonly string[];
   readonly set?: readonly string[];

@@ -4,22 +4,19 @@
  *
  * The scenario lists each validator and balance of the genesis, so nodes that are added later do not change the chain.
  */
-import { createPrivateKey } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { toHex } from '../../../kernel/bytes.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/integers.ts';
 import { counted, shellWord } from '../../../kernel/plain-words.ts';
-import { signaturesOf } from '../../../live/node/host/node-vault.ts';
-import { keyFileOf, makeKeyFiles } from '../../../live/service/key-files.ts';
+import { makeKeyFiles } from '../../../live/service/key-files.ts';
 import { nodeIdsOf } from '../../../live/service/roster.ts';
-import { ed25519Node } from '../../../platform/ed25519.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
-import { deployedSecret, type KeyUse } from '../../../protocols/chain/acts.ts';
+import type { KeyUse } from '../../../protocols/chain/acts.ts';
 import { genesisOf } from '../../../protocols/chain/ledger/genesis.ts';
 import { ledgerOptionsOf, withNodeAccounts } from '../../../protocols/chain/ledger/options.ts';
 import {
@@ -45,22 +42,10 @@ import { readFile, writeNewFile } from './files.ts';
 import { amountOf, countOf, decimal, folderOf, isName, walletFileOf, type Call } from './flags.ts';
 import type { Shown } from './outcomes.ts';
 import { timeNow } from './trusting.ts';
-import { makeWallet, readWallet } from './wallets.ts';
+import { usualChain, usualMarket } from './usual-scenarios.ts';
+import { derivedSecret, identityIn, makeWallet, nodeSecretOf, readWallet } from './wallets.ts';
 
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
-
-/** An idle chain then makes at most two blocks a second, and a checkpoint lasts for five days or more. */
-const usualScenario = (validators: number): string =>
-  yamlText({
-    name: 'chain',
-    about: 'Validators keep a ledger.',
-    draws: 2,
-    nodes: { validator: validators },
-    simplex: { delta: '1s', emptyBlockAfter: '500ms' },
-    chain: { keepBlocks: 2_048 },
-    ledger: { unbondingBlocks: 300_000 },
-    expect: [{ sometimes: 'a transfer was finalized' }],
-  });
 
 const usualBalance = 1_000_000;
 
@@ -76,6 +61,9 @@ async function load(
   { flags, terminal, engine }: Call,
   given: string | undefined,
 ): Promise<{ loaded: LoadedScenario; file: string }> {
+  if (given !== undefined && flags.market === true) {
+    throw new CommandRefused(`--market stands for a scenario: leave out ${given}, or give that \`ledger.market\``);
+  }
   const count =
     flags.validators === undefined ? undefined : countOf(flags.validators, '--validators', 1, validatorsMax);
   const file = given === undefined ? 'the new scenario' : await scenarioFile(given);
@@ -84,7 +72,7 @@ async function load(
     ...(flags.account ?? []).map(balanceOverride),
     ...(flags.set ?? []),
   ];
-  const text = given === undefined ? { text: usualScenario(4) } : {};
+  const text = given === undefined ? { text: yamlText(flags.market === true ? usualMarket : usualChain) } : {};
   const orExpects = 'a transfer was finalized';
   const loaded = await loadScenario({ file, ...text, overrides, orExpects, systems: (await engine()).systems });
   if (loaded.kind === 'refused') {
@@ -115,10 +103,8 @@ function planIn({ scenario, place }: LoadedScenario, keys?: NamedKeys): GenesisP
 
 /** The public key that a deployed node derives from its identity. */
 function derivedKey(keysFolder: string, node: string, use: KeyUse, scheme: SchemeName): string {
-  const { d } = createPrivateKey(readFileSync(join(keysFolder, keyFileOf(node)))).export({ format: 'jwk' });
-  const signer = ed25519Node.signerOf(new Uint8Array(Buffer.from(d!, 'base64url')));
-  const signatures = signaturesOf(node, { sign: (_, bytes) => signer.sign(bytes), verify: () => false });
-  return toHex(schemeOf(primitivesNode, scheme).publicKey(deployedSecret(primitivesNode, signatures, use)));
+  const secret = derivedSecret(node, identityIn(keysFolder, node), use);
+  return toHex(schemeOf(primitivesNode, scheme).publicKey(secret));
 }
 
 /**
@@ -143,6 +129,13 @@ function keysOf(plan: GenesisPlan, call: Call): NamedKeys {
   );
 }
 
+function makeWalletsOfNodes(plan: GenesisPlan, call: Call): void {
+  for (const name of namesIn(plan)) {
+    const secret = nodeSecretOf(name, call);
+    if (secret !== undefined) makeWallet(walletFileOf(name, call), secret);
+  }
+}
+
 const written = (amount: Unsigned): number | string => (typeof amount === 'number' ? amount : decimal(amount));
 
 /** A chain whose module has deadlines in blocks gets steady blocks, unless its scenario decides. */
@@ -156,6 +149,9 @@ function steadinessOf({ scenario: { sections } }: LoadedScenario): { isAdded: bo
     : 'has `simplex.steadyBlocks: false`, so any sender';
   return { isAdded, note: `The scenario ${setting} can shorten the deadlines of ${module.title}.` };
 }
+
+const firstRulesNote =
+  'This market has rules 1, under which checking does not pay. `ledger.market.rules: 2` founds one where it does.';
 
 const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';
 
@@ -211,6 +207,7 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
     replaceFile(scenarioPath, text, { flush: true });
     const steadiness = steadinessOf(loaded);
     if (steadiness !== undefined) call.terminal.words(steadiness.note);
+    if (plan.market !== undefined && plan.market.rules !== 2) call.terminal.words(firstRulesNote);
   }
   const {
     signatures,
@@ -218,6 +215,7 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   } = plan;
   const genesis = { chain, height: 0, digest: chain, signatures, unbondingBlocks, written: timeNow(), set };
   if (before === undefined) writeNewFile('checkpoint', genesisPath, genesis);
+  makeWalletsOfNodes(plan, call);
   return shownNetwork(call, plan, { chain, scenario: scenarioPath, checkpoint: genesisPath });
 }
 
@@ -235,7 +233,6 @@ function shownNetwork(
   const to = [...funded, ...wallets].find((name) => name !== from);
   const net = call.flags.net === undefined ? '' : ` --net ${shellWord(folder)}`;
   const next = [
-    `npx orrery deploy ${shellWord(made.scenario)} --target systemd --out ${shellWord(folder)}`,
     `npx orrery chain start${net}`,
     ...(from === undefined || to === undefined ? [] : [`npx orrery chain transfer ${to} 100 --from ${from}${net}`]),
   ];

@@ -9,6 +9,8 @@ export interface ModuleView {
   readonly entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>>;
   /** The kinds of key that end in an account, for which `chain prove` takes a wallet's name. */
   readonly accountKeyKinds: readonly string[];
+  /** The roles whose nodes share their accounts with wallets. */
+  readonly sharingRoles: readonly string[];
   /** What `chain account` adds; undefined for an account that the module does not know. */
   account(reader: Reader, id: string): Promise<AccountPart | undefined>;
   /** `chain model` for an id that is no job of the ledger itself. Without such a job: a sentence of help, if any. */

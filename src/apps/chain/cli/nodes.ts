@@ -112,14 +112,17 @@ export function placesIn(place: string): ControlledPlace[] {
   return read.nodes.map((one) => (read.tokenFile === undefined ? one : { tokenFile: read.tokenFile, ...one }));
 }
 
+export const isUndeployed = (folder: string): boolean =>
+  existsSync(`${folder}/chain.yaml`) && !existsSync(`${folder}/README.txt`) && !existsSync(`${folder}/node.yaml`);
+
 export function placesInFolder(call: Call, otherwise: string): ControlledPlace[] {
   const folder = folderOf(call);
   if (!existsSync(folder)) {
     throw new CommandRefused(`the folder ${folder} does not exist: name a network's folder with --net${otherwise}`);
   }
   const deploy = `orrery deploy ${folder}/chain.yaml --target systemd --out ${folder}`;
-  if (existsSync(`${folder}/chain.yaml`) && !existsSync(`${folder}/README.txt`)) {
-    throw new CommandRefused(`first run \`${deploy}\``);
+  if (isUndeployed(folder)) {
+    throw new CommandRefused(`first run \`${deploy}\`, or \`orrery chain start\``);
   }
   return placesIn(folder);
 }

@@ -2,7 +2,7 @@
  * Signs a transaction, and sends it until a proof shows that it is final.
  *
  * The same action, nonce and fee give the same transaction, and a nonce is used once. So a command with `--nonce` can
- * be repeated.
+ * be repeated. A party's node signs for the same account. If it takes the nonce, the command signs with the next one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { headerDigest, type Header } from '../../../protocols/chain/ledger/blocks.ts';
@@ -14,12 +14,12 @@ import {
   type Transaction,
 } from '../../../protocols/chain/ledger/transactions.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
-import { amountOf, countOf, decimal, walletFileOf, type Call } from './flags.ts';
+import { amountOf, countOf, decimal, type Call } from './flags.ts';
 import { validatorsOf } from './nodes.ts';
 import { ChainFailed, type Shown } from './outcomes.ts';
 import { openReader, ownVerifier, type Reader } from './reader.ts';
 import { notVerified, trustOf } from './verifier.ts';
-import { readWallet } from './wallets.ts';
+import { walletOf } from './wallets.ts';
 
 const pollMs = 200;
 /**
@@ -29,6 +29,11 @@ const pollsPerSubmission = 10;
 
 /** Refusals that later submissions or proofs decide. */
 const passing: ReadonlySet<string> = new Set(['duplicate', 'staleNonce', 'mempoolFull', 'tooManyPending', 'blockFull']);
+
+function passingFor({ flags: { wait, nonce } }: Call): ReadonlySet<string> {
+  if (wait === false) return new Set(['duplicate']);
+  return nonce === undefined ? new Set([...passing, 'underpriced']) : passing;
+}
 
 const advice: Readonly<Record<string, string>> = {
   unknownAccount: 'the sender has never had tokens, so it cannot pay the fee',
@@ -69,32 +74,40 @@ async function persisting<Result>(
 }
 
 /**
- * The id of the transaction that used a nonce, from the ancestors of a verified header; undefined if they are pruned.
+ * The transaction that used a nonce, from the ancestors of a verified header; undefined if they are pruned.
  */
-async function usedBy({ from, nonce }: Transaction, head: Header, reader: Reader): Promise<string | undefined> {
+async function usedBy({ from, nonce }: Transaction, head: Header, reader: Reader): Promise<Transaction | undefined> {
   let expected = headerDigest(head);
   for (let height = head.height; height >= Math.max(reader.status.oldestBlock ?? Infinity, 1); height -= 1) {
     const found = await reader.unverifiedBlock(height).catch((error: unknown) => {
-      if (error instanceof ChainFailed && error.kind === 'declined') return undefined;
-      throw error;
+      if (!(error instanceof ChainFailed && error.kind === 'declined')) throw error;
+      // The block is final, and on its way to the validator's disk.
+      if (error.reason === 'notFinal') throw new ChainFailed('unavailable', 'behind', error.message);
+      return undefined;
     });
     if (found === undefined) break;
     if (found.digest !== expected) {
       throw notVerified('badBlock', `the block ${height} that was shown is not in the chain`);
     }
     const used = found.block.transactions.find((one) => one.from === from && one.nonce === nonce);
-    if (used !== undefined) return transactionId(used);
+    if (used !== undefined) return used;
     expected = found.block.header.parent;
   }
   return undefined;
 }
+
+/** Any other winner may be the user's own replacement of the transaction, which must then not be sent again. */
+const isOfNode = ({ action }: Transaction, own: Transaction): boolean =>
+  'call' in action && !('call' in own.action && own.action.call.type === action.call.type);
 
 /** A height at which the transaction is final; undefined while its nonce is unused. */
 async function finalBy(transaction: Transaction, reader: Reader): Promise<number | undefined> {
   const { from, nonce } = transaction;
   const { entry, header } = await reader.read(accountKey(from));
   if (entry === null || entry.nonce <= nonce) return undefined;
-  const used = entry.nonce === nonce + 1 ? entry.last : await usedBy(transaction, header, reader);
+  if (entry.last === transactionId(transaction)) return header.height;
+  const winner = await usedBy(transaction, header, reader);
+  const used = entry.nonce === nonce + 1 ? entry.last : winner && transactionId(winner);
   if (used === transactionId(transaction)) return header.height;
   if (used === undefined) {
     const words = `nonce ${nonce} was used in a block that ${reader.status.node} has pruned, perhaps by this transaction`;
@@ -104,6 +117,7 @@ async function finalBy(transaction: Transaction, reader: Reader): Promise<number
     'declined',
     'nonceUsed',
     `the transaction ${used} has used nonce ${nonce}, so this one can never be executed`,
+    winner !== undefined && isOfNode(winner, transaction) ? { isOvertaken: true } : {},
   );
 }
 
@@ -143,7 +157,7 @@ async function deliver(
       const height = await finalBy(transaction, reader);
       if (height !== undefined) return height;
       if (turn % pollsPerSubmission === 0) {
-        await submit(transaction, reader, waits ? passing : new Set(['duplicate'])).catch((error: unknown) => {
+        await submit(transaction, reader, passingFor(call)).catch((error: unknown) => {
           mayBeWaiting ||= error instanceof ChainFailed && error.kind === 'unavailable';
           throw error;
         });
@@ -175,7 +189,9 @@ async function deliver(
     const { kind, reason, message } = error;
     // Another validator may hold a transaction that this one now refuses, so only a used nonce settles it.
     const isOpen = kind === 'unavailable' || mayBeWaiting;
-    if (reason === 'nonceUsed' || reason === 'pruned') throw new ChainFailed(kind, reason, message, facts);
+    if (reason === 'nonceUsed' || reason === 'pruned') {
+      throw new ChainFailed(kind, reason, message, { ...facts, ...error.facts });
+    }
     if (!isOpen) {
       throw new ChainFailed(
         kind,
@@ -188,16 +204,29 @@ async function deliver(
   }
 }
 
+type ActionOf = (from: string, reader: Reader) => Action | Promise<Action>;
+
 /** `actionOf` gets the sender's account. */
-export async function send(
-  call: Call,
-  actionOf: (from: string, reader: Reader) => Action | Promise<Action>,
-): Promise<Shown> {
+export async function send(call: Call, actionOf: ActionOf): Promise<Shown> {
   const { flags, terminal } = call;
-  const { account: from, sign } = readWallet(walletFileOf(flags.from!, call));
+  const untilMs = terminal.nowMs() + 1_000 * countOf(flags.timeout!.replace(/s$/u, ''), '--timeout', 0, 86_400);
+  for (;;) {
+    try {
+      return await sendOnce(call, untilMs, actionOf);
+    } catch (error) {
+      const isOvertaken = error instanceof ChainFailed && error.facts['isOvertaken'] === true;
+      const isOver = terminal.nowMs() >= untilMs || terminal.interrupted.aborted;
+      if (!isOvertaken || flags.nonce !== undefined || isOver) throw error;
+      terminal.words("The account's node has taken that nonce.");
+    }
+  }
+}
+
+async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promise<Shown> {
+  const { flags, terminal } = call;
+  const { account: from, sign } = walletOf(flags.from!, call);
   const givenFee = flags.fee === undefined ? undefined : amountOf(flags.fee, '--fee');
   const givenNonce = flags.nonce === undefined ? undefined : countOf(flags.nonce, '--nonce');
-  const untilMs = terminal.nowMs() + 1_000 * countOf(flags.timeout!.replace(/s$/u, ''), '--timeout', 0, 86_400);
   const [validators, own] = [validatorsOf(call), await ownVerifier(call)];
   let hasWaited = false;
   const { reader, unsigned } = (await persisting(call, untilMs, async () => {

@@ -1,9 +1,9 @@
 /**
  * `orrery chain start`: runs the deployed nodes of this machine in the foreground, each as an `orrery node` process.
  */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { printableJson } from '../../../kernel/plain-words.ts';
@@ -11,10 +11,29 @@ import { nodeEnvironment } from '../../../live/service/node-environment.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import { folderOf, type Call } from './flags.ts';
-import { placesInFolder } from './nodes.ts';
+import { isUndeployed, placesInFolder } from './nodes.ts';
 import type { Shown } from './outcomes.ts';
 
 const launcher = fileURLToPath(new URL('../../../../bin/orrery.mjs', import.meta.url));
+
+type StartCall = Call<{ readonly host?: string; readonly port?: string }>;
+
+function deployIfNeeded(call: StartCall): void {
+  const { flags, terminal } = call;
+  const folder = folderOf(call);
+  const placing = (['host', 'port'] as const).flatMap((name) => (name in flags ? [`--${name}=${flags[name]}`] : []));
+  if (!isUndeployed(folder)) {
+    if (placing.length > 0) terminal.words('The nodes keep their host and ports: only `orrery deploy` changes them.');
+    return;
+  }
+  const words = ['deploy', join(folder, 'chain.yaml'), '--target', 'systemd', '--out', folder, ...placing];
+  const options = { env: terminal.environment, encoding: 'utf8' } as const;
+  const { status, stderr } = spawnSync(process.execPath, [launcher, ...words], options);
+  if (status !== 0) throw new CommandRefused(`${folder} could not be deployed on this machine:\n${stderr.trimEnd()}`);
+  terminal.words(
+    `The nodes are deployed on this machine. ${join(folder, 'README.txt')} shows how to run them as services.`,
+  );
+}
 
 function nodesOf(call: Call, named: readonly string[]): { node: string; address: string; configuration: string }[] {
   const folder = folderOf(call);
@@ -35,8 +54,9 @@ function nodesOf(call: Call, named: readonly string[]): { node: string; address:
 }
 
 /** A node that ends is not restarted, and the others go on. */
-export async function start(call: Call, named: readonly string[]): Promise<Shown> {
+export async function start(call: StartCall, named: readonly string[]): Promise<Shown> {
   const { flags, terminal } = call;
+  deployIfNeeded(call);
   const ends = await Promise.all(
     nodesOf(call, named).map(async ({ node, address, configuration }) => {
       const logging = ['--log', flags.json === true ? 'json' : 'text', '--log-level', flags.logLevel!];

@@ -1,12 +1,17 @@
 /** Wallets: the Ed25519 key of one account, in a file that only its owner may read. */
-import { randomBytes } from 'node:crypto';
+import { createPrivateKey, randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fromHex, toHex } from '../../../kernel/bytes.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { printable } from '../../../kernel/plain-words.ts';
+import { signaturesOf } from '../../../live/node/host/node-vault.ts';
+import { keyFileOf, readKeyFile } from '../../../live/service/key-files.ts';
 import { readSecret } from '../../../live/service/secret-file.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
+import { primitivesNode } from '../../../platform/primitives.ts';
 import { orRefuse } from '../../../platform/refused.ts';
+import { deployedSecret, type KeyUse } from '../../../protocols/chain/acts.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { nodeAt, parseSource, plainValue } from '../../../scenario/source.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
@@ -16,24 +21,59 @@ import type { Shown } from './outcomes.ts';
 
 export interface Wallet {
   readonly account: string;
+  readonly secret: Uint8Array;
   readonly sign: (bytes: Uint8Array) => Uint8Array;
+}
+
+export function walletWith(secret: Uint8Array): Wallet {
+  const signer = ed25519Node.signerOf(secret);
+  return { account: toHex(signer.publicKey), secret, sign: (bytes) => signer.sign(bytes) };
 }
 
 export function readWallet(file: string): Wallet {
   const read = readSecret(file);
   if (read.kind === 'refused') throw new CommandRefused(problemText(read.problem));
   const { account, secret } = parseFile('wallet', file, read.text);
-  const signer = ed25519Node.signerOf(fromHex(secret));
-  if (toHex(signer.publicKey) !== account) {
+  const wallet = walletWith(fromHex(secret));
+  if (wallet.account !== account) {
     throw new CommandRefused(`${file} is damaged: its secret is not its account's. Restore it`);
   }
-  return { account, sign: (bytes) => signer.sign(bytes) };
+  return wallet;
+}
+
+/** The seed of a node's key. */
+export function identityIn(keysFolder: string, node: NodeId): Uint8Array {
+  const file = join(keysFolder, keyFileOf(node));
+  if (typeof readKeyFile(file) === 'string') throw new CommandRefused(`${file} holds no readable key: restore it`);
+  const { d } = createPrivateKey(readFileSync(file)).export({ format: 'jwk' });
+  return new Uint8Array(Buffer.from(d!, 'base64url'));
+}
+
+/** The secret that a deployed node derives from its identity. */
+export function derivedSecret(node: NodeId, identity: Uint8Array, use: KeyUse): Uint8Array {
+  const signer = ed25519Node.signerOf(identity);
+  const signatures = signaturesOf(node, { sign: (_, bytes) => signer.sign(bytes), verify: () => false });
+  return deployedSecret(primitivesNode, signatures, use);
+}
+
+/** For a node that shares its account with its owner and has no wallet file: the secret, from the folder `keys`. */
+export function nodeSecretOf(name: string, call: Call): Uint8Array | undefined {
+  const role = parseNodeId(name)?.role ?? '';
+  const keysFolder = join(folderOf(call), 'keys');
+  if (!call.views.some(({ sharingRoles }) => sharingRoles.includes(role))) return undefined;
+  if (existsSync(walletFileOf(name, call)) || !existsSync(join(keysFolder, keyFileOf(name)))) return undefined;
+  return derivedSecret(name, identityIn(keysFolder, name), 'account');
+}
+
+/** The wallet that a name or a file stands for. */
+export function walletOf(text: string, call: Call): Wallet {
+  const secret = nodeSecretOf(text, call);
+  return secret === undefined ? readWallet(walletFileOf(text, call)) : walletWith(secret);
 }
 
 /** Returns the account. */
-export function makeWallet(file: string): string {
-  const secret = new Uint8Array(randomBytes(32));
-  const account = toHex(ed25519Node.signerOf(secret).publicKey);
+export function makeWallet(file: string, secret: Uint8Array = new Uint8Array(randomBytes(32))): string {
+  const { account } = walletWith(secret);
   writeNewFile('wallet', file, { account, secret: toHex(secret) });
   return account;
 }
@@ -42,7 +82,7 @@ export function makeWallet(file: string): string {
 export function accountOf(text: string, call: Call): string {
   if (isDigest(text)) return text.toLowerCase();
   const file = walletFileOf(text, call);
-  if (existsSync(file)) return readWallet(file).account;
+  if (existsSync(file) || nodeSecretOf(text, call) !== undefined) return walletOf(text, call).account;
   throw new CommandRefused(
     `${printable(text)} is not an account of 64 hex digits, and the wallet ${printable(file)} does not exist`,
   );

@@ -260,6 +260,7 @@ async function stakeOf(reader: Reader, account: string): Promise<AccountPart | u
 export const marketView: ModuleView = {
   entrySchemas,
   accountKeyKinds: ['market/member', 'market/sponsor'],
+  sharingRoles: ['requester', 'provider', 'auditor', 'owner'],
   account: stakeOf,
   model: marketModel,
 };
