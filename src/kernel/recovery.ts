@@ -27,6 +27,11 @@ export interface RecoveryRule {
   readonly atOnceMax?: (nodes: number) => number;
   /** Whether a rewind is safe only if no node of the role keeps its storage. */
   readonly rewindsOnlyAll?: boolean;
+  /**
+   * The files of a network's folder that a backup of that folder holds too, as paths with `*`. The first file tells
+   * one network from another.
+   */
+  readonly folderFiles?: readonly string[];
   readonly amend?: (stored: Stored, restoring: Restoring) => Stored;
 }
 

@@ -7,8 +7,9 @@ import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
 import { findingOf, prepareDefences } from './auditor/audits.ts';
 import type { State } from './auditor/state.ts';
+import { memberRole } from './party/leaving.ts';
 import { mayJoin, memberProved, memberWish, missingStake, takesPart, withdrawalOf } from './party/membership.ts';
-import { partyRole, playersOf } from './party/role.ts';
+import { playersOf } from './party/role.ts';
 import type { Wish } from './party/state.ts';
 
 const sitsInBeacon = ({ beacon, account }: State): boolean => beacon?.open?.members.includes(account) === true;
@@ -44,7 +45,7 @@ function standingOf(step: Step, state: State): Wish | undefined {
   );
 }
 
-export const auditor = partyRole<State>(
+export const auditor = memberRole<State>(
   'Stakes, gives secrets to the beacon, checks sampled work, and disputes what is false.',
   {
     side: 'auditor',

@@ -18,14 +18,15 @@ import { isHolder } from '../../protocols/market/unaudited.ts';
 import { providerStakeOf } from '../../protocols/market/workload.ts';
 import { read } from '../chain/client/reader.ts';
 import { dropItems, eraOf, putItem, stateLabel } from './party/folders.ts';
+import { memberRole } from './party/leaving.ts';
 import { mayJoin, memberProved, takesPart, withdrawalOf } from './party/membership.ts';
-import { folderAt, partyRole, playersOf } from './party/role.ts';
+import { folderAt, playersOf } from './party/role.ts';
 import { isWeak, joiningOf, returnOf, ticketEnded } from './provider/joining.ts';
 import { commitOf, openingOf, prepareLeases, revealFor } from './provider/leases.ts';
 import { answerOf, consentLabel } from './provider/offers.ts';
 import type { State } from './provider/state.ts';
 
-export const provider = partyRole<State>('Stakes, trains the leases that the market offers it, and proves its work.', {
+export const provider = memberRole<State>('Stakes, trains the leases that the market offers it, and proves its work.', {
   side: 'worker',
   initial({ config, self }, party) {
     const { player, workload, parameters } = party;

@@ -37,6 +37,9 @@ export const deployedSecret = (
   use: KeyUse,
 ): Uint8Array => primitives.hash('SHA256', sign(encode(['orrery/chain/secret/1', use])));
 
+/** The secret of a wallet that its owner has given to a deployed node, in place of the derived account. */
+export const givenAccountHandle: Handle = 'chain/given-account';
+
 /**
  * A deployed node has its own secrets only. In a scenario every secret follows from a name, so a workload can act for
  * any account.
@@ -45,7 +48,8 @@ export function secretOf(vault: ActContext, name: string, use: KeyUse): Uint8Arr
   const { primitives } = vault;
   if (primitives.isDeployed !== true) return scenarioKey(primitives, `${name} for its ${use}`);
   if (name !== vault.get('chain/self')) throw new ActRefused('notOwnKey');
-  return deployedSecret(primitives, vault.signatures, use);
+  const given = use === 'account' ? vault.get(givenAccountHandle) : undefined;
+  return given instanceof Uint8Array ? given : deployedSecret(primitives, vault.signatures, use);
 }
 
 export function publicKeyOf(vault: ActContext, signatures: SchemeName, name: string, use: KeyUse): string {

@@ -10,7 +10,24 @@ import type { Signer } from './vote-log.ts';
 
 const signerHandle = handleOf({}, 'signer');
 
+/** What `chain init`, `deploy --target systemd` and `market join` write beside the nodes' own folders. */
+export const chainFolderFiles: readonly string[] = [
+  'genesis.json',
+  'chain.yaml',
+  'roster.json',
+  'wallets/*.wallet',
+  'keys/*.pem',
+  '*/control.token',
+  '*/scenario.yaml',
+  '*/roster.json',
+  'README.txt',
+  '.orrery-deploy.json',
+  'node.yaml',
+  '*/*/node.yaml',
+];
+
 export const validatorRecovery: RecoveryRule = {
+  folderFiles: chainFolderFiles,
   about:
     'signs nothing until it has caught up with a quorum of the other validators, or with all of them after a rewind',
   atOnceMax: (validators) => Math.floor((validators - 1) / 3),

@@ -94,12 +94,15 @@ function firstContext(parts: readonly Part[], start: StartInput): Context {
 
 const openingOf = (step: Step) => (step.context as Context).opening!;
 const activeOf = (step: Step, parts: readonly Part[]): Part[] => parts.filter(({ name }) => name in step.context.parts);
-const accountsIn = (step: Step, part: Part) => part.accounts(step.context.parts[part.name]!, step.profile.self);
+const accountsIn = (step: Step, part: Part) => part.accounts!(step.context.parts[part.name]!, step.profile.self);
+const hasAccounts = ({ accounts }: Part): boolean => accounts !== undefined;
 
 function open(step: Step, parts: readonly Part[], { records }: Happened<'restored'>): void {
   const { plan } = openingOf(step);
   Object.assign(step.context, { opening: { plan, records } });
-  const named = activeOf(step, parts).map((part) => accountsIn(step, part));
+  const named = activeOf(step, parts)
+    .filter(hasAccounts)
+    .map((part) => accountsIn(step, part));
   step.vault(
     'open',
     openChain.call({ self: step.profile.self, plan, withState: false }),
@@ -116,12 +119,14 @@ function opened(step: Step, parts: readonly Part[], { results }: Happened<'vault
   ];
   Object.assign(step.context, { opening: null, profile: { ...step.profile, chain, unbondingBlocks } });
   step.follow({ trusted: { height: 0, digest: chain }, set });
-  for (const [index, name] of active.flatMap((part) => accountsIn(step, part).own).entries()) {
-    const { key, purse } = results[1 + active.length + index] as { key: string; purse: Purse };
+  const naming = active.filter(hasAccounts);
+  for (const [index, name] of naming.flatMap((part) => accountsIn(step, part).own).entries()) {
+    const { key, purse } = results[1 + naming.length + index] as { key: string; purse: Purse };
     addAccount(step, name, key, purse);
   }
-  for (const [index, part] of active.entries()) {
-    part.start(step, ownOf(step, part), results[1 + index] as string[], records);
+  for (const part of active) {
+    const keys = hasAccounts(part) ? (results[1 + naming.indexOf(part)] as string[]) : [];
+    part.start(step, ownOf(step, part), keys, records);
   }
   for (const [turn, key] of checkpointRecords.entries()) {
     const saved = records[key] as SavedCheckpoint | undefined;

@@ -38,7 +38,7 @@ export interface Part<State extends ValueMap = ValueMap> {
   /** Null if the part has no work on this node, which then never calls it. */
   readonly initial: (start: StartInput) => State | null;
   /** The names of the accounts for which it signs, and of those whose keys it needs. */
-  readonly accounts: (
+  readonly accounts?: (
     state: State,
     self: NodeId,
   ) => { readonly own: readonly string[]; readonly others: readonly string[] };

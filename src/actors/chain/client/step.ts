@@ -74,6 +74,8 @@ export type Account = {
   readonly entry: AccountEntry | null;
   /** The height of that proof. */
   readonly provedAt: number;
+  /** Whether another wallet may sign for the account too. */
+  readonly isShared?: true;
   /** Whether an act on the purse is under way. */
   readonly isBusy: boolean;
   /** The status period in which the pending transactions last made progress or were sent. */

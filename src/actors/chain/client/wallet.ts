@@ -79,6 +79,14 @@ export function addAccount(step: Step, name: string, key: string, purse: Purse):
   for (const slot of purse.slots) observeSigned(step, slot);
 }
 
+/**
+ * Lets another wallet sign for an account that has one order under way at a time. If the account has gone two nonces
+ * past an order, no proof tells who took its nonce. The order is then not signed again, and ends as `outcomeUnknown`.
+ */
+export const shareAccount = (step: Step, name: string): void => change(step, name, { isShared: true });
+
+export const outcomeUnknown = 'outcomeUnknown';
+
 /** A proof names only the latest transaction, so no nonce follows one for which two orders compete. */
 export function mayOrder(account: Account, inFlight = 1): boolean {
   const pending = pendingOf(account);
@@ -175,6 +183,11 @@ export function walletProved(step: Step, key: string, value: Value): void {
   for (const slot of used) {
     const order = winnerOf(slot, entry)?.order;
     if (order === undefined) continue;
+    if (account.isShared === true && slot.transaction.nonce < entry.nonce - 1) {
+      step.observe('order-refused', { account: account.key, order: order.number, reason: outcomeUnknown });
+      step.notices.push({ type: 'ended', name, order, reason: outcomeUnknown });
+      continue;
+    }
     step.observe('order-confirmed', {
       account: account.key,
       order: order.number,

@@ -17,7 +17,14 @@ import { signing, type Party, type Wish } from './state.ts';
 /**
  * `memberAt` is the height of the proof of `member`, and 0 before the first. `stake` is what it wants to have staked.
  */
-export type Membership = Party & { readonly member: Member | null; readonly memberAt: number; readonly stake: number };
+export type Membership = Party & {
+  readonly member: Member | null;
+  readonly memberAt: number;
+  readonly stake: number;
+  /** Whether its owner wants it out of the market, and the call that waits for the save of another wish. */
+  readonly isLeaving?: boolean;
+  readonly savingIntent?: { readonly call: string; readonly isLeaving: boolean } | null;
+};
 
 export const takesPart = ({ account }: Party, { offer, lease }: MarketJob): boolean =>
   offer?.worker === account ||
@@ -53,8 +60,10 @@ export function memberProved(
 }
 
 /** A member that the roster has displaced joins again once it has its stake back. */
-export const mayJoin = ({ member, memberAt }: Membership): boolean =>
-  memberAt > 0 && (member === null || (member.standing === 'left' && member.stake === 0 && member.jobs.length === 0));
+export const mayJoin = ({ member, memberAt, isLeaving }: Membership): boolean =>
+  isLeaving !== true &&
+  memberAt > 0 &&
+  (member === null || (member.standing === 'left' && member.stake === 0 && member.jobs.length === 0));
 
 /** What a paused member adds to make up for a slash. It keeps half of its balance for fees and deposits. */
 export function missingStake(step: Step, { member, stake }: Membership): Unsigned {

@@ -23,11 +23,13 @@ import { nodesOf } from '../../chain/client/job.ts';
 import { definePart, type Happened, type Own, type Part, type ServedOperations } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
-import { accountOf, mayOrder, orderBy, pendingOf, withdrawLate } from '../../chain/client/wallet.ts';
-import type { RoleDefinition } from '../../define.ts';
+import { accountOf, mayOrder, orderBy, outcomeUnknown, pendingOf, withdrawLate } from '../../chain/client/wallet.ts';
+import { defineRole, type RoleDefinition } from '../../define.ts';
 import { moveOf } from './disputing.ts';
 import { serve, takeGiven, takeWanted, type Opener } from './exchange.ts';
 import { changeFolder, endMaking, itemSaved, restoreFolders, takeJob, taskEnded } from './folders.ts';
+import { paymentLabel, payments } from './payments.ts';
+import { partyRecovery } from './recovery.ts';
 import { folderOf, wishOf, without, type Case, type Party, type Wish } from './state.ts';
 
 const roleOf = { sponsor: 'requester', worker: 'provider', auditor: 'auditor' } as const;
@@ -253,7 +255,10 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
     },
     advance: (step, own) => advance(conduct, step, own),
     operations: { ...conduct.operations },
-    ended(step, own, _, __, reason) {
+    ended(step, own, _, { label }, reason) {
+      if (label === paymentLabel) return;
+      // The next proofs show whether the wish is still due.
+      if (reason === outcomeUnknown) return ended(step, own, overtaken);
       ended(step, own, reason);
       conduct.ended?.(step, own, own.state.ordered, reason);
     },
@@ -278,12 +283,14 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
   });
 }
 
-export const partyRole = <State extends Party>(about: string, conduct: Conduct<State>): RoleDefinition =>
-  clientRole({
+export const partyRole = <State extends Party>(about: string, conduct: Conduct<State>): RoleDefinition => {
+  const role = clientRole({
     name: roleOf[conduct.side],
     about,
     protocols: [marketProtocol, economyProtocol, exchangeProtocol],
     knows: marketRoles,
     tasks: exchangeTasks,
-    parts: [partOf(conduct)],
+    parts: [partOf(conduct), payments],
   });
+  return defineRole({ ...role, recovery: partyRecovery });
+};

@@ -44,12 +44,17 @@ export type Purse = {
 /** Rivals of other orders that a slot remembers. */
 const rivalsMax = 8;
 
-const emptyPurse: Purse = { taken: 0, nonce: 0, refused: 0, slots: [], ended: {} };
-const purseIn = (vault: ActContext, name: string): Purse =>
-  (vault.get(`wallet/${name}`) as Purse | undefined) ?? emptyPurse;
+export const pursePrefix = 'wallet/';
+/** The number with which the orders of a restored node begin. */
+export const firstOrderHandle = 'chain/first-order';
+
+function purseIn(vault: ActContext, name: string): Purse {
+  const kept = vault.get(pursePrefix + name) as Purse | undefined;
+  return kept ?? { taken: Number(vault.get(firstOrderHandle) ?? 0), nonce: 0, refused: 0, slots: [], ended: {} };
+}
 
 function keep(vault: ActContext, name: string, purse: Purse): Purse {
-  vault.put(`wallet/${name}`, purse, 'disk');
+  vault.put(pursePrefix + name, purse, 'disk');
   return purse;
 }
 
@@ -70,16 +75,18 @@ function feeAbove({ transaction: { fee: before } }: Slot, fee: Unsigned): Unsign
   return isLess(fee, raised) ? raised : fee;
 }
 
-/** The account keys of names. A deployed node finds them in the genesis. */
+/** A deployed node finds the account in the genesis. */
+function accountNamed(vault: ActContext, keys: GenesisPlan['keys'], name: string): string {
+  const key =
+    vault.primitives.isDeployed === true ? keys[name]?.account : publicKeyOf(vault, 'ed25519', name, 'account');
+  if (key === undefined) throw new ActRefused('genesisLacksKey');
+  return key;
+}
+
 export const accountsOf = defineAct(
   'wallet/accounts',
   ({ names, keys }: { readonly names: readonly string[]; readonly keys: GenesisPlan['keys'] }, vault): string[] =>
-    names.map((name) => {
-      const key =
-        vault.primitives.isDeployed === true ? keys[name]?.account : publicKeyOf(vault, 'ed25519', name, 'account');
-      if (key === undefined) throw new ActRefused('genesisLacksKey');
-      return key;
-    }),
+    names.map((name) => accountNamed(vault, keys, name)),
 );
 
 export const openPurse = defineAct(
@@ -119,6 +126,16 @@ export function placeOrder(vault: ActContext, { name, order, nonce, fee }: Order
 export const signOrder = defineAct('wallet/sign', (input: Ordered & { readonly action: Action }, vault): Purse =>
   placeOrder(vault, input, input.action),
 );
+
+export const isAccount = (text: string): boolean => /^[\da-f]{64}$/u.test(text);
+
+/** `to` is an account or a name. */
+type Transfer = { readonly to: string; readonly amount: Unsigned; readonly keys: GenesisPlan['keys'] };
+
+export const signTransfer = defineAct('wallet/sign-transfer', (input: Ordered & Transfer, vault): Purse => {
+  const to = isAccount(input.to) ? input.to : accountNamed(vault, input.keys, input.to);
+  return placeOrder(vault, input, { type: 'transfer', to, amount: input.amount });
+});
 
 /** Signs again what pays less than `fee`. The nonces stay, so only one transaction of each order can be executed. */
 export const raiseFees = defineAct(

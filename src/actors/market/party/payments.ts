@@ -1,0 +1,60 @@
+/** The operation `wallet.transfer`, for a role of the market whose other part has opened the node's account. */
+import type { Unsigned } from '../../../kernel/integers.ts';
+import { accountKey } from '../../../protocols/chain/ledger/entries.ts';
+import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
+import { isAccount, signTransfer } from '../../../protocols/chain/light-client/wallet-acts.ts';
+import { walletOperations } from '../../../protocols/market/exchange/party-operations.ts';
+import { definePart, serving, type Own } from '../../chain/client/part.ts';
+import { read } from '../../chain/client/reader.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { accountOf, mayOrder, orderBy, shareAccount } from '../../chain/client/wallet.ts';
+
+type Payment = { readonly to: string; readonly amount: Unsigned };
+
+type State = {
+  readonly waiting: readonly (Payment & { readonly call: string })[];
+  /** The number of the order for the first of them. */
+  readonly order: number | null;
+};
+
+/** The other parts of the role pass over orders with this label. */
+export const paymentLabel = 'payment';
+const waitingMax = 16;
+
+function takePayment(step: Step, own: Own<State>, call: string, { to, amount }: Payment): void {
+  const { keys } = step.profile;
+  const { waiting } = own.state;
+  const named = Object.hasOwn(keys, to) || Object.keys(keys).length === 0;
+  if (!named && !isAccount(to)) return step.decline(call, 'unknownName');
+  if (waiting.length >= waitingMax) return step.decline(call, 'busy');
+  own.set({ waiting: [...waiting, { call, to, amount }] });
+}
+
+/** The owner's wallet may have used nonces, so a payment waits for a proof under the newest head. */
+function advance(step: Step, own: Own<State>): void {
+  const [next] = own.state.waiting;
+  if (next === undefined) return;
+  const account = accountOf(step, step.profile.self);
+  if (!mayOrder(account)) return;
+  if (account.provedAt < step.height) return read(step, accountKey(account.key));
+  const order = { number: account.purse.taken, label: paymentLabel };
+  const payment = { to: next.to, amount: next.amount, keys: step.profile.keys };
+  own.set({ order: order.number });
+  orderBy(step, account.name, order, (ordered) => signTransfer.call({ ...ordered, ...payment }));
+}
+
+export const payments = definePart<State>({
+  name: 'payments',
+  acts: [signTransfer],
+  initial: ({ config }) => (ledgerOptionsOf(config).market === undefined ? null : { waiting: [], order: null }),
+  start: (step) => shareAccount(step, step.profile.self),
+  operations: { 'wallet.transfer': serving(walletOperations['wallet.transfer'], takePayment) },
+  advance,
+  ended(step, own, _, { number, label }, reason) {
+    const [first, ...waiting] = own.state.waiting;
+    if (first === undefined || label !== paymentLabel || number !== own.state.order) return;
+    own.set({ waiting, order: null });
+    if (reason === null) step.answer(first.call, { height: step.height });
+    else step.decline(first.call, reason);
+  },
+});

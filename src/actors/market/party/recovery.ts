@@ -1,0 +1,17 @@
+/** A restored party derives its calls from proofs, so it drops the old orders of its wallet, and repeats none. */
+import { withoutPrefixes, type RecoveryRule } from '../../../kernel/recovery.ts';
+import { firstOrderHandle, pursePrefix } from '../../../protocols/chain/light-client/wallet-acts.ts';
+import { chainFolderFiles } from '../../../protocols/chain/recovery.ts';
+import { checkpointRecords } from '../../chain/client/follower.ts';
+
+export const partyRecovery = {
+  about: 'goes on from the records of the backup, and reads its tokens and duties from the chain',
+  omits: [pursePrefix],
+  folderFiles: chainFolderFiles,
+  amend: ({ records, vault }, { atUs, rewinds }) => ({
+    // A rewound chain may lack the block that the party trusted.
+    records: rewinds ? withoutPrefixes(records, checkpointRecords) : records,
+    // An order takes more than a microsecond, so no number is used twice.
+    vault: { ...vault, [firstOrderHandle]: atUs },
+  }),
+} satisfies RecoveryRule;
