@@ -958,6 +958,33 @@ class TrainingReadResult(TypedDict):
     content: bytes
 
 
+class PrivacyRevokeResultItem(TypedDict):
+    dataProduct: str
+    isNew: bool
+
+
+class WalletTransferResult(TypedDict):
+    height: int
+
+
+class MarketStandingResult(TypedDict):
+    account: str
+    balance: Union[int, bytes]
+    standing: str
+    stake: Union[int, bytes]
+    paidLeases: int
+    freeAt: Optional[int]
+    isLeaving: bool
+
+
+class MarketLeaveResult(TypedDict):
+    isLeaving: bool
+
+
+class MarketJoinResult(TypedDict):
+    isLeaving: bool
+
+
 class NodeClient(Connection):
     """A live node of Orrery. Every method raises `NodeApiError`."""
 
@@ -1153,4 +1180,33 @@ class NodeClient(Connection):
             "training.read",
             {"number": number, "file": file, "offset": offset},
         )
+        return result
+
+    def privacy_revoke(self, *, subject: str, data_product: Optional[str] = None) -> List[PrivacyRevokeResultItem]:
+        """Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person. Roles: worker."""
+        result: List[PrivacyRevokeResultItem] = self._operate(
+            List[PrivacyRevokeResultItem],
+            "privacy.revoke",
+            {"subject": subject, **({} if data_product is None else {"dataProduct": data_product})},
+        )
+        return result
+
+    def wallet_transfer(self, *, to: str, amount: Union[int, bytes]) -> WalletTransferResult:
+        """Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason. Roles: requester, provider, auditor."""
+        result: WalletTransferResult = self._operate(WalletTransferResult, "wallet.transfer", {"to": to, "amount": amount})
+        return result
+
+    def market_standing(self) -> MarketStandingResult:
+        """The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined. Roles: provider, auditor."""
+        result: MarketStandingResult = self._operate(MarketStandingResult, "market.standing", {})
+        return result
+
+    def market_leave(self) -> MarketLeaveResult:
+        """Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too. Roles: provider, auditor."""
+        result: MarketLeaveResult = self._operate(MarketLeaveResult, "market.leave", {})
+        return result
+
+    def market_join(self) -> MarketJoinResult:
+        """Undoes `market.leave`. A member that has left joins again once it has its stake back. Roles: provider, auditor."""
+        result: MarketJoinResult = self._operate(MarketJoinResult, "market.join", {})
         return result
