@@ -17,7 +17,7 @@ import {
   type Sponsor,
 } from '../../protocols/market/entries.ts';
 import { requesterOptionsOf, requestersSection } from '../../protocols/market/exchange/options.ts';
-import { arrivalsOf } from '../../protocols/market/workload.ts';
+import { arrivalsOf, jobCountOf } from '../../protocols/market/workload.ts';
 import { nodesOf } from '../chain/client/job.ts';
 import type { Own } from '../chain/client/part.ts';
 import { read } from '../chain/client/reader.ts';
@@ -90,7 +90,9 @@ function tendJobs(step: Step, own: Own<State>): void {
   if (isFinished || sponsor === null || Object.keys(folders).length > 0) return;
   if (sponsor.drafted < arrivals.length && !revokes(step, own.state)) return;
   own.set({ isFinished: true });
-  step.observe('requester-finished', { requesters, jobs: arrivals.length });
+  if (jobCountOf(own.state.workload) > 0 && own.state.index >= 0) {
+    step.observe('requester-finished', { requesters, jobs: arrivals.length });
+  }
 }
 
 const requesting = partyRole<State>(

@@ -5,6 +5,7 @@ import { nextBaseFee } from './base-fee.ts';
 import { Books, type Handler } from './books.ts';
 import { consentRefusal } from './consents.ts';
 import { jobIdOf, pricesKey, queueKey, sponsorKey, sweepKey, type EndStatus, type MarketJob } from './entries.ts';
+import { keepOutcome } from './outcomes.ts';
 import { escrowOf, priceOf, unitsOf } from './prices.ts';
 import { withOldestMarks } from './unaudited.ts';
 
@@ -151,6 +152,7 @@ export function closeJob(books: Books, job: MarketJob, status: EndStatus, reason
   draft.set(sponsorKey(sponsor), { ...entry, jobs: entry.jobs.filter((other) => other !== id) });
   books.moveJob({ ...withOldestMarks(books, job, 0), escrow: 0, offer: null, passedOver: [] }, status, books.height);
   books.rules.endEscrow(books, job);
+  keepOutcome(books, job, status, reason);
   draft.emit('job-closed', { job: id, sponsor, status, reason, done, steps, artifact, spent, refund });
 }
 

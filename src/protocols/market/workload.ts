@@ -86,7 +86,11 @@ const SurgeSchema = Schema.Struct({
 });
 
 const WorkloadSchema = Schema.Struct({
-  jobs: option(between(1, jobsMax), 10, 'How many jobs the sponsors post, in turn.'),
+  jobs: option(
+    between(0, jobsMax),
+    10,
+    'How many jobs the sponsors post, in turn. With 0, only `market.post` makes jobs.',
+  ),
   kind: option(
     Schema.Literals(jobKinds),
     'surrogate',
@@ -133,7 +137,10 @@ const WorkloadSchema = Schema.Struct({
 const shareIn = (heads: Heads): number => (typeof heads === 'number' ? 0 : (readPercentage(heads) ?? Infinity));
 
 function prepare(section: ValueMap, { counts }: PrepareInput): ValueMap {
-  const { kind, strategies } = section as unknown as Workload;
+  const { kind, strategies, jobs, surge } = section as unknown as Workload;
+  if (jobs + surge.jobs === 0 && 'marketplace' in counts) {
+    throw new SectionRefused('is 0, and a marketplace gets no other jobs: raise it', ['jobs']);
+  }
   if (kind !== 'surrogate' && 'marketplace' in counts) {
     throw new SectionRefused(
       `is ${kind}, and a marketplace runs only the surrogate: give that the \`stepGas\` of such a job`,
@@ -155,6 +162,7 @@ export const workloadSection: SectionDefinition = {
   prepare,
   sizes: ['jobs', 'steps'],
   idleKeys: [
+    notWith('jobs', 0, ['jobsPerBlock']),
     notWith('surge.jobs', 0, ['surge.at', 'surge.blocks']),
     idleIf(
       ['stepGas'],

@@ -18,7 +18,7 @@ import { jobsPerSponsorMax } from '../jobs.ts';
 import { checkTrade, roleOfSide, tradeAdvice } from '../trade.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { jobDefaults, JobRefused } from '../work-proof/kinds.ts';
-import { providerStakeOf, workloadOf, type Workload } from '../workload.ts';
+import { jobCountOf, providerStakeOf, workloadOf, type Workload } from '../workload.ts';
 import { bundleBatchesMax, bundleBytesMax } from './messages.ts';
 import { jobFrom } from './tasks.ts';
 
@@ -95,6 +95,8 @@ function checkMarketOf(
 ): void {
   const [workload, ledger] = [workloadOf(beside), ledgerOptionsOf(beside)];
   const parameters = ledger.market ?? refuse('the ledger has no market for them: write `market: {}` under `ledger`');
+  // Parties may join later, and `market.post` judges each job by the market of its day.
+  if (jobCountOf(workload) === 0) return;
   checkTrade({
     workload,
     ledger,
@@ -109,10 +111,11 @@ function checkMarketOf(
 export const requesterDataOf = (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) =>
   loadParts(wordsOf(section), input);
 
+const needsData = (workload: Workload): boolean => workload.kind !== 'surrogate' && jobCountOf(workload) > 0;
+
 function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
   const [words, { beside, counts }] = [wordsOf(section), input];
-  const parts =
-    beside !== undefined && workloadOf(beside).kind === 'surrogate' ? undefined : requesterDataOf(section, input);
+  const parts = beside === undefined || needsData(workloadOf(beside)) ? requesterDataOf(section, input) : undefined;
   if (beside !== undefined) checkMarketOf(words, beside, counts, parts?.train);
   const { seed, batch, hidden, rate, inFlight, purpose, retention, revokeAt } = words;
   const blobOf = (data: Dataset | undefined): BlobRef | null =>
@@ -141,7 +144,9 @@ function advise(_: ValueMap, counts: PrepareInput['counts'], beside?: ValueMap):
       : [
           "The market's deadlines count blocks, and any sender can make blocks come faster: write simplex.steadyBlocks: true.",
         ]),
-    ...(market === undefined ? [] : tradeAdvice(workloadOf(beside), market, counts['provider'] ?? 0)),
+    ...(market === undefined || jobCountOf(workloadOf(beside)) === 0
+      ? []
+      : tradeAdvice(workloadOf(beside), market, counts['provider'] ?? 0)),
   ];
 }
 

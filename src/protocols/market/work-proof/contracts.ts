@@ -23,7 +23,8 @@ export type Descent = {
 };
 
 /** Instructions are separated by commas here, and stand on lines of their own in the source. */
-const sourceOf = (lines: readonly string[]): string => `${lines.flatMap((line) => line.split(', ')).join('\n')}\n`;
+export const sourceOf = (lines: readonly string[]): string =>
+  `${lines.flatMap((line) => line.split(', ')).join('\n')}\n`;
 const numbers = (layers: number): number[] => Array.from({ length: layers }, (_, index) => index + 1);
 const inputBits = (layer: number): number => (layer === 1 ? fractionBits.input : fractionBits.hidden);
 

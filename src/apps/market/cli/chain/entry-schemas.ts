@@ -26,6 +26,17 @@ export const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
   'market/auditors': listOf(Digest, rosterMax.auditor),
   'market/sweep': listOf(Digest, jobsPerSweepMax),
   'market/sponsor': struct({ drafted: Count, jobs: list(Digest) }),
+  'market/outcome': struct({
+    sponsor: Digest,
+    status: Word,
+    reason: Word,
+    done: Count,
+    steps: Count,
+    artifact: Digest,
+    reward: Amount,
+    spent: Amount,
+    endedAt: Count,
+  }),
   'market/member': struct({
     role: Word,
     node: NodeIdSchema,
