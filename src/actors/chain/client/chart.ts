@@ -233,7 +233,7 @@ function conclude(step: Step, parts: readonly Part[], sourceBefore: NodeId | nul
   for (const notice of step.notices) {
     if (notice.type === 'proved') walletProved(step, notice.key, notice.value);
     for (const [part, own] of active) {
-      if (notice.type === 'proved') part.proved?.(step, own, notice.key, notice.value);
+      if (notice.type === 'proved') part.proved?.(step, own, notice.key, notice.value, notice.answer);
       else part.ended?.(step, own, notice.name, notice.order, notice.reason);
     }
   }

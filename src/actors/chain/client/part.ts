@@ -5,6 +5,7 @@ import type { HostEvent, StartInput } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
 import type { Order } from '../../../protocols/chain/light-client/wallet-acts.ts';
+import type { ProofGiven } from '../../../protocols/chain/messages.ts';
 import type { OperationDefinition } from '../../define.ts';
 import type { Step } from './step.ts';
 
@@ -48,7 +49,7 @@ export interface Part<State extends ValueMap = ValueMap> {
   readonly poll?: Hook<State>;
   /** At the end of every step: does what has become possible. */
   readonly advance?: Hook<State>;
-  readonly proved?: Hook<State, [key: string, value: Value]>;
+  readonly proved?: Hook<State, [key: string, value: Value, answer: ProofGiven]>;
   /** An order was confirmed, or refused for a reason. It may be told again after a restart. */
   readonly ended?: Hook<State, [account: string, order: Order, reason: string | null]>;
   readonly on?: { readonly [kind: string]: Hook<State, [from: NodeId, message: never]> };

@@ -83,6 +83,6 @@ export function takeProof(step: Step, from: NodeId, answer: ProofGiven): boolean
   step.context.reads = step.context.reads.filter((one) => one.key !== key);
   const shown = sizeOfValue(value) <= observedBytesMax && { value };
   step.observe('proof-verified', { key, height: header.height, root: header.state, from, ...shown });
-  step.notices.push({ type: 'proved', key, value });
+  step.notices.push({ type: 'proved', key, value, answer });
   return false;
 }

@@ -100,7 +100,7 @@ export type ClientContext = {
 
 /** What the follower and the wallet tell the parts. `reason` is null for an order that a proof confirmed. */
 export type Notice =
-  | { readonly type: 'proved'; readonly key: string; readonly value: Value }
+  | { readonly type: 'proved'; readonly key: string; readonly value: Value; readonly answer: ProofGiven }
   | { readonly type: 'ended'; readonly name: string; readonly order: Order; readonly reason: string | null };
 
 type ClientState = { -readonly [Field in keyof ClientContext]: ClientContext[Field] };

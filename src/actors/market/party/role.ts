@@ -18,7 +18,7 @@ import { marketRoles } from '../../../protocols/market/options.ts';
 import { marketProtocol } from '../../../protocols/market/protocol.ts';
 import type { Side, Strategy } from '../../../protocols/market/strategies.ts';
 import { populationOf, workloadOf } from '../../../protocols/market/workload.ts';
-import { clientRole } from '../../chain/client/chart.ts';
+import { clientRole, type ClientParts } from '../../chain/client/chart.ts';
 import { nodesOf } from '../../chain/client/job.ts';
 import { definePart, type Happened, type Own, type Part, type ServedOperations } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
@@ -28,7 +28,7 @@ import { defineRole, type RoleDefinition } from '../../define.ts';
 import { moveOf } from './disputing.ts';
 import { serve, takeGiven, takeWanted, type Opener } from './exchange.ts';
 import { changeFolder, endMaking, itemSaved, restoreFolders, takeJob, taskEnded } from './folders.ts';
-import { paymentLabel, payments } from './payments.ts';
+import { payments } from './payments.ts';
 import { partyRecovery } from './recovery.ts';
 import { folderOf, wishOf, without, type Case, type Party, type Wish } from './state.ts';
 
@@ -65,6 +65,8 @@ export interface Conduct<State extends Party> {
   /** The height of a proof, other than its job's, which shows that the call has become pointless. */
   readonly overtakenAt: (state: State, call: Call) => number | undefined;
   readonly opener?: Opener;
+  /** Further parts that sign for its account. Their orders come before its wishes. */
+  readonly beside?: Pick<ClientParts, 'parts' | 'protocols' | 'tasks'>;
   readonly operations?: ServedOperations<State>;
   /** The wish of this name was executed, or refused for a reason. After a restart the name may be empty. */
   readonly ended?: (step: Step, own: Own<State>, wish: string, reason: string | null) => void;
@@ -256,7 +258,8 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
     advance: (step, own) => advance(conduct, step, own),
     operations: { ...conduct.operations },
     ended(step, own, _, { label }, reason) {
-      if (label === paymentLabel) return;
+      // Only other parts label their orders.
+      if (label !== null) return;
       // The next proofs show whether the wish is still due.
       if (reason === outcomeUnknown) return ended(step, own, overtaken);
       ended(step, own, reason);
@@ -284,13 +287,14 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
 }
 
 export const partyRole = <State extends Party>(about: string, conduct: Conduct<State>): RoleDefinition => {
+  const { parts = [], protocols = [], tasks = [] } = conduct.beside ?? {};
   const role = clientRole({
     name: roleOf[conduct.side],
     about,
-    protocols: [marketProtocol, economyProtocol, exchangeProtocol],
+    protocols: [marketProtocol, economyProtocol, exchangeProtocol, ...protocols],
     knows: marketRoles,
-    tasks: exchangeTasks,
-    parts: [partOf(conduct), payments],
+    tasks: [...exchangeTasks, ...tasks],
+    parts: [...parts, partOf(conduct), payments],
   });
   return defineRole({ ...role, recovery: partyRecovery });
 };

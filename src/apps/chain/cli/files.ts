@@ -120,7 +120,7 @@ export async function readFile<Kind extends Public>(kind: Kind, file: string): P
   return parseFile(kind, file, read.text);
 }
 
-function textOfFile<Kind extends keyof Files>(kind: Kind, content: Files[Kind]): string {
+export function textOfFile<Kind extends keyof Files>(kind: Kind, content: Files[Kind]): string {
   return `${JSON.stringify(jsonOf({ format: formatOf(kind), version, ...content }), null, 2)}\n`;
 }
 

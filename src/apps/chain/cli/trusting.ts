@@ -12,7 +12,7 @@ import type { Call } from './flags.ts';
 import { validatorsOf } from './nodes.ts';
 import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
 import { ownVerifier, readerOf, type Reader } from './reader.ts';
-import { notVerified, trustOf, type Proved } from './verifier.ts';
+import { notVerified, trustOf, type Proved, type Verifier } from './verifier.ts';
 import { accountToRead } from './wallets.ts';
 
 export const timeNow = (): string => new Date().toISOString().replace(/\.\d+/u, '');
@@ -81,7 +81,7 @@ export async function trust(call: Call, file: string): Promise<Shown> {
 }
 
 /** The handovers that the reader of a proof may need: those that a checkpoint can precede without having expired. */
-async function handoversBefore(header: Header, reader: Reader): Promise<Head[]> {
+export async function handoversBefore(header: Header, reader: Reader): Promise<Head[]> {
   const {
     entry: { unbondingBlocks },
   } = await reader.need(parametersKey);
@@ -127,8 +127,9 @@ export async function prove(call: Call, written: string, file: string): Promise<
   };
 }
 
-export async function verify(call: Call, file: string): Promise<Shown> {
-  const [proof, verifier] = [await readFile('proof', file), (await ownVerifier(call))!];
+/** Reads the file of a proof, and verifies it offline. */
+export async function verifiedProof(file: string, verifier: Verifier): Promise<Proved> {
+  const proof = await readFile('proof', file);
   if (proof.chain !== verifier.anchor.chain) {
     throw notVerified('otherChain', `${file} and the checkpoint are of different chains`);
   }
@@ -139,6 +140,12 @@ export async function verify(call: Call, file: string): Promise<Shown> {
     }
     return head;
   });
+  return proof;
+}
+
+export async function verify(call: Call, file: string): Promise<Shown> {
+  const verifier = (await ownVerifier(call))!;
+  const proof = await verifiedProof(file, verifier);
   const { json: verified, words } = trustOf(verifier.anchor);
   return {
     json: { key: proof.key, value: proof.value, height: proof.header.height, verified },

@@ -64,6 +64,12 @@ export const noLessee: Lessee = { count: 0, leases: [] };
 export const isOpen = (status: DataLease['status']): status is OpenStatus =>
   openStatuses.some((open) => open === status);
 
+/** The round that an artifact is of, if the entry has its hash. */
+export function roundOfArtifact({ done, confirmed, delivered }: DataLease, hash: Digest): number | undefined {
+  if (hash === confirmed?.artifact) return done;
+  return hash === delivered?.artifact ? done + 1 : undefined;
+}
+
 export const productIdOf = (owner: string, name: string): Digest => digestOf('data-product', [owner, name]);
 export const dataLeaseIdOf = (requester: string, number: number): Digest => digestOf('data-lease', [requester, number]);
 

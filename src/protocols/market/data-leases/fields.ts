@@ -11,9 +11,13 @@ export const dataLeaseLimits = {
   /** Ended leases that stay in the state. A further one deletes the oldest. */
   ended: 256,
   rounds: 10_000,
+  /** In bytes of UTF-8. */
   aboutLength: 1_000,
   turnBlocks: 1_000_000,
 } as const;
+
+const fitsMessage = (text: string): boolean =>
+  text.isWellFormed() && new TextEncoder().encode(text).length <= dataLeaseLimits.aboutLength;
 
 /** What an owner says of its product. The ledger cannot check it. */
 export const listingFields = {
@@ -28,7 +32,7 @@ export const listingFields = {
   /** With one round, a requester that breaks off would get a whole training at half its price. */
   roundsMin: between(1, dataLeaseLimits.rounds),
   /** For readers: its columns, classes and installed models. */
-  about: Schema.String.check(Schema.isMaxLength(dataLeaseLimits.aboutLength)),
+  about: Schema.String.check(Schema.isMaxLength(dataLeaseLimits.aboutLength), Schema.makeFilter(fitsMessage)),
   /** The time for each move of either party: accepting, delivering a round, and confirming it. */
   turnBlocks: between(1, dataLeaseLimits.turnBlocks),
   /** The SHA-256 of the file that lists the hashes of its consents. */

@@ -87,7 +87,7 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
   return exitCodes.pass;
 }
 
-function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
+export function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   const { where, value } = found;
   if (schemaIdOf(found) === artifactSchemaId && ((value as Partial<Artifact>).seedDigest ?? '') === '') {
     const why = 'so its first weights cannot be checked, and they could hide personal data';
