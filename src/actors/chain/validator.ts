@@ -278,4 +278,8 @@ export const validator: RoleDefinition = defineRole({
   tasks: [],
   acts: [openChain, trustSet, ...voteLogActs, ...validatorActs],
   operations: chainOperations,
+  publicOperations: Object.entries(chainOperations)
+    .filter(([name, { changes }]) => !changes || name === 'chain.submit')
+    .map(([name]) => name),
+  kindsOfStrangers: Object.keys(fromAnyNode),
 });

@@ -1,5 +1,5 @@
 /** What a validator does for other nodes: it takes transactions, and gives heads, proofs, checkpoints and history. */
-import type { NodeId } from '../../../kernel/ids.ts';
+import { isStrangerId, type NodeId } from '../../../kernel/ids.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
 import { nonceOf, sharedAdmissionRefusal } from '../../../protocols/chain/ledger/execution.ts';
 import { partAt, prove, valueAt } from '../../../protocols/chain/ledger/state-tree.ts';
@@ -19,6 +19,8 @@ import { batchAfter, handoversBetween } from './archive.ts';
 import type { Continuation, Step } from './step.ts';
 
 const followersMax = 4_096;
+/** The places beyond this are kept for the nodes of the roster. */
+const followersWithStrangersMax = 1_024;
 
 /** Who brought a transaction: a client, the validator that passes it on, or an operation of the owner. */
 export type Source =
@@ -89,7 +91,8 @@ export function giveHead(step: Step, from: NodeId, { epoch, follows }: HeadWante
   if (!step.affords(from, 'head')) return;
   const after = sendHead(step, from, epoch);
   if (!follows) return;
-  if (!(from in context.followers) && Object.keys(context.followers).length >= followersMax) {
+  const placesMax = isStrangerId(from) ? followersWithStrangersMax : followersMax;
+  if (!(from in context.followers) && Object.keys(context.followers).length >= placesMax) {
     return step.reject('tooManyFollowers', from);
   }
   context.followers = { ...context.followers, [from]: { epoch: after, untilTick: context.tick + followTicks } };

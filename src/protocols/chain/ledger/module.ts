@@ -53,6 +53,8 @@ export interface LedgerModule<Types extends ModuleTypes = ModuleTypes> extends M
   readonly phrases?: readonly Property[];
   /** The roles whose nodes get `ledger.balance` in the genesis. */
   fundedRoles?(options: Types['options']): readonly string[];
+  /** The roles that strangers may take on an open chain. */
+  openRoles?(options: Types['options']): readonly string[];
   /** Its first entries. `origin` tells one chain from another. */
   genesis?(plan: Types['plan'], origin: Digest): readonly (readonly [string, Value])[];
   /** Executes a call. The ledger takes back the writes and events of a refused one. */

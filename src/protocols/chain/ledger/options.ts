@@ -15,6 +15,7 @@ import { ledgerModules } from '../../ledger-modules/modules.ts';
 import { described, withDefault } from '../../quantities.ts';
 import { schemeNames } from '../simplex/signatures.ts';
 import { leadersMax, validatorsMax } from '../simplex/votes.ts';
+import { openingOfLedger } from './opening.ts';
 import { parameterRules } from './parameters.ts';
 import { checkGenesis, fundedLightClientsMax, namesIn, planOf, type Cast, type LedgerOptions } from './plan.ts';
 import { councilMax } from './transactions.ts';
@@ -85,6 +86,10 @@ const LedgerSchema = Schema.Struct({
   ),
   ...parameterFields,
   ...Object.fromEntries(moduleOptions.flatMap(({ fields }) => Object.entries(fields))),
+  open: described(
+    Schema.optionalKey(Schema.Boolean),
+    'Whether deployed nodes admit strangers, as light clients and as parties of the market.',
+  ),
   keys: option(
     Schema.Record(Schema.String, Schema.Struct({ account: Hex, vote: Schema.optionalKey(Hex) })),
     {},
@@ -154,6 +159,7 @@ export const ledgerSection: SectionDefinition = {
   prepare,
   advise: (section, counts) => moduleOptions.flatMap((part) => part.advise?.(section, counts) ?? []),
   undeployable,
+  opening: openingOfLedger,
 };
 
 export function ledgerOptionsOf(config: ValueMap): LedgerOptions {
