@@ -5,9 +5,10 @@ import { signCommitting, type Committing } from '../../protocols/market/exchange
 import { stakeOf } from '../../protocols/market/workload.ts';
 import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
-import { findingOf, prepareDefences } from './auditor/audits.ts';
+import { prepareDefences } from './auditor/audits.ts';
 import type { State } from './auditor/state.ts';
 import { memberRole } from './party/leaving.ts';
+import { auditOf } from './auditor/trials.ts';
 import { mayJoin, memberProved, memberWish, missingStake, takesPart, withdrawalOf } from './party/membership.ts';
 import { playersOf } from './party/role.ts';
 import type { Wish } from './party/state.ts';
@@ -73,7 +74,7 @@ export const auditor = memberRole<State>(
       prepareDefences(step, own);
       return [secretOf(step, own.state), standingOf(step, own.state)];
     },
-    wishFor: findingOf,
+    wishFor: auditOf,
     overtakenAt({ beacon, beaconAt, account }, call) {
       if (call.type !== 'beacon' || beacon === null) return undefined;
       return beacon.round > call.round || (beacon.round === call.round && !owesSecret(beacon, account))

@@ -10,6 +10,7 @@ const waits: Readonly<Record<string, string>> = {
   assigned: 'assigned: waits for the worker to commit',
   committed: 'committed: waits for the beacon',
   'challenge-drawn': 'committed: waits for the worker to reveal',
+  trial: 'committed: waits for the findings of its auditors, and then for the worker to reveal',
   revealed: 'revealed: waits for the review',
   disputed: 'disputed: waits for a move',
   resolved: 'resolved: waits for the rest of the review',
@@ -22,6 +23,7 @@ export const openJobKinds: ReadonlySet<string> = new Set([
   'job-moved',
   'lease-offered',
   'challenge-drawn',
+  'checkpoints-shown',
   'job-closed',
 ]);
 
@@ -40,6 +42,8 @@ export class OpenJobs {
     else if (kind === 'member-moved') {
       this.#members.set(account, { role: this.#members.get(account)?.role ?? '', isActive: data['to'] === 'active' });
     } else if (kind === 'job-closed') this.#stages.delete(job);
+    else if (kind === 'checkpoints-shown') this.#stages.set(job, 'trial');
+    else if (this.#stages.get(job) === 'trial' && data['to'] === 'committed') return;
     else if (data['from'] === null || this.#stages.has(job)) {
       this.#stages.set(job, kind === 'job-moved' ? String(data['to']) : kind);
     }

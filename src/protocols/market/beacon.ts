@@ -15,6 +15,7 @@ import { supplyKey } from '../chain/ledger/entries.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
 import type { Books, Handler } from './books.ts';
 import { drawBelow, drawDistinct } from './draws.ts';
+import { repetitionBlocks } from './duties.ts';
 import {
   beaconKey,
   candidatesKey,
@@ -29,6 +30,8 @@ import { segmentCount } from './work-proof/terms.ts';
 
 /** Panels that one audit tries. */
 export const panelsMax = 3;
+/** A worker opens its lease before it shows it. That is slower than training, which a lost disk adds. */
+const repetitionsUntilShown = 3;
 
 export const commitmentTo = (account: string, secret: Digest): Digest => digestOf('market-secret', [account, secret]);
 
@@ -67,7 +70,14 @@ export function drawChallenge(books: Books, job: MarketJob, round: number, value
   const segments = cause === null ? [] : drawDistinct(seed, 'segment', evenly, parameters.samples);
   const auditors = cause === null ? [] : books.rules.drawAuditors(seed, candidates, panelsMax * parameters.panel);
   const challenge = { cause, seed, segments, auditors };
-  books.moveJob({ ...job, lease: { ...lease, challenge } }, 'committed', height + parameters.moveBlocks);
+  const deadline = height + parameters.moveBlocks;
+  if (cause !== null && parameters.rules === 2) {
+    const blocks = repetitionsUntilShown * repetitionBlocks(lease, job.terms.stepGas, parameters);
+    const trial = { turn: 'show', shown: null } as const;
+    books.moveJob({ ...job, lease: { ...lease, challenge, trial } }, 'committed', deadline + blocks);
+  } else {
+    books.moveJob({ ...job, lease: { ...lease, challenge } }, 'committed', deadline);
+  }
   draft.emit('challenge-drawn', {
     job: job.id,
     lease: lease.number,

@@ -130,14 +130,22 @@ export class Books {
     this.draft.emit('market-paid', { account, for: earning, amount, job });
   }
 
-  /** Takes stake. The winner of a dispute gets its bounty, and the treasury gets the rest. */
-  slash(account: string, charge: Charge, amount: Unsigned, job: Digest | null, winner: string | null = null): void {
+  /** Takes stake. The winner of a dispute shares the bounty with the other `accusers`, and the treasury gets the rest. */
+  slash(
+    account: string,
+    charge: Charge,
+    amount: Unsigned,
+    job: Digest | null,
+    winner: string | null = null,
+    accusers: readonly string[] = [],
+  ): void {
     if (amount === 0) return;
     this.changeMember(account, { stake: minus(this.member(account).stake, amount) });
     this.draft.emit('market-charged', { account, for: charge, amount, job });
-    const bounty = winner === null ? 0 : shareOf(amount, this.parameters.bountyBps);
-    if (winner !== null) this.pay(winner, 'bounty', bounty, job);
-    this.draft.addTo('treasury', minus(amount, bounty));
+    const winners = winner === null ? accusers : [winner, ...accusers];
+    const share = shareOf(shareOf(amount, this.parameters.bountyBps), 1, Math.max(1, winners.length));
+    for (const paid of winners) this.pay(paid, 'bounty', share, job);
+    this.draft.addTo('treasury', minus(amount, shareOf(share, winners.length, 1)));
     moveReputation(this.draft, account, -1, amount);
   }
 

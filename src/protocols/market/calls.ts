@@ -66,7 +66,13 @@ export type Calls = {
   decline: { readonly job: Digest; readonly offer: number };
   commit: OfLease & { readonly root: Digest };
   beacon: { readonly round: number; readonly secret: Digest; readonly next: Digest };
+  /** The calls of a trial (trials.ts). `checkpoints` begin with the lease's first state. */
+  show: OfLease & { readonly checkpoints: readonly Digest[] };
+  seal: OfLease & { readonly seal: Digest };
+  unseal: OfLease & { readonly root: Digest | null; readonly secret: Digest };
   reveal: OfLease & {
+    /** Under rules 2, the parts of the `hiddenRoot` to which the worker committed. */
+    readonly hidden?: { readonly root: Digest; readonly secret: Digest };
     readonly result: Opened;
     readonly ends: readonly { readonly before: Opened; readonly after: Opened }[];
   };
@@ -139,7 +145,12 @@ export const FirstCallSchema = Schema.Union([
   typed('decline', { job, offer: CountSchema }),
   typed('commit', { ...ofLease, root: DigestSchema }),
   typed('beacon', { round: CountSchema, secret: DigestSchema, next: DigestSchema }),
-  typed('reveal', { ...ofLease, result: OpenedSchema, ends: listOf(EndsSchema, samplesMax) }),
+  typed('reveal', {
+    ...ofLease,
+    result: OpenedSchema,
+    ends: listOf(EndsSchema, samplesMax),
+    hidden: Schema.optionalKey(Schema.Struct({ root: DigestSchema, secret: DigestSchema })),
+  }),
   typed('attest', { ...ofLease, finding: Schema.Literals(['sound', 'unavailable']) }),
   typed('approve', ofLease),
   typed('dispute', {
@@ -157,4 +168,9 @@ export const FirstCallSchema = Schema.Union([
   typed('claim', { job }),
 ]);
 
-export const CallSchema = Schema.Union([...FirstCallSchema.members]);
+export const CallSchema = Schema.Union([
+  ...FirstCallSchema.members,
+  typed('show', { ...ofLease, checkpoints: listOf(DigestSchema, samplesMax + 1) }),
+  typed('seal', { ...ofLease, seal: DigestSchema }),
+  typed('unseal', { ...ofLease, root: Schema.NullOr(DigestSchema), secret: DigestSchema }),
+]);

@@ -10,6 +10,7 @@ import { closeJob } from './jobs.ts';
 import { advanceReview, withFinding } from './leases.ts';
 import { takeOfferBack } from './offers.ts';
 import { dropLease, type Leased } from './settlement.ts';
+import { timeOutTrial } from './trials.ts';
 
 function endReview(books: Books, job: Leased): void {
   const silent = job.lease.seats.filter(({ finding }) => finding === null).map(({ account }) => account);
@@ -31,6 +32,7 @@ export function timeOut(books: Books, job: MarketJob): void {
   if (lease === null) return closeJob(books, job, 'expired', status === 'draft' ? 'notFunded' : 'noWorker');
   if (dispute !== null) return timeOutDispute(books, { ...job, lease, dispute });
   if (lease.result !== null) return endReview(books, { ...job, lease });
+  if (lease.trial !== undefined) return timeOutTrial(books, { ...job, lease });
   if (status === 'committed' && lease.challenge === null) return dropLease(books, { ...job, lease }, 'void');
   dropLease(books, { ...job, lease }, (lease.challenge?.cause ?? null) === null ? 'silent' : 'unrevealed');
 }

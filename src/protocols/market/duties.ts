@@ -4,15 +4,16 @@
  */
 import type { Digest } from '../chain/simplex/votes.ts';
 import { chunkBytes, partBytes, type CallOf, type Opened } from './calls.ts';
-import { hasEnded, type Beacon, type Dispute, type Lease, type MarketJob } from './entries.ts';
+import { hasEnded, type Beacon, type Dispute, type Lease, type MarketJob, type TrialTurn } from './entries.ts';
 import type { MarketParameters } from './parameters.ts';
-import { checkpointProof } from './work-proof/commitments.ts';
+import { checkpointProof, rootOfCheckpoints } from './work-proof/commitments.ts';
 import type { Span } from './work-proof/terms.ts';
 
 export type Turn = 'split' | 'choose' | 'witness' | 'referee';
 
 /**
  * `answer` is accept or decline; `audit` is attest or dispute; `review` is approve or dispute. The others are calls.
+ * In a trial, `reveal` and `audit` stand for the call that `trialDutyOf` names.
  */
 export type Duty =
   | 'fund'
@@ -60,6 +61,21 @@ function dutyInDispute(dispute: Dispute, account: string): Duty | undefined {
     : undefined;
 }
 
+/** The call that the trial of an unrevealed lease expects of the account. */
+export function trialDutyOf({ trial, result, worker, seats }: Lease, account: string): TrialTurn | undefined {
+  if (trial === undefined || result !== null) return undefined;
+  const { turn } = trial;
+  if (turn === 'show' || turn === 'reveal') return account === worker ? turn : undefined;
+  const seat = seats.find((other) => other.account === account);
+  if (seat?.finding !== null) return undefined;
+  const given = turn === 'seal' ? seat.seal : seat.root;
+  return given === undefined ? turn : undefined;
+}
+
+/** Whether an open seat belongs to a trial. A panel that is seated after the reveal attests as under rules 1. */
+export const sitsInTrial = ({ result, seats }: Lease, account: string): boolean =>
+  result === null || seats.some((seat) => seat.account === account && seat.dissents === true);
+
 /** `height` is that of the next block. */
 export function dutyOf(job: MarketJob, account: string, height: number): Duty | undefined {
   const { status, sponsor, offer, lease, dispute } = job;
@@ -67,6 +83,10 @@ export function dutyOf(job: MarketJob, account: string, height: number): Duty | 
   if (status === 'draft') return account === sponsor ? 'fund' : undefined;
   if (lease === null) return offer?.worker === account ? 'answer' : undefined;
   if (dispute !== null) return dutyInDispute(dispute, account);
+  if (lease.result === null && lease.trial !== undefined) {
+    if (trialDutyOf(lease, account) === undefined) return undefined;
+    return account === lease.worker ? 'reveal' : 'audit';
+  }
   if (lease.result === null) {
     if (account !== lease.worker) return undefined;
     return lease.commitment === null ? 'commit' : lease.challenge === null ? undefined : 'reveal';
@@ -83,6 +103,16 @@ export function revealOf(job: Digest, { number, challenge }: Lease, digests: rea
   const opened = (index: number): Opened => ({ digest: digests[index]!, proof: checkpointProof(digests, index) });
   const ends = challenge!.segments.map((index) => ({ before: opened(index), after: opened(index + 1) }));
   return { type: 'reveal', job, lease: number, result: opened(digests.length - 1), ends };
+}
+
+/** The reveal of rules 2. `secret` is the one behind the commitment. */
+export function hiddenRevealOf(
+  job: Digest,
+  lease: Lease,
+  digests: readonly Digest[],
+  secret: Digest,
+): CallOf<'reveal'> {
+  return { ...revealOf(job, lease, digests), hidden: { root: rootOfCheckpoints(digests), secret } };
 }
 
 /** The part that the ledger expects next. `bytes` is the witness of the disputed step, or the result for a delivery. */

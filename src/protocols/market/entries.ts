@@ -49,7 +49,20 @@ export type Ends = { readonly before: Digest; readonly after: Digest };
 
 /** `unavailable`: the auditor got neither the job's data nor its model. */
 export type Finding = 'sound' | 'unavailable' | 'disputed' | 'silent';
-export type Seat = { readonly account: string; readonly node: NodeId; readonly finding: Finding | null };
+export type Seat = {
+  readonly account: string;
+  readonly node: NodeId;
+  readonly finding: Finding | null;
+  /** A seat in a trial gets its seal, then the root that it had sealed, and `dissents` if the worker reveals another. */
+  readonly seal?: Digest;
+  readonly root?: Digest;
+  readonly dissents?: true;
+};
+
+/** The call that a trial waits for. */
+export type TrialTurn = 'show' | 'seal' | 'unseal' | 'reveal';
+/** `shown` is the root of the checkpoints that the worker showed. */
+export type Trial = { readonly turn: TrialTurn; readonly shown: Digest | null };
 
 export type Lease = Offer & {
   /** Counts the leases of its job, from 1. */
@@ -67,7 +80,9 @@ export type Lease = Offer & {
   readonly challenge: Challenge | null;
   /** The hash of the model with which it ends; null until it is revealed. */
   readonly result: Digest | null;
-  /** Of each sampled segment. */
+  /** Only an audited lease of rules 2 has a trial. */
+  readonly trial?: Trial;
+  /** The ends of each sampled segment. Until a trial ends, they are the shown ones. */
   readonly ends: readonly Ends[];
   readonly seats: readonly Seat[];
   /** What the sponsor has done about it. */

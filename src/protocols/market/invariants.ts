@@ -19,6 +19,7 @@ import {
 import { consentIsValid, leasesEndOnce, paidBySteps, slashedOnce } from './invariants/leases.ts';
 import { speedIsMeasured, stakeStaysBonded, targetsFollowSchedule, ticketsMeetTargets } from './invariants/members.ts';
 import { convictsAreRedone } from './invariants/redo.ts';
+import { findingsAreBlind, onlyCheckingIsPaid, plantsAreDrawn } from './invariants/trials.ts';
 
 export const marketInvariants: readonly Property[] = [
   lifeCycle,
@@ -45,4 +46,7 @@ export const marketInvariants: readonly Property[] = [
   targetsFollowSchedule,
   speedIsMeasured,
   stakeStaysBonded,
+  findingsAreBlind,
+  plantsAreDrawn,
+  onlyCheckingIsPaid,
 ];

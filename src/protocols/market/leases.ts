@@ -1,7 +1,7 @@
 /** A lease from its commitment to the end of its review. */
 import type { Digest } from '../chain/simplex/votes.ts';
 import type { Books, Handler } from './books.ts';
-import type { Opened } from './calls.ts';
+import type { Calls, Opened } from './calls.ts';
 import { repetitionBlocks } from './duties.ts';
 import { beaconKey, undrawnKey, type Finding, type JobStatus, type Lease } from './entries.ts';
 import { dropLease, payLease, type Leased } from './settlement.ts';
@@ -46,7 +46,7 @@ export const reviewDeadline = ({ parameters, height }: Books, { lease, terms }: 
   height + parameters.reviewBlocks + repetitionBlocks(lease, terms.stepGas, parameters);
 
 /** Seats the next panel of the drawn auditors. One that has withdrawn its stake since the draw would risk nothing. */
-function withNextPanel(books: Books, job: Leased): Leased {
+export function withNextPanel(books: Books, job: Leased): Leased {
   const { seats, challenge } = job.lease;
   const added = challenge!.auditors
     .filter((account) => !seats.some((seat) => seat.account === account))
@@ -58,7 +58,8 @@ function withNextPanel(books: Books, job: Leased): Leased {
   return withLease(job, { seats: [...seats, ...added] });
 }
 
-export const reveal: Handler<'reveal'> = (books, from, call) => {
+/** The job with the result and the ends of a reveal, if they lie under `root`, by default the commitment. */
+export function openedLease(books: Books, from: string, call: Calls['reveal'], root?: Digest): Leased | string {
   const job = leasedIn(books, call, 'committed');
   if (typeof job === 'string') return job;
   const { lease } = job;
@@ -66,7 +67,8 @@ export const reveal: Handler<'reveal'> = (books, from, call) => {
   if (lease.challenge === null) return 'noChallengeYet';
   const last = segmentCount(lease, books.parameters.segments);
   const holds = (index: number, { digest, proof }: Opened): boolean =>
-    (index > 0 || digest === lease.artifact) && isCheckpoint(lease.commitment!.root, last + 1, index, digest, proof);
+    (index > 0 || digest === lease.artifact) &&
+    isCheckpoint(root ?? lease.commitment!.root, last + 1, index, digest, proof);
   const { segments } = lease.challenge;
   const isOpened =
     call.ends.length === segments.length &&
@@ -76,12 +78,20 @@ export const reveal: Handler<'reveal'> = (books, from, call) => {
     );
   if (!isOpened) return 'notCommitted';
   const ends = call.ends.map(({ before, after }) => ({ before: before.digest, after: after.digest }));
-  books.moveJob(
-    withNextPanel(books, withLease(job, { result: call.result.digest, ends })),
-    'revealed',
-    reviewDeadline(books, job),
-  );
-  books.draft.emit('lease-revealed', { job: job.id, lease: call.lease, worker: from, result: call.result.digest });
+  return withLease(job, { result: call.result.digest, ends });
+}
+
+export function beginReview(books: Books, job: Leased): Leased {
+  const { id, lease } = job;
+  const moved = books.moveJob(job, 'revealed', reviewDeadline(books, job));
+  books.draft.emit('lease-revealed', { job: id, lease: lease.number, worker: lease.worker, result: lease.result! });
+  return { ...moved, lease };
+}
+
+export const reveal: Handler<'reveal'> = (books, from, call) => {
+  const job = openedLease(books, from, call);
+  if (typeof job === 'string') return job;
+  beginReview(books, withNextPanel(books, job));
   return undefined;
 };
 
@@ -111,6 +121,8 @@ export function advanceReview(books: Books, job: Leased, isOverdue: boolean): vo
   if (next.lease.seats.length > seats.length) return void books.moveJob(next, job.status, reviewDeadline(books, job));
   // A sponsor that has the result must not get it for nothing, and could have given its auditors the data.
   if (review.includes('approved')) return payLease(books, job);
+  // The findings of a trial come before the sponsor could approve.
+  if (job.lease.trial !== undefined && !isOverdue) return void books.putJob(job);
   // One auditor alone cannot take a worker's stake, unless panels have one seat.
   dropLease(books, job, lead <= -Math.min(2, books.parameters.panel) ? 'withheld' : 'void');
 }
@@ -119,6 +131,9 @@ export const attest: Handler<'attest'> = (books, from, call) => {
   const job = leasedIn(books, call, 'revealed', 'resolved');
   if (typeof job === 'string') return job;
   if (!hasOpenSeat(job.lease, from)) return 'noSeat';
+  // An auditor that has sealed a root had the data. Its `sound` concedes that the root was wrong.
+  const dissents = job.lease.seats.some((seat) => seat.account === from && seat.dissents === true);
+  if (dissents && call.finding === 'unavailable') return 'notCommitted';
   advanceReview(books, withFinding(books, job, from, call.finding), false);
   return undefined;
 };

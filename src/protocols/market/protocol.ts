@@ -27,6 +27,7 @@ const phrases = [
   sometimes('a job went back after a conviction', 'job-rewound'),
   sometimes('a lease was audited', 'challenge-drawn', ({ cause }) => cause !== null),
   sometimes('a secret of the beacon was withheld', 'beacon-closed', ({ withheld }) => withheld.length > 0),
+  sometimes('an error was planted', 'trial-ended', ({ plant }) => plant !== null),
   sometimes('the referee ran a step', 'step-refereed'),
   sometimes('a challenger lost its dispute', 'dispute-resolved', ({ challenger, winner }) => winner !== challenger),
   sometimes(

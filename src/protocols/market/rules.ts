@@ -16,10 +16,11 @@ import { choose, dispute, runReferee, split, witness } from './disputes.ts';
 import { drawAuditors } from './draws.ts';
 import { admissionKey, beaconKey, marketKey, pricesKey, type Admission, type Beacon, type Prices } from './entries.ts';
 import { cancel, draftJob, endEscrow, fund, moveBaseFee } from './jobs.ts';
-import { approve, attest, commit, reveal } from './leases.ts';
+import { approve, attest, commit } from './leases.ts';
 import { join, leave, update, withdraw } from './members.ts';
 import { accept, decline, makeOffers } from './offers.ts';
 import type { MarketParameters } from './parameters.ts';
+import { revealHidden, seal, show, unseal } from './trials.ts';
 import { meetsTarget } from './work-proof/difficulty.ts';
 import { refereeStep } from './work-proof/referee.ts';
 
@@ -38,7 +39,10 @@ export const soundRules: MarketRules = {
     accept,
     decline,
     commit,
-    reveal,
+    show,
+    seal,
+    unseal,
+    reveal: revealHidden,
     attest,
     approve,
     dispute,

@@ -5,6 +5,7 @@ import { moveReputation } from '../chain/ledger/reputation.ts';
 import type { Books } from './books.ts';
 import { undrawnKey, uploadsKey, witnessKey, type Lease, type MarketJob } from './entries.ts';
 import type { LeaseOutcome } from './events.ts';
+import { accusersOf, fineDissenters } from './fines.ts';
 import { closeJob, enqueue, passedOver } from './jobs.ts';
 import { auditPayFor } from './prices.ts';
 import { convict, rewound, withLeaseNoted } from './redo.ts';
@@ -25,6 +26,7 @@ function endLease(books: Books, job: Leased, outcome: LeaseOutcome, pay: Unsigne
     id,
     lease: { number, worker, stake, steps, seats },
   } = job;
+  fineDissenters(books, job, outcome);
   books.release(worker, id, stake);
   for (const { account } of seats) books.release(account, id, 0);
   books.draft.emit('lease-ended', {
@@ -57,7 +59,9 @@ export function payLease(books: Books, reviewed: Leased): void {
   books.pay(worker, 'work', pay, id);
   moveReputation(draft, worker, 1, pay);
   // The escrow holds the pay of one panel.
-  const auditors = seats.filter(({ finding }) => finding === 'sound').slice(0, parameters.panel);
+  const auditors = seats
+    .filter(({ finding, dissents }) => finding === 'sound' && dissents !== true)
+    .slice(0, parameters.panel);
   const auditPay = auditPayFor(pay, parameters);
   for (const { account } of auditors) books.pay(account, 'audit', auditPay, id);
   const cost = plus(pay, shareOf(auditPay, auditors.length, 1));
@@ -92,7 +96,7 @@ export function dropLease(
   books.remove(undrawnKey, id);
   if (commitment === null) books.changeMember(worker, { speed: Math.ceil(books.member(worker).speed / 2) });
   const ended = passedOver({ ...endLease(books, job, outcome, 0, slashed), failures: job.failures + 1 }, worker);
-  books.slash(worker, outcome === 'silent' ? 'silence' : 'fraud', slashed, id, winner);
+  books.slash(worker, outcome === 'silent' ? 'silence' : 'fraud', slashed, id, winner, accusersOf(job.lease));
   if (outcome !== 'void') books.setStanding(worker, outcome === 'refuted' ? 'banned' : 'paused');
   const isConvicted = outcome !== 'void' && outcome !== 'silent';
   // A worker that may only have been down can return, but begins its probation again.

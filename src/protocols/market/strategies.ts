@@ -4,7 +4,7 @@
  */
 import { equalBytes } from '../../kernel/bytes.ts';
 import { slotsMax } from './calls.ts';
-import type { Challenge } from './entries.ts';
+import type { Challenge, Lease } from './entries.ts';
 import type { MarketParameters } from './parameters.ts';
 import { segmentCount, segmentOf, type Span, type Work } from './work-proof/terms.ts';
 import { stateAfter } from './work-proof/training.ts';
@@ -25,6 +25,7 @@ export const strategiesOf = {
     hoarding: 'Accepts more leases than it can finish, and skips steps once it has banked a reputation.',
     sybil: 'A lazy worker that spreads its stake over several identities, and replaces each one that is banned.',
     'front-runner': 'Copies the pending tickets, acceptances, commitments and reveals of others, with a higher fee.',
+    'non-planter': 'Under rules 2, shows its true checkpoints where it has to plant an error.',
   },
   auditor: {
     colluding:
@@ -32,6 +33,9 @@ export const strategiesOf = {
     griefing: 'Disputes every audit without cause.',
     'lazy-verifier': 'Confirms all work without a check.',
     'front-runner': 'Copies the pending finding of another auditor instead of checking, and outbids it for the bounty.',
+    alarmist: 'Under rules 2, calls all work false without a check, and then concedes.',
+    secretive:
+      'Under rules 2, seals the shown checkpoints without a check, and unseals only if another auditor confirms them.',
   },
 } as const;
 
@@ -144,6 +148,18 @@ export function auditResponseOf({ strategy, tactics }: Player, exposure: Exposur
         ? 'copy'
         : 'check';
 }
+
+/** What an auditor seals in a trial: a root that it has checked, the shown one, a made-up one, or another's seal. */
+export function trialResponseOf({ strategy }: Player): Exclude<Response, 'ignore'> {
+  if (strategy === 'lazy-verifier' || strategy === 'secretive') return 'confirm';
+  if (strategy === 'griefing' || strategy === 'alarmist') return 'dispute';
+  return strategy === 'front-runner' ? 'copy' : 'check';
+}
+
+export const unseals = ({ strategy }: Player, { seats, trial }: Lease): boolean =>
+  strategy !== 'secretive' || seats.some(({ root }) => root === trial!.shown);
+
+export const plantsErrors = ({ strategy }: Player): boolean => strategy !== 'non-planter';
 
 export const reviewResponseOf = ({ strategy }: Player, rechecks: boolean): Response =>
   strategy === 'silent' ? 'ignore' : strategy === 'griefing' ? 'dispute' : rechecks ? 'check' : 'confirm';

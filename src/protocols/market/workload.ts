@@ -8,7 +8,7 @@ import { toBigInt } from '../../kernel/integers.ts';
 import { percentagePattern, readPercentage } from '../../kernel/units.ts';
 import { reputationMax } from '../chain/ledger/reputation.ts';
 import { between, CountSchema, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
-import { idleIf, notWith, onlyBeside } from '../idle-keys.ts';
+import { idleIf, notWith, onlyBeside, valueAt } from '../idle-keys.ts';
 import { described, Share, withDefault } from '../quantities.ts';
 import { slotsMax, stepsMax } from './calls.ts';
 import { lifeBlocksMax } from './jobs.ts';
@@ -46,6 +46,7 @@ export type Workload = {
 const jobsMax = 1_000_000;
 const priceMax = 1_000_000;
 const identitiesMax = 256;
+const strategiesOfRules2: readonly Strategy[] = ['non-planter', 'alarmist', 'secretive'];
 
 const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) =>
   described(withDefault(schema, usual), about);
@@ -136,7 +137,7 @@ const WorkloadSchema = Schema.Struct({
 
 const shareIn = (heads: Heads): number => (typeof heads === 'number' ? 0 : (readPercentage(heads) ?? Infinity));
 
-function prepare(section: ValueMap, { counts }: PrepareInput): ValueMap {
+function prepare(section: ValueMap, { counts, beside }: PrepareInput): ValueMap {
   const { kind, strategies, jobs, surge } = section as unknown as Workload;
   if (jobs + surge.jobs === 0 && 'marketplace' in counts) {
     throw new SectionRefused('is 0, and a marketplace gets no other jobs: raise it', ['jobs']);
@@ -148,6 +149,11 @@ function prepare(section: ValueMap, { counts }: PrepareInput): ValueMap {
     );
   }
   for (const [side, heads] of Object.entries(strategies)) {
+    const later = strategiesOfRules2.find((strategy) => (heads[strategy] ?? 0) !== 0);
+    if (later !== undefined && beside !== undefined && valueAt(beside, 'ledger.market.rules') !== 2) {
+      const message = 'needs planted errors and sealed findings: set ledger.market.rules to 2';
+      throw new SectionRefused(message, ['strategies', side, later]);
+    }
     if (Object.values(heads).reduce((sum: number, one) => sum + shareIn(one), 0) <= 1 + 1e-9) continue;
     throw new SectionRefused('the shares add up to more than 100%: lower them', ['strategies', side]);
   }

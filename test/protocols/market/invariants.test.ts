@@ -38,6 +38,11 @@ import {
   ticketsMeetTargets,
 } from '../../../src/protocols/market/invariants/members.ts';
 import { convictsAreRedone } from '../../../src/protocols/market/invariants/redo.ts';
+import {
+  findingsAreBlind,
+  onlyCheckingIsPaid,
+  plantsAreDrawn,
+} from '../../../src/protocols/market/invariants/trials.ts';
 import { observed } from '../../support/observations.ts';
 import { digest, v0, v1, violationsOf } from '../chain/ledger/test-chain.ts';
 import { historyOf, nameOf, TestMarket, truth } from './test-market.ts';
@@ -77,7 +82,7 @@ function story(): TestMarket {
 }
 
 /** The story has rules 1. The properties of rules 2 have their plants beside the tests of those rules. */
-const ofRules2 = new Set<Property>([convictsAreRedone]);
+const ofRules2 = new Set<Property>([convictsAreRedone, findingsAreBlind, plantsAreDrawn, onlyCheckingIsPaid]);
 const ofRules1 = marketInvariants.filter((property) => !ofRules2.has(property));
 
 const market = story();

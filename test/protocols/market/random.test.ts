@@ -6,14 +6,19 @@ import seedrandom from 'seedrandom';
 import { expect, test } from 'vitest';
 import { entriesOf } from '../../../src/protocols/chain/ledger/state-tree.ts';
 import type { Call } from '../../../src/protocols/market/calls.ts';
-import { dutyOf, owesSecret, revealOf } from '../../../src/protocols/market/duties.ts';
+import { dutyOf, owesSecret } from '../../../src/protocols/market/duties.ts';
 import { beaconKey, pricesKey, sponsorKey, type MarketJob } from '../../../src/protocols/market/entries.ts';
-import { rootOfCheckpoints } from '../../../src/protocols/market/work-proof/commitments.ts';
 import { digest } from '../chain/ledger/test-chain.ts';
 import { auditors, historyOf, names, TestMarket, truth } from './test-market.ts';
 
 type Pick = <Item>(items: readonly Item[]) => Item;
 const lazy = historyOf(2);
+
+/** An auditor forgets what it sealed, so some seals stay closed. */
+function findingCall(market: TestMarket, name: string, { id, lease }: MarketJob, pick: Pick): Call {
+  const root = pick([market.rootOf(id), market.rootOf(id), lease!.trial!.shown, null]);
+  return lease!.trial!.turn === 'seal' ? market.sealOf(name, id, root) : market.unsealOf(id, root);
+}
 
 function dueCall(market: TestMarket, name: string, entry: MarketJob, pick: Pick): Call | undefined {
   const { id: job, lease: held, leases: lease, offers: offer } = entry;
@@ -28,10 +33,11 @@ function dueCall(market: TestMarket, name: string, entry: MarketJob, pick: Pick)
     case 'answer':
       return { type: pick(['accept', 'accept', 'accept', 'decline']), job, offer };
     case 'commit':
-      return { type: 'commit', job, lease, root: rootOfCheckpoints(market.digestsOf(job, history)) };
+      return market.commitOf(job, history);
     case 'reveal':
-      return revealOf(job, held!, market.digestsOf(job, history));
+      return held!.trial?.turn === 'show' ? market.showOf(job, history) : market.revealOf(job, history);
     case 'audit':
+      if (held!.result === null) return findingCall(market, name, entry, pick);
       return pick([attest('sound'), attest('sound'), attest('unavailable'), dispute]);
     case 'review':
       return pick([{ type: 'approve', job, lease }, dispute]);
@@ -61,7 +67,7 @@ function callOf(market: TestMarket, name: string, sent: readonly Call[], pick: P
   return pick(jobs.flatMap((job) => dueCall(market, name, job, pick) ?? []));
 }
 
-test('random histories of a market end with nothing locked', () => {
+test.each([1, 2])('random histories of a market of rules %i end with nothing locked', (rules) => {
   fc.assert(
     fc.property(fc.noShrink(fc.nat()), (seed) => {
       const random = seedrandom(String(seed));
@@ -71,7 +77,8 @@ test('random histories of a market end with nothing locked', () => {
       );
       const market = new TestMarket({
         auditRateBps: 5_000,
-        samples: 2,
+        rules,
+        samples: rules === 2 ? 4 : 2,
         newcomerSpeed: 1_000_000,
         sweepBlocks: 4,
         failuresMax: 3,

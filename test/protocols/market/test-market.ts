@@ -6,6 +6,7 @@ import type { Call, CallOf } from '../../../src/protocols/market/calls.ts';
 import {
   defenderOf,
   firstHalfOf,
+  hiddenRevealOf,
   nextPartOf,
   owesSecret,
   revealOf,
@@ -23,6 +24,7 @@ import {
   type Member,
 } from '../../../src/protocols/market/entries.ts';
 import { marketProtocol } from '../../../src/protocols/market/protocol.ts';
+import { hiddenRoot, plantOf, sealOf } from '../../../src/protocols/market/seals.ts';
 import { rootOfCheckpoints } from '../../../src/protocols/market/work-proof/commitments.ts';
 import { solveTicket } from '../../../src/protocols/market/work-proof/difficulty.ts';
 import { makeJob } from '../../../src/protocols/market/work-proof/kinds.ts';
@@ -39,6 +41,7 @@ export const nameOf = (account: string): string => names.find((name) => digest(n
 export const { work, state: firstState } = makeJob('surrogate', { seed: 1, stepGas: 1_000_000 });
 const terms = termsOf(work);
 const stepsMost = 64;
+const leaseSecret = digest('lease secret');
 
 /** The state after each step. From step `falseFrom` on, they follow from a state that was not trained. */
 export function historyOf(falseFrom = Infinity): Uint8Array[] {
@@ -254,9 +257,48 @@ export class TestMarket extends TestChain {
   }
 
   committed(history = truth, job = this.assigned()): string {
-    const { worker, number: lease } = this.job(job).lease!;
-    this.call(nameOf(worker), { type: 'commit', job, lease, root: rootOfCheckpoints(this.digestsOf(job, history)) });
+    this.call(nameOf(this.job(job).lease!.worker), this.commitOf(job, history));
     return job;
+  }
+
+  rootOf(job: string, history = truth): string {
+    return rootOfCheckpoints(this.digestsOf(job, history));
+  }
+
+  commitOf(job: string, history = truth): CallOf<'commit'> {
+    const plain = this.rootOf(job, history);
+    const root = this.entry(marketKey).rules === 2 ? hiddenRoot(plain, leaseSecret) : plain;
+    return { type: 'commit', job, lease: this.job(job).leases, root };
+  }
+
+  revealOf(job: string, history = truth): CallOf<'reveal'> {
+    const parts = [job, this.job(job).lease!, this.digestsOf(job, history)] as const;
+    return this.entry(marketKey).rules === 2 ? hiddenRevealOf(...parts, leaseSecret) : revealOf(...parts);
+  }
+
+  plantIn(job: string): number | null {
+    return plantOf(this.job(job).lease!.challenge!, leaseSecret, this.entry(marketKey).plantRateBps!);
+  }
+
+  showOf(job: string, history = truth, plant = this.plantIn(job)): CallOf<'show'> {
+    const digests = this.digestsOf(job, history);
+    const checkpoints = plant === null ? digests : digests.fill(digest('planted'), plant + 1);
+    return { type: 'show', job, lease: this.job(job).leases, checkpoints };
+  }
+
+  unsealOf(job: string, root: string | null): CallOf<'unseal'> {
+    return { type: 'unseal', job, lease: this.job(job).leases, root, secret: leaseSecret };
+  }
+
+  sealOf(name: string, job: string, root: string | null): CallOf<'seal'> {
+    const finding = this.unsealOf(job, root);
+    return { type: 'seal', job, lease: finding.lease, seal: sealOf(digest(name), finding, leaseSecret) };
+  }
+
+  /** The auditors seal these roots in one block, and unseal them in the next. */
+  find(job: string, roots: Readonly<Record<string, string | null>>): void {
+    this.calls(Object.entries(roots).map(([name, root]) => [name, this.sealOf(name, job, root)]));
+    this.calls(Object.entries(roots).map(([name, root]) => [name, this.unsealOf(job, root)]));
   }
 
   giveSecrets(but: readonly string[] = []): void {
@@ -264,10 +306,15 @@ export class TestMarket extends TestChain {
     this.calls(owing.map((name) => [name, this.secretOf(name)]));
   }
 
+  /** In a trial, all auditors find the truth. */
   revealed(history = truth, job = this.committed(history)): string {
     if (this.job(job).lease!.challenge === null) this.giveSecrets();
     const lease = this.job(job).lease!;
-    this.call(nameOf(lease.worker), revealOf(job, lease, this.digestsOf(job, history)));
+    if (lease.trial?.turn === 'show') {
+      this.call(nameOf(lease.worker), this.showOf(job, history));
+      this.find(job, Object.fromEntries(this.seated(job).map((name) => [name, this.rootOf(job)])));
+    }
+    this.call(nameOf(lease.worker), this.revealOf(job, history));
     return job;
   }
 

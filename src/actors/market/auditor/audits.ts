@@ -27,11 +27,11 @@ type At = CaseOf<State>;
 /** A number is the place of a false segment, and `lease` says that the result is false. */
 type Verdict = 'sound' | 'unavailable' | 'lease' | number;
 
-const bundleOf = (at: At): BlobRef | undefined => fetchedBundle(at, [at.job.lease!.node, at.job.node]);
-const artifactOf = (at: At): BlobRef | undefined =>
+export const bundleOf = (at: At): BlobRef | undefined => fetchedBundle(at, [at.job.lease!.node, at.job.node]);
+export const artifactOf = (at: At): BlobRef | undefined =>
   fetchedState(at, at.job.artifact, [at.job.lease!.node, at.job.node, at.job.holder]);
 
-function checked(at: At, bundle: BlobRef | undefined, place: number): Checked | undefined {
+export function checked(at: At, bundle: BlobRef | undefined, place: number): Checked | undefined {
   const {
     step,
     job: {
@@ -108,7 +108,7 @@ function judged(at: At): Verdict | undefined {
 /**
  * A colluder knows its friend's tactics, and so which segment is false. Null if the lease is no friend's, or is true.
  */
-function exposureTo({ player, parameters, friends, ringKeys }: State, lease: Lease): Exposure | null {
+export function exposureTo({ player, parameters, friends, ringKeys }: State, lease: Lease): Exposure | null {
   if (!friends.includes(lease.node) || lease.result === lease.artifact) return null;
   const paid = lease.challenge!.cause === 'probation' ? 0 : parameters.probationLeases;
   const trained = trainedSteps(player, lease.steps, { paid, reputation: 0 }, parameters);

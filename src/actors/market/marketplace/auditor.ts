@@ -6,7 +6,7 @@ import { Draft } from '../../../protocols/chain/ledger/draft.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { commitmentTo } from '../../../protocols/market/beacon.ts';
 import type { CallOf } from '../../../protocols/market/calls.ts';
-import { dutyOf, owesSecret } from '../../../protocols/market/duties.ts';
+import { dutyOf, owesSecret, sitsInTrial } from '../../../protocols/market/duties.ts';
 import {
   beaconKey,
   candidatesKey,
@@ -23,6 +23,7 @@ import { checkSegment, openSegment } from '../../../protocols/market/work-proof/
 import { segmentCount, segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import { playDispute } from './disputes.ts';
 import type { Floor, Leased, Participant } from './floor.ts';
+import { playTrial } from './trials.ts';
 import { exposureAt, mayWithdraw } from './worker.ts';
 
 const secretOf = (floor: Floor, account: string, number: number): Digest =>
@@ -128,6 +129,7 @@ function audit(floor: Floor, me: Participant, job: Leased): void {
   const [{ account }, { lease }] = [me, job];
   const of = { job: job.id, lease: lease.number };
   const exposure = me.strategy === 'colluding' && isInRing(floor, lease.worker) ? exposureAt(floor, job) : null;
+  if (sitsInTrial(lease, account)) return playTrial(floor, me, job, exposure);
   const wanted = auditResponseOf(me, exposure);
   const response = wanted === 'copy' ? copy(floor, me, job) : wanted;
   // A friend is told which segment is false.

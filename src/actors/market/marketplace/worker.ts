@@ -16,11 +16,11 @@ import {
   trainedSteps,
   type Exposure,
 } from '../../../protocols/market/strategies.ts';
-import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { solveTicket, ticketGas } from '../../../protocols/market/work-proof/difficulty.ts';
 import { segmentOf, stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { playDispute } from './disputes.ts';
 import { accountOf, type Floor, type Identity, type Leased, type Participant } from './floor.ts';
+import { commitmentOf, showOrReveal } from './trials.ts';
 
 /** The simulation really makes each try, so this bounds the time of a block. */
 const triesPerBlockMax = 64;
@@ -103,6 +103,7 @@ function reveal(floor: Floor, me: Participant, job: Leased): void {
     floor.spend(lease.worker, 'opening', steps * work.stepGas);
     return floor.height;
   });
+  if (parameters.rules === 2) return showOrReveal(floor, me, job);
   floor.call(lease.worker, revealOf(job.id, lease, digests));
 }
 
@@ -126,7 +127,7 @@ function serve(floor: Floor, me: Participant, account: string, member: Member, f
     type: 'commit',
     job: id,
     lease: lease.number,
-    root: rootOfCheckpoints(floor.deskOf(job).report!.digests),
+    root: commitmentOf(floor, job),
   });
 }
 

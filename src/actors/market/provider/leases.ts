@@ -15,6 +15,7 @@ import { decided, itemOf, keeps, made, putState, stateLabel } from '../party/fol
 import type { CaseOf } from '../party/role.ts';
 import { signing, wishIn, type Case, type Wish } from '../party/state.ts';
 import type { State } from './state.ts';
+import { hiddenCommitOf, shownSegments, showOrReveal } from './trials.ts';
 
 const digestsOf = ({ checkpoints }: Trained): Digest[] => checkpoints.map(({ blob }) => blob);
 
@@ -76,6 +77,7 @@ export function commitOf(at: CaseOf<State>): Wish | undefined {
     if (trained.falseSegment !== null) step.observe('work-falsified', { account, job, lease: lease!.number });
     return rootOfCheckpoints(digestsOf(trained));
   });
+  if (at.own.state.parameters.rules === 2) return hiddenCommitOf(at, root);
   return wishIn(at, 'commit', signing({ type: 'commit', job, lease: lease!.number, root }));
 }
 
@@ -91,6 +93,7 @@ export function revealFor(at: CaseOf<State>): Wish | undefined {
   if (trained === undefined) return undefined;
   const exposure = exposureOf(challenge, trained.falseSegment, (auditor) => friendKeys.includes(auditor), parameters);
   if (!reveals(player, exposure)) return undefined;
+  if (parameters.rules === 2) return showOrReveal(at, trained);
   for (const place of challenge.segments.keys()) openingOf(at, place);
   return wishIn(at, 'reveal', (ordered) => signing(revealOf(id, lease!, digestsOf(trained)))(ordered));
 }
@@ -112,6 +115,7 @@ export function openingOf(at: Case, place: number): BlobRef | undefined {
   const [trained, bundle] = [itemOf<Trained>(at, trainedLabel), itemOf<BlobRef>(at, bundleLabel)];
   if (trained === undefined || bundle === undefined) return undefined;
   const index = lease!.challenge!.segments[place]!;
+  if (lease!.trial !== undefined && lease!.result === null) return shownSegments(at, trained)[index]?.opening;
   const { first, steps } = segmentOf(lease!, parameters.segments, index);
   const span = { first, steps: index >= (trained.falseSegment ?? Infinity) ? 0 : steps };
   return made(

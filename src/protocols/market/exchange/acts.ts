@@ -14,7 +14,7 @@ import type { Call, CallOf } from '../calls.ts';
 import { nextPartOf } from '../duties.ts';
 import type { MarketJob } from '../entries.ts';
 
-function derived(vault: ActContext, name: string, use: string, from: Value): Uint8Array {
+export function derived(vault: ActContext, name: string, use: string, from: Value): Uint8Array {
   const { primitives } = vault;
   return primitives.hash(
     'SHA256',

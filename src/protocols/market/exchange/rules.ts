@@ -1,7 +1,7 @@
 /** Who may have what of a job, and whether a signed call still fits the job. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Call } from '../calls.ts';
-import { dutyOf, type Duty } from '../duties.ts';
+import { dutyOf, trialDutyOf, type Duty } from '../duties.ts';
 import type { MarketJob } from '../entries.ts';
 import type { Wanted } from './messages.ts';
 
@@ -29,6 +29,9 @@ const dutiesOf: { readonly [Type in Exclude<JobCall['type'], 'cancel'>]: readonl
   accept: ['answer'],
   decline: ['answer'],
   commit: ['commit'],
+  show: ['reveal'],
+  seal: ['audit'],
+  unseal: ['audit'],
   reveal: ['reveal'],
   attest: ['audit'],
   approve: ['review'],
@@ -51,6 +54,9 @@ export function isAwaited(job: MarketJob, account: string, call: JobCall, height
   ) {
     return false;
   }
+  const turn = job.lease === null || duty === 'claim' ? undefined : trialDutyOf(job.lease, account);
+  const isOfTrial = turn !== undefined || ['show', 'seal', 'unseal'].includes(call.type);
+  if (isOfTrial && turn !== call.type) return false;
   if ('offer' in call) return call.offer === job.offers;
   if ('lease' in call) return call.lease === job.lease!.number;
   return !('move' in call) || (call.move === job.move && (call.type !== 'witness' || call.part === job.parts));

@@ -72,8 +72,11 @@ export const panelsAreFull = always('an audit draws its full number of different
   },
 });
 
-/** `isRefuted`: a challenger has won a dispute about a sampled segment. */
-type Confirmed = { auditors: string[]; isRefuted: boolean };
+/**
+ * `isRefuted`: a challenger has won a dispute about a sampled segment. `roots` are those that auditors unsealed
+ * in a trial, and `committed` is the worker's.
+ */
+type Confirmed = { auditors: string[]; isRefuted: boolean; roots?: ById<string>; committed?: string };
 
 export const auditorsLoseForCause = always(
   'an auditor is convicted only for confirming a wrong segment',
@@ -85,11 +88,18 @@ export const auditorsLoseForCause = always(
     'lease-attested'({ job, auditor, finding }, leases) {
       if (finding === 'sound') leases[job]?.auditors.push(auditor);
     },
+    'finding-unsealed'({ job, auditor, root }, leases) {
+      const lease = leases[job];
+      if (lease !== undefined && root !== null) lease.roots = { ...lease.roots, [auditor]: root };
+    },
+    'trial-ended': ({ job, root }, leases) => void Object.assign(leases[job] ?? {}, { committed: root }),
     'dispute-resolved': ({ job, subject, challenger, winner }, leases) =>
       void Object.assign(leases[job] ?? {}, { isRefuted: subject === 'segment' && winner === challenger }),
     'market-charged'({ job, account, for: charge }, leases, { isWhole }) {
       const lease = job === null ? undefined : leases[job];
       if (charge !== 'falseAttestation' || (lease === undefined && !isWhole)) return undefined;
+      const root = take(lease?.roots ?? {}, account);
+      if (root !== undefined && root !== lease?.committed && lease?.isRefuted === false) return true;
       const isGuilty = lease?.isRefuted === true && lease.auditors.includes(account);
       if (isGuilty) lease.auditors = lease.auditors.filter((other) => other !== account);
       return isGuilty || `auditor ${short(account)} was slashed, but no dispute refuted a segment that it confirmed`;
