@@ -66,7 +66,7 @@ export async function runWith(planted: string, seed: number) {
 }
 
 export function checkMarket(values: Partial<Parameters<typeof market.build>[0]>) {
-  const model = market.build({ steps: 2, failures: 2, plant: 'none', ...values });
+  const model = market.build({ steps: 2, failures: 2, rules: 1, plant: 'none', ...values });
   const check = new ModelCheck(model, 'bfs', wholeExploration);
   while (!check.advance(100_000));
   if (check.crash !== null) throw check.crash.error;

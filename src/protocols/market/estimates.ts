@@ -2,6 +2,7 @@
 import { checkedAdd, checkedScale, fromBigInt, toBigInt, type Unsigned } from '../../kernel/integers.ts';
 import { isLess, minus } from '../chain/ledger/amounts.ts';
 import { nextBaseFee } from './base-fee.ts';
+import { fineFor } from './fines.ts';
 import type { MarketParameters } from './parameters.ts';
 import { auditPayFor, depositFor, escrowOf, payOf, stakeFor, stepsFor, unitsOf } from './prices.ts';
 
@@ -36,6 +37,8 @@ export type Estimate = {
     readonly stake: Unsigned;
     readonly auditPay: Unsigned;
     readonly deposit: Unsigned;
+    /** Only rules 2 have fines. */
+    readonly fine?: Unsigned;
   };
   readonly leases: number;
   /** Of the training alone, without offers, the beacon and reviews. */
@@ -68,7 +71,8 @@ export function estimateOf(plan: JobPlan, parameters: MarketParameters): Estimat
   const leaseSteps = Math.min(steps, stepsFor(speed, stepGas, parameters));
   const pay = payOf(plan, { first: 0, steps: leaseSteps });
   const [escrow, stake] = [escrowOf(reward, parameters), stakeFor(pay, parameters)];
-  if (escrow === undefined || stake === undefined) return 'overflow';
+  const fine = fineFor(pay, parameters);
+  if (escrow === undefined || stake === undefined || fine === undefined) return 'overflow';
   const baseFee = isLess(plan.baseFee, parameters.baseFee) ? parameters.baseFee : plan.baseFee;
   const [now, atWorst] = [baseFee, afterFullBlocks(baseFee, waitBlocks, parameters)].map((fee) =>
     fundingAt(fee, units, escrow),
@@ -87,6 +91,7 @@ export function estimateOf(plan: JobPlan, parameters: MarketParameters): Estimat
       stake,
       auditPay: auditPayFor(pay, parameters),
       deposit: depositFor(pay, parameters),
+      ...(parameters.rules === 2 && { fine }),
     },
     leases: Math.ceil(steps / leaseSteps),
     blocks: Math.ceil(gas / speed),

@@ -13,6 +13,7 @@ import {
   samplesMax,
   type MarketParameters,
 } from './parameters.ts';
+import { shirkingRefusal } from './shirking.ts';
 
 export type MarketOptions = MarketParameters & { readonly allowProfitableCheating: boolean };
 
@@ -90,4 +91,6 @@ export function checkMarket(options: MarketOptions): void {
   }
   const refusal = allowProfitableCheating ? undefined : deterrenceRefusal(options);
   if (refusal !== undefined) throw new SectionRefused(refusal, ['market', 'auditRateBps']);
+  const shirking = allowProfitableCheating ? undefined : shirkingRefusal(options);
+  if (shirking !== undefined) throw new SectionRefused(shirking, ['market', 'plantRateBps']);
 }

@@ -9,7 +9,10 @@ test('a plant costs its provider nothing, and leaves the model of a softmax job 
   const job = { ...settling, market: { jobs: 1, steps: 5, kind: 'softmax' }, requesters: { batch: 8 } };
   const set = { ...planting, 'ledger.market.segments': 3, 'ledger.market.samples': 3 };
   const planted = await story(job, { seed: 1, set });
-  const plain = await story(job, { seed: 1, set: { ...set, 'ledger.market.plantRateBps': 0 } });
+  const plain = await story(job, {
+    seed: 1,
+    set: { ...set, 'ledger.market.plantRateBps': 0, 'ledger.market.allowProfitableCheating': true },
+  });
   const providersGas = ({ seen }: typeof plain) =>
     seen('effort-spent').filter(({ on }) => on === 'training' || on === 'opening');
   expect(planted.fields('lease-checked', 'isSound')).toEqual([false, false]);
@@ -50,7 +53,8 @@ test.each([
   ['lazy', 'refuted'],
   ['non-planter', 'unrevealed'],
 ])('the lease of a provider that is %s ends %s', async (strategy, outcome) => {
-  const market = { ...smallMarket.market, strategies: { workers: { [strategy]: 1 } }, tactics: { patient: false } };
+  const tactics = strategy === 'lazy' ? { patient: false } : {};
+  const market = { ...smallMarket.market, strategies: { workers: { [strategy]: 1 } }, tactics };
   const { fields, honestLosses, seed } = await story(
     { market },
     { set: { ...planting, 'ledger.market.moveBlocks': 12 } },

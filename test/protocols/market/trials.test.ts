@@ -67,6 +67,7 @@ test('rules 1 have the genesis of a market without the option, and rules 2 have 
   const chosen = new TestChain({ market: { rules: 2, stakeBps: 3_000_000 } }).entry(marketKey);
   expect(chosen).toMatchObject({ auditRateBps: 1_000, stakeBps: 3_000_000, plantRateBps: 5_000, fineBps: 40_000 });
   expect(() => new TestChain({ market: { fineBps: 1 } })).toThrow('belongs to rules 2');
+  expect(() => new TestChain({ market: { rules: 2, plantRateBps: 0 } })).toThrow('not checking would pay');
   expect(() => new TestChain({ market: { rules: 2, segments: 9 } })).toThrow('set both to 8');
 });
 

@@ -34,6 +34,11 @@ export const marketplaceMeasures: readonly Measure[] = [
   measure('profit-of-honest', 'tokens', "The sum of the profits of a marketplace's honest participants."),
   measure('profit-of-deviants', 'tokens', 'The sum of the profits of all its other participants.'),
   measure(
+    'gain-of-deviants',
+    'tokens',
+    'That sum, less the mean profit of an honest participant of its side for each.',
+  ),
+  measure(
     'cheating-bound',
     'times the pay',
     'What the best cheat gains on a lease by the check of the configuration, under its assumptions. The check refuses 0 and more.',
@@ -91,7 +96,24 @@ export function resultsOf({
   };
 }
 
+/** Undefined if a deviant has no honest participant on its side. */
+function gainOfDeviants(statements: readonly Statement[]): number | undefined {
+  const honest = perHead(statements).filter(({ strategy }) => strategy === 'honest');
+  let gain = 0;
+  for (const { side, profit } of statements.filter(({ strategy }) => strategy !== 'honest')) {
+    const peer = honest.find((mean) => mean.side === side);
+    if (peer === undefined) return undefined;
+    gain += profit - peer.profit;
+  }
+  return gain;
+}
+
 /** Results that are observed but not saved, because pinned traces cover the saved ones. */
 export function unsavedResultsOf({ profits }: Market): ValueMap {
-  return { 'jobs-spoiled': profits.spoiltJobs, 'steps-redone': profits.redoneSteps };
+  const gain = gainOfDeviants(statementsOf(profits));
+  return {
+    ...(gain !== undefined && { 'gain-of-deviants': gain }),
+    'jobs-spoiled': profits.spoiltJobs,
+    'steps-redone': profits.redoneSteps,
+  };
 }

@@ -14,6 +14,7 @@ import type { Given, Wanted } from '../../../protocols/market/exchange/messages.
 import { exchangeProtocol } from '../../../protocols/market/exchange/protocol.ts';
 import { isAwaited } from '../../../protocols/market/exchange/rules.ts';
 import { exchangeTasks } from '../../../protocols/market/exchange/tasks.ts';
+import { trialActs } from '../../../protocols/market/exchange/trial-acts.ts';
 import { marketRoles } from '../../../protocols/market/options.ts';
 import { marketProtocol } from '../../../protocols/market/protocol.ts';
 import type { Side, Strategy } from '../../../protocols/market/strategies.ts';
@@ -235,7 +236,7 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
     takeGiven(step, own, from, message);
   return definePart<State>({
     name: 'party',
-    acts: [signCommitting, signPart, drawCheckSeed],
+    acts: [signCommitting, signPart, drawCheckSeed, ...trialActs],
     initial: (start) => firstState(conduct, start),
     accounts: (state, self) => ({ own: [self], others: conduct.others?.(state) ?? [] }),
     start(step, own, keys, records) {

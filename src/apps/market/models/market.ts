@@ -4,10 +4,12 @@
  *
  *     orrery check examples/market.ts
  *     orrery check examples/market.ts --set plant=P4
+ *     orrery check examples/market.ts --set rules=2 --set failures=1
  *
  * In each state, each party may send each call, and each deadline may pass. The cheater leaves out the first or the
  * last step of its lease, and may fall silent or pass the job on. All but the honest worker may send false digests and
- * witnesses. One initial state audits no lease, and the other audits all.
+ * witnesses. One initial state audits no lease, and the other audits all. Under rules 2 a third also plants an error
+ * in every audit.
  *
  * To keep the states few, the consent is revoked and the job expires only between leases. After each step, balances,
  * stakes and the counters that only name a move or a round get their first values again, and a paused or banned member
@@ -23,12 +25,14 @@ import {
   beaconKey,
   hasEnded,
   marketJobKey,
+  marketKey,
   memberKey,
   rosterKey,
   type JobStatus,
   type MarketJob,
   type Member,
 } from '../../../protocols/market/entries.ts';
+import type { MarketParameters } from '../../../protocols/market/parameters.ts';
 import { soundRules } from '../../../protocols/market/rules.ts';
 import { beaconCall, callsAbout } from './market/calls.ts';
 import { lifeCyclePlants } from './market/plants.ts';
@@ -46,6 +50,7 @@ import {
   type Entries,
   type Sent,
 } from './market/steps.ts';
+import { trialCallsOf, trialPlants, trialProperties, withHiddenRoot } from './market/trials.ts';
 
 /**
  * `broken` names the property that the last step broke. Equal states are one object, which keeps its actions for the
@@ -59,7 +64,7 @@ type State = {
 };
 type Action = { readonly words: string; readonly after: State };
 
-const rulesByPlant: Readonly<Record<string, MarketRules>> = { none: soundRules, ...lifeCyclePlants };
+const rulesByPlant: Readonly<Record<string, MarketRules>> = { none: soundRules, ...lifeCyclePlants, ...trialPlants };
 const segments = 1;
 
 export const model = defineModel({
@@ -68,9 +73,15 @@ export const model = defineModel({
   parameters: {
     steps: { about: 'the steps of the job; a dispute bisects them', default: 2, min: 1, max: 4 },
     failures: { about: 'the unpaid leases after which the job fails', default: 2, min: 1, max: 2 },
-    plant: { about: 'a known fault in the rules', default: 'none', oneOf: Object.keys(rulesByPlant) },
+    rules: { about: 'the version of the rules', default: 1, min: 1, max: 2 },
+    plant: {
+      about: 'a known fault in the rules; one that is named in words implies rules 2',
+      default: 'none',
+      oneOf: Object.keys(rulesByPlant),
+    },
   },
-  build: ({ steps, failures, plant }) => market(steps, failures, rulesByPlant[plant]!),
+  build: ({ steps, failures, rules, plant }) =>
+    market(steps, failures, rulesByPlant[plant]!, rules === 2 || plant in trialPlants),
 });
 
 function reduced(entries: Entries, first: Entries): Entries {
@@ -101,7 +112,11 @@ function callsIn(entries: Entries): (readonly [Sent, string])[] {
     words: 'revoke the consent',
     isFalse: false,
   } as const;
-  const calls = [...callsAbout(job, segments), ...(job.lease === null ? [revoke] : [])];
+  const hides = entryOf(entries, marketKey)!.rules === 2;
+  const aboutJob = callsAbout(job, segments).map((plain) =>
+    hides ? { ...plain, call: withHiddenRoot(plain.call, job, segments) } : plain,
+  );
+  const calls = [...aboutJob, ...(job.lease === null ? [revoke] : [])];
   return parties.flatMap((party) => {
     const account = accounts[party];
     const own = calls.filter(({ call, isFalse }) =>
@@ -111,9 +126,11 @@ function callsIn(entries: Entries): (readonly [Sent, string])[] {
     const secrets = rounds.map((round) =>
       beaconCall(account, entryOf(entries, memberKey(account))!.commitments, round),
     );
-    return [...own, ...secrets.map((call) => ({ call, words: 'give its secret' }))].map(
-      ({ call, words }) => [[party, call], `${party}: ${words}`] as const,
-    );
+    return [
+      ...own,
+      ...trialCallsOf(job, account, segments),
+      ...secrets.map((call) => ({ call, words: 'give its secret' })),
+    ].map(({ call, words }) => [[party, call], `${party}: ${words}`] as const);
   });
 }
 
@@ -158,8 +175,8 @@ const reaches = (status: JobStatus): ModelProperty<State> => ({
   holds: ({ entries }) => jobIn(entries).status === status,
 });
 
-const properties: readonly ModelProperty<State>[] = [
-  ...stepProperties.map(([name]) => ({ name, kind: 'always' as const, holds: ({ broken }: State) => broken !== name })),
+const propertiesOf = (ofSteps: typeof stepProperties): ModelProperty<State>[] => [
+  ...ofSteps.map(([name]) => ({ name, kind: 'always' as const, holds: ({ broken }: State) => broken !== name })),
   {
     name: 'the job ends',
     kind: 'eventually',
@@ -173,11 +190,22 @@ const properties: readonly ModelProperty<State>[] = [
   },
 ];
 
-function market(steps: number, failuresMax: number, rules: MarketRules): Omit<Model<State, Action>, 'name' | 'about'> {
-  const firsts = [0, 10_000].map((auditRateBps) =>
+const starts: readonly Partial<MarketParameters>[] = [{ auditRateBps: 0 }, { auditRateBps: 10_000 }];
+const trialStarts = [...starts, { auditRateBps: 10_000, plantRateBps: 10_000 }].map(
+  (start): Partial<MarketParameters> => ({ rules: 2, plantRateBps: 0, fineBps: 40_000, ...start }),
+);
+
+function market(
+  steps: number,
+  failuresMax: number,
+  rules: MarketRules,
+  hasTrials: boolean,
+): Omit<Model<State, Action>, 'name' | 'about'> {
+  const ofSteps = hasTrials ? [...stepProperties, ...trialProperties] : stepProperties;
+  const firsts = (hasTrials ? trialStarts : starts).map((start) =>
     firstEntries(
       {
-        auditRateBps,
+        ...start,
         failuresMax,
         segments,
         samples: 1,
@@ -206,7 +234,7 @@ function market(steps: number, failuresMax: number, rules: MarketRules): Omit<Mo
     const stepped = afterBlock(start, sent === undefined ? [] : [sent], rules);
     if (stepped === undefined) return [];
     const step = { ...stepped, before, segments, call: sent?.[1], sender: sent && accounts[sent[0]] };
-    const broken = stepProperties.find(([, holds]) => !holds(step))?.[0] ?? null;
+    const broken = ofSteps.find(([, holds]) => !holds(step))?.[0] ?? null;
     return [{ words, after: stateOf(reduced(stepped.entries, firsts[0]!), broken) }];
   }
 
@@ -223,7 +251,7 @@ function market(steps: number, failuresMax: number, rules: MarketRules): Omit<Mo
     actions: (state) => (state.actions ??= actionsIn(state)),
     fingerprint: ({ number }, words) => words.word(number),
     next: (_, { after }) => after,
-    properties,
+    properties: propertiesOf(ofSteps),
     actionText: ({ words }) => words,
     describe,
   };

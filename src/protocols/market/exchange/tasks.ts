@@ -28,7 +28,7 @@ export interface MarketTask<Input extends ValueMap, Result extends Value> extend
 /** About two milliseconds. */
 const smallGas = 2_000_000;
 
-function defineTask<Input extends ValueMap, Result extends Value>(
+export function defineTask<Input extends ValueMap, Result extends Value>(
   verb: string,
   gasOf: (input: Input) => number,
   perform: (input: Input, context: TaskContext) => Result,

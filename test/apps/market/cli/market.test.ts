@@ -109,3 +109,19 @@ test('deterrence passes where cheating is a loss, and else fails with a remedy t
 test('a scenario without a market is refused', async () => {
   expect((await market('deterrence', '{}')).stderr).toContain('net.yaml has no market');
 });
+
+test('under rules 2, deterrence fails where an auditor gains by not checking, with a remedy that passes', async () => {
+  const rare = '{ market: { rules: 2, plantRateBps: 1000 } }';
+  const { exitCode, stdout } = await market('deterrence', rare);
+  // A tenth of the audit's pay and the fine must exceed the cost of the work, so the fine is over nine times the pay.
+  expect([exitCode, stdout]).toEqual([exitCodes.fail, expect.stringContaining('raise fineBps from 40000 to 90001')]);
+  expect((await market('deterrence --set ledger.market.fineBps=90000', rare)).exitCode).toBe(exitCodes.fail);
+  expect((await market('deterrence --set ledger.market.fineBps=90001', rare)).exitCode).toBe(0);
+});
+
+test('under rules 2, an estimate warns of a lease that outweighs the stake of an auditor', async () => {
+  const withReward = async (reward: number) =>
+    JSON.parse((await market(`estimate --step-gas 1000 --reward ${reward} --json`, '{ market: { rules: 2 } }')).stdout);
+  expect(await withReward(9_999)).toMatchObject({ lease: { fine: 39_996 }, warnings: [] });
+  expect((await withReward(10_000)).warnings).toEqual([expect.stringContaining('may gain by not checking')]);
+});

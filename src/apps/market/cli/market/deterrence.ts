@@ -1,5 +1,5 @@
 /** `orrery market deterrence`. It fails if cheating would pay, so a script can use it as a check. */
-import { capitalized } from '../../../../kernel/plain-words.ts';
+import { capitalized, grouped } from '../../../../kernel/plain-words.ts';
 import {
   deterrenceOf,
   deterrenceRefusal,
@@ -8,6 +8,7 @@ import {
   type Deterrence,
 } from '../../../../protocols/market/deterrence.ts';
 import type { MarketParameters } from '../../../../protocols/market/parameters.ts';
+import { shirkingOf, shirkingRefusal, type Shirking } from '../../../../protocols/market/shirking.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { show, tableLines } from '../../../chain/cli/outcomes.ts';
@@ -42,13 +43,34 @@ function linesOf(parameters: MarketParameters, figures: Deterrence, refusal: str
   ];
 }
 
+function shirkingLines(
+  { planted, loss, advantage, fineBpsMin, payMax }: Shirking,
+  refusal: string | undefined,
+): string[] {
+  const leases = payMax === null ? '' : `, and with auditorStakeMin for leases that pay up to ${grouped(payMax)}`;
+  return [
+    '',
+    ...tableLines([
+      ['audits with a planted error (f)', percent(planted)],
+      ['loss of an auditor that misses one (A + F)', `${loss} times the pay`],
+      ['gain of confirming without a check', `${advantage > 0 ? '+' : ''}${percent(advantage)}`],
+    ]),
+    '',
+    refusal === undefined
+      ? `Checking pays. It does down to fineBps ${fineBpsMin}${leases}.`
+      : `${capitalized(refusal)}.`,
+  ];
+}
+
 export async function deterrence(scenario: string, flags: MarketFlags, surroundings: Surroundings): Promise<number> {
   const { parameters } = await loadMarket(scenario, flags, surroundings);
   const [figures, refusal] = [deterrenceOf(parameters), deterrenceRefusal(parameters)];
-  const exitCode = figures.deters ? exitCodes.pass : exitCodes.fail;
+  const shirking = shirkingOf(parameters);
+  const unchecked = shirkingRefusal(parameters);
+  const exitCode = figures.deters && unchecked === undefined ? exitCodes.pass : exitCodes.fail;
   const shown = {
-    json: { ...figures, refusal: refusal ?? null },
-    lines: linesOf(parameters, figures, refusal),
+    json: { ...figures, ...(shirking && { shirking }), refusal: refusal ?? unchecked ?? null },
+    lines: [...linesOf(parameters, figures, refusal), ...(shirking ? shirkingLines(shirking, unchecked) : [])],
     exitCode,
   };
   return show(() => shown, flags.json === true, surroundings.terminal);

@@ -13,6 +13,8 @@ import {
   type JobPlan,
 } from '../../../../protocols/market/estimates.ts';
 import { gasMax, type MarketParameters } from '../../../../protocols/market/parameters.ts';
+import { tokensOf } from '../../../../protocols/market/profits.ts';
+import { shirkingOf } from '../../../../protocols/market/shirking.ts';
 import { networkLimits } from '../../../../protocols/market/work-proof/contracts.ts';
 import { jobDefaults, JobRefused, makeJob, type JobKind } from '../../../../protocols/market/work-proof/kinds.ts';
 import { rewardOf } from '../../../../protocols/market/workload.ts';
@@ -124,15 +126,21 @@ function linesOf(plan: JobPlan, { gas, units, auditBudget, now, atWorst, lease, 
     `At ${grouped(plan.speed)} gas a block, the training takes ${counted(blocks, 'block')} in ${counted(leases, 'lease')}.`,
     `The first lease has ${counted(lease.steps, 'step')}, pays ${tokens(lease.pay)} and locks a stake of ${tokens(lease.stake)}.`,
     `Its audit pays each auditor ${tokens(lease.auditPay)}, and a dispute needs a deposit of ${tokens(lease.deposit)}.`,
+    ...(lease.fine === undefined
+      ? []
+      : [`A wrong finding costs an auditor ${tokens(lease.fine)}, or all its stake if that is less.`]),
   ];
 }
 
 /** `balance` is `ledger.balance`. */
-function warningsOf({ now, lease }: Estimate, balance: Unsigned): string[] {
+function warningsOf({ now, lease }: Estimate, balance: Unsigned, parameters: MarketParameters): string[] {
+  const payMax = shirkingOf(parameters)?.payMax ?? Infinity;
+  const tempts = `Above a pay of ${grouped(payMax)}, an auditor with the least stake may gain by not checking`;
   const beyond = `exceeds ledger.balance, which is ${tokens(balance)}`;
   return [
     ...(isLess(balance, now.total) ? [`The total ${beyond}: a sponsor with that balance cannot fund the job.`] : []),
     ...(isLess(balance, lease.stake) ? [`The stake ${beyond}: such a worker gets shorter leases, or none.`] : []),
+    ...(tokensOf(lease.pay) > payMax ? [`${tempts}: split the job, or raise auditorStakeMin.`] : []),
   ];
 }
 
@@ -158,6 +166,7 @@ export async function estimate(scenario: string, flags: EstimateFlags, surroundi
   const warnings = warningsOf(
     found,
     amountOf(String(ledgerOptionsOf(loaded.scenario.sections).balance), 'ledger.balance'),
+    parameters,
   );
   const json = { ...contract.figures, ...jsonOf({ steps, stepGas, reward, waitBlocks, speed, ...found }), warnings };
   const lines = [`${contract.words}.`, ...linesOf(plan, found), ...warnings];

@@ -36,8 +36,10 @@ export type Step = Stepped & {
 
 export const jobIn = (entries: Entries): MarketJob => entryOf(entries, marketJobKey(jobId))!;
 
-const eventsOf = <Kind extends keyof Events>({ events }: Step, kind: Kind): ObservationOf<Events, Kind>['data'][] =>
-  events.filter((event) => isKind(event, kind)).map(({ data }) => data);
+export const eventsOf = <Kind extends keyof Events>(
+  { events }: Step,
+  kind: Kind,
+): ObservationOf<Events, Kind>['data'][] => events.filter((event) => isKind(event, kind)).map(({ data }) => data);
 
 /** With the end of every path, this shows that the job ends even if all parties but a stranger are silent. */
 const claimMoves =
@@ -58,8 +60,11 @@ function isOfRightParty({ before, call, sender }: Step): boolean {
     case 'decline':
       return sender === offer?.worker;
     case 'commit':
+    case 'show':
     case 'reveal':
       return sender === lease?.worker;
+    case 'seal':
+    case 'unseal':
     case 'attest':
       return lease!.seats.some(({ account }) => account === sender);
     case 'choose':

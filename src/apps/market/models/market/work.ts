@@ -3,6 +3,7 @@
  */
 import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
 import type { Lease } from '../../../../protocols/market/entries.ts';
+import { hiddenRoot } from '../../../../protocols/market/seals.ts';
 import { rootOfCheckpoints } from '../../../../protocols/market/work-proof/commitments.ts';
 import { makeJob } from '../../../../protocols/market/work-proof/kinds.ts';
 import { segmentCount, segmentOf, stateDigest, termsOf } from '../../../../protocols/market/work-proof/terms.ts';
@@ -10,6 +11,8 @@ import { stateAfter } from '../../../../protocols/market/work-proof/training.ts'
 import { rememberedByText } from '../../../../protocols/remembered.ts';
 
 export const stepsMost = 5;
+/** All parties share this secret: the model tries every finding, so none has to be guessed. */
+export const leaseSecret: Digest = '0'.repeat(64);
 
 const { work, state: firstState } = makeJob('surrogate', { seed: 1, stepGas: 1_000_000 });
 export { work };
@@ -37,6 +40,8 @@ type Training = {
   readonly digests: Digest[];
   readonly checkpoints: Digest[];
   readonly root: Digest;
+  /** The commitment under rules 2. */
+  readonly hidden: Digest;
 };
 
 const trainingsOfText = rememberedByText(1_024, (text): Training[] => {
@@ -54,7 +59,8 @@ const trainingsOfText = rememberedByText(1_024, (text): Training[] => {
       (_, index) => segmentOf(span, segments, index).first - first,
     );
     const checkpoints = [...starts, steps].map((done) => digests[done]!);
-    return { skipped, digests, checkpoints, root: rootOfCheckpoints(checkpoints) };
+    const root = rootOfCheckpoints(checkpoints);
+    return { skipped, digests, checkpoints, root, hidden: hiddenRoot(root, leaseSecret) };
   });
 });
 
@@ -63,4 +69,4 @@ export const trainingsOf = ({ artifact, first, steps }: Lease, segments: number)
   trainingsOfText(JSON.stringify([artifact, first, steps, segments]));
 
 export const committedIn = (lease: Lease, segments: number): Training | undefined =>
-  trainingsOf(lease, segments).find(({ root }) => root === lease.commitment?.root);
+  trainingsOf(lease, segments).find(({ root, hidden }) => [root, hidden].includes(lease.commitment?.root ?? ''));
