@@ -70,12 +70,8 @@ export const ledgerModule: LedgerModule<Types> = {
   ...declaration,
   title: 'the market',
   options,
-<<<<<<< Updated upstream
   fundedRoles: ({ market }) => (market === undefined ? [] : [...marketRoles, ...(market.rules === 2 ? ['owner'] : [])]),
-=======
-  fundedRoles: ({ market }) => (market === undefined ? [] : marketRoles),
   openRoles: ({ market }) => (market === undefined ? [] : ['requester', 'provider', 'auditor', 'owner']),
->>>>>>> Stashed changes
   genesis: ({ market }, origin) => (market === undefined ? [] : marketGenesis(market, origin)),
   call: (draft, { from }, { call }) =>
     isDataCall(call) ? callDataLeases(draft, from, call) : callMarket(draft, from, call),
