@@ -4,7 +4,7 @@
  */
 import type { Value } from '../kernel/codec.ts';
 import { childKey, numberedKey, type DrawKey, type DrawsVersion } from '../kernel/draws.ts';
-import { parseNodeId, type NodeId } from '../kernel/ids.ts';
+import { isStrangerId, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import { hashOfText } from '../kernel/short-hash.ts';
 import { rememberedByText } from '../protocols/remembered.ts';
@@ -82,7 +82,9 @@ export class Destinations {
 
   #addReceiver(to: NodeId, kind: string): Destination {
     if (this.#byReceiver.size >= this.#sweepAt) {
-      const kept = this.#byReceiver.entries().filter(([name]) => parseNodeId(name) !== undefined);
+      const kept = this.#byReceiver
+        .entries()
+        .filter(([name]) => parseNodeId(name) !== undefined && !isStrangerId(name));
       this.#byReceiver = new NameTable();
       for (const [name, destination] of kept) this.#byReceiver.add(name, destination);
       this.#sweepAt = kept.length + linksMax;

@@ -4,7 +4,7 @@ import { present } from '../../kernel/assert.ts';
 import { blobsAttachedTo } from '../../kernel/attached-blobs.ts';
 import type { BlobRef, BlobStore } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { compareNodeIds, isStrangerId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { specificationsOf } from '../../scenario/prepare.ts';
 import type { Registry } from '../../scenario/registry.ts';
@@ -54,10 +54,10 @@ const byRole = (ids: readonly NodeId[]): Record<string, NodeId[]> =>
 /** One node. Its configuration is the same under every version of a signed roster, so that its journals fold. */
 export function specificationOf(network: Casting & Pick<LiveNetwork, 'membership'>, id: NodeId): NodeSpecification {
   const { scenario, registry, sections, membership } = network;
-  if (membership === undefined) return castOf(network).get(id)!;
-  const founders = new Map(membership.founders.map((peer) => [peer.id, peer.publicKey]));
+  if (membership === undefined && !isStrangerId(id)) return castOf(network).get(id)!;
+  const founders = new Map((membership?.founders ?? network.peers).map((peer) => [peer.id, peer.publicKey]));
   return specificationsOf(scenario, registry, sections, {
-    publicKeyOf: (node) => present(founders.get(node) ?? membership.keyOf(node), `the key of ${node}`),
+    publicKeyOf: (node) => present(founders.get(node) ?? membership?.keyOf(node), `the key of ${node}`),
     only: byRole([id]),
     withKeys: byRole([...founders.keys()]),
   })[0]!;

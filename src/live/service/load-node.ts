@@ -9,7 +9,7 @@ import type { NodeSpecification } from '../../host/node.ts';
 import { BlobStore, largestBlobBytesIn } from '../../kernel/blobs.ts';
 import { concatBytes, equalBytes, toHex } from '../../kernel/bytes.ts';
 import { decode, encode, type Value, type ValueMap } from '../../kernel/codec.ts';
-import { parseNodeId } from '../../kernel/ids.ts';
+import { isStrangerId, parseNodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
@@ -35,6 +35,7 @@ import { refusalAt } from './membership/roster-store.ts';
 import { noScenario, type NodeConfiguration } from './node-configuration.ts';
 import { needsOf, type LoadedScenario } from './node-needs.ts';
 import { readSupplies } from './node-supplies.ts';
+import { openingOf, strangerIn, strangerRoleOf } from './open-node.ts';
 import { whyUnwilling, withOwnersLimits } from './owners-limits.ts';
 import { readProxyFile } from './proxy-settings.ts';
 import { readRoster, type RosterRead } from './roster.ts';
@@ -92,11 +93,12 @@ export async function loadNode(configuration: NodeConfiguration, options: LoadNo
 }
 
 export async function loadOwnScenario(
-  { scenario: file, set: overrides, seed }: NodeConfiguration,
+  { id, scenario: file, set: overrides, seed }: NodeConfiguration,
   { systems, variables, givenRoles = [] }: LoadNodeOptions,
 ): Promise<Loaded> {
   if (file === '') return { kind: 'refused', problems: [noScenario] };
-  return loadScenario({ file, overrides, systems, variables, givenRoles, ...(seed === undefined ? {} : { seed }) });
+  const request = { file, overrides, systems, variables, givenRoles, strangerRole: strangerRoleOf(id) };
+  return loadScenario({ ...request, ...(seed === undefined ? {} : { seed }) });
 }
 
 /** Prepares the node for a scenario, which need not be that of its configuration. */
@@ -108,27 +110,18 @@ export async function loadNodeOf(
   const { scenario, registry, place } = loaded;
   const { dataFolders, summaryPath, trainingRun } = options;
   const configuration = { ...given, scenario: place([]).at.file };
-  const { scenario: file, roster, id } = configuration;
+  const { scenario: file, id } = configuration;
   const problems = deploymentProblems(loaded);
   const read = await peersOf(configuration, scenario.nodes, options.membership);
   if (read.kind === 'refused') problems.push(...read.problems);
   const data = await readSupplies(loaded, id, { file, dataFolders, summaryPath, site: configuration.site });
   if (data.kind === 'refused') problems.push(...data.problems);
   problems.push(...startProblems(configuration, loaded));
-  const transportOptions = transportOptionsOf(configuration, problems);
+  const open = openingOf(loaded);
+  const transportOptions = { ...transportOptionsOf(configuration, problems), ...(open && { open }) };
   if (read.kind === 'refused' || data.kind === 'refused' || problems.length > 0) return refused(...problems);
-  const [stranger] = strangeAddresses(transportOptions.bootstrap ?? [], [
-    ...read.peers,
-    ...(read.membership?.founders ?? []),
-  ]);
-  if (stranger !== undefined) {
-    const message = `the peer id at the end of ${stranger} belongs to no node of ${roster}: correct it, or leave it out`;
-    return refused({ at: { file: 'bootstrap' }, path: '', message });
-  }
-  const self = read.peers.find((peer) => peer.id === id);
-  if (self === undefined) {
-    return refused({ at: { file: roster }, path: 'nodes', message: `has no ${id}, the id of this node` });
-  }
+  const self = selfAmong(read, configuration, loaded);
+  if ('message' in self) return refused(self);
   try {
     const prepared = sectionsOf({ ...loaded, registry: data.registry }, configuration, data.files, options);
     const own = await withSite(loaded, configuration, prepared, data.program);
@@ -164,6 +157,28 @@ export async function loadNodeOf(
     if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
     throw error;
   }
+}
+
+/** This node with its key, or why it has no place in the network. */
+function selfAmong(
+  { peers, membership }: { readonly peers: readonly Peer[]; readonly membership?: Membership },
+  configuration: NodeConfiguration,
+  loaded: LoadedScenario,
+): Peer | Problem {
+  const { id, roster, bootstrap } = configuration;
+  const isOpen = openingOf(loaded) !== undefined;
+  if (isOpen && membership !== undefined) {
+    const message = 'admits nodes by invitation, but the scenario is open to strangers: choose one of the two';
+    return { at: { file: roster }, path: '', message };
+  }
+  if (isStrangerId(id)) return strangerIn(configuration, loaded);
+  const [stranger] = isOpen ? [] : strangeAddresses(bootstrap, [...peers, ...(membership?.founders ?? [])]);
+  if (stranger !== undefined) {
+    const message = `the peer id at the end of ${stranger} belongs to no node of ${roster}: correct it, or leave it out`;
+    return { at: { file: 'bootstrap' }, path: '', message };
+  }
+  const message = `has no ${id}, the id of this node`;
+  return peers.find((peer) => peer.id === id) ?? { at: { file: roster }, path: 'nodes', message };
 }
 
 function startProblems({ id, start }: NodeConfiguration, { registry }: LoadedScenario): Problem[] {

@@ -29,6 +29,7 @@ import { ModelKeeper } from './model-keeper.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
 import type { NodeLog } from './node-log.ts';
 import { refusalOf } from './node-refused.ts';
+import { publicOperationsOf } from './open-node.ts';
 import type { ProvenanceKeeper } from './provenance-keeper.ts';
 import type { ReachWatch } from './reach-watch.ts';
 import { startRosterNode, type RosterNode } from './roster-node.ts';
@@ -249,6 +250,7 @@ export class NodeService {
       embedding,
     } = this.#parts;
     const { network, specification, self, transportOptions } = loaded;
+    const operations = publicOperationsOf(specification.role, (...call) => this.operate(...call));
     const isConfidential = specification.role.confidential === true;
     try {
       return await startRosterNode(network, {
@@ -270,6 +272,7 @@ export class NodeService {
         standing: { ...unconducted, showsStates: true },
         transportOptions: {
           ...transportOptions,
+          open: transportOptions.open && { ...transportOptions.open, folder: data, operations },
           reach: reach.hear,
           settings: this.#settingsExchange(),
           log: (line) => log.say('warn', line),

@@ -1,6 +1,7 @@
 /** Computes the answers of a live node's control server. */
 import { leafStatesOf } from '../../actors/chart/leaf-states.ts';
 import type { WorkDefinition, WorkState, WorkView } from '../../actors/system.ts';
+import { isStrangerId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import type { ControlledNode, Health, NodePeers, NodeStatus } from '../node/control/answers.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
@@ -147,7 +148,8 @@ class WatchedNode implements ControlledNode {
     } = this.#parts;
     const [connected, relayed] = [new Set(view.peers), new Set(service.relayed)];
     const others = (network.membership ?? network).peers.filter(({ id }) => id !== self.id);
-    return { peers: others.map(({ id }) => ({ id, connected: connected.has(id), relayed: relayed.has(id) })) };
+    const ids = [...others.map(({ id }) => id), ...view.peers.filter(isStrangerId)];
+    return { peers: ids.map((id) => ({ id, connected: connected.has(id), relayed: relayed.has(id) })) };
   }
 
   work(): WorkState {

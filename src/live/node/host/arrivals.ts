@@ -11,7 +11,7 @@ import type { HostedNode } from '../../../host/node.ts';
 import { blobBytesIn, forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
+import { isStrangerId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { ArrivedFrame, Transport } from '../transport/transport.ts';
 import { BlobBudget } from './blob-budget.ts';
@@ -40,6 +40,9 @@ export class Arrivals {
   /** Messages whose blobs are being fetched. */
   readonly #underWay = new Set<Value>();
   readonly #budget = new BlobBudget(limits.blobBytesComingMax);
+  /** Strangers can hold up neither the roster's blobs nor those of strangers to which this node has turned itself. */
+  readonly #addressedBudget = new BlobBudget(limits.blobBytesComingMax);
+  readonly #strangersBudget = new BlobBudget(limits.blobBytesComingMax);
   /** A large message holds its room while its blobs wait for theirs, so the two cannot share a budget. */
   readonly #messageBudget = new BlobBudget(2 * limits.messageBytesMax);
 
@@ -71,7 +74,10 @@ export class Arrivals {
 
   #refusalOf(frame: ReceivedFrame): string | undefined {
     const { hosted } = this.#parts;
-    const { message, bytes, isData = false } = frame;
+    const { from, message, bytes, isData = false } = frame;
+    if (isStrangerId(from) && from !== hosted.id && !hosted.role.kindsOfStrangers?.includes(message.kind)) {
+      return 'stranger';
+    }
     const fits: boolean =
       bytes.length <= limits.frameBytesMax || hosted.vocabulary.isLarge(message.kind) || hosted.isSealed(message);
     if (!fits) return 'tooLarge';
@@ -106,7 +112,8 @@ export class Arrivals {
     if (!this.#isHonest(message, missing)) return this.#blame(refused, 'tooLarge', gone);
     // A large model takes the whole share of its sender, so two are fetched at a time.
     const bytes = Math.min(blobBytesIn(missing), limits.blobBytesComingMax / 2);
-    if (!(await this.#budget.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
+    const budget = this.#budgetOf(from);
+    if (!(await budget.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
     try {
       // Where the sender has gone or no longer has them, the frame counts as lost.
       await transport()
@@ -116,9 +123,14 @@ export class Arrivals {
       this.#parts.received?.(missing.reduce((sum, ref) => sum + (hasBlob(ref) ? ref.bytes : 0), 0));
       if (missing.every(hasBlob)) return await this.#deliver(frame);
     } finally {
-      this.#budget.leave(from, bytes);
+      budget.leave(from, bytes);
     }
     await this.#blame(refused, 'missingBlob', gone);
+  }
+
+  #budgetOf(peer: NodeId): BlobBudget {
+    if (!isStrangerId(peer)) return this.#budget;
+    return this.#parts.transport()?.hasAddressed?.(peer) === true ? this.#addressedBudget : this.#strangersBudget;
   }
 
   #missingIn(message: Message): readonly BlobRef[] {

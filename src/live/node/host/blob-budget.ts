@@ -19,6 +19,9 @@ interface Share {
   turn: number;
 }
 
+/** Strangers come and go, so beyond this number the turns of idle peers are forgotten. */
+const sharesMax = 16_384;
+
 export class BlobBudget {
   readonly #bytesMax: number;
   readonly #shares = new Map<NodeId, Share>();
@@ -69,6 +72,9 @@ export class BlobBudget {
   }
 
   #deal(): void {
+    if (this.#shares.size > sharesMax) {
+      for (const [peer, { bytes }] of this.#shares) if (bytes === 0) this.#shares.delete(peer);
+    }
     for (
       let next = this.#next();
       next !== undefined && this.#bytes + next.bytes <= this.#bytesMax;

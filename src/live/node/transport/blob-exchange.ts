@@ -74,6 +74,10 @@ export class BlobExchange {
     for (const ref of refs) await this.#bring(peer, ref, signal);
   }
 
+  forget(peer: NodeId): void {
+    this.#turns.delete(peer);
+  }
+
   async #bring(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
     const { blobs, limits } = this.#parts;
     let awaited: ComingBlob | undefined;

@@ -17,6 +17,7 @@ export interface BootstrapParts {
   readonly node: Libp2p;
   readonly directory: Directory;
   readonly limits: TransportLimits;
+  readonly reached?: (connection: Connection) => void;
   readonly log: (line: string) => void;
 }
 
@@ -57,6 +58,7 @@ export class Bootstraps {
         complaint = '';
         failures = 0;
         void directory.tell(connection);
+        this.#parts.reached?.(connection);
         // With its peer id, libp2p reuses an existing connection.
         if (target === address && !text.includes('/p2p/')) {
           target = address.encapsulate(`/p2p/${connection.remotePeer.toString()}`);

@@ -2,7 +2,7 @@
  * Decides who may connect; libp2p asks it at each step of a connection.
  *
  * Before the handshake only the address is known, so connections are limited by address; after it the key is
- * known, and a peer that is not in the roster is rejected.
+ * known, and a peer that is not in the roster is rejected, unless the network is open.
  */
 import type { ConnectionGater, MultiaddrConnection, PeerId } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
@@ -18,6 +18,8 @@ export interface GaterParts {
   readonly guard: Guard;
   readonly mayTalk: MayTalk;
   readonly stillness: Stillness;
+  /** Decides about a key outside the roster. */
+  readonly admits?: (peer: PeerId, host: string | undefined) => boolean;
 }
 
 /** Another connection to the same peer came first, or a partition separates the peer. */
@@ -40,7 +42,7 @@ function hasStrangeRelay(address: Multiaddr, roster: Roster): boolean {
   return [...relays].some(([, relay]) => roster.nodeOf(relay!) === undefined);
 }
 
-export function connectionGaterOf({ roster, events, guard, mayTalk, stillness }: GaterParts): Gater {
+export function connectionGaterOf({ roster, events, guard, mayTalk, stillness, admits }: GaterParts): Gater {
   const dialed = new Set<string>();
   const handshakes = new Handshakes(guard, events);
   return {
@@ -48,6 +50,10 @@ export function connectionGaterOf({ roster, events, guard, mayTalk, stillness }:
     denyOutboundEncryptedConnection: (peerId, connection) => {
       stillness.watch(connection);
       const node = roster.nodeOf(peerId);
+      if (node === undefined && admits?.(peerId, hostOf(connection.remoteAddr.toString())) === true) {
+        claim(dialed, peerId, connection);
+        return false;
+      }
       if (node === undefined) throw new StrangerAnswered(`${peerId.toString()} is not in the roster`);
       if (!mayTalk(node) || guard.isGreylisted(node)) throw new Overtaken(`${node} is blocked`);
       claim(dialed, peerId, connection);
@@ -55,8 +61,8 @@ export function connectionGaterOf({ roster, events, guard, mayTalk, stillness }:
       if (host !== undefined) guard.locate(node, host);
       return false;
     },
-    denyInboundRelayReservation: (peerId) => roster.nodeOf(peerId) === undefined,
-    denyOutboundRelayedConnection: (source) => roster.nodeOf(source) === undefined,
+    denyInboundRelayReservation: (peerId) => !roster.knows(peerId),
+    denyOutboundRelayedConnection: (source) => !roster.knows(source),
     denyInboundConnection: (connection) => {
       stillness.watch(connection);
       return !handshakes.begin(connection);
@@ -67,6 +73,7 @@ export function connectionGaterOf({ roster, events, guard, mayTalk, stillness }:
       // A guest's handshake counts as failed, so the budgets for strangers bound those of guests too.
       const guest = roster.guestOf(peerId);
       if (guest !== undefined && guard.prove(`guest ${guest.id}`, undefined) === undefined) return false;
+      if (node === undefined && admits?.(peerId, hostOf(connection.remoteAddr.toString())) === true) return false;
       if (node !== undefined && !mayTalk(node)) return true;
       if (refusal !== undefined) events.turnedAway(refusal, node);
       return refusal !== undefined;

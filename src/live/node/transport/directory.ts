@@ -43,6 +43,8 @@ export interface DirectoryParts {
   readonly limits: TransportLimits;
   /** Milliseconds since 1970. */
   readonly wallClock: () => number;
+  /** Called if the connected peers have no new record of a peer that is dialed. */
+  readonly missed?: (peer: PeerId) => void;
   /** The node of this directory, which is created after it. */
   node(): Libp2p;
 }
@@ -89,6 +91,19 @@ export class Directory {
     return this.#records.get(peer.toString())?.addresses ?? [];
   }
 
+  recordOf(peer: PeerId): Uint8Array | undefined {
+    return this.#records.get(peer.toString())?.bytes;
+  }
+
+  async ownRecord(): Promise<Uint8Array> {
+    return (await this.#ownRecord()).bytes;
+  }
+
+  forget(peer: PeerId): void {
+    this.#records.delete(peer.toString());
+    this.#wellKnown.delete(peer.toString());
+  }
+
   /** Sends this node's record to a bootstrap. All nodes do so, and therefore bootstraps are asked before others. */
   async tell(connection: Connection): Promise<void> {
     this.#wellKnown.add(connection.remotePeer.toString());
@@ -122,7 +137,9 @@ export class Directory {
     this.#wanted.set(wanted.toString(), wanted);
     const askNow = (): Promise<ReadonlySet<string>> => this.#ask();
     this.#next ??= (this.#round ?? Promise.resolve()).then(askNow, askNow);
-    return (await this.#next).has(wanted.toString());
+    const isNew = (await this.#next).has(wanted.toString());
+    if (!isNew) this.#parts.missed?.(wanted);
+    return isNew;
   }
 
   /** One round of requests; returns the peers with a new record. */
@@ -134,7 +151,9 @@ export class Directory {
     const node = this.#parts.node();
     const peers = node.getPeers();
     const isWellKnown = (peer: PeerId): boolean => this.#wellKnown.has(peer.toString());
-    const asked = [...peers.filter(isWellKnown), ...peers.filter((peer) => !isWellKnown(peer))].slice(0, askedMax);
+    // A silent stranger would delay every round.
+    const others = peers.filter((peer) => !isWellKnown(peer) && this.#parts.roster.strangerOf(peer) === undefined);
+    const asked = [...peers.filter(isWellKnown), ...others].slice(0, askedMax);
     const question: Question = [null, wanted.map((peer) => peer.toMultihash().bytes)];
     const news = new Set<string>();
     await Promise.all(
@@ -144,7 +163,7 @@ export class Directory {
           connection === undefined ? undefined : await this.#question(connection, question).catch(() => {});
         if (!Array.isArray(answer)) return;
         for (const record of (answer as readonly Value[]).slice(0, wanted.length)) {
-          const about = record instanceof Uint8Array ? await this.#learn(record) : undefined;
+          const about = record instanceof Uint8Array ? await this.learn(record) : undefined;
           if (about !== undefined) news.add(about);
         }
       }),
@@ -159,7 +178,7 @@ export class Directory {
   /** Answers a peer's request, and stores the record that it sent about itself. */
   async reply(question: Value | undefined, asker: PeerId): Promise<Value> {
     const [told, wanted] = (Array.isArray(question) ? question : []) as readonly Value[];
-    if (told instanceof Uint8Array) await this.#learn(told, asker);
+    if (told instanceof Uint8Array) await this.learn(told, asker);
     const peers = Array.isArray(wanted) ? (wanted as readonly Value[]).slice(0, recordsPerAnswerMax) : [];
     return peers.flatMap((peer) => {
       const peerId = peer instanceof Uint8Array ? this.#parts.roster.peerIdOf(peer) : undefined;
@@ -172,13 +191,13 @@ export class Directory {
    * Stores a record if it is newer than the known one, and signed by the peer that it is about. Returns the
    * id of that peer; undefined when there was nothing new. `signer` is the peer whose record it must be.
    */
-  async #learn(bytes: Uint8Array, signer?: PeerId): Promise<string | undefined> {
+  async learn(bytes: Uint8Array, signer?: PeerId): Promise<string | undefined> {
     const record = await signedRecord(bytes, ({ peerId, seqNumber }) => {
-      if (this.#parts.roster.nodeOf(peerId) === undefined || signer?.equals(peerId) === false) return false;
+      if (!this.#parts.roster.knows(peerId) || signer?.equals(peerId) === false) return false;
       const known = this.#records.get(peerId.toString());
       return known === undefined || known.sequence < seqNumber;
     });
-    if (record === undefined) return undefined;
+    if (record === undefined || !this.#parts.roster.knows(record.peerId)) return undefined;
     const about = record.peerId.toString();
     this.#records.set(about, { sequence: record.seqNumber, addresses: record.multiaddrs, bytes: bytes.slice() });
     return about;

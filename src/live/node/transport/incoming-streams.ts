@@ -2,6 +2,7 @@
 import { multicodec as upgradeStreamName } from '@libp2p/dcutr';
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import type { Value } from '../../../kernel/codec.ts';
+import { isStrangerId } from '../../../kernel/ids.ts';
 import { blobsAtOnceMax, blobStreamName, type BlobExchange } from './blob-exchange.ts';
 import { directoryStreamName, type Directory } from './directory.ts';
 import type { HolePunching } from './hole-punching.ts';
@@ -63,7 +64,7 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
   const admits = settings && settingsGate(settings, limits.questionTimeoutMs);
   for (const protocol of protocols) {
     await handle(streamNameOf(protocol), frameStreamsMax, async (stream, link, connection) => {
-      if (admits === undefined || (await admits(link.peerId, connection))) {
+      if (admits === undefined || isStrangerId(link.peerId) || (await admits(link.peerId, connection))) {
         link.accept(protocol.name, stream, connection);
       } else stream.abort(new Error('the settings of the peer do not fit'));
     });
@@ -71,7 +72,7 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
   if (settings !== undefined) {
     await reply(settingsStreamName, async (question, link) => {
       // A node that is ignored gets no frames, and would not learn the reason otherwise.
-      if (question !== undefined) await settings.accepts(link.peerId, question);
+      if (question !== undefined && !isStrangerId(link.peerId)) await settings.accepts(link.peerId, question);
       return settings.own();
     });
   }
@@ -82,13 +83,7 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
     blobs.answer(stream, connection, (ref, gone) => link.grants(ref, gone)),
   );
   await reply(directoryStreamName, (question, _link, connection) => directory.reply(question, connection.remotePeer));
-  await reply(versionsStreamName, (question, link) => {
-    const asked = versionAskedFor(question, protocols);
-    if (asked === undefined) return null;
-    link.turnAway('version');
-    link.speaksOther(asked);
-    return asked.ours.version;
-  });
+  await reply(versionsStreamName, (question, link) => ownVersionFor(question, link, protocols));
   await reply(goodbyeStreamName, (_question, link, connection) => {
     link.peerLeaves(connection);
     return null;
@@ -99,12 +94,22 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
       punching.answer(stream, connection),
     );
   }
-  await reply(reachStreamName, (question, _link, connection) => reach.reply(question, connection.remotePeer));
+  await reply(reachStreamName, (question, { peerId }, connection) =>
+    isStrangerId(peerId) ? reach.replyToStranger(question, connection) : reach.reply(question, connection.remotePeer),
+  );
   for (const [name, replyTo] of Object.entries(parts.answers ?? {})) {
     await handle(streamNameOfQuestion(name), longQuestions.streamsMax, (stream, link) =>
       answerLong(stream, link, replyTo),
     );
   }
+}
+
+function ownVersionFor(question: Value | undefined, link: Link, protocols: readonly SpokenProtocol[]): number | null {
+  const asked = versionAskedFor(question, protocols);
+  if (asked === undefined) return null;
+  link.turnAway('version');
+  link.speaksOther(asked);
+  return asked.ours.version;
 }
 
 function answerLong(

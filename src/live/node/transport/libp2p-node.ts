@@ -1,5 +1,5 @@
 /** Creates the libp2p node of a transport: its key, medium, encryption and limits. */
-import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2';
+import { circuitRelayServer, circuitRelayTransport, type CircuitRelayService } from '@libp2p/circuit-relay-v2';
 import { identify } from '@libp2p/identify';
 import type {
   ConnectionEncrypter,
@@ -11,6 +11,7 @@ import type {
   SecuredConnection,
   StreamMuxerFactory,
 } from '@libp2p/interface';
+import type { KadDHT } from '@libp2p/kad-dht';
 import { memory } from '@libp2p/memory';
 import { noise } from '@libp2p/noise';
 import { preSharedKey } from '@libp2p/pnet';
@@ -35,6 +36,9 @@ import type { SharedPorts } from './shared-ports.ts';
  */
 const streamWindowBytesMax = 1_024 * 1_024;
 const streamBufferBytesMax = 2 * streamWindowBytesMax;
+
+/** The streams of strangers keep yamux's first window. */
+const strangerStreamOptions = { maxStreamWindowSize: 256 * 1_024, maxReadBufferLength: 512 * 1_024 };
 
 /** Maximum number of streams, of all kinds, that a peer may have open at once. */
 const streamsMax = 64;
@@ -80,7 +84,7 @@ function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
  * Yamux whose connections can be aborted at any time. Its own `abort` sends a goodbye over a connection that
  * may be closed already, and throws; libp2p does not catch that error, and the socket stays open.
  */
-function patientYamux(circuitsMax: number, { streamOpened }: NodeParts): StreamMuxerFactory {
+function patientYamux(circuitsMax: number, { streamOpened, isStranger }: NodeParts): StreamMuxerFactory {
   const streamOptions = { maxStreamWindowSize: streamWindowBytesMax, maxReadBufferLength: streamBufferBytesMax };
   // 1,000 is yamux's own limit for the streams that this end opens.
   const inner = yamux({
@@ -88,10 +92,11 @@ function patientYamux(circuitsMax: number, { streamOpened }: NodeParts): StreamM
     maxOutboundStreams: 1_000 + circuitsMax,
     streamOptions,
   })();
+  const narrow = yamux({ maxInboundStreams: streamsMax, streamOptions: strangerStreamOptions })();
   return {
     protocol: inner.protocol,
     createStreamMuxer: (stream) => {
-      const muxer = inner.createStreamMuxer(stream);
+      const muxer = (isStranger?.(peersOfStreams.get(stream)!) === true ? narrow : inner).createStreamMuxer(stream);
       batchWindowUpdates(muxer);
       catchWindowUpdates(muxer);
       onRemoteStream(muxer, () => streamOpened(peersOfStreams.get(stream)!));
@@ -144,6 +149,9 @@ function onRemoteStream(muxer: object, opened: () => void): void {
 
 export interface NodeParts {
   readonly streamOpened: (peer: PeerId) => void;
+  readonly isStranger?: (peer: PeerId) => boolean;
+  /** Those of an open network. */
+  readonly services?: Libp2pOptions['services'];
   readonly key: PrivateKey;
   readonly gater: Gater;
   readonly routing: PeerRouting;
@@ -159,6 +167,8 @@ export interface NodeParts {
 export type OwnServices = {
   /** Only where this node is reached through relays. */
   readonly punching?: HolePunching;
+  readonly relay?: CircuitRelayService;
+  readonly kademlia?: KadDHT;
 };
 
 /** Creates libp2p's connection protector from the pre-shared key of a private network. */
@@ -210,7 +220,7 @@ const hidesLocation = (address: Multiaddr): boolean =>
 export function createNode(options: TransportOptions, parts: NodeParts): Promise<Libp2p<OwnServices>> {
   const { key, gater, routing, limits, ports, proxy } = parts;
   const { medium, listen, announce = [], networkKey, relaying } = options;
-  const peers = peersMaxOf(options);
+  const peers = peersMaxOf(options) + (options.open === undefined ? 0 : limits.strangersMax);
   assert(relaying === undefined || medium === 'tcp', 'a relay carries connections over sockets only');
   const sockets = proxy === undefined ? (ports?.transport ?? tcp()) : proxiedTcp(proxy);
   const wire = medium === 'tcp' ? sockets : memory();
@@ -226,6 +236,7 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
     services: {
       ...(medium === 'tcp' ? { publicAddresses } : {}),
       ...(relaying === undefined ? {} : relayingOf(relaying, peers, parts)),
+      ...parts.services,
     },
     connectionEncrypters: [unhurriedNoise],
     streamMuxers: [() => patientYamux(relaying === undefined ? 0 : circuitsMaxOf(peers), parts)],
@@ -238,7 +249,7 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
     },
     peerRouters: [() => routing],
     // libp2p hides an address an hour after it first stored it, however often it is stored again, and a peer could then
-    // not be dialed. The store holds only peers and relays of the roster, each with at most 100 addresses, and a dial
+    // not be dialed. The store holds only admitted peers and relays, each with at most 100 addresses, and a dial
     // replaces those of its peer.
     peerStore: { maxAddressAge: Infinity, maxPeerAge: Infinity },
     // Links check by themselves whether a peer is alive (pulse), because they must report why they end.

@@ -5,6 +5,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { Clock } from '../../../kernel/token-bucket.ts';
+import { openLimits, type OpenLimits, type OpenOptions } from '../open/options.ts';
 import type { Proxy } from '../proxy/proxy.ts';
 import type { ChangingRoster } from './changing-roster.ts';
 import type { HearReach } from './reach.ts';
@@ -37,6 +38,8 @@ export interface TransportOptions {
   readonly peers: readonly Peer[];
   /** Where `peers` can change while the node runs. */
   readonly changing?: ChangingRoster | undefined;
+  /** Where strangers may connect too. */
+  readonly open?: OpenOptions | undefined;
   /** Answers to the questions that peers `ask`, by name. */
   readonly answers?: Readonly<Record<string, (peer: NodeId, question: Value) => Value | Promise<Value>>>;
   readonly protocols: readonly SpokenProtocol[];
@@ -77,7 +80,7 @@ export interface TransportOptions {
 /** The number of peers for which a transport has room. */
 export const peersMaxOf = ({ peers, changing }: TransportOptions): number => changing?.peersMax ?? peers.length;
 
-export interface TransportLimits extends GuardLimits {
+export interface TransportLimits extends GuardLimits, OpenLimits {
   /** Maximum number of concurrent dials. */
   readonly dialsMax: number;
   /** Time limit for dialing a peer, after which it counts as unreachable. */
@@ -116,6 +119,7 @@ export interface TransportLimits extends GuardLimits {
 
 export const defaultLimits: TransportLimits = {
   ...guardLimits,
+  ...openLimits,
   dialsMax: 8,
   dialTimeoutMs: 10_000,
   dialRetryMs: 250,

@@ -4,7 +4,7 @@
  *
  * An incoming connection without a relay proves it. Where there is none for a while, the node asks a few
  * peers to dial the addresses that it announces, as AutoNAT does
- * (https://github.com/libp2p/specs/blob/master/autonat/autonat-v2.md). Only peers of the roster may ask, and
+ * (https://github.com/libp2p/specs/blob/master/autonat/autonat-v2.md). Only admitted peers may ask, and
  * only for themselves: the node at an address has to prove the asker's key, so that the answer reveals
  * nothing about other services there.
  */
@@ -15,6 +15,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import { backOff } from '../../../kernel/time.ts';
 import { TokenBuckets, type Clock } from '../../../kernel/token-bucket.ts';
 import { isTcpAddress } from '../address-form.ts';
+import { hostOf } from './connection-gater.ts';
 import { dialAgain, directOnes } from './dial-back.ts';
 import type { TransportLimits } from './options.ts';
 import { ask } from './questions.ts';
@@ -121,6 +122,14 @@ export class Reach {
     } finally {
       this.#trials.delete(peer.toString());
     }
+  }
+
+  /** A stranger is dialed only at the IP address from which it asks. */
+  async replyToStranger(question: Value | undefined, connection: Connection): Promise<boolean | null> {
+    const named = addressesIn(question).map(String);
+    if (!connection.direct || named.some((address) => hostOf(address) === undefined)) return null;
+    const own = named.filter((address) => hostOf(address) === hostOf(connection.remoteAddr.toString()));
+    return own.length > 0 && this.reply(own, connection.remotePeer);
   }
 
   /** Dials a peer at its request, at the addresses that it names. Null means that this node did not try. */

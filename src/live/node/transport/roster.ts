@@ -22,6 +22,7 @@ const peerIdOfKey = ({ publicKey }: NodeKey): PeerId => peerIdFromPublicKey(publ
 export class Roster {
   readonly #byPeerId = new Map<string, KnownPeer>();
   readonly #byBytes = new Map<string, PeerId>();
+  readonly #strangers = new Map<string, NodeId>();
   readonly #self: NodeId;
   #guests = new Map<string, NodeKey>();
 
@@ -53,6 +54,26 @@ export class Roster {
   /** A key that may connect only to ask about its place in the roster (changing-roster.ts). */
   guestOf(peerId: PeerId): NodeKey | undefined {
     return this.#guests.get(peerId.toString());
+  }
+
+  /** A node outside the roster that has a place at this one (open/strangers.ts). */
+  strangerOf(peerId: PeerId): NodeId | undefined {
+    return this.#strangers.get(peerId.toString());
+  }
+
+  /** Whether the peer is a node of the roster or such a stranger. */
+  knows(peerId: PeerId): boolean {
+    return (this.nodeOf(peerId) ?? this.strangerOf(peerId)) !== undefined;
+  }
+
+  addStranger({ id, peerId }: KnownPeer): void {
+    this.#strangers.set(peerId.toString(), id);
+    this.#byBytes.set(toHex(peerId.toMultihash().bytes), peerId);
+  }
+
+  removeStranger({ peerId }: KnownPeer): void {
+    this.#strangers.delete(peerId.toString());
+    this.#byBytes.delete(toHex(peerId.toMultihash().bytes));
   }
 
   /** The peer id with the given bytes; undefined for unknown keys. */

@@ -5,8 +5,9 @@ import type { Frame } from '../../../host/frames.ts';
 import { Guard } from '../../../host/guard.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import { inIdOrder, isStrangerId, type NodeId } from '../../../kernel/ids.ts';
 import type { Clock } from '../../../kernel/token-bucket.ts';
+import type { OpenNetwork } from '../open/open-network.ts';
 import { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import { BlobExchange } from './blob-exchange.ts';
 import { Bootstraps } from './bootstraps.ts';
@@ -27,6 +28,7 @@ import { Turns } from './turns.ts';
 import { aheadMsOf } from './wall-clock.ts';
 
 interface Parts extends LinkParts {
+  readonly node: Libp2p<OwnServices>;
   readonly options: TransportOptions;
   readonly roster: Roster;
   readonly events: HushedEvents;
@@ -41,6 +43,7 @@ interface Parts extends LinkParts {
 const leaving = new Map<string, Promise<void>>();
 
 class Libp2pTransport implements Transport {
+  readonly open: OpenNetwork | undefined;
   readonly #parts: Parts;
   readonly #links = new Map<NodeId, Link>();
   readonly #blobs: BlobExchange;
@@ -49,7 +52,7 @@ class Libp2pTransport implements Transport {
   readonly #follower: RosterFollower | undefined;
   #stopped: Promise<void> | undefined;
 
-  constructor(parts: Parts) {
+  constructor(parts: Parts, Open: typeof OpenNetwork | undefined) {
     const { options, limits, node, directory } = parts;
     this.#reach = new Reach({ ...parts, hear: options.reach });
     this.#parts = parts;
@@ -63,7 +66,10 @@ class Libp2pTransport implements Transport {
       connectionTo: (peer) => this.#connectionTo(peer),
       progressed: (connection) => this.#linkOf(connection)?.progressed(connection),
     });
-    this.#bootstraps = new Bootstraps({ node, directory, limits, log: parts.log });
+    const forgotten = (id: NodeId): void => this.#blobs.forget(id);
+    this.open = Open && new Open({ ...parts, self, open: options.open!, links: this.#links, forgotten });
+    const reached = (connection: Connection): void => this.open?.bootstrapped(connection);
+    this.#bootstraps = new Bootstraps({ node, directory, limits, reached, log: parts.log });
   }
 
   /** Gives each peer of the roster a link, and cuts off those that it no longer has. */
@@ -95,12 +101,14 @@ class Libp2pTransport implements Transport {
     const { protocols, settings, answers } = options;
     const served = { protocols, settings, answers };
     await this.#follower?.listen();
+    await this.open?.listen();
     await takeStreams({ node, ...served, limits, blobs, directory, reach, punching, wallClock, linkOf });
     node.addEventListener('connection:open', ({ detail }) => {
       reach.opened(detail);
       if (reach.isTrial(detail)) return;
       this.#linkOf(detail)?.opened(detail);
       this.#follower?.opened(detail);
+      this.open?.opened(detail);
       void this.#compareClocks(detail);
     });
     // A relay that was found gives this node one more address.
@@ -108,6 +116,7 @@ class Libp2pTransport implements Transport {
     await node.start();
     this.#bootstraps.start(options.bootstrap ?? []);
     this.#follower?.start();
+    this.open?.start();
     void reach.watch();
   }
 
@@ -130,12 +139,25 @@ class Libp2pTransport implements Transport {
   }
 
   #linkOf({ remotePeer }: Pick<Connection, 'remotePeer'>): Link | undefined {
-    const node = this.#parts.roster.nodeOf(remotePeer);
-    return node === undefined ? undefined : this.#links.get(node);
+    const { roster } = this.#parts;
+    const node = roster.nodeOf(remotePeer) ?? roster.strangerOf(remotePeer);
+    return node === undefined ? undefined : this.#linkTo(node);
+  }
+
+  #linkTo(peer: NodeId): Link | undefined {
+    return this.#links.get(peer) ?? this.open?.strangers.links.get(peer);
+  }
+
+  get #allLinks(): (readonly [NodeId, Link])[] {
+    return [...this.#links, ...(this.open?.strangers.links ?? [])];
+  }
+
+  hasAddressed(stranger: NodeId): boolean {
+    return this.open?.strangers.links.get(stranger)?.isAddressed === true;
   }
 
   async #connectionTo(peer: NodeId): Promise<Connection | undefined> {
-    const link = this.#links.get(peer);
+    const link = this.#linkTo(peer);
     await link?.connect();
     return link?.connection;
   }
@@ -145,16 +167,16 @@ class Libp2pTransport implements Transport {
   }
 
   get connected(): readonly NodeId[] {
-    return inIdOrder([...this.#links].filter(([, { isUp }]) => isUp).map(([node]) => node));
+    return inIdOrder(this.#allLinks.filter(([, { isUp }]) => isUp).map(([node]) => node));
   }
 
   get relayed(): readonly NodeId[] {
-    return inIdOrder([...this.#links].filter(([, { isRelayed }]) => isRelayed).map(([node]) => node));
+    return inIdOrder(this.#allLinks.filter(([, { isRelayed }]) => isRelayed).map(([node]) => node));
   }
 
   send(frame: Frame): void {
     const { events, protocols } = this.#parts;
-    const link = this.#links.get(frame.to);
+    const link = this.#links.get(frame.to) ?? (this.open?.mayHave(frame.to) === true ? this.open : undefined);
     if (link === undefined) return events.refused(frame, 'unknownPeer');
     if (!protocols.has(frame.protocol)) return events.refused(frame, 'unknownProtocol');
     link.send(frame);
@@ -171,11 +193,11 @@ class Libp2pTransport implements Transport {
   }
 
   async blame(peer: NodeId, reason: string, gone: AbortSignal): Promise<void> {
-    await this.#links.get(peer)?.blame(reason, gone);
+    await this.#linkTo(peer)?.blame(reason, gone);
   }
 
   disconnect(peer: NodeId): void {
-    this.#links.get(peer)?.disconnect('broken');
+    this.#linkTo(peer)?.disconnect('broken');
   }
 
   pause(): void {
@@ -197,7 +219,7 @@ class Libp2pTransport implements Transport {
     this.#follower?.stop();
     const late = AbortSignal.timeout(limits.closeTimeoutMs);
     const isLate = new Promise<void>((resolve) => late.addEventListener('abort', () => resolve(), { once: true }));
-    const farewells = [...this.#links.values()].map(async (link) => {
+    const farewells = this.#allLinks.map(async ([, link]) => {
       await link.finish();
       // A peer that has gone already needs no goodbye.
       if (link.connection !== undefined) await ask(link.connection, goodbyeStreamName, null, late).catch(() => {});
@@ -241,24 +263,31 @@ function guardOf(options: TransportOptions, limits: TransportLimits, now: Clock)
   return new Guard({ ...limits, streamsOfPeer: { ...limits.streamsOfPeer, burst } }, peersMax, now);
 }
 
+export type StartedTransport = Required<Transport> & { readonly open: OpenNetwork | undefined };
+
 /** Starts to listen; it connects to a peer when a frame is sent to it. */
-export async function startTransport(options: TransportOptions): Promise<Required<Transport>> {
+export async function startTransport(options: TransportOptions): Promise<StartedTransport> {
   const { mayTalk = () => true, now = () => performance.now(), log = () => {} } = options;
   await Promise.all(options.listen.map((address) => leaving.get(address)));
   const hasProxy = options.proxy !== undefined;
   const limits: TransportLimits = { ...defaultLimits, ...(hasProxy ? proxyLimits : {}), ...options.limits };
-  const roster = new Roster(options.id, options.peers);
+  const { id, peers, open } = options;
+  const openCode = open && (await import('../open/open-network.ts'));
+  const roster = new Roster(id, openCode?.withRememberedAddresses(peers, open?.folder) ?? peers);
   const events = hushable(options.events);
   const key = await generateKeyPairFromSeed('Ed25519', options.secret);
   const stillness = new Stillness();
   const guard = guardOf(options, limits, now);
-  const gater = connectionGaterOf({ roster, events, guard, mayTalk, stillness });
+  const admits = (peer: PeerId, host?: string): boolean => transport.open?.strangers.admits(peer, host) === true;
+  const pace = async (peer: PeerId): Promise<void> => transport.open?.pace(peer);
+  const gater = connectionGaterOf({ roster, events, guard, mayTalk, stillness, admits });
   const directory: Directory = new Directory({
     key,
     roster,
     limits,
     wallClock: options.wallClock?.now ?? Date.now,
     node: () => node,
+    missed: (peer) => transport.open?.missed(peer),
   });
   const ports = options.relaying?.isServed === true && !hasProxy ? new SharedPorts() : undefined;
   const count = (reason: string): void => events.turnedAway(reason, undefined);
@@ -275,11 +304,13 @@ export async function startTransport(options: TransportOptions): Promise<Require
     proxy,
     over,
     streamOpened: (peer) => transport.streamOpened(peer),
+    isStranger: (peer) => roster.strangerOf(peer) !== undefined,
+    services: open && openCode?.kademliaServices({ opening: open, roster, isServer: !isStrangerId(id), pace }),
   });
   const protocols = new Map(options.protocols.map((protocol) => [protocol.name, protocol]));
   const { punching } = node.services;
   const turns = new Turns(limits.dialsMax);
-  const transport: Libp2pTransport = new Libp2pTransport({
+  const parts: Parts = {
     options,
     limits,
     roster,
@@ -298,7 +329,8 @@ export async function startTransport(options: TransportOptions): Promise<Require
     hasProxy,
     guard,
     mayTalk: (peer) => !stillness.isStill && mayTalk(peer) && !guard.isGreylisted(peer),
-  });
+  };
+  const transport: Libp2pTransport = new Libp2pTransport(parts, openCode?.OpenNetwork);
   await transport.listen();
   return transport;
 }

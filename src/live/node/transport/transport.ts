@@ -44,6 +44,8 @@ export interface Transport {
   ask?(peer: NodeId, name: string, question: Value, signal?: AbortSignal): Promise<Value>;
   /** The host has refused a frame of a peer. Resolves when the next one may be checked, or the link is `gone`. */
   blame?(peer: NodeId, reason: string, gone: AbortSignal): Promise<void>;
+  /** Whether this node has sent a frame to a stranger of an open network. */
+  hasAddressed?(stranger: NodeId): boolean;
   /** Aborts the connection to a peer; frames in transit are lost, and both ends get `linkDown`. */
   disconnect(peer: NodeId): void;
   /** Acts like a stopped process: peers get no handshake and no answer, and the data that they send waits. */

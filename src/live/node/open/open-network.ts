@@ -1,0 +1,140 @@
+/** The part of a transport that only an open network needs, and that is loaded only there. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Connection, PeerId } from '@libp2p/interface';
+import { multiaddr } from '@multiformats/multiaddr';
+import type { Frame } from '../../../host/frames.ts';
+import { isStrangerId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { answer, streamNameOfQuestion, type Reply } from '../transport/questions.ts';
+import { Discovery, OtherNetwork, type DiscoveryParts } from './discovery.ts';
+import { streamNameIn } from './kademlia.ts';
+import { answerCall, callBytesMax, callQuestion, callTimeoutMs } from './public-calls.ts';
+import { isVisitor } from './stranger-keys.ts';
+import { Strangers } from './strangers.ts';
+
+export { withRememberedAddresses } from './address-book.ts';
+export { kademliaServices } from './kademlia.ts';
+
+const requestStreamsMax = 24;
+
+export class OpenNetwork {
+  readonly strangers: Strangers;
+  readonly #parts: DiscoveryParts;
+  readonly #discovery: Discovery;
+  /** The frames to strangers whose keys are being looked up. */
+  readonly #waiting = new Map<NodeId, Frame[]>();
+
+  constructor(parts: DiscoveryParts) {
+    this.#parts = parts;
+    this.strangers = new Strangers(parts.open.roles, parts);
+    this.#discovery = new Discovery(parts, this.strangers);
+  }
+
+  /** Call it before the libp2p node starts. */
+  async listen(): Promise<void> {
+    const { node, open } = this.#parts;
+    const serve = (streamName: string, reply: Reply): Promise<void> =>
+      node.handle(
+        streamName,
+        async (stream, { remotePeer }) => {
+          await this.pace(remotePeer);
+          await answer(stream, callTimeoutMs, reply, callBytesMax);
+        },
+        { maxInboundStreams: requestStreamsMax, runOnLimitedConnection: true },
+      );
+    await serve(streamNameIn(open, 'records'), (wanted) => this.#discovery.reply(wanted));
+    await serve(streamNameOfQuestion(callQuestion), (call) => answerCall(call, open.operations, this.strangers.charge));
+  }
+
+  start(): void {
+    const { self, limits, over } = this.#parts;
+    if (isVisitor(self)) return;
+    const timer = setInterval(() => this.#discovery.tend(), limits.bootstrapRetryMs);
+    over.addEventListener('abort', () => clearInterval(timer), { once: true });
+    this.#discovery.tend();
+  }
+
+  /** Resolves when a request of the peer may be answered. */
+  async pace(peer: PeerId): Promise<void> {
+    const { roster, links } = this.#parts;
+    const link = links.get(roster.nodeOf(peer) ?? '') ?? this.strangers.links.get(roster.strangerOf(peer) ?? '');
+    await link?.pace();
+  }
+
+  opened(connection: Connection): void {
+    const { self, roster } = this.#parts;
+    if (!roster.knows(connection.remotePeer)) connection.abort(new Error('another has taken its place'));
+    else if (roster.nodeOf(connection.remotePeer) !== undefined && !isVisitor(self)) void this.#greet(connection);
+  }
+
+  /** A bootstrap address has answered. */
+  bootstrapped(connection: Connection): void {
+    if (this.#parts.roster.nodeOf(connection.remotePeer) === undefined) void this.#greet(connection);
+  }
+
+  /** Repeats the greeting while the connection lasts, until it has shown a node of the roster. */
+  async #greet(connection: Connection): Promise<void> {
+    const { limits, log, roster } = this.#parts;
+    const isMember = roster.nodeOf(connection.remotePeer) !== undefined;
+    while (connection.status === 'open') {
+      try {
+        await this.#discovery.greet(connection);
+        if (isMember || this.#discovery.located().some(({ isUp }) => isUp)) return;
+      } catch (error) {
+        if (error instanceof OtherNetwork) return log(`${connection.remoteAddr} is no node of this open network`);
+      }
+      await sleep(limits.bootstrapRetryMs, undefined, { ref: false });
+    }
+  }
+
+  /**
+   * For a visitor: resolves once one of these addresses or a remembered node has answered. Rejects with an
+   * `AggregateError`.
+   */
+  async enter(addresses: readonly string[], signal: AbortSignal): Promise<void> {
+    const given = addresses.map(async (address) => this.#parts.node.dial(multiaddr(address), { signal }));
+    const remembered = this.#discovery.located().map(async (link) => {
+      await link.connect();
+      return link.connection ?? Promise.reject(new Error(`${link.peerId} does not answer`));
+    });
+    await Promise.any([...given, ...remembered].map(async (dialed) => this.#discovery.greet(await dialed)));
+  }
+
+  /** The connected peers have no newer address of a node that is being dialed. */
+  missed(peer: PeerId): void {
+    const { roster } = this.#parts;
+    const id = roster.nodeOf(peer) ?? roster.strangerOf(peer);
+    if (id !== undefined) void this.#discovery.search(id);
+  }
+
+  /** Whether a stranger of this network can have the id. */
+  mayHave(id: NodeId): boolean {
+    return isStrangerId(id) && this.#parts.open.roles.includes(parseNodeId(id)!.role);
+  }
+
+  send(frame: Frame): void {
+    const { events, limits } = this.#parts;
+    const [waiting, link] = [this.#waiting.get(frame.to), this.strangers.links.get(frame.to)];
+    if (waiting !== undefined) {
+      if (waiting.length < limits.strangerQueueFramesMax) waiting.push(frame);
+      else events.refused(frame, 'queueFull');
+    } else if (link !== undefined) link.send(frame);
+    else if (this.#waiting.size < limits.strangersMax) void this.#lookUp(frame);
+    else events.refused(frame, 'queueFull');
+  }
+
+  async #lookUp(first: Frame): Promise<void> {
+    const { events, limits, now, over } = this.#parts;
+    const [{ to }, frames] = [first, [first]];
+    const untilMs = now() + limits.dialTimeoutMs;
+    this.#waiting.set(to, frames);
+    while (!this.strangers.links.has(to) && now() < untilMs && !over.aborted) {
+      // The first holder that answers is enough, and a silent one delays the end of a search.
+      void this.#discovery.search(to);
+      await sleep(limits.dialRetryMs / 5);
+    }
+    this.#waiting.delete(to);
+    const link = this.strangers.links.get(to);
+    if (link === undefined) events.linkDown(to, 'unreachable');
+    else for (const frame of frames) link.send(frame);
+  }
+}

@@ -1,0 +1,34 @@
+/** What the transport of a node in an open network is told, and its limits for strangers. */
+import type { OperationDefinitions } from '../../../actors/role-definition.ts';
+import type { OperationOutcome } from '../../../host/operations.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Rate } from '../../../kernel/token-bucket.ts';
+import type { NetworkOpening } from '../../../protocols/define.ts';
+
+export interface PublicOperations {
+  readonly definitions: OperationDefinitions;
+  readonly operate: (name: string, input: ValueMap, signal: AbortSignal) => Promise<OperationOutcome>;
+}
+
+export interface OpenOptions extends NetworkOpening {
+  /** The node's folder, where the addresses of the roster's nodes are remembered. */
+  readonly folder?: string | undefined;
+  readonly operations?: PublicOperations | undefined;
+}
+
+export interface OpenLimits {
+  /** A further stranger takes the place of another. */
+  readonly strangersMax: number;
+  /** What all strangers together may cause, in units of `workOf`. Beyond it they wait in turn. */
+  readonly workOfStrangers: Rate;
+  /** Maximum number of frames that wait for one stranger. */
+  readonly strangerQueueFramesMax: number;
+}
+
+export const openLimits: OpenLimits = {
+  strangersMax: 256,
+  workOfStrangers: { perSecond: 2_000, burst: 4_000 },
+  strangerQueueFramesMax: 1_024,
+};
+
+export const workOf = { frame: 1, request: 4, change: 64, byte: 1 / 2_048 } as const;

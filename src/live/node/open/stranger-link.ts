@@ -1,0 +1,92 @@
+/** The link to a stranger. Its work counts against all strangers, and it gets only blobs that were named to it. */
+import type { PeerId } from '@libp2p/interface';
+import type { Frame } from '../../../host/frames.ts';
+import { Guard } from '../../../host/guard.ts';
+import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
+import { Link, type LinkParts } from '../transport/link.ts';
+import type { KnownPeer } from '../transport/roster.ts';
+import type { TransportEvents } from '../transport/transport.ts';
+import { workOf } from './options.ts';
+import { isVisitor } from './stranger-keys.ts';
+
+/** Resolves when so much work of a stranger has its turn. */
+export type Charge = (work: number) => Promise<void>;
+
+const namedBlobsMax = 1_024;
+
+function eventsOf(peer: KnownPeer, events: TransportEvents, charge: Charge): TransportEvents {
+  const isHeard = !isVisitor(peer.id);
+  return {
+    async arrived(frame, gone) {
+      await charge(workOf.frame + frame.bytes.length * workOf.byte);
+      if (isHeard) await events.arrived(frame, gone);
+    },
+    linkUp: (id) => void (isHeard && events.linkUp(id)),
+    linkDown: (id, reason) => void (isHeard && events.linkDown(id, reason)),
+    refused: (frame, reason) => events.refused(frame, reason),
+    turnedAway: (reason, id) => events.turnedAway(reason, id),
+  };
+}
+
+export class StrangerLink extends Link {
+  readonly peer: KnownPeer;
+  /** A guard for this stranger alone, so that strangers fill no table of the roster's. */
+  readonly guard: Guard;
+  /** The /24 or /48 of its last connection. */
+  network = '';
+  /** When it last connected, or was looked up. */
+  seenAtMs = 0;
+  /** Whether this node has sent it a frame. */
+  isAddressed = false;
+  readonly #life: AbortController;
+  readonly #charge: Charge;
+  /** The least recent comes first. */
+  readonly #namedBlobs = new Set<string>();
+
+  constructor(id: string, peerId: PeerId, parts: LinkParts, charge: Charge) {
+    const peer = { id, peerId, publicKey: peerId.publicKey!.raw, addresses: [], rank: 0 };
+    const limits = { ...parts.limits, sendQueueFramesMax: parts.limits.strangerQueueFramesMax };
+    const guard = new Guard(limits, 1, parts.now);
+    const life = new AbortController();
+    super(peer, {
+      ...parts,
+      limits,
+      guard,
+      over: life.signal,
+      events: eventsOf(peer, parts.events, charge),
+      mayTalk: () => !parts.stillness.isStill && !guard.isGreylisted(id),
+    });
+    this.peer = peer;
+    this.guard = guard;
+    this.#life = life;
+    this.#charge = charge;
+  }
+
+  override send(frame: Frame): void {
+    this.isAddressed = true;
+    if (frame.isData !== true) forEachBlobRef(frame.message, (ref) => this.#name(ref));
+    super.send(frame);
+  }
+
+  #name({ blob }: BlobRef): void {
+    this.#namedBlobs.delete(blob);
+    this.#namedBlobs.add(blob);
+    if (this.#namedBlobs.size > namedBlobsMax) this.#namedBlobs.delete(this.#namedBlobs.values().next().value!);
+  }
+
+  /** The name of a blob may be public, so knowing it gives no right. */
+  override async grants(ref: BlobRef, gone: AbortSignal): Promise<boolean> {
+    return this.#namedBlobs.has(ref.blob) && super.grants(ref, gone);
+  }
+
+  override async pace(): Promise<void> {
+    await super.pace();
+    await this.#charge(workOf.request);
+  }
+
+  /** Ends its connection and its dials for good. */
+  end(): void {
+    this.#life.abort();
+    this.disconnect('reset');
+  }
+}

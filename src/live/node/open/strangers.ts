@@ -1,0 +1,101 @@
+/** The strangers that a node knows at present. They have places, dials and a rate apart from those of the roster. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Libp2p, PeerId } from '@libp2p/interface';
+import { addressPrefixOf } from '../../../kernel/admission.ts';
+import { assert } from '../../../kernel/assert.ts';
+import { mostCrowded, networkOf } from '../../../kernel/crowding.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { TokenBucket } from '../../../kernel/token-bucket.ts';
+import type { OwnServices } from '../transport/libp2p-node.ts';
+import type { LinkParts } from '../transport/link.ts';
+import type { Roster } from '../transport/roster.ts';
+import { Turns } from '../transport/turns.ts';
+import { markOf, strangerWithKey, visitorRole } from './stranger-keys.ts';
+import { StrangerLink, type Charge } from './stranger-link.ts';
+
+export interface StrangersParts extends LinkParts {
+  readonly node: Libp2p<OwnServices>;
+  readonly roster: Roster;
+  /** Drops what else the transport holds of a stranger. */
+  readonly forgotten: (id: NodeId) => void;
+}
+
+export class Strangers {
+  /** The oldest comes first. */
+  readonly links = new Map<NodeId, StrangerLink>();
+  readonly #parts: StrangersParts;
+  readonly #roles: readonly string[];
+  readonly #work: TokenBucket;
+
+  constructor(roles: readonly string[], parts: StrangersParts) {
+    this.#parts = { ...parts, turns: new Turns(parts.limits.dialsMax) };
+    this.#roles = [visitorRole, ...roles];
+    this.#work = new TokenBucket(parts.limits.workOfStrangers, parts.now);
+    const areDistinct = new Set(this.#roles.map(markOf)).size === this.#roles.length;
+    assert(areDistinct, `two of the roles ${this.#roles.join(', ')} have keys of one form: rename one`);
+    parts.over.addEventListener('abort', () => this.links.forEach((link) => link.end()), { once: true });
+  }
+
+  /** Work that would wait longer than a question does is refused, so that the queue has an end. */
+  readonly charge: Charge = async (work) => {
+    if (this.#work.waitMs > this.#parts.limits.questionTimeoutMs) throw new Error('strangers ask for too much');
+    const waitMs = this.#work.borrow(work);
+    if (waitMs > 0) await sleep(waitMs, undefined, { ref: false });
+  };
+
+  /** Undefined for a node of the roster, and for a key of no open role. */
+  idOf(peerId: PeerId): NodeId | undefined {
+    if (peerId.type !== 'Ed25519' || this.#parts.roster.nodeOf(peerId) !== undefined) return undefined;
+    return strangerWithKey(this.#roles, peerId.publicKey.raw);
+  }
+
+  /** Decides about a connection that has proved a key outside the roster. */
+  admits(peerId: PeerId, host: string | undefined): boolean {
+    const link = this.linkFor(peerId);
+    if (link === undefined) return false;
+    link.network = networkOf(addressPrefixOf(host ?? ''));
+    return link.guard.prove(link.peer.id, undefined) === undefined;
+  }
+
+  /** Gives the stranger a place, unless it has one. */
+  linkFor(peerId: PeerId): StrangerLink | undefined {
+    const { roster, limits, now, over } = this.#parts;
+    const id = this.idOf(peerId);
+    if (id === undefined || over.aborted) return undefined;
+    let link = this.links.get(id);
+    if (link === undefined) {
+      if (this.links.size >= limits.strangersMax) this.#forget(this.#leastNeeded());
+      link = new StrangerLink(id, peerId, this.#parts, this.charge);
+      this.links.set(id, link);
+      roster.addStranger(link.peer);
+    }
+    link.seenAtMs = now();
+    return link;
+  }
+
+  /** One that has left, or else one of the network that has the most places. */
+  #leastNeeded(): StrangerLink {
+    const { limits, now } = this.#parts;
+    const all = [...this.links.values()];
+    const absent = all.find(({ isUp, seenAtMs }) => !isUp && now() - seenAtMs > limits.dialTimeoutMs);
+    if (absent !== undefined) return absent;
+    const oldest = mostCrowded(all, ({ network }) => network)!;
+    return all.find(({ network, isAddressed }) => network === oldest.network && !isAddressed) ?? oldest;
+  }
+
+  #forget(link: StrangerLink): void {
+    const { node, roster, directory, events, forgotten, log } = this.#parts;
+    const { id, peerId } = link.peer;
+    if (link.isUp) events.turnedAway('evicted', id);
+    link.end();
+    for (const connection of node.getConnections(peerId)) connection.abort(new Error('another takes its place'));
+    this.links.delete(id);
+    roster.removeStranger(link.peer);
+    directory.forget(peerId);
+    forgotten(id);
+    const reservations = node.services.relay?.reservations;
+    reservations?.get(peerId)?.signal.clear();
+    reservations?.delete(peerId);
+    node.peerStore.delete(peerId).catch((error: Error) => log(`the addresses of ${id} stay: ${error.message}`));
+  }
+}
