@@ -242,6 +242,14 @@ entries:
     retention: Until later ones replace them.
     deletion: Remove the node's folder.
   - kind: record
+    names: [market/lease/*]
+    roles: [requester]
+    holds: The terms, model, artifact and proof of each data lease, and the hashes of its consents
+    personal: derived
+    purpose: The requester pays for a round only when it has these, and gives them to `orrery market model`.
+    retention: Until 256 later leases replace them.
+    deletion: Remove the node's folder.
+  - kind: record
     names: [market/item/*]
     roles: [requester, provider, auditor]
     holds: The data, models and checkpoints of open jobs

@@ -23,6 +23,7 @@ import type { Own } from '../chain/client/part.ts';
 import { read } from '../chain/client/reader.ts';
 import type { Step } from '../chain/client/step.ts';
 import { defineRole } from '../define.ts';
+import { leasing } from './leasing/part.ts';
 import { bundleLabel } from './party/exchange.ts';
 import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { folderAt, followJobs, partyRole } from './party/role.ts';
@@ -99,6 +100,7 @@ const requesting = partyRole<State>(
   'Posts and funds training jobs on its own data, and reviews each result before it approves it.',
   {
     side: 'sponsor',
+    beside: leasing,
     initial({ config, self }, party) {
       const nodes = nodesOf(config, 'requester');
       const [index, requesters] = [nodes.indexOf(self), nodes.length];

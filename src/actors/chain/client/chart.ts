@@ -330,7 +330,7 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
   });
 }
 
-type ClientParts = Pick<RoleDefinition, 'name' | 'about' | 'tasks'> & {
+export type ClientParts = Pick<RoleDefinition, 'name' | 'about' | 'tasks'> & {
   readonly protocols: readonly ProtocolDefinition[];
   readonly parts: readonly Part[];
   /** Further roles to which it sends. */

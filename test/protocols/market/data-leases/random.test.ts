@@ -1,5 +1,5 @@
 /** Random histories of data leases, in which any account makes any call. `TestChain` audits the supply in each block. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { entriesOf } from '../../../../src/protocols/chain/ledger/state-tree.ts';
 import type { DataCall } from '../../../../src/protocols/market/data-leases/calls.ts';

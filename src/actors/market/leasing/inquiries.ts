@@ -1,0 +1,144 @@
+/** How a call of `market.lease` becomes a request. What the ledger or the owner would refuse is declined at no cost. */
+import { isDigest, type BlobRef } from '../../../kernel/blobs.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import { toBigInt } from '../../../kernel/integers.ts';
+import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
+import { accountKey, type AccountEntry, type Key } from '../../../protocols/chain/ledger/entries.ts';
+import { keepWeightsTask } from '../../../protocols/market/data-leases/delivery.ts';
+import {
+  dataLeaseIdOf,
+  lesseeKey,
+  noLessee,
+  productKey,
+  productsKey,
+  type Lessee,
+  type Product,
+} from '../../../protocols/market/data-leases/entries.ts';
+import { dataLeaseLimits } from '../../../protocols/market/data-leases/fields.ts';
+import type { LeaseInput } from '../../../protocols/market/data-leases/operations.ts';
+import { trainingDefaults, trainingDigest } from '../../../protocols/market/home/terms.ts';
+import type { Own } from '../../chain/client/part.ts';
+import { read } from '../../chain/client/reader.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { accountOf } from '../../chain/client/wallet.ts';
+import { hold, unansweredRequest, type Inquiry, type Leasing } from './state.ts';
+
+/** Less than a caller waits, so that no lease begins after its caller has given up. */
+const patienceUs = 7_000_000;
+
+export function inquire(step: Step, own: Own<Leasing>, call: string, input: LeaseInput): void {
+  const { inquiries } = own.state;
+  if (inquiries.length >= dataLeaseLimits.openOfRequester) return step.decline(call, 'tooManyLeases');
+  if (input.start !== undefined) step.compute(keepWeightsTask.name, call, { bytes: input.start });
+  const inquiry: Inquiry = {
+    call,
+    until: step.now + patienceUs,
+    product: input.product,
+    missedIn: null,
+    priceMax: input.priceMax ?? null,
+    training: { ...trainingDefaults, ...input.training },
+    start: input.start === undefined ? null : 'awaited',
+    entries: {},
+  };
+  own.set({ inquiries: [...inquiries, inquiry] });
+}
+
+export function declineInquiry(step: Step, own: Own<Leasing>, call: string, reason: string): void {
+  const inquiries = own.state.inquiries.filter((one) => one.call !== call);
+  if (inquiries.length < own.state.inquiries.length) step.decline(call, reason);
+  own.set({ inquiries });
+}
+
+export function weightsKept(step: Step, own: Own<Leasing>, call: string, start: BlobRef | null): void {
+  if (start === null) return declineInquiry(step, own, call, 'invalidWeights');
+  own.set({ inquiries: own.state.inquiries.map((one) => (one.call === call ? { ...one, start } : one)) });
+}
+
+/** The number and the balance for a request are known only when the one before it has been executed or refused. */
+function inquiryOnTurn(state: Leasing): Inquiry | undefined {
+  if (state.inquiries.length === 0) return undefined;
+  return unansweredRequest(state) === undefined ? state.inquiries[0] : undefined;
+}
+
+function changeFirst(own: Own<Leasing>, changes: Partial<Inquiry>): void {
+  const { inquiries } = own.state;
+  own.set({ inquiries: inquiries.with(0, { ...inquiries[0]!, ...changes }) });
+}
+
+export function noteEntry(own: Own<Leasing>, key: string, value: Value): void {
+  const first = inquiryOnTurn(own.state);
+  if (first !== undefined) changeFirst(own, { entries: { ...first.entries, [key]: value } });
+}
+
+/** An offer may be on its way, so a missing product is looked for in each status period, until the call's time is up. */
+export function lookAgain(step: Step, own: Own<Leasing>): void {
+  const { ticks } = step.context;
+  if ((own.state.inquiries[0]?.missedIn ?? ticks) < ticks) changeFirst(own, { missedIn: ticks, entries: {} });
+}
+
+/** Undefined until a proof has shown it. */
+function entryFor<Entry extends Value>(step: Step, { entries }: Inquiry, key: Key<Entry>): Entry | null | undefined {
+  if (!(key in entries)) read(step, key);
+  return entries[key] as Entry | null | undefined;
+}
+
+/** The offered products with the id or the name that was asked for. */
+function productsFor(step: Step, inquiry: Inquiry): Product[] | undefined {
+  const isId = isDigest(inquiry.product);
+  const ids = isId ? [inquiry.product] : entryFor(step, inquiry, productsKey);
+  const products = (ids ?? []).map((id) => entryFor(step, inquiry, productKey(id)));
+  if (ids === undefined || products.includes(undefined)) return undefined;
+  const offered = products.flatMap((product) => (product?.isOffered === true ? [product] : []));
+  return offered.filter(({ name }) => isId || name === inquiry.product);
+}
+
+function objectionTo({ training, priceMax }: Inquiry, product: Product, lessee: Lessee): string | undefined {
+  if (priceMax !== null && isLess(priceMax, product.price)) return 'priceTooHigh';
+  if (training.rounds < product.roundsMin) return 'tooFewRounds';
+  if (training.epsilon > product.epsilonMaxMilli / 1_000) return 'epsilonTooLarge';
+  if (product.leases.length >= dataLeaseLimits.openOfProduct) return 'productBusy';
+  return lessee.leases.length >= dataLeaseLimits.openOfRequester ? 'tooManyLeases' : undefined;
+}
+
+/** The fees count too: a round that the requester cannot confirm would cost half its price. */
+function canAfford(step: Step, account: AccountEntry | null, { price }: Product, rounds: number): boolean {
+  const cost = toBigInt(price) * BigInt(rounds) + toBigInt(step.context.fee) * BigInt(rounds + 1);
+  return cost <= toBigInt(account?.balance ?? 0);
+}
+
+function decide(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
+  const { call, start } = inquiry;
+  const { self: node } = step.profile;
+  const requester = accountOf(step, node).key;
+  const products = productsFor(step, inquiry);
+  const account = entryFor(step, inquiry, accountKey(requester));
+  const lessee = entryFor(step, inquiry, lesseeKey(requester));
+  if (products === undefined || account === undefined || lessee === undefined || start === 'awaited') return;
+
+  const decline = (reason: string): void => declineInquiry(step, own, call, reason);
+  const [product] = products;
+  if (product === undefined) return changeFirst(own, { missedIn: inquiry.missedIn ?? step.context.ticks });
+  if (products.length > 1) return decline('ambiguousProduct');
+  const objection = objectionTo(inquiry, product, lessee ?? noLessee);
+  if (objection !== undefined) return decline(objection);
+  const training = { ...inquiry.training, start: start?.blob ?? null };
+  if (!canAfford(step, account, product, training.rounds)) return decline('insufficientFunds');
+
+  const number = lessee?.count ?? 0;
+  const id = dataLeaseIdOf(requester, number);
+  // After a restart, a validator that lags can prove an earlier count.
+  if ((own.state.held[id]?.kept.lease ?? null) !== null) return decline('chainUnavailable');
+  const offered = { product: product.id, price: product.price, manifests: product.manifests };
+  const terms = trainingDigest(training);
+  const request = { type: 'lease-data', ...offered, number, node, terms, rounds: training.rounds } as const;
+  own.set({ inquiries: own.state.inquiries.slice(1) });
+  hold(step, own, call, { id, request, training, start, lease: null, absence: null, cancelling: null, result: null });
+}
+
+export function advanceInquiries(step: Step, own: Own<Leasing>): void {
+  for (const { call, until, missedIn } of own.state.inquiries) {
+    if (step.now >= until) declineInquiry(step, own, call, missedIn === null ? 'chainUnavailable' : 'unknownProduct');
+  }
+  const first = inquiryOnTurn(own.state);
+  if (first !== undefined) decide(step, own, first);
+}

@@ -1,0 +1,169 @@
+/**
+ * The part of a requester that leases data products. Its calls follow from the newest proofs and its records, so a
+ * restart needs no code of its own. It pays for a round only when the files and their proof are on its disk.
+ */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { backOff } from '../../../kernel/time.ts';
+import { genesisPlanOf } from '../../../protocols/chain/ledger/genesis.ts';
+import type { Order } from '../../../protocols/chain/light-client/wallet-acts.ts';
+import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
+import {
+  checkDeliveryTask,
+  keepWeightsTask,
+  leasingTasks,
+  readPieceTask,
+  type Checked,
+} from '../../../protocols/market/data-leases/delivery.ts';
+import { dataLeaseKey } from '../../../protocols/market/data-leases/entries.ts';
+import { leaseOperations } from '../../../protocols/market/data-leases/operations.ts';
+import { dataLeasesProtocol } from '../../../protocols/market/data-leases/protocol.ts';
+import { hasDataLeases } from '../../../protocols/market/data-leases/rules.ts';
+import { homeProtocol } from '../../../protocols/market/home/protocol.ts';
+import { definePart, serving, type Happened, type Own, type ServedOperations } from '../../chain/client/part.ts';
+import { read } from '../../chain/client/reader.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { accountOf, mayOrder, outcomeUnknown, placeAction } from '../../chain/client/wallet.ts';
+import { advanceInquiries, declineInquiry, inquire, lookAgain, noteEntry, weightsKept } from './inquiries.ts';
+import { askForRound, giveTraining, lackingRound, roundChecked, takeLease, takeRound } from './rounds.ts';
+import {
+  allHeld,
+  change,
+  hasEnded,
+  isOnDisk,
+  keep,
+  reportOf,
+  restoreLeases,
+  saveChanges,
+  saveEnded,
+  unansweredRequest,
+  type Held,
+  type Leasing,
+} from './state.ts';
+
+/** An eighth of what a validator gives one client in a status period. */
+const proofsPerPeriod = 64;
+const restDoublingsMax = 5;
+const leasePrefix = dataLeaseKey('');
+const labelWord = 'leasing';
+
+function poll(step: Step, own: Own<Leasing>): void {
+  lookAgain(step, own);
+  if (step.now < own.state.pollAt) return;
+  const followed = allHeld(own.state).filter((held) => !hasEnded(held.kept) || lackingRound(held) !== undefined);
+  if (followed.length === 0) return;
+  for (const { kept } of followed) read(step, dataLeaseKey(kept.id));
+  own.set({ pollAt: step.now + Math.ceil((followed.length * step.profile.statusEvery) / proofsPerPeriod) });
+}
+
+/** A request that is cancelled early is still sent, because a validator may have it already. */
+function dueCall(held: Held, endedAt: number): DataCall | undefined {
+  const { kept, proved, refusal } = held;
+  const { id, lease, result, request, cancelling } = kept;
+  if (hasEnded(kept) || proved === null || proved.header.height < endedAt) return undefined;
+  if (lease === null) return isOnDisk(held) && refusal === null ? request : undefined;
+  if (cancelling !== null) return { type: 'cancel-lease', lease: id };
+  if (!isOnDisk(held) || result === null || result.hash !== lease.delivered?.artifact) return undefined;
+  return { type: 'confirm-round', lease: id, artifact: result.hash };
+}
+
+/** The lease with the nearest deadline goes first. */
+function order(step: Step, { state }: Own<Leasing>): void {
+  const account = accountOf(step, step.profile.self);
+  if (!mayOrder(account) || step.context.ticks < state.restsUntil) return;
+  const deadlineOf = ({ kept }: Held): number => kept.lease?.deadline ?? 0;
+  for (const held of allHeld(state).sort((a, b) => deadlineOf(a) - deadlineOf(b))) {
+    const call = dueCall(held, state.endedAt);
+    if (call === undefined) continue;
+    // The purse remembers every label, so none names a lease.
+    const label = `${labelWord} ${call.type}`;
+    return placeAction(step, account.name, { number: account.purse.taken, label }, { type: 'market', call });
+  }
+}
+
+/** Each repetition of a refused call raises its fee, so the pauses between them double. */
+function ended(step: Step, own: Own<Leasing>, { label }: Order, reason: string | null): void {
+  const [word, type] = label?.split(' ') ?? [];
+  if (word !== labelWord) return;
+  own.set({ endedAt: step.height });
+  if (reason === null || reason === outcomeUnknown) return own.set({ refusals: 0 });
+  const sent = type === 'lease-data' ? unansweredRequest(own.state) : undefined;
+  if (sent !== undefined) return change(own, sent.kept.id, { refusal: reason });
+  const { refusals } = own.state;
+  own.set({ refusals: refusals + 1, restsUntil: step.context.ticks + backOff(1, refusals, restDoublingsMax) });
+}
+
+function computed(step: Step, own: Own<Leasing>, event: Happened<'computed' | 'computeFailed'>): void {
+  const { task, key } = event;
+  if (event.type === 'computed') {
+    if (task === checkDeliveryTask.name) roundChecked(step, own, key, event.result as Checked);
+    if (task === keepWeightsTask.name) weightsKept(step, own, key, event.result as BlobRef | null);
+    if (task === readPieceTask.name) step.answer(key, { bytes: event.result });
+    return;
+  }
+  if (task === checkDeliveryTask.name) roundChecked(step, own, key, null);
+  if (task === keepWeightsTask.name) declineInquiry(step, own, key, event.reason);
+  if (task === readPieceTask.name) step.decline(key, event.reason);
+}
+
+const heldAs = (state: Leasing, lease: string | number): Held | undefined =>
+  allHeld(state).find(({ kept }) => kept.id === lease || kept.request.number === lease);
+
+const fileOf = ({ blob, bytes }: BlobRef) => ({ sha256: blob, size: bytes });
+
+const operations: ServedOperations<Leasing> = {
+  'market.lease': serving(leaseOperations['market.lease'], inquire),
+  'market.leases': serving(leaseOperations['market.leases'], (step, { state }, call) =>
+    step.answer(call, { leases: allHeld(state).map(({ kept }) => reportOf(kept)) }),
+  ),
+  'market.cancelLease': serving(leaseOperations['market.cancelLease'], (step, own, call, { lease }) => {
+    const held = heldAs(own.state, lease);
+    if (held === undefined) return step.decline(call, 'unknownLease');
+    const { kept, calls } = held;
+    if (hasEnded(kept)) return step.decline(call, 'leaseEnded');
+    keep(own, kept.id, { cancelling: kept.cancelling ?? 'byRequester' });
+    change(own, kept.id, { calls: [...calls, call] });
+  }),
+  'market.leaseResult': serving(leaseOperations['market.leaseResult'], (step, { state }, call, { lease }) => {
+    const kept = heldAs(state, lease)?.kept;
+    if (kept === undefined) return step.decline(call, 'unknownLease');
+    if (kept.result === null) return step.decline(call, 'noModel');
+    const { proved, model, artifact, manifests } = kept.result;
+    const files = { model: fileOf(model), artifact: fileOf(artifact), manifests: fileOf(manifests) };
+    step.answer(call, { ...files, chain: step.profile.chain, proved, terms: kept.training });
+  }),
+  'market.leaseFile': serving(leaseOperations['market.leaseFile'], (step, { state }, call, input) => {
+    const result = heldAs(state, input.lease)?.kept.result;
+    const file = [result?.model, result?.artifact, result?.manifests].find((one) => one?.blob === input.sha256);
+    if (file === undefined) return step.decline(call, 'unknownFile');
+    step.compute(readPieceTask.name, call, { file, offset: input.offset });
+  }),
+};
+
+const idle: Leasing = { held: {}, inquiries: [], endedAt: 0, refusals: 0, restsUntil: 0, failedIn: -1, pollAt: 0 };
+
+const part = definePart<Leasing>({
+  name: 'leasing',
+  initial: ({ config }) => (hasDataLeases(genesisPlanOf(config).market) ? idle : null),
+  start: (_, own, __, records) => restoreLeases(own, records),
+  poll,
+  proved(_, own, key, value, { header, certificate, proof }) {
+    noteEntry(own, key, value);
+    const held = key.startsWith(leasePrefix) ? own.state.held[key.slice(leasePrefix.length)] : undefined;
+    if (held !== undefined) takeLease(own, held, { header, certificate, key, value, proof });
+  },
+  advance(step, own) {
+    advanceInquiries(step, own);
+    for (const held of allHeld(own.state)) {
+      saveChanges(step, own, held);
+      askForRound(step, own, held);
+    }
+    order(step, own);
+  },
+  ended: (step, own, _, one, reason) => ended(step, own, one, reason),
+  computed,
+  saved: saveEnded,
+  operations,
+  on: { TrainingWanted: giveTraining, ResultGiven: takeRound },
+});
+
+export const leasing = { parts: [part], protocols: [dataLeasesProtocol, homeProtocol], tasks: leasingTasks };

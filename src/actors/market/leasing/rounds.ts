@@ -1,0 +1,98 @@
+/** How a requester follows a lease: it gives the terms, and fetches and checks each round that the ledger shows. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { backOff } from '../../../kernel/time.ts';
+import { checkDeliveryTask, type Checked } from '../../../protocols/market/data-leases/delivery.ts';
+import { roundOfArtifact, type DataLease, type Delivery } from '../../../protocols/market/data-leases/entries.ts';
+import type { ResultGiven, TrainingWanted } from '../../../protocols/market/home/messages.ts';
+import type { Own } from '../../chain/client/part.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { change, hasEnded, keep, type Held, type Kept, type Leasing, type Proved, type Result } from './state.ts';
+
+const askPauseUs = 250_000;
+const askDoublingsMax = 4;
+/** In one incarnation, for the last round of a lease that has ended. */
+const lateAsksMax = 16;
+
+/** The newest round on the ledger, if the requester lacks its files and still asks for them. */
+export function lackingRound({ kept, asks }: Held): Delivery | undefined {
+  const { lease, result, cancelling, absence } = kept;
+  const newest = lease?.delivered ?? lease?.confirmed ?? undefined;
+  const hasFoundFault = cancelling !== null && cancelling !== 'byRequester';
+  const hasGivenUp = hasFoundFault || absence !== null || (hasEnded(kept) && asks >= lateAsksMax);
+  return hasGivenUp || newest?.artifact === result?.hash ? undefined : newest;
+}
+
+/** A later proof says more: that the round was paid, and how the lease ended. */
+function withProof(result: Result, proved: Proved | null): Result {
+  if (proved === null || proved.value === null) return result;
+  return roundOfArtifact(proved.value as DataLease, result.hash) === undefined ? result : { ...result, proved };
+}
+
+function takeAbsence(own: Own<Leasing>, { kept, refusal }: Held, height: number): void {
+  const { id, lease } = kept;
+  if (hasEnded(kept)) return change(own, id, { asks: lateAsksMax });
+  // An absence before the last move is that of a validator which lags.
+  const wasDeleted = lease === null ? refusal === 'wrongNumber' : height > lease.deadline - lease.turnBlocks;
+  if (wasDeleted) keep(own, id, { absence: { status: 'unknown', reason: 'deleted' }, start: null });
+  else if (refusal !== null) keep(own, id, { absence: { status: 'declined', reason: refusal }, start: null });
+}
+
+const isRequested = ({ request }: Kept, lease: DataLease): boolean =>
+  lease.terms === request.terms && lease.product === request.product;
+
+export function takeLease(own: Own<Leasing>, held: Held, proved: Proved): void {
+  const { kept } = held;
+  const lease = proved.value as DataLease | null;
+  change(own, kept.id, { proved, refusal: null });
+  if (lease === null) return takeAbsence(own, held, proved.header.height);
+  if (hasEnded(kept) || lease.done < (kept.lease?.done ?? 0)) return;
+  if (lease.status === kept.lease?.status && lease.done === kept.lease.done) return;
+  change(own, kept.id, { asks: 0, askAt: 0 });
+  keep(own, kept.id, { lease, result: kept.result && withProof(kept.result, proved) });
+  // A request that validators had refused was executed after all, in the place of this one.
+  if (!isRequested(kept, lease)) keep(own, kept.id, { cancelling: 'otherTerms' });
+  if (hasEnded({ ...kept, lease })) keep(own, kept.id, { start: null });
+}
+
+export function askForRound(step: Step, own: Own<Leasing>, held: Held): void {
+  const { kept, asks, askAt, checking, proved } = held;
+  if (lackingRound(held) === undefined || proved === null || checking !== null || step.now < askAt) return;
+  change(own, kept.id, { asks: asks + 1, askAt: step.now + backOff(askPauseUs, asks, askDoublingsMax) });
+  step.send(kept.lease!.ownerNode, { kind: 'ResultWanted', lease: kept.id });
+}
+
+export function giveTraining(step: Step, own: Own<Leasing>, from: NodeId, { lease }: TrainingWanted): void {
+  const kept = own.state.held[lease]?.kept;
+  if (kept?.lease?.ownerNode !== from) return step.reject('unknownLease', { from });
+  if (hasEnded(kept) || kept.cancelling !== null) return;
+  step.send(from, { kind: 'TrainingGiven', lease, training: kept.training, start: kept.start });
+}
+
+export function takeRound(step: Step, own: Own<Leasing>, from: NodeId, given: ResultGiven): void {
+  const { lease: id, model, artifact, manifests } = given;
+  const held = own.state.held[id];
+  if (held?.kept.lease?.ownerNode !== from) return step.reject('unknownLease', { from });
+  const { kept, proved, checking } = held;
+  // An answer may be late, or ahead of the requester's proofs.
+  if (lackingRound(held)?.model !== model.blob || checking !== null) return;
+  if (proved === null || proved.value === null) return;
+  const files = { model, artifact, manifests };
+  change(own, id, { checking: { ...files, proved } });
+  step.compute(checkDeliveryTask.name, id, { ...files, lease: proved.value, training: kept.training });
+}
+
+/** `checked` is null if the device failed. The requester then asks again. */
+export function roundChecked(step: Step, own: Own<Leasing>, id: string, checked: Checked | null): void {
+  const { kept, checking, proved } = own.state.held[id]!;
+  change(own, id, { checking: null });
+  if (checked === null || checking === null) return;
+  if ('fault' in checked) {
+    step.reject(checked.fault, { lease: id });
+    // Two rounds may have the same model, so this can be the artifact of an earlier or a later one.
+    if (checked.fault !== 'unrecordedArtifact') keep(own, id, { cancelling: checked.fault });
+    return;
+  }
+  const round = roundOfArtifact(checking.proved.value as DataLease, checked.hash)!;
+  if (round <= (kept.result?.round ?? 0)) return;
+  keep(own, id, { result: withProof({ ...checking, round, hash: checked.hash }, proved) });
+}

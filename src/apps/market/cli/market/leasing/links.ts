@@ -1,0 +1,126 @@
+/** Follows a model to its artifact, its data lease and that lease's consents. It needs only files. */
+import { dirname, join } from 'node:path';
+import * as Schema from 'effect/Schema';
+import { toHex } from '../../../../../kernel/bytes.ts';
+import { counted } from '../../../../../kernel/plain-words.ts';
+import { sha256Node } from '../../../../../platform/sha256.ts';
+import { Artifact, artifactSchemaId } from '../../../../../protocols/learning/private-training/artifact.ts';
+import { deliveryFaults, faultOfDelivery } from '../../../../../protocols/market/data-leases/delivery.ts';
+import {
+  dataLeaseKey,
+  DataLeaseSchema,
+  roundOfArtifact,
+  type DataLease,
+} from '../../../../../protocols/market/data-leases/entries.ts';
+import { LeaseTraining, manifestsFile } from '../../../../../protocols/market/home/terms.ts';
+import { consentFaults, faultOfConsent, type Consent } from '../../../../../protocols/personal-data/consent.ts';
+import { withHash } from '../../../../../protocols/personal-data/documents.ts';
+import { decodeText } from '../../../../../scenario/load.ts';
+import { CommandRefused } from '../../../../../terminal/command-refused.ts';
+import { readFile } from '../../../../chain/cli/files.ts';
+import { decimal } from '../../../../chain/cli/flags.ts';
+import { ChainFailed, tableLines } from '../../../../chain/cli/outcomes.ts';
+import { verifiedProof } from '../../../../chain/cli/trusting.ts';
+import { Verifier } from '../../../../chain/cli/verifier.ts';
+import { verifyArtifact } from '../../../../learning/cli/privacy/artifacts.ts';
+import {
+  checked,
+  checkedConsent,
+  readBytes,
+  readDocuments,
+  type Found,
+} from '../../../../learning/cli/privacy/document-files.ts';
+import { leaseFiles } from './folder.ts';
+import { shortId, statusWords } from './reports.ts';
+
+type Given = { readonly checkpoint: string; readonly model?: string; readonly consent?: string };
+
+const manifestsMebibytesMax = 64;
+
+function onlyDocumentOf(file: string): Found {
+  const [found, ...others] = readDocuments(file);
+  if (others.length > 0) throw new CommandRefused(`${file} holds several documents: expected one`);
+  return found!;
+}
+
+async function provedLease(file: string, checkpoint: string): Promise<{ lease: DataLease; height: number }> {
+  const verifier = new Verifier({ ...(await readFile('checkpoint', checkpoint)), file: checkpoint });
+  const { key, value, header } = await verifiedProof(file, verifier).catch((error: unknown) => {
+    throw error instanceof ChainFailed ? new CommandRefused(`${file} is ${error.message}`) : error;
+  });
+  if (!Schema.is(DataLeaseSchema)(value) || key !== dataLeaseKey(value.id)) {
+    throw new CommandRefused(`${file} proves no data lease: take the one that \`orrery market model\` wrote`);
+  }
+  return { lease: value, height: header.height };
+}
+
+function termsIn(file: string): LeaseTraining {
+  const { value } = onlyDocumentOf(file);
+  if (Schema.is(LeaseTraining)(value)) return value;
+  throw new CommandRefused(`${file} does not hold the terms of a lease: get an unchanged copy`);
+}
+
+/** A copy may have other line ends or another encoding. */
+function hashesOf(file: string): string[] {
+  const decoded = decodeText(readBytes(file, manifestsMebibytesMax));
+  if (decoded.kind === 'refused') throw new CommandRefused(`${file} ${decoded.message}`);
+  return decoded.text.match(/\S+/gu) ?? [];
+}
+
+/** Returns the hash that the consent had before any revocation. One after the training does not undo that. */
+function checkConsent({ where, value }: Found<Consent>, lease: DataLease, listed: Set<string>, at: string): string {
+  const granted = withHash({ ...value, revocation: null });
+  const asItWas = value.revocation !== null && value.revocation.at < at ? value : granted;
+  const fault = faultOfConsent(asItWas, value.subject, { dataProduct: lease.name, purpose: lease.purpose, at });
+  if (fault !== undefined) {
+    throw new CommandRefused(`${where} does not cover this training, of ${at}: ${consentFaults[fault]}`);
+  }
+  if (listed.has(granted.hash)) return granted.hash;
+  const causes = `it was made or changed later, or ${value.subject} took no part`;
+  throw new CommandRefused(`${where} is not among the consents of lease ${shortId(lease.id)}: ${causes}`);
+}
+
+function consentWords(file: string | undefined, lease: DataLease, listed: Set<string>, at: string): string {
+  const named = `it names ${counted(listed.size, 'consent')} to ${lease.purpose} on ${lease.name}`;
+  if (file === undefined) return `${named}; none was read, which --consent FILE does`;
+  const found = new Set(readDocuments(file).map((one) => checkConsent(checkedConsent(one), lease, listed, at)));
+  return `${named}; ${file} has ${found.size === listed.size ? 'all' : found.size} of them, valid at ${at}`;
+}
+
+/** Throws `CommandRefused` at the first link that does not hold. */
+export async function followLinks(artifactFile: string, given: Given): Promise<string[]> {
+  const beside = (name: keyof typeof leaseFiles): string => join(dirname(artifactFile), leaseFiles[name]);
+  const { checkpoint, consent, model: modelFile = beside('model') } = given;
+  const found = onlyDocumentOf(artifactFile);
+  const artifactLines = verifyArtifact(found, { model: modelFile });
+  const artifact = checked<Artifact>(found, artifactSchemaId, Artifact, 'an artifact');
+  const { lease, height } = await provedLease(beside('proof'), checkpoint);
+  const hashes = hashesOf(beside('manifests'));
+  const model = artifact.model.sha256;
+  const manifests = toHex(sha256Node(manifestsFile(hashes)));
+  const fault = faultOfDelivery(lease, termsIn(beside('terms')), { artifact, model, manifests });
+  if (fault !== null) {
+    const what = `${artifactFile} does not lead to lease ${shortId(lease.id)} of ${beside('proof')}`;
+    throw new CommandRefused(`${what}: ${deliveryFaults[fault]}. Get an unchanged copy of the folder`);
+  }
+
+  const round = roundOfArtifact(lease, artifact.hash)!;
+  const place = `round ${round} of ${lease.rounds}${round > lease.done ? ', which the requester had not confirmed' : ''}`;
+  const links = tableLines([
+    ['  model → artifact', `the artifact names the SHA-256 of ${modelFile}, ${shortId(model)}`],
+    ['  artifact → lease', `final block ${height} has its hash, ${shortId(artifact.hash)}, for ${place}`],
+    ['  lease → terms', `the lease has the hash of ${beside('terms')}, whose privacy settings the artifact states`],
+    ['  lease → consent', consentWords(consent, lease, new Set(hashes), artifact.createdAt)],
+  ]);
+  return [
+    ...artifactLines,
+    `At block ${height} the lease was ${statusWords(lease)}.`,
+    `The owner ${lease.owner} had got ${decimal(lease.spent)} from ${shortId(lease.requester)}.`,
+    'Proved:',
+    ...links,
+    'Trusted:',
+    '  The owner: that the persons exist and gave these consents, that it heeded their revocations, and its clock.',
+    '  The owner: that it trained on their rows alone, as the terms say, and added the noise.',
+    `  ${checkpoint}: that it is of the true chain, whose validators signed no other history.`,
+  ];
+}

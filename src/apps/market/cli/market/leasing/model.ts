@@ -1,0 +1,74 @@
+/** `orrery market model` for a data lease: a folder with the model and all that its verification needs. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { concatBytes, toHex } from '../../../../../kernel/bytes.ts';
+import { sha256Node } from '../../../../../platform/sha256.ts';
+import { replaceFolder } from '../../../../../platform/whole-file.ts';
+import type { LeaseReport } from '../../../../../protocols/market/data-leases/operations.ts';
+import { CommandRefused } from '../../../../../terminal/command-refused.ts';
+import { textOfFile } from '../../../../chain/cli/files.ts';
+import { folderOf, type Call } from '../../../../chain/cli/flags.ts';
+import type { Shown } from '../../../../chain/cli/outcomes.ts';
+import { readerOf } from '../../../../chain/cli/reader.ts';
+import { handoversBefore } from '../../../../chain/cli/trusting.ts';
+import { notVerified } from '../../../../chain/cli/verifier.ts';
+import { leaseFiles } from './folder.ts';
+import { followLinks } from './links.ts';
+import { awaitLease, leaseFailed, leasingNodeOf, shortId, shownLease, type LeasingNode } from './reports.ts';
+
+type File = { readonly sha256: string; readonly size: number };
+
+async function fetchFile(node: LeasingNode, lease: string, { sha256, size }: File): Promise<Uint8Array> {
+  const pieces: Uint8Array[] = [];
+  for (let offset = 0; offset < size;) {
+    const advice = { unknownFile: 'a later round has just arrived: try again' };
+    const { bytes } = await node.ask('market.leaseFile', { lease, sha256, offset }, advice);
+    if (bytes.length === 0) break;
+    pieces.push(bytes);
+    offset += bytes.length;
+  }
+  const file = concatBytes(...pieces);
+  if (toHex(sha256Node(file)) !== sha256) throw notVerified('damagedFile', `${node.name} gave a damaged file`);
+  return file;
+}
+
+function refuseExisting(folder: string): void {
+  if (existsSync(folder)) {
+    throw new CommandRefused(`${folder} exists already, and stays as it is: name a new folder with --out`);
+  }
+}
+
+/** Waits for the end of the lease. The requester's node has verified the proof, and `--checkpoint` does so again. */
+export async function leaseModel(call: Call, first: LeaseReport, out: string | undefined): Promise<Shown> {
+  const { lease } = first;
+  const folder = out ?? `lease-${shortId(lease)}`;
+  if (folder.endsWith('.safetensors')) {
+    throw new CommandRefused('the model of a data lease comes with its artifact and proof: name a folder with --out');
+  }
+  refuseExisting(folder);
+  const report = await awaitLease(call, first, ({ hasEnded }) => hasEnded);
+  if (report.modelRound === null) throw leaseFailed(report, 'the requester has no model');
+
+  const node = leasingNodeOf(call);
+  const { chain, proved, terms, model, artifact, manifests } = await node.ask('market.leaseResult', { lease });
+  const handovers = proved.header.epoch === 0 ? [] : await handoversBefore(proved.header, await readerOf(call));
+  const files: [string, string | Uint8Array][] = [
+    [leaseFiles.model, await fetchFile(node, lease, model)],
+    [leaseFiles.artifact, await fetchFile(node, lease, artifact)],
+    [leaseFiles.manifests, await fetchFile(node, lease, manifests)],
+    [leaseFiles.terms, `${JSON.stringify(terms, null, 2)}\n`],
+    [leaseFiles.proof, textOfFile('proof', { chain, ...proved, handovers })],
+  ];
+  refuseExisting(folder);
+  replaceFolder(folder, files);
+  const { checkpoint } = call.flags;
+  if (checkpoint !== undefined) await followLinks(join(folder, leaseFiles.artifact), { checkpoint });
+
+  const { json, lines } = shownLease(report);
+  const file = join(folder, leaseFiles.model);
+  const verify = `orrery privacy verify ${folder} --checkpoint ${checkpoint ?? join(folderOf(call), 'genesis.json')}`;
+  return {
+    json: { ...json, folder, file, model: model.sha256 },
+    lines: [...lines, `${file} is the model of round ${report.modelRound}.`, `\`${verify}\` checks it offline.`],
+  };
+}

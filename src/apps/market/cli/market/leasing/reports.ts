@@ -1,0 +1,119 @@
+/** The data leases of a requester's node: finding one, waiting for it, and saying where it stands. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { toBigInt } from '../../../../../kernel/integers.ts';
+import { counted, printable } from '../../../../../kernel/plain-words.ts';
+import { deliveryFaults } from '../../../../../protocols/market/data-leases/delivery.ts';
+import { leaseOperations, type LeaseReport } from '../../../../../protocols/market/data-leases/operations.ts';
+import { ownerReasons } from '../../../../../protocols/market/home/reasons.ts';
+import { CommandRefused } from '../../../../../terminal/command-refused.ts';
+import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
+import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
+import { partyOf, type PartyNode } from '../party.ts';
+
+export type LeasingNode = PartyNode<typeof leaseOperations>;
+
+const pauseMs = 250;
+
+export const leasingNodeOf = (call: Call): LeasingNode => partyOf(call, 'requester', leaseOperations);
+export const shortId = (id: string): string => id.slice(0, 8);
+
+/** For the reasons of the owner, the requester and the ledger. */
+export const reasonWords: Readonly<Record<string, string>> = {
+  ...ownerReasons,
+  ...deliveryFaults,
+  allRounds: 'all rounds are paid',
+  byRequester: 'the requester cancelled it',
+  ownerSilent: 'the owner missed its deadline',
+  notConfirmed: 'the requester did not confirm a round in time, which costs half its price',
+  deleted: 'the ledger has refunded the rest, and deleted the lease before the requester saw its end',
+  unknownProduct: 'the product is not offered: `orrery market jobs` lists those that are',
+  priceChanged: 'the owner has changed the price: try again',
+  manifestsChanged: 'the consents of the product have changed: try again',
+  productBusy: 'the product has as many open leases as it may: try again later',
+  tooManyLeases: 'the requester has as many open leases as it may: wait for one, or cancel it',
+  insufficientFunds: "the requester's balance does not cover the escrow and the fees",
+  invalidWeights: '--start names no safetensors file',
+  chainUnavailable: 'the node got no proofs in time, and leased nothing: try again',
+  saveFailed: 'the node cannot write to its disk, and leased nothing',
+  notOnThisChain: 'data leases need a chain with `ledger.market.rules: 2`',
+};
+
+export function statusWords({ status, reason }: Pick<LeaseReport, 'status' | 'reason'>): string {
+  if (reason === null || status === 'settled') return printable(status);
+  const why = Object.hasOwn(reasonWords, reason) ? `: ${reasonWords[reason]}` : '';
+  return printable(`${status} (${reason}${why})`);
+}
+
+export function shownLease(report: LeaseReport): Shown {
+  const { lease, status, hasEnded, rounds, done } = report;
+  const [price, spent] = [decimal(report.price), decimal(report.spent)];
+  const json = { ...report, price, spent };
+  const state = `Lease ${lease} is ${statusWords(report)}.`;
+  if (status === 'declined') return { json, lines: [state, 'Nothing was paid or locked.'] };
+  if (status === 'sending' || status === 'unknown') return { json, lines: [state] };
+  const rest = String(toBigInt(report.price) * BigInt(rounds) - toBigInt(report.spent));
+  const money = `${spent} paid, ${rest} ${hasEnded ? 'refunded' : 'in escrow'}`;
+  return {
+    json: { ...json, escrow: hasEnded ? '0' : rest, refund: hasEnded ? rest : '0' },
+    lines: [state, `${done} of ${counted(rounds, 'round')} at ${price} each: ${money}.`],
+  };
+}
+
+/** The requester's lease whose id begins with `written`, if it has one. */
+export async function findLease(call: Call, written: string): Promise<LeaseReport | undefined> {
+  if (!/^[0-9a-f]{4,64}$/iu.test(written)) return undefined;
+  try {
+    const { leases } = await leasingNodeOf(call).ask('market.leases', {});
+    const found = leases.filter(({ lease }) => lease.startsWith(written.toLowerCase()));
+    if (found.length > 1) throw new CommandRefused(`${found.length} leases begin with ${written}: write more digits`);
+    return found[0];
+  } catch (error) {
+    if (error instanceof ChainFailed && error.reason === 'notOnThisChain') return undefined;
+    throw error;
+  }
+}
+
+export const timeoutMsOf = ({ flags }: Call): number =>
+  1_000 * countOf(flags.timeout!.replace(/s$/u, ''), '--timeout', 0, 86_400);
+
+/** Outlasts a restart of the node. Throws `ChainFailed` as `pending` when `--timeout` has passed. */
+export async function awaitLease(
+  call: Call,
+  first: LeaseReport,
+  isAwaited: (report: LeaseReport) => boolean,
+): Promise<LeaseReport> {
+  const { terminal } = call;
+  const untilMs = terminal.nowMs() + timeoutMsOf(call);
+  let report = first;
+  let trouble = '';
+  while (!isAwaited(report)) {
+    if (terminal.nowMs() >= untilMs || terminal.interrupted.aborted) {
+      const state = `lease ${report.lease} is still ${statusWords(report)}, after ${counted(report.done, 'round')}`;
+      const advice = `it goes on without this command, and \`orrery market model ${shortId(report.lease)}\` waits for it`;
+      throw new ChainFailed('pending', 'timeout', `${state}: ${advice}${trouble}`, { lease: report.lease });
+    }
+    await sleep(pauseMs);
+    try {
+      report = (await findLease(call, first.lease)) ?? report;
+      trouble = '';
+    } catch (error) {
+      if (!(error instanceof ChainFailed)) throw error;
+      trouble = `. But ${error.message}`;
+    }
+  }
+  return report;
+}
+
+/** Fails with the lease's reason, and says where its money is. */
+export function leaseFailed(report: LeaseReport, what: string): ChainFailed {
+  const { json, lines } = shownLease(report);
+  return new ChainFailed('declined', report.reason ?? 'noModel', `${what}. ${lines.join(' ')}`, json);
+}
+
+/** `orrery market cancel` for a data lease. Repeating it changes nothing. */
+export async function cancelLease(call: Call, report: LeaseReport): Promise<Shown> {
+  if (report.status === 'cancelled') return shownLease(report);
+  if (report.hasEnded) throw leaseFailed(report, 'there is nothing to cancel');
+  const cancelling = await leasingNodeOf(call).ask('market.cancelLease', { lease: report.lease });
+  return shownLease(await awaitLease(call, cancelling, ({ hasEnded }) => hasEnded));
+}

@@ -1,0 +1,34 @@
+/** `orrery privacy verify`, with the folders of data leases. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { CommandRefused } from '../../../../../terminal/command-refused.ts';
+import { exitCodes } from '../../../../../terminal/exit-codes.ts';
+import type { Surroundings } from '../../../../../terminal/surroundings.ts';
+import { verify as verifyDocuments, type VerifyFlags } from '../../../../learning/cli/privacy/artifacts.ts';
+import { leaseFiles } from './folder.ts';
+
+export interface LeaseVerifyFlags extends VerifyFlags {
+  readonly checkpoint?: string;
+  readonly consent?: string;
+}
+
+const hasLease = (folder: string): boolean => existsSync(join(folder, leaseFiles.proof));
+const advice = "give --checkpoint with the chain's genesis.json, or a later checkpoint that you trust";
+
+/** `path` is a file of documents, or the folder of a lease. */
+export async function verify(path: string, flags: LeaseVerifyFlags, surroundings: Surroundings): Promise<number> {
+  const { checkpoint } = flags;
+  const { terminal } = surroundings;
+  if (checkpoint === undefined) {
+    if (hasLease(path) || flags.consent !== undefined) throw new CommandRefused(`to verify a lease, ${advice}`);
+    const exitCode = verifyDocuments(path, flags, surroundings);
+    const isOfLease = basename(path) === leaseFiles.artifact && hasLease(dirname(path));
+    if (isOfLease) terminal.result(`Its lease was not checked: ${advice}.`);
+    return exitCode;
+  }
+  const { followLinks } = await import('./links.ts');
+  const inside = join(path, leaseFiles.artifact);
+  const file = existsSync(inside) || hasLease(path) ? inside : path;
+  for (const line of await followLinks(file, { ...flags, checkpoint })) terminal.result(line);
+  return exitCodes.pass;
+}
