@@ -18,7 +18,7 @@ type State = {
 };
 
 /** The other parts of the role pass over orders with this label. */
-const paymentLabel = 'payment';
+export const paymentLabel = 'payment';
 const waitingMax = 16;
 
 function takePayment(step: Step, own: Own<State>, call: string, { to, amount }: Payment): void {
