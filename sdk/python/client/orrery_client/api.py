@@ -375,7 +375,16 @@ class TransactionActionMarketCallRevealEndsItem(TypedDict):
     after: TransactionActionMarketCallRevealEndsItemAfter
 
 
-class TransactionActionMarketCallReveal(TypedDict):
+class TransactionActionMarketCallRevealHidden(TypedDict):
+    root: str
+    secret: str
+
+
+class _TransactionActionMarketCallReveal(TypedDict, total=False):
+    hidden: TransactionActionMarketCallRevealHidden
+
+
+class TransactionActionMarketCallReveal(_TransactionActionMarketCallReveal):
     type: Literal["reveal"]
     job: str
     lease: int
@@ -655,6 +664,28 @@ class ChainSubmitResult(TypedDict):
     id: str
 
 
+class TransactionInputActionMarketCallShow(TypedDict):
+    type: Literal["show"]
+    job: str
+    lease: int
+    checkpoints: List[str]
+
+
+class TransactionInputActionMarketCallSeal(TypedDict):
+    type: Literal["seal"]
+    job: str
+    lease: int
+    seal: str
+
+
+class TransactionInputActionMarketCallUnseal(TypedDict):
+    type: Literal["unseal"]
+    job: str
+    lease: int
+    root: Optional[str]
+    secret: str
+
+
 class TransactionInputActionMarketCallOfferProductShape(TypedDict):
     persons: int
     rows: int
@@ -744,6 +775,9 @@ class TransactionInputActionMarket(TypedDict):
         TransactionActionMarketCallChoose,
         TransactionActionMarketCallWitness,
         TransactionActionMarketCallClaim,
+        TransactionInputActionMarketCallShow,
+        TransactionInputActionMarketCallSeal,
+        TransactionInputActionMarketCallUnseal,
         TransactionInputActionMarketCallOfferProduct,
         TransactionInputActionMarketCallWithdrawProduct,
         TransactionInputActionMarketCallLeaseData,
@@ -961,6 +995,123 @@ class TrainingReadResult(TypedDict):
 class PrivacyRevokeResultItem(TypedDict):
     dataProduct: str
     isNew: bool
+
+
+class MarketLeaseResult(TypedDict):
+    lease: str
+    product: str
+    status: str
+    reason: Optional[str]
+    hasEnded: bool
+    rounds: int
+    done: int
+    price: Union[int, bytes]
+    spent: Union[int, bytes]
+    modelRound: Optional[int]
+
+
+class _MarketLeaseTrainingModel(TypedDict, total=False):
+    loss: Literal["cross-entropy", "mse", "mae", "huber"]
+
+
+class MarketLeaseTrainingModel(_MarketLeaseTrainingModel):
+    layers: List[str]
+
+
+class _MarketLeaseTraining(TypedDict, total=False):
+    model: Union[str, MarketLeaseTrainingModel]
+    hidden: int
+    rounds: int
+    localEpochs: int
+    optimizer: Literal["sgd", "adam", "adamw"]
+    rate: float
+    momentum: float
+    seed: int
+    epsilon: float
+    delta: float
+    clip: float
+    samplingRate: float
+
+
+class MarketLeaseTraining(_MarketLeaseTraining):
+    pass
+
+
+class MarketLeasesResultLeasesItem(TypedDict):
+    lease: str
+    product: str
+    status: str
+    reason: Optional[str]
+    hasEnded: bool
+    rounds: int
+    done: int
+    price: Union[int, bytes]
+    spent: Union[int, bytes]
+    modelRound: Optional[int]
+
+
+class MarketLeasesResult(TypedDict):
+    leases: List[MarketLeasesResultLeasesItem]
+
+
+class MarketCancelLeaseResult(TypedDict):
+    lease: str
+    product: str
+    status: str
+    reason: Optional[str]
+    hasEnded: bool
+    rounds: int
+    done: int
+    price: Union[int, bytes]
+    spent: Union[int, bytes]
+    modelRound: Optional[int]
+
+
+class MarketLeaseResultResultProvedProofOther(TypedDict):
+    path: bytes
+    value: bytes
+
+
+class MarketLeaseResultResultProvedProof(TypedDict):
+    siblings: List[Optional[bytes]]
+    other: Optional[MarketLeaseResultResultProvedProofOther]
+
+
+class MarketLeaseResultResultProved(TypedDict):
+    header: Header
+    certificate: Certificate
+    key: str
+    value: Any
+    proof: MarketLeaseResultResultProvedProof
+
+
+class MarketLeaseResultResultModel(TypedDict):
+    sha256: str
+    size: int
+
+
+class MarketLeaseResultResultArtifact(TypedDict):
+    sha256: str
+    size: int
+
+
+class MarketLeaseResultResultManifests(TypedDict):
+    sha256: str
+    size: int
+
+
+class MarketLeaseResultResult(TypedDict):
+    chain: str
+    proved: MarketLeaseResultResultProved
+    #: All settings of the training.
+    terms: Any
+    model: MarketLeaseResultResultModel
+    artifact: MarketLeaseResultResultArtifact
+    manifests: MarketLeaseResultResultManifests
+
+
+class MarketLeaseFileResult(TypedDict):
+    bytes: bytes
 
 
 class WalletTransferResult(TypedDict):
@@ -1188,6 +1339,46 @@ class NodeClient(Connection):
             List[PrivacyRevokeResultItem],
             "privacy.revoke",
             {"subject": subject, **({} if data_product is None else {"dataProduct": data_product})},
+        )
+        return result
+
+    def market_lease(
+        self,
+        *,
+        product: str,
+        training: Optional[MarketLeaseTraining] = None,
+        start: Optional[bytes] = None,
+        price_max: Optional[Union[int, bytes]] = None,
+    ) -> MarketLeaseResult:
+        """Leases a data product for a private training. It answers once the request is on the disk. Roles: requester."""
+        result: MarketLeaseResult = self._operate(
+            MarketLeaseResult,
+            "market.lease",
+            {"product": product, **({} if training is None else {"training": training}), **({} if start is None else {"start": start}), **({} if price_max is None else {"priceMax": price_max})},
+        )
+        return result
+
+    def market_leases(self) -> MarketLeasesResult:
+        """The node's data leases, oldest first. Roles: requester."""
+        result: MarketLeasesResult = self._operate(MarketLeasesResult, "market.leases", {})
+        return result
+
+    def market_cancel_lease(self, *, lease: Union[str, int]) -> MarketCancelLeaseResult:
+        """Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`. Roles: requester."""
+        result: MarketCancelLeaseResult = self._operate(MarketCancelLeaseResult, "market.cancelLease", {"lease": lease})
+        return result
+
+    def market_lease_result(self, *, lease: Union[str, int]) -> MarketLeaseResultResult:
+        """The files of a data lease's newest round, its terms and its proof. Declined as `unknownLease` or `noModel`. Roles: requester."""
+        result: MarketLeaseResultResult = self._operate(MarketLeaseResultResult, "market.leaseResult", {"lease": lease})
+        return result
+
+    def market_lease_file(self, *, lease: Union[str, int], sha256: str, offset: int) -> MarketLeaseFileResult:
+        """Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it. Roles: requester."""
+        result: MarketLeaseFileResult = self._operate(
+            MarketLeaseFileResult,
+            "market.leaseFile",
+            {"lease": lease, "sha256": sha256, "offset": offset},
         )
         return result
 
