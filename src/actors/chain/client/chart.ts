@@ -352,6 +352,7 @@ export function clientRole({ name, about, protocols, tasks, parts, knows = [] }:
     tasks,
     machine: chartOf(name, parts),
     ticks: true,
+    kindsOfStrangers: parts.flatMap(({ on = {} }) => Object.keys(on)),
     protocols: [...clientNeeds.protocols, ...protocols],
     knows: [...clientNeeds.knows, ...knows],
     acts: [...clientNeeds.acts, ...parts.flatMap(({ acts = [] }) => acts)],

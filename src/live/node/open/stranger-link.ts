@@ -1,5 +1,5 @@
 /** The link to a stranger. Its work counts against all strangers, and it gets only blobs that were named to it. */
-import type { PeerId } from '@libp2p/interface';
+import type { Connection, PeerId, Stream } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
 import { Guard } from '../../../host/guard.ts';
 import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
@@ -9,17 +9,26 @@ import type { TransportEvents } from '../transport/transport.ts';
 import { workOf } from './options.ts';
 import { isVisitor } from './stranger-keys.ts';
 
-/** Resolves when so much work of a stranger has its turn. */
+/** Resolves when so much work of a stranger has its turn. Rejects if too much is waiting. */
 export type Charge = (work: number) => Promise<void>;
 
 const namedBlobsMax = 1_024;
 
-function eventsOf(peer: KnownPeer, events: TransportEvents, charge: Charge): TransportEvents {
+function eventsOf(peer: KnownPeer, events: TransportEvents, charge: Charge, overloaded: () => void): TransportEvents {
   const isHeard = !isVisitor(peer.id);
+  /** The sessions that have lost a frame. Each ends there, so that no later frame passes the gap. */
+  const gapped = new WeakSet<AbortSignal>();
   return {
     async arrived(frame, gone) {
-      await charge(workOf.frame + frame.bytes.length * workOf.byte);
-      if (isHeard) await events.arrived(frame, gone);
+      if (gapped.has(gone)) return;
+      try {
+        await charge(workOf.frame + frame.bytes.length * workOf.byte);
+      } catch {
+        gapped.add(gone);
+        events.turnedAway('flood', peer.id);
+        return overloaded();
+      }
+      await events.arrived(frame, gone);
     },
     linkUp: (id) => void (isHeard && events.linkUp(id)),
     linkDown: (id, reason) => void (isHeard && events.linkDown(id, reason)),
@@ -53,7 +62,7 @@ export class StrangerLink extends Link {
       limits,
       guard,
       over: life.signal,
-      events: eventsOf(peer, parts.events, charge),
+      events: eventsOf(peer, parts.events, charge, () => this.disconnect('reset')),
       mayTalk: () => !parts.stillness.isStill && !guard.isGreylisted(id),
     });
     this.peer = peer;
@@ -66,6 +75,11 @@ export class StrangerLink extends Link {
     this.isAddressed = true;
     if (frame.isData !== true) forEachBlobRef(frame.message, (ref) => this.#name(ref));
     super.send(frame);
+  }
+
+  override accept(protocol: string, stream: Stream, connection: Connection): void {
+    if (isVisitor(this.peer.id)) stream.abort(new Error('a visitor sends no frames'));
+    else super.accept(protocol, stream, connection);
   }
 
   #name({ blob }: BlobRef): void {
