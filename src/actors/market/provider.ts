@@ -21,7 +21,7 @@ import { dropItems, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { memberRole } from './party/leaving.ts';
 import { mayJoin, memberProved, takesPart, withdrawalOf } from './party/membership.ts';
 import { folderAt, playersOf } from './party/role.ts';
-import { isWeak, joiningOf, returnOf, ticketEnded } from './provider/joining.ts';
+import { creditingOf, isWeak, joiningOf, returnOf, ticketEnded } from './provider/joining.ts';
 import { commitOf, openingOf, prepareLeases, revealFor } from './provider/leases.ts';
 import { answerOf, consentLabel } from './provider/offers.ts';
 import type { State } from './provider/state.ts';
@@ -47,13 +47,18 @@ export const provider = memberRole<State>('Stakes, trains the leases that the ma
       reputation: null,
       friends: player.strategy === 'colluding' ? playersOf(config, 'auditor', 'colluding') : [],
       friendKeys: [],
+      credited: workload.credits?.[self] ?? null,
+      creditedKey: null,
       admission: null,
       admissionAt: 0,
       search: null,
     };
   },
-  others: ({ friends }) => friends,
-  start: (own, friendKeys) => own.set({ friendKeys }),
+  others: ({ friends, credited }) => (credited === null ? friends : [...friends, credited]),
+  start(own, keys) {
+    const { length } = own.state.friends;
+    own.set({ friendKeys: keys.slice(0, length), creditedKey: keys[length] ?? null });
+  },
   owner: ({ owner }) => owner,
   poll(step, { state }) {
     read(step, memberKey(state.account));
@@ -78,7 +83,7 @@ export const provider = memberRole<State>('Stakes, trains the leases that the ma
   },
   wishes(step, own) {
     prepareLeases(step, own);
-    return [joiningOf(step, own), returnOf(step, own.state), withdrawalOf(step, own.state)];
+    return [joiningOf(step, own), creditingOf(own.state), returnOf(step, own.state), withdrawalOf(step, own.state)];
   },
   wishFor: (at, duty) => (duty === 'answer' ? answerOf(at) : duty === 'commit' ? commitOf(at) : revealFor(at)),
   overtakenAt: (state, call) => (call.type === 'join' && isWeak(state, call.ticket!) ? state.admissionAt : undefined),

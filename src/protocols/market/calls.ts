@@ -85,6 +85,8 @@ export type Calls = {
   choose: OfMove & { readonly half: 'first' | 'second' };
   witness: OfMove & { readonly part: number; readonly chunks: readonly Uint8Array[]; readonly isLast: boolean };
   claim: { readonly job: Digest };
+  /** The account of the validator for which a worker's audited work earns turns. */
+  credit: { readonly validator: string };
 };
 
 export type CallOf<Type extends keyof Calls> = { readonly type: Type } & Calls[Type];
@@ -170,6 +172,7 @@ export const FirstCallSchema = Schema.Union([
 
 export const CallSchema = Schema.Union([
   ...FirstCallSchema.members,
+  typed('credit', { validator: DigestSchema }),
   typed('show', { ...ofLease, checkpoints: listOf(DigestSchema, samplesMax + 1) }),
   typed('seal', { ...ofLease, seal: DigestSchema }),
   typed('unseal', { ...ofLease, root: Schema.NullOr(DigestSchema), secret: DigestSchema }),

@@ -179,6 +179,8 @@ export type Member = {
   readonly priceMin: Unsigned;
   readonly speed: number;
   readonly paid: number;
+  /** Of a worker: the validator for which its work earns turns. By default that is its own account. */
+  readonly credits?: string;
   /** Of an auditor: `commitmentTo` its next secret, and how many commitments it has made. */
   readonly commitment: Digest | null;
   readonly commitments: number;

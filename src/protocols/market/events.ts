@@ -143,6 +143,8 @@ export const marketEventFields = {
     slashed: Amount,
     speed: Count,
   },
+  /** `validator` is null if the worker credits no member of the set. */
+  'work-credited': { ...ofLease, worker: Account, validator: NullOr(Account), gas: Count },
   'dispute-opened': { ...ofLease, challenger: Account, subject: Subject, first: Count, steps: Count, deposit: Amount },
   'dispute-narrowed': { ...ofLease, first: Count, steps: Count },
   /** `found` is null for a false witness. */
@@ -199,6 +201,7 @@ export const marketEventWords: Readonly<Record<keyof MarketEvents, string>> = {
   'lease-revealed': 'a worker revealed its result and the ends of the sampled segments',
   'lease-attested': 'an auditor gave its finding, or missed its deadline',
   'lease-ended': 'a lease was paid, or ended unpaid',
+  'work-credited': 'an audited lease counts towards the turns as proposer after the next election',
   'dispute-opened': 'a sponsor or an auditor disputed a lease',
   'dispute-narrowed': 'a challenger chose the half of the steps that holds the first difference',
   'step-refereed': 'the ledger ran one disputed step',

@@ -5,26 +5,27 @@ import type { Unsigned } from '../../kernel/integers.ts';
 import type { LedgerModule, ModuleOptions } from '../chain/ledger/module.ts';
 import { SectionRefused, type PrepareInput } from '../define.ts';
 import { described, switchable } from '../quantities.ts';
+import { takeWork } from './credits.ts';
 import { isDataCall } from './data-leases/calls.ts';
 import type { DataLease } from './data-leases/entries.ts';
 import { callDataLeases, endDataLeasesBlock } from './data-leases/rules.ts';
 import type { MarketJob, Member } from './entries.ts';
 import { declaration, type Types } from './ledger-declaration.ts';
-import { checkMarket, marketParametersOf, marketRoles, MarketSchema } from './options.ts';
+import { checkMarket, marketParametersOf, marketRoles, MarketSchema, standInValidators } from './options.ts';
 import { callMarket, endMarketBlock, marketGenesis } from './rules.ts';
 
 type Counts = PrepareInput['counts'];
 
-/** A scenario with a market and one role runs the ledger inside its node, which stands in for one validator. */
-function genesisCounts({ market }: Types['options'], counts: Counts): Counts | undefined {
-  if (market === undefined) {
+/** A scenario with a market and one role runs the ledger inside its node, which stands in for the validators. */
+function genesisCounts(ledger: Types['options'], counts: Counts): Counts | undefined {
+  if (ledger.market === undefined) {
     if ('marketplace' in counts) throw new SectionRefused('has no market: write `market: {}` under `ledger`', []);
     return undefined;
   }
   const roles = Object.keys(counts);
   const needsValidators =
     roles.length > 1 || ['validator', 'light-client', 'sponsor', 'contributor', ...marketRoles].includes(roles[0]!);
-  return needsValidators ? undefined : { validator: 1 };
+  return needsValidators ? undefined : { validator: standInValidators(ledger) };
 }
 
 /** The rules of the market speak of workers and sponsors, and roles of other systems have those names. */
@@ -54,6 +55,7 @@ const options: ModuleOptions<Types> = {
   advise,
   undeployable: ({ market }) =>
     market?.allowProfitableCheating === true ? '`market.allowProfitableCheating` is for studies: remove it' : undefined,
+  creditsWork: ({ market }) => market !== undefined,
   needsSteadyBlocks: ({ market }) => market !== undefined,
 };
 
@@ -83,5 +85,6 @@ export const ledgerModule: LedgerModule<Types> = {
     endMarketBlock(draft);
     endDataLeasesBlock(draft);
   },
+  takeWork,
   lockedIn,
 };

@@ -94,3 +94,6 @@ export function checkMarket(options: MarketOptions): void {
   const shirking = allowProfitableCheating ? undefined : shirkingRefusal(options);
   if (shirking !== undefined) throw new SectionRefused(shirking, ['market', 'plantRateBps']);
 }
+
+/** How many validators a ledger has that runs inside one node. Turns need several. */
+export const standInValidators = (ledger: object): number => ('turns' in ledger && ledger.turns !== undefined ? 4 : 1);

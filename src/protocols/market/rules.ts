@@ -11,6 +11,7 @@ import { advanceBeacon, giveSecret } from './beacon.ts';
 import { Books, type MarketRules } from './books.ts';
 import type { CallOf, Calls } from './calls.ts';
 import { grantConsent, revokeConsent } from './consents.ts';
+import { credit } from './credits.ts';
 import { claim, sweep, timeOut } from './deadlines.ts';
 import { choose, dispute, runReferee, split, witness } from './disputes.ts';
 import { drawAuditors } from './draws.ts';
@@ -50,6 +51,7 @@ export const soundRules: MarketRules = {
     choose,
     witness,
     claim,
+    credit,
   },
   endOfBlock: {
     referee: runReferee,

@@ -3,6 +3,7 @@ import type { Unsigned } from '../../kernel/integers.ts';
 import { least, minus, plus, shareOf } from '../chain/ledger/amounts.ts';
 import { moveReputation } from '../chain/ledger/reputation.ts';
 import type { Books } from './books.ts';
+import { countWork } from './credits.ts';
 import { undrawnKey, uploadsKey, witnessKey, type Lease, type MarketJob } from './entries.ts';
 import type { LeaseOutcome } from './events.ts';
 import { accusersOf, fineDissenters } from './fines.ts';
@@ -58,6 +59,7 @@ export function payLease(books: Books, reviewed: Leased): void {
   books.changeMember(worker, { speed: measuredSpeed(books, job, speed), paid: paid + 1 });
   books.pay(worker, 'work', pay, id);
   moveReputation(draft, worker, 1, pay);
+  countWork(books, job);
   // The escrow holds the pay of one panel.
   const auditors = seats
     .filter(({ finding, dissents }) => finding === 'sound' && dissents !== true)

@@ -41,9 +41,9 @@ export const isHolder = (job: MarketJob, node: NodeId): boolean =>
 export const lacksRoomFor = (job: MarketJob, worker: string): boolean =>
   marksOf(job).length >= marksMax && !marksOf(job).some((mark) => mark.worker === worker);
 
-/** Whether an auditor has confirmed the sampled segments. */
+/** Whether an auditor has confirmed the work. One that dissented has only conceded. */
 export const isAudited = ({ challenge, seats }: Lease): boolean =>
-  challenge!.cause !== null && seats.some(({ finding }) => finding === 'sound');
+  challenge!.cause !== null && seats.some(({ finding, dissents }) => finding === 'sound' && dissents !== true);
 
 /** The job with only its oldest `count` marks. */
 export function withOldestMarks(books: Books, job: MarketJob, count: number): MarketJob {

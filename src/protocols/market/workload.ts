@@ -11,6 +11,7 @@ import { between, CountSchema, SectionRefused, type PrepareInput, type SectionDe
 import { idleIf, notWith, onlyBeside, valueAt } from '../idle-keys.ts';
 import { described, Share, withDefault } from '../quantities.ts';
 import { slotsMax, stepsMax } from './calls.ts';
+import { checkCredits, CreditsSchema, type Credits } from './credit-options.ts';
 import { lifeBlocksMax } from './jobs.ts';
 import { gasMax, type MarketParameters } from './parameters.ts';
 import { stakeFor, unitsOf } from './prices.ts';
@@ -39,6 +40,7 @@ export type Workload = {
   readonly slots: number;
   readonly workerStake?: number;
   readonly auditorStake?: number;
+  readonly credits?: Credits;
   readonly strategies: { readonly [One in Side as `${One}s`]: { readonly [Name in Strategy]?: Heads } };
   readonly tactics: Tactics;
 };
@@ -127,6 +129,7 @@ const WorkloadSchema = Schema.Struct({
     Schema.optionalKey(between(1, Number.MAX_SAFE_INTEGER)),
     'By default, twice the least stake of an auditor.',
   ),
+  credits: CreditsSchema,
   strategies: option(
     Schema.Struct({ sponsors: sideOption('sponsor'), workers: sideOption('worker'), auditors: sideOption('auditor') }),
     {},
@@ -138,7 +141,8 @@ const WorkloadSchema = Schema.Struct({
 const shareIn = (heads: Heads): number => (typeof heads === 'number' ? 0 : (readPercentage(heads) ?? Infinity));
 
 function prepare(section: ValueMap, { counts, beside }: PrepareInput): ValueMap {
-  const { kind, strategies, jobs, surge } = section as unknown as Workload;
+  const { kind, strategies, jobs, surge, credits } = section as unknown as Workload;
+  checkCredits(credits ?? {}, counts, beside);
   if (jobs + surge.jobs === 0 && 'marketplace' in counts) {
     throw new SectionRefused('is 0, and a marketplace gets no other jobs: raise it', ['jobs']);
   }

@@ -13,8 +13,8 @@ export const cases: SystemCases = {
   tour: { scenario: 'marketplace' },
   appliedKeys: {
     market: `jobs kind steps stepGas price baseFeeMax speedMin lifeBlocks jobsPerBlock surge recheck cost
-      checkCost worth interestPpm slots workerStake auditorStake strategies tactics`,
-    marketplace: 'sponsors workers auditors speed speedSpread outages outageBlocks deaths control',
+      checkCost worth interestPpm slots workerStake auditorStake credits strategies tactics`,
+    marketplace: 'sponsors workers auditors speed speedSpread outages outageBlocks deaths control dealerJobs',
     requesters: `dataset label ignore categories decimal missing predict targets features testData testLabel
       inputs channels imageSize colour seed batch hidden rate inFlight purpose retention revokeAt`,
   },

@@ -92,8 +92,9 @@ const usual = {
 export class TestMarket extends TestChain {
   readonly consent = manifestOf('owner').hash;
 
-  constructor(parameters: object = {}, auditorCount = 2, others: readonly string[] = []) {
+  constructor(parameters: object = {}, auditorCount = 2, others: readonly string[] = [], ledger: object = {}) {
     super({
+      ...ledger,
       market: { ...usual, ...parameters },
       balances: Object.fromEntries([...names, ...others].map((name) => [name, 1_000_000])),
     });

@@ -664,6 +664,11 @@ class ChainSubmitResult(TypedDict):
     id: str
 
 
+class TransactionInputActionMarketCallCredit(TypedDict):
+    type: Literal["credit"]
+    validator: str
+
+
 class TransactionInputActionMarketCallShow(TypedDict):
     type: Literal["show"]
     job: str
@@ -775,6 +780,7 @@ class TransactionInputActionMarket(TypedDict):
         TransactionActionMarketCallChoose,
         TransactionActionMarketCallWitness,
         TransactionActionMarketCallClaim,
+        TransactionInputActionMarketCallCredit,
         TransactionInputActionMarketCallShow,
         TransactionInputActionMarketCallSeal,
         TransactionInputActionMarketCallUnseal,

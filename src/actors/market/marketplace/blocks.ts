@@ -11,13 +11,15 @@ import { ledgerOptionsOf } from '../../../protocols/chain/ledger/options.ts';
 import { planOf } from '../../../protocols/chain/ledger/plan.ts';
 import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { memberKey } from '../../../protocols/market/entries.ts';
+import { standInValidators } from '../../../protocols/market/options.ts';
 import { noProfits, tokensOf } from '../../../protocols/market/profits.ts';
 import { identityStakesOf, sides, type Side } from '../../../protocols/market/strategies.ts';
 import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
 import { termsOf } from '../../../protocols/market/work-proof/terms.ts';
-import { arrivalsOf, populationOf, stakeOf, workloadOf } from '../../../protocols/market/workload.ts';
+import { populationOf, stakeOf, workloadOf } from '../../../protocols/market/workload.ts';
 import { reject, save, type IssuedCommand } from '../../define.ts';
 import { actAsAuditor } from './auditor.ts';
+import { isDealer, nothingDealt, sponsorArrivals, withBlockDealt } from './dealing.ts';
 import { accountOf, Floor, type Market, type Participant, type Pending, type Setting } from './floor.ts';
 import { marketplaceOptionsOf } from './options.ts';
 import { resultsOf, unsavedResultsOf } from './results.ts';
@@ -61,7 +63,8 @@ function participantsOf(
           Math.round(options.speed * (1 + options.speedSpread * (2 * uniform(dice, `speed of ${name}`) - 1))),
         ),
         isMortal: side === 'worker' && index < options.deaths,
-        arrivals: side === 'sponsor' ? arrivalsOf(workload, index, options.sponsors) : [],
+        arrivals: side === 'sponsor' ? sponsorArrivals(workload, options, index) : [],
+        deals: isDealer(options, side, index),
         identities: [],
         retired: [],
         made: 0,
@@ -83,7 +86,8 @@ export function openMarket(config: ValueMap, dice: Dice): Advanced {
     ...Object.fromEntries(participants.map(({ name }) => [name, written.balance])),
     ...written.balances,
   };
-  const plan = planOf({ ...written, balances }, { validator: [makeNodeId('validator', 0)] });
+  const validators = Array.from({ length: standInValidators(written) }, (_, index) => makeNodeId('validator', index));
+  const plan = planOf({ ...written, balances }, { validator: validators });
   const keys = {
     account: (name: string) => accountOf(salt, name, 0),
     vote: (name: string) => accountOf(salt, name, 1),
@@ -99,7 +103,15 @@ export function openMarket(config: ValueMap, dice: Dice): Advanced {
     work,
     terms: termsOf(work),
   };
-  const market = { setting, ledger, participants, desks: {}, profits: noProfits(), ends: {} };
+  const market = {
+    setting,
+    ledger,
+    participants,
+    desks: {},
+    profits: noProfits(),
+    ends: {},
+    ...(options.dealerJobs !== undefined && { dealt: nothingDealt }),
+  };
   const floor = new Floor(market);
   for (const me of floor.participants) {
     const stake = me.side === 'sponsor' ? 0 : stakeOf(workload, me.side, work.stepGas, parameters);
@@ -201,7 +213,8 @@ export function advance(market: Market, dice: Dice): Advanced {
   const isOver = participants.every(
     (one) => one.side !== 'sponsor' || isFinished({ entry: (key) => entryAt(ledger.state, key) }, one),
   );
-  const after = { setting: market.setting, ledger, participants, desks, profits, ends };
+  const dealt = market.dealt && withBlockDealt(market.dealt, market.ledger, ledger);
+  const after = { setting: market.setting, ledger, participants, desks, profits, ends, ...(dealt && { dealt }) };
   if (isOver || floor.height % auditBlocks === 0) {
     announce(floor, [auditOf(ledger)], ledger);
     const results = resultsOf(after);

@@ -14,6 +14,7 @@ import { marksOf } from '../../../protocols/market/unaudited.ts';
 import { stateDigest, type Terms, type Work } from '../../../protocols/market/work-proof/terms.ts';
 import { costOf, type Workload } from '../../../protocols/market/workload.ts';
 import { observe, type IssuedCommand } from '../../define.ts';
+import type { Dealt } from './dealing.ts';
 import type { MarketplaceOptions } from './options.ts';
 
 /** What no block changes. `salt` is drawn at the start, and all accounts and secrets follow from it. */
@@ -41,6 +42,8 @@ export type Participant = Player & {
   readonly account: string;
   readonly speed: number;
   readonly isMortal: boolean;
+  /** Whether it belongs to the self-dealer. */
+  readonly deals: boolean;
   /** Of a sponsor: the heights at which its jobs arrive. */
   arrivals: readonly number[];
   identities: readonly Identity[];
@@ -83,6 +86,7 @@ export type Market = {
   readonly profits: Profits;
   /** How many jobs and leases have ended in each way. */
   readonly ends: { readonly [way: string]: number };
+  readonly dealt?: Dealt;
 };
 
 export type Leased = MarketJob & { readonly lease: Lease };
@@ -104,6 +108,8 @@ export class Floor {
   /** Transactions that pay one token more, and so come first. */
   readonly bids: Pending[] = [];
   readonly commands: IssuedCommand[] = [];
+  /** While a task of a self-dealer's job begins. Such a job needs none of the gas that it declares. */
+  #isEffortless = false;
 
   constructor({ setting, ledger, participants, desks, profits }: Market) {
     this.setting = setting;
@@ -156,7 +162,7 @@ export class Floor {
   }
 
   spend(account: string, on: Effort, gas: number): void {
-    if (gas > 0) {
+    if (gas > 0 && !this.#isEffortless) {
       this.tell('effort-spent', {
         account,
         on,
@@ -183,7 +189,9 @@ export class Floor {
   once(job: Leased, task: string, begin: () => number): number {
     const known = this.deskOf(job).tasks[task];
     if (known !== undefined) return known;
+    this.#isEffortless = this.ownerOf(job.sponsor).deals;
     const doneAt = begin();
+    this.#isEffortless = false;
     const desk = this.deskOf(job);
     this.desks[job.id] = { ...desk, tasks: { ...desk.tasks, [task]: doneAt } };
     return doneAt;
@@ -191,7 +199,7 @@ export class Floor {
 
   /** The height at which a participant would have computed `gas`, after all that it has begun. */
   finishOf({ busyUntil, speed }: Participant, gas: number): number {
-    return Math.max(busyUntil, this.height - 1) + gas / speed;
+    return Math.max(busyUntil, this.height - 1) + (this.#isEffortless ? 0 : gas / speed);
   }
 
   /** Occupies a participant's processor, and gives the height at which it is free again. */

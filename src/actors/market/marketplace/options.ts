@@ -22,6 +22,7 @@ export type MarketplaceOptions = {
   readonly outageBlocks: number;
   readonly deaths: number;
   readonly control: boolean;
+  readonly dealerJobs?: number;
 };
 
 const sponsorsMax = 256;
@@ -42,6 +43,10 @@ const MarketplaceSchema = Schema.Struct({
   outages: option(Share, '0%', 'The chance in each block that a participant goes down.'),
   outageBlocks: option(between(1, 1_000_000), 20, 'An outage lasts up to this many blocks.'),
   deaths: option(between(0, rosterMax.worker), 0, 'The first workers, this many, stop for good during a lease.'),
+  dealerJobs: described(
+    Schema.optionalKey(between(0, 1_000_000)),
+    'The last sponsor, worker and validator and a quarter of the auditors have one owner, which posts so many empty jobs to itself.',
+  ),
   control: option(
     Schema.Boolean,
     false,
@@ -57,6 +62,14 @@ function checkMarketplace(options: MarketplaceOptions, beside: ValueMap): void {
   const [workload, ledger] = [workloadOf(beside), ledgerOptionsOf(beside)];
   const [{ stepGas }, { market: parameters }] = [workload, ledger];
   if (parameters === undefined) return;
+  if (
+    options.dealerJobs !== undefined &&
+    (ledger.turns === undefined || Math.min(options.sponsors, options.workers) < 2)
+  ) {
+    throw new SectionRefused('needs ledger.turns, two sponsors and two workers: add them, or remove it', [
+      'dealerJobs',
+    ]);
+  }
   checkTrade({
     workload,
     ledger,

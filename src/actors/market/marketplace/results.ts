@@ -6,6 +6,7 @@ import { deterrenceOf } from '../../../protocols/market/deterrence.ts';
 import { perHead, statementsOf, type Statement } from '../../../protocols/market/profits.ts';
 import { sides, strategiesOf, type Side, type Strategy } from '../../../protocols/market/strategies.ts';
 import { jobCountOf } from '../../../protocols/market/workload.ts';
+import { dealerResultsOf } from './dealing.ts';
 import type { Market, Participant, Setting } from './floor.ts';
 
 const profitName = (side: Side, strategy: string): string => `profit-${strategy}-${side}`;
@@ -53,6 +54,16 @@ export const marketplaceMeasures: readonly Measure[] = [
   measure('false-leases-paid', 'leases', 'The leases with false work that a marketplace paid.', { min: 0 }),
   measure('jobs-spoiled', 'jobs', 'Its jobs that ended with false work in their model.', { min: 0 }),
   measure('steps-redone', 'steps', 'The paid steps that convictions have undone.', { min: 0 }),
+  measure('dealer-blocks', '%', "The share of a marketplace's blocks that the self-dealer proposed.", {
+    min: 0,
+    max: 100,
+  }),
+  measure('dealer-income', 'tokens a block', 'Their rewards and fees, over all blocks of the run.', { min: 0 }),
+  measure(
+    'dealer-profit',
+    'tokens a block',
+    "That income, with the profits of the dealer's sponsor, worker and auditors.",
+  ),
   measure('market-blocks', 'blocks', 'The height at which the last job of a marketplace ended.', { min: 0 }),
 ];
 
@@ -90,7 +101,7 @@ export function resultsOf({
     'cheating-bound': deterrenceOf(setting.parameters).shortcut.advantage,
     'cheating-predicted': predictedAdvantage(setting, participants),
     'jobs-settled': settled,
-    'jobs-unsettled': jobCountOf(setting.workload) - settled,
+    'jobs-unsettled': jobCountOf(setting.workload) + (setting.options.dealerJobs ?? 0) - settled,
     'false-leases-paid': ends['false'] ?? 0,
     'market-blocks': height,
   };
@@ -109,11 +120,13 @@ function gainOfDeviants(statements: readonly Statement[]): number | undefined {
 }
 
 /** Results that are observed but not saved, because pinned traces cover the saved ones. */
-export function unsavedResultsOf({ profits }: Market): ValueMap {
+export function unsavedResultsOf(market: Market): ValueMap {
+  const { profits } = market;
   const gain = gainOfDeviants(statementsOf(profits));
   return {
     ...(gain !== undefined && { 'gain-of-deviants': gain }),
     'jobs-spoiled': profits.spoiltJobs,
     'steps-redone': profits.redoneSteps,
+    ...dealerResultsOf(market),
   };
 }

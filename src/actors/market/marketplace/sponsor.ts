@@ -59,7 +59,12 @@ function review(floor: Floor, me: Participant, job: Leased): void {
   floor.call(me.account, { type: 'dispute', ...of, about: 'lease' });
 }
 
-function draft(floor: Floor, { account, name: node, arrivals }: Participant, drafted: number, room: number): void {
+function draft(
+  floor: Floor,
+  { account, name: node, arrivals, deals }: Participant,
+  drafted: number,
+  room: number,
+): void {
   const [{ workload, terms, parameters }, { height }] = [floor.setting, floor];
   for (let number = drafted; number < drafted + room && (arrivals[number] ?? Infinity) <= height; number += 1) {
     const id = jobIdOf(account, number);
@@ -74,7 +79,7 @@ function draft(floor: Floor, { account, name: node, arrivals }: Participant, dra
       consent: manifestOf(account).hash,
       purpose,
       steps: workload.steps,
-      reward: rewardOf(workload, terms.stepGas, parameters),
+      reward: deals ? workload.steps : rewardOf(workload, terms.stepGas, parameters),
       speedMin: workload.speedMin,
       expiresAt: height + workload.lifeBlocks,
     });

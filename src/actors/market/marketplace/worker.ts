@@ -12,12 +12,12 @@ import {
   exposureOf,
   falseSegmentOf,
   reveals,
-  slotsOf,
   trainedSteps,
   type Exposure,
 } from '../../../protocols/market/strategies.ts';
 import { solveTicket, ticketGas } from '../../../protocols/market/work-proof/difficulty.ts';
 import { segmentOf, stateDigest } from '../../../protocols/market/work-proof/terms.ts';
+import { creditWork, settingsOf } from './dealing.ts';
 import { playDispute } from './disputes.ts';
 import { accountOf, type Floor, type Identity, type Leased, type Participant } from './floor.ts';
 import { commitmentOf, showOrReveal } from './trials.ts';
@@ -37,12 +37,6 @@ function isFunded(floor: Floor, me: Participant, account: string, amount: number
   });
   return false;
 }
-
-const settingsOf = (floor: Floor, me: Participant) => ({
-  slots: slotsOf(me, floor.setting.workload.slots),
-  priceMin: 0,
-  commitment: null,
-});
 
 function join(floor: Floor, me: Participant, identity: Identity): Identity {
   const [{ account, stake, nonce: first }, admission] = [identity, floor.entry(admissionKey)!];
@@ -112,7 +106,8 @@ function serve(floor: Floor, me: Participant, account: string, member: Member, f
   if (duty === 'answer') {
     const canFinish =
       floor.finishOf(me, offer!.steps * terms.stepGas) < floor.height + floor.setting.parameters.leaseBlocks;
-    const accepts = member.standing !== 'banned' && acceptsOffer(me, canFinish);
+    const isOwnKind = me.deals === floor.ownerOf(found.sponsor).deals;
+    const accepts = isOwnKind && member.standing !== 'banned' && acceptsOffer(me, canFinish);
     return floor.call(account, { type: accepts ? 'accept' : 'decline', job: id, offer: offers });
   }
   if (lease === null) return;
@@ -164,6 +159,7 @@ function act(floor: Floor, me: Participant, identity: Identity): Identity[] {
     return me.strategy === 'sybil' ? [newIdentity(floor, me, stake)] : [];
   }
   for (const job of floor.jobs(member.jobs)) serve(floor, me, account, member, job);
+  creditWork(floor, me, account, member);
   const lost = member.standing === 'paused' ? Math.max(0, stake - tokensOf(member.stake)) : 0;
   if (isFunded(floor, me, account, lost) && member.standing === 'paused' && floor.balanceOf(account) > lost) {
     floor.call(account, { type: 'update', stake: lost, ...settingsOf(floor, me) });

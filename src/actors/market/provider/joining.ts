@@ -69,3 +69,10 @@ export const returnOf = (step: Step, state: State): Wish | undefined =>
   state.member?.standing === 'paused'
     ? memberWish(state, 'update', signing({ type: 'update', stake: missingStake(step, state), ...settingsOf(state) }))
     : undefined;
+
+/** A validator that the provider's wallet has named stays. */
+export function creditingOf(state: State): Wish | undefined {
+  const { member, creditedKey: validator } = state;
+  if (validator === null || member === null || member.credits !== undefined) return undefined;
+  return memberWish(state, 'credit', signing({ type: 'credit', validator }));
+}

@@ -23,6 +23,9 @@ export type State = Membership & {
   /** The auditors with which it colludes, and their accounts. */
   readonly friends: readonly NodeId[];
   readonly friendKeys: readonly string[];
+  /** The validator that `market.credits` names for it, and its account. */
+  readonly credited: NodeId | null;
+  readonly creditedKey: string | null;
   readonly admission: Admission | null;
   readonly admissionAt: number;
   readonly search: Search | null;

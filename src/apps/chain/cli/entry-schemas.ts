@@ -66,6 +66,7 @@ const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
   ),
   supply: struct({ minted: Amount, treasury: Amount, burned: Amount }),
   council: struct({ members: Digests, threshold: Count, nonce: Count }),
+  turns: struct({ workBps: Count, capBps: Count }),
   set: ValidatorSetSchema,
   candidates: Digests,
   proposals: Digests,

@@ -19,6 +19,7 @@ import { openingOfLedger } from './opening.ts';
 import { parameterRules } from './parameters.ts';
 import { checkGenesis, fundedLightClientsMax, namesIn, planOf, type Cast, type LedgerOptions } from './plan.ts';
 import { councilMax } from './transactions.ts';
+import { checkTurns, turnAdvice, TurnsSchema } from './turn-options.ts';
 
 export type { LedgerOptions } from './plan.ts';
 
@@ -65,6 +66,7 @@ const LedgerSchema = Schema.Struct({
     [],
     'The leaders of the first views. After them, validators take turns.',
   ),
+  turns: TurnsSchema,
   balance: option(
     Amount,
     1_000_000,
@@ -127,6 +129,7 @@ function prepare(written: ValueMap, input: PrepareInput): ValueMap {
     const name = Object.keys(options[key]).find((one) => !namePattern.test(one));
     if (name !== undefined) throw new SectionRefused(`is no name of an account: write ${nameForm}`, [key, name]);
   }
+  checkTurns(options);
   checkGenesis(options, castOf(counts));
   return section;
 }
@@ -157,7 +160,10 @@ export const ledgerSection: SectionDefinition = {
   about: 'The genesis of the chain: validators, accounts, council and parameters.',
   schema: LedgerSchema as unknown as SectionDefinition['schema'],
   prepare,
-  advise: (section, counts) => moduleOptions.flatMap((part) => part.advise?.(section, counts) ?? []),
+  advise: (section, counts) => [
+    ...moduleOptions.flatMap((part) => part.advise?.(section, counts) ?? []),
+    ...turnAdvice(ledgerOptionsOf({ ledger: section })),
+  ],
   undeployable,
   opening: openingOfLedger,
 };
