@@ -43,6 +43,13 @@ entries:
     retention: While the node runs.
     deletion: Remove them when the node is stopped.
   - kind: file
+    names: [addresses.txt, addresses.txt.unfinished]
+    holds: In an open network, a cache of the addresses of the roster's nodes
+    personal: no
+    purpose: With it the node starts when its bootstrap address is gone.
+    retention: Until the addresses change.
+    deletion: Remove the file. The next start then needs a bootstrap address that answers.
+  - kind: file
     names: [prepared.cbor, prepared.cbor.unfinished]
     holds: A cache of the scenario's data set and first model
     personal: derived

@@ -12,11 +12,35 @@ boundaries:
       - id: link-stranger
         category: spoofing
         threat: A stranger poses as a node, or a peer gives a false address for another.
-        control: Noise authenticates both ends, and only keys of the roster are admitted. An address counts only if its node signed it.
+        control: Noise authenticates both ends, and a closed network admits only keys of the roster. An address counts only if its node signed it.
         remaining: A stolen key is accepted until every node has a new roster.
         tests:
           test/live/node/transport/connection-gater.test.ts: [is shut for keys that are not in the roster]
           test/live/node/transport/liars.test.ts: [believes nobody about where others are]
+      - id: link-open-identity
+        category: spoofing
+        threat: In an open network, a stranger poses as another node, or sends what only validators may.
+        control: A stranger's id and role follow from the key of its handshake. Each role lists the messages that it takes from strangers.
+        tests:
+          test/live/node/open/strangers.test.ts: ['knows a stranger by its key, and not by the id that it claims', turns away a stranger %s]
+          test/apps/chain/cli/open-chain.long.test.ts: ['a validator serves strangers as clients only, and the journals of both fold']
+      - id: link-open-blobs
+        category: information disclosure
+        threat: A stranger requests a blob whose hash it has read on the ledger.
+        control: A stranger gets only blobs that a message to it has named.
+        remaining: A node of the roster gets any shared blob whose hash and size it knows. The addresses of all nodes are public.
+        tests:
+          test/live/node/open/strangers.test.ts: [gives a stranger only the blobs that were named to it]
+      - id: link-open-crowd
+        category: denial of service
+        threat: Strangers with many keys take a node's places and time, or fill Kademlia's tables.
+        control: Strangers have places, dials, memory and a rate apart from the roster. Kademlia routes only through the roster, and stores no values.
+        remaining: Strangers can starve each other and fill the link of a relay. Their buffers can add up to gigabytes. A node that sends to a stranger dials the addresses that it announces, private ones too.
+        tests:
+          test/live/node/open/strangers.test.ts:
+            - lets a crowd from one network displace only its own
+            - hears the roster's nodes after strangers have used up their work
+            - answers Kademlia's FIND_NODE, and no request about values
       - id: link-invitation
         category: spoofing
         threat: Somebody joins with a used, expired or withdrawn invitation, or returns after a removal.

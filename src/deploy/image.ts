@@ -99,6 +99,7 @@ const secrets = [
   'records.sqlite*',
   '*.journal',
   'prepared.cbor*',
+  'addresses.txt*',
   'control.json',
   '*-[0-9]*.cbor',
   'vault.with-*',

@@ -154,6 +154,7 @@ export async function replaceStorage(
 const harmless: ReadonlySet<string> = new Set([
   identityFileName,
   'prepared.cbor',
+  'addresses.txt',
   'node.lock',
   lockFileName,
   gitIgnoreName,

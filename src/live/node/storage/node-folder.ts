@@ -22,6 +22,7 @@ export const nodeFileNames: readonly string[] = [
   'run.lock',
   'probe',
   'prepared.cbor*',
+  'addresses.txt*',
   'model.safetensors*',
   'settings.json*',
   'control.json*',
