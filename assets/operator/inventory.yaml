@@ -226,7 +226,7 @@ entries:
     deletion: The validator removes them. Do not remove them yourself.
   - kind: record
     names: [checkpoint/*]
-    roles: [light-client, sponsor, contributor, requester, provider, auditor, layer-server]
+    roles: [light-client, sponsor, contributor, requester, provider, auditor, owner, layer-server]
     holds: The last header of the chain that the node verified
     personal: no
     purpose: The node verifies later headers from it.
@@ -234,7 +234,7 @@ entries:
     deletion: Remove the node's folder.
   - kind: vault
     names: [wallet/*]
-    roles: [light-client, sponsor, contributor, requester, provider, auditor, layer-server]
+    roles: [light-client, sponsor, contributor, requester, provider, auditor, owner, layer-server]
     holds: The node's account, with its transactions that are not final
     personal: yes
     purpose: The node repeats a transaction until it is final.
@@ -255,6 +255,30 @@ entries:
     personal: derived
     purpose: The requester pays for a round only when it has these, and gives them to `orrery market model`.
     retention: Until 256 later leases replace them.
+    deletion: Remove the node's folder.
+  - kind: record
+    names: [personal-rows]
+    roles: [owner]
+    holds: The rows of each person in a data product, encrypted under that person's key
+    personal: yes
+    purpose: The owner trains requesters' models on them while a consent stands.
+    retention: Until the consent's retention ends, when a running owner destroys the key.
+    deletion: Run orrery privacy delete.
+  - kind: vault
+    names: [personal/*]
+    roles: [owner]
+    holds: Each person's key, pseudonym, consents and spent privacy budget, and the last charged round of each lease
+    personal: yes
+    purpose: They show what the person allowed, and bound what all leases together reveal.
+    retention: The key until the consent's retention ends; the rest as long as the owner's folder exists.
+    deletion: Run orrery privacy delete for the key, and remove the owner's folder for the rest.
+  - kind: record
+    names: [offers, lease/*]
+    roles: [owner]
+    holds: The owner's offers, and of each lease the terms, the hashes of its consents and the last noised models
+    personal: derived
+    purpose: The owner resumes a lease after a restart, and delivers its model.
+    retention: Offers as long as the node exists; a lease until four later ones have ended.
     deletion: Remove the node's folder.
   - kind: record
     names: [market/item/*]
@@ -370,6 +394,8 @@ disclosures:
     says: Transactions are public and permanent. Anyone can link those of one account.
   - roles: [requester]
     says: The provider and the auditors of a job receive its data.
+  - roles: [owner]
+    says: Requesters pay for models that are trained on the rows with noise. They get no rows, but a hash of each consent.
   - roles: [layer-server]
     says: The servers that compute a reply can read its prompt and the reply. They do not store them.
   - roles: [peer]

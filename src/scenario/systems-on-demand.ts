@@ -42,7 +42,7 @@ export const systemsOnDemand: readonly UnloadedSystem[] = [
   {
     ...marketOutline,
     roles: [],
-    roleNames: ['requester', 'provider', 'auditor', 'marketplace'],
+    roleNames: ['requester', 'provider', 'auditor', 'owner', 'marketplace'],
     load: async () => (await import('../actors/market/system.ts')).market,
   },
   {

@@ -42,6 +42,7 @@ const covering = [
   // The acts of a chain are tested through the roles that call them.
   'test/actors/chain/validator.test.ts',
   'test/actors/chain/client/',
+  'test/actors/market/owner.test.ts',
   // So are the options and rules of trainings at sites.
   'test/actors/learning/site',
   'test/faults/members/roster.test.ts',

@@ -3,10 +3,11 @@ import type { SystemDefinition } from '../system.ts';
 import { auditor } from './auditor.ts';
 import { marketplace } from './marketplace.ts';
 import { marketOutline } from './outline.ts';
+import { owner } from './owner.ts';
 import { provider } from './provider.ts';
 import { requester } from './requester.ts';
 
 export const market: SystemDefinition = {
   ...marketOutline,
-  roles: [requester, provider, auditor, marketplace],
+  roles: [requester, provider, auditor, owner, marketplace],
 };

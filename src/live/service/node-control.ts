@@ -85,7 +85,7 @@ export class NodeControl {
     const { role, isOwn } = this.#current.loaded.specification;
     if (role.operations === undefined) return [];
     const operate: ServedOperations['operate'] = (...request) => this.#current.service.operate(...request);
-    return [{ definitions: role.operations, takesLarge: isOwn === true, operate }];
+    return [{ definitions: role.operations, takesLarge: isOwn === true || role.takesLarge === true, operate }];
   }
 
   async close(): Promise<void> {

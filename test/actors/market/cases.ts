@@ -15,10 +15,15 @@ export const cases: SystemCases = {
     market: `jobs kind steps stepGas price baseFeeMax speedMin lifeBlocks jobsPerBlock surge recheck cost
       checkCost worth interestPpm slots workerStake auditorStake credits strategies tactics`,
     marketplace: 'sponsors workers auditors speed speedSpread outages outageBlocks deaths control dealerJobs',
+    owner: 'models trainer roundGflopMax',
     requesters: `dataset label ignore categories decimal missing predict targets features testData testLabel
       inputs channels imageSize colour seed batch hidden rate inFlight purpose retention revokeAt`,
   },
-  storingScenarios: { 'scenarios/lazy-workers.yaml': [], 'scenarios/marketplace.yaml': [] },
+  storingScenarios: {
+    'scenarios/data-stays-home.yaml': [],
+    'scenarios/lazy-workers.yaml': [],
+    'scenarios/marketplace.yaml': [],
+  },
   rolesWithoutMessages: ['marketplace'],
   cuts: [
     {

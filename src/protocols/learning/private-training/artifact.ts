@@ -107,13 +107,16 @@ const siteAssumptions = [
   'the aggregators asked for no more rounds than they reported: otherwise only the budget bounds ε',
 ];
 
+export const noRefusalAssumption =
+  'no worker refuses a round for numbers that are not finite, which an aggregator can provoke by a crafted model';
+
 function commonAssumptions({ origin, hasDataset, isAtSites, trustsTrainer }: PrivateTerms): string[] {
   return [
     ...(trustsTrainer ? [caveats.trainer, "in a trainer, an example's gradient depends on no other example"] : []),
     ...(isAtSites
       ? siteAssumptions
       : ['it is public who is enrolled: ε compares the true rows with rows that contribute nothing']),
-    'no worker refuses a round for numbers that are not finite, which an aggregator can provoke by a crafted model',
+    noRefusalAssumption,
     ...(hasDataset ? ["the scenario's data set, which gives the scaling and the test set, is public"] : []),
     ...(origin.firstWeights === 'drawn' ? [] : ['the first weights were given, and owe nothing to the protected rows']),
   ];

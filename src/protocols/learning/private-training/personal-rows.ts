@@ -48,7 +48,11 @@ export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
   readonly features: readonly FeatureReading[] | undefined;
   /** Columns that the data set itself does not learn from. */
   readonly unused: readonly string[];
+  /** For messages: what gives this form, and its key for missing values. By default they are a scenario's. */
+  readonly source?: typeof ofScenario;
 }
+
+const ofScenario = { name: "the scenario's data set", missingKey: 'training.missing' };
 
 /** Throws `SectionRefused`. */
 export function rowFormOf(
@@ -83,10 +87,11 @@ type Feature = Column & Pick<FeatureReading, 'kind'>;
 type Columns = { readonly subject: number; readonly outputs: readonly Column[]; readonly features: readonly Feature[] };
 
 function columnsOf(name: string, { columns, index }: Layout, form: RowForm, subjectColumn: string): Columns {
+  const { source = ofScenario } = form;
   const place = (column: string): number => {
     const at = columnNamed(name, columns, column);
     if (at < 0) {
-      throw new DatasetRefused(name, `there is no column ${quoted(column)}, which the scenario's data set has: add it`);
+      throw new DatasetRefused(name, `there is no column ${quoted(column)}, which ${source.name} has: add it`);
     }
     return at;
   };
@@ -122,6 +127,7 @@ function valueOf(
   fields: readonly string[],
   { column, at, names }: Column,
   decimal: Decimal,
+  source: string,
 ): number | undefined {
   const [cell, isNumeric] = [fields[at]!, names.length === 0];
   const text = visibleText(cell);
@@ -134,7 +140,7 @@ function valueOf(
   if (isMissing(text) || (isNumeric ? isWeaklyMissing(text) : text === '-')) return undefined;
   const wanted = isNumeric
     ? `a number with a decimal ${decimal}`
-    : `one of those of the scenario's data set (${fewOf(names.flat())})`;
+    : `one of those of ${source} (${fewOf(names.flat())})`;
   throw new DatasetRefused(where, `column ${quoted(column)} holds ${quoted(text)}, which is not ${wanted}: correct it`);
 }
 
@@ -185,6 +191,7 @@ function datasetOf(name: string, rows: readonly ReadRow[], { empty, scales }: Ro
 /** Throws `DatasetRefused`. Nothing is left out in silence: a row that does not fit refuses the whole file. */
 export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: string, gunzip: Gunzip): PersonalRows {
   const { name } = file;
+  const { source = ofScenario } = form;
   const text = openText(file, gunzip);
   const layout = layoutOf(name, text.pieces, form.outputs[0]);
   const { subject, outputs, features } = columnsOf(name, layout, form, subjectColumn);
@@ -207,10 +214,10 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
     if (subject >= 0 && person === '') {
       throw new DatasetRefused(where, `column ${quoted(subjectColumn)} is empty: name the person`);
     }
-    const values = read.map((column) => valueOf(where, fields, column, decimal));
+    const values = read.map((column) => valueOf(where, fields, column, decimal, source.name));
     const gap = read[values.indexOf(undefined)];
     if (gap !== undefined) {
-      const problem = `column ${quoted(gap.column)} has no value: fill it in, or leave such rows out with training.missing: skip`;
+      const problem = `column ${quoted(gap.column)} has no value: fill it in, or leave such rows out with ${source.missingKey}: skip`;
       if (form.missing !== 'skip') throw new DatasetRefused(where, problem);
       skipped.push(line);
       continue;

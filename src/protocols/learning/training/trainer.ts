@@ -129,7 +129,7 @@ const dpSgd = { mechanism: 'dp-sgd' } as const;
 export const askingForNoise = (request: ProgramRequest, { privacy }: Pick<TrainerWords, 'privacy'>): ProgramRequest =>
   privacy?.mechanism === 'dp-sgd' ? { ...request, head: { ...request.head, privacy: dpSgd } } : request;
 
-export function refuseWithoutNoise(reply: ProgramReply, privacy: TrainerWords['privacy']): void {
+function refuseWithoutNoise(reply: ProgramReply, privacy: TrainerWords['privacy']): void {
   if (privacy?.mechanism !== 'dp-sgd' || unconfirmedSetting(reply, dpSgd) === undefined) return;
   const why = 'this trainer draws its own batches and adds no noise';
   throw new SectionRefused(`${why}: use serve_torch with Opacus, or dp-fedavg`, ['privacy', 'mechanism']);

@@ -6,6 +6,7 @@ import type { Verbs } from '../../../../terminal/verbs.ts';
 import { addModuleVerbs, extendChain, reading, type Verb } from '../../../chain/cli/commands.ts';
 import type { EstimateFlags } from './estimate.ts';
 import type { MarketFlags } from './market-scenario.ts';
+import { offerVerbs } from './offering/verbs.ts';
 
 type End = (exitCode: number) => void;
 
@@ -82,7 +83,7 @@ function addDeterrence(market: Command, surroundings: Surroundings, end: End): v
 const loadView = async () => (await import('../chain/market.ts')).marketView;
 
 /** The commands for a running market. */
-const liveVerbs = (): readonly Verb[] => [];
+const liveVerbs = (): readonly Verb[] => [...offerVerbs()];
 
 function addToChain(program: Command, surroundings: Surroundings, end: End): void {
   const about = 'show the market for training, or one member, sponsor or job of it';

@@ -1,0 +1,170 @@
+/** The role `owner`: it offers its persons' rows as data products, and trains requesters' models on them privately. */
+import type { Value } from '../../kernel/codec.ts';
+import type { RecoveryRule } from '../../kernel/recovery.ts';
+import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
+import { isDataCall } from '../../protocols/market/data-leases/calls.ts';
+import {
+  dataLeaseKey,
+  isOpen,
+  productKey,
+  type DataLease,
+  type Product,
+} from '../../protocols/market/data-leases/entries.ts';
+import { dataLeasesProtocol } from '../../protocols/market/data-leases/protocol.ts';
+import { hasDataLeases } from '../../protocols/market/data-leases/rules.ts';
+import { openRound, surveyPersons } from '../../protocols/market/home/acts.ts';
+import { enrolPersons } from '../../protocols/market/home/enrolment.ts';
+import { ownerInvariants, ownerRecords } from '../../protocols/market/home/invariants.ts';
+import { ownerOperations } from '../../protocols/market/home/operations.ts';
+import { ownerOptionsOf, ownerSection } from '../../protocols/market/home/options.ts';
+import { planLeaseTask } from '../../protocols/market/home/planning.ts';
+import { homeProtocol } from '../../protocols/market/home/protocol.ts';
+import { trainRoundTask } from '../../protocols/market/home/round.ts';
+import { marketRoles } from '../../protocols/market/options.ts';
+import { timestampOf } from '../../protocols/personal-data/documents.ts';
+import { revokeSubject } from '../../protocols/personal-data/revocation.ts';
+import { entriesAfterRestore, personalRowsKey } from '../../protocols/personal-data/store.ts';
+import { clientRole } from '../chain/client/chart.ts';
+import { definePart, serving, type Own } from '../chain/client/part.ts';
+import { read } from '../chain/client/reader.ts';
+import type { Step } from '../chain/client/step.ts';
+import { accountOf, mayOrder, pendingOf, placeAction, withdrawLate } from '../chain/client/wallet.ts';
+import { defineRole } from '../define.ts';
+import { advanceLease, giveResult, leaseProved, roundOpened, takeTraining, taskEnded } from './owner/leases.ts';
+import { enrol, enrolled, renewSurvey, revoke, revoked, surveyEnded } from './owner/persons.ts';
+import { dueOfProduct, isFollowed, productProved, showOffers, takeOffer } from './owner/products.ts';
+import {
+  firstState,
+  idsOf,
+  isSaved,
+  offersKey,
+  restore,
+  runPrefix,
+  saveChanges,
+  saveEnded,
+  type Due,
+  type State,
+} from './owner/state.ts';
+import { paymentLabel, payments } from './party/payments.ts';
+import { partyRecovery } from './party/recovery.ts';
+import { without } from './party/state.ts';
+
+/** The pause after a refused call doubles so often. */
+const doublingsMax = 6;
+
+function poll(step: Step, { state }: Own<State>): void {
+  for (const id of idsOf(state.offers)) if (isFollowed(state, id)) read(step, productKey(id));
+  for (const id of idsOf({ ...state.runs, ...state.leases })) {
+    if (isOpen(state.leases[id]?.entry.status ?? 'running')) read(step, dataLeaseKey(id));
+  }
+}
+
+function proved(step: Step, own: Own<State>, key: string, value: Value): void {
+  const id = key.slice(key.lastIndexOf('/') + 1);
+  if (key === dataLeaseKey(id)) leaseProved(step, own, id, value as DataLease | null);
+  if (key !== productKey(id)) return;
+  const product = value as Product | null;
+  productProved(step, own, id, product);
+  for (const lease of product?.leases ?? []) if (!(lease in own.state.leases)) read(step, dataLeaseKey(lease));
+}
+
+/** One call is under way at a time. A proof older than the end of the last one may still show it as due. */
+function order(step: Step, own: Own<State>, dues: readonly (Due | undefined)[]): void {
+  const { leases, refused, endedAt } = own.state;
+  const account = accountOf(step, step.profile.self);
+  const action = pendingOf(account)[0]?.transaction.action;
+  if (action?.type === 'market' && isDataCall(action.call) && 'lease' in action.call) {
+    const lease = leases[action.call.lease];
+    if (lease !== undefined && !isOpen(lease.entry.status)) withdrawLate(step, account, lease.at, 'leaseEnded');
+  }
+  const due = dues.find((one) => one !== undefined && (refused[one.id]?.until ?? 0) <= step.context.ticks);
+  if (due === undefined || due.at < endedAt || !mayOrder(account)) return;
+  own.set({ ordered: due.id });
+  placeAction(step, account.name, { number: account.purse.taken, label: null }, { type: 'market', call: due.call });
+}
+
+function orderEnded(step: Step, own: Own<State>, reason: string | null): void {
+  const { ordered, refused, offers, leases } = own.state;
+  own.set({ ordered: '', endedAt: step.height, refused: without(refused, ordered) });
+  if (reason === null || !(ordered in offers || ordered in leases)) return;
+  const times = Math.min(doublingsMax, (refused[ordered]?.times ?? -1) + 1);
+  own.set({ refused: { ...refused, [ordered]: { reason, times, until: step.context.ticks + (1 << times) } } });
+}
+
+/** Products come first, so that a requester whose lease has ended finds the remaining consents on the chain. */
+function advance(step: Step, own: Own<State>): void {
+  renewSurvey(step, own);
+  saveChanges(step, own);
+  const { state } = own;
+  if (state.survey === null) return;
+  const isStored = isSaved(state, offersKey) && isSaved(state, personalRowsKey);
+  const ofProducts = isStored ? idsOf(state.offers).map((id) => dueOfProduct(step, state, id)) : [];
+  const byDeadline = idsOf(state.leases).sort(
+    (a, b) => state.leases[a]!.entry.deadline - state.leases[b]!.entry.deadline,
+  );
+  order(step, own, [...ofProducts, ...byDeadline.map((id) => advanceLease(step, own, id))]);
+}
+
+/** By the first word of what the vault was asked. */
+const vaultAnswers = new Map([
+  ['enrol', enrolled],
+  ['revoke', revoked],
+  ['survey', surveyEnded],
+  ['open', roundOpened],
+]);
+
+export const owning = definePart<State>({
+  name: 'owner',
+  acts: [enrolPersons, revokeSubject, surveyPersons, openRound],
+  initial: ({ config }) => (hasDataLeases(genesisPlanOf(config).market) ? firstState(ownerOptionsOf(config)) : null),
+  accounts: (_, self) => ({ own: [self], others: [] }),
+  start(step, own, _, records) {
+    own.set({ account: accountOf(step, step.profile.self).key });
+    restore(own, records);
+  },
+  poll,
+  proved,
+  advance,
+  ended: (step, own, _, { label }, reason) => (label === paymentLabel ? undefined : orderEnded(step, own, reason)),
+  computed: taskEnded,
+  saved: saveEnded,
+  answered(step, own, about, result, refusal) {
+    const [word = ''] = about.split(' ', 1);
+    vaultAnswers.get(word)?.(step, own, about.slice(word.length + 1), result, refusal);
+  },
+  on: { TrainingGiven: takeTraining, ResultWanted: giveResult },
+  operations: {
+    'market.enrol': serving(ownerOperations['market.enrol'], enrol),
+    'market.offer': serving(ownerOperations['market.offer'], takeOffer),
+    'market.offers': serving(ownerOperations['market.offers'], showOffers),
+    'privacy.revoke': serving(ownerOperations['privacy.revoke'], revoke),
+  },
+});
+
+/** A backup with persons would undo revocations, deletions and charges. */
+const recovery: RecoveryRule = {
+  ...partyRecovery,
+  about: 'has its money, but no persons: it ends its leases, withdraws its products, and opens no privacy budget',
+  omits: [...partyRecovery.omits, 'personal/', personalRowsKey, runPrefix],
+  amend({ records, vault }, restoring) {
+    const marked = { ...vault, ...entriesAfterRestore(timestampOf(restoring.atUs)) };
+    return partyRecovery.amend({ records, vault: marked }, restoring);
+  },
+};
+
+export const owner = defineRole({
+  ...clientRole({
+    name: 'owner',
+    about:
+      "Offers its persons' rows as data products, and trains requesters' models on them with differential privacy.",
+    protocols: [dataLeasesProtocol, homeProtocol],
+    knows: marketRoles,
+    tasks: [planLeaseTask, trainRoundTask],
+    parts: [owning, { ...payments, initial: (start) => owning.initial(start) && payments.initial(start) }],
+  }),
+  section: ownerSection,
+  records: ownerRecords,
+  invariants: ownerInvariants,
+  recovery,
+  takesLarge: true,
+});

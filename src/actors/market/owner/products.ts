@@ -1,0 +1,102 @@
+/** Keeps an owner's products on the chain equal to its offers and to the persons that it may use. */
+import { equalBytes } from '../../../kernel/bytes.ts';
+import { encode } from '../../../kernel/codec.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { productIdOf, type Product } from '../../../protocols/market/data-leases/entries.ts';
+import type { Listing } from '../../../protocols/market/data-leases/fields.ts';
+import {
+  offerDefaults,
+  productsOfOwnerMax,
+  type InputOf,
+  type ProductView,
+} from '../../../protocols/market/home/operations.ts';
+import { installedModels } from '../../../protocols/market/home/options.ts';
+import type { Own } from '../../chain/client/part.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { without } from '../party/state.ts';
+import { answerWhenSaved, idsOf, offersKey, stockOf, surveyed, type Due, type State } from './state.ts';
+
+/** Owners that displace each other from a full list of products would otherwise pay a fee in every block. */
+const displacedTicks = 600;
+
+/** Undefined if the product is not to be offered. */
+export function listingOf(step: Step, state: State, id: Digest): Listing | undefined {
+  const offer = state.offers[id];
+  const stock = offer && stockOf(state, offer.name);
+  if (!stock || offer.isWithdrawn) return undefined;
+  const { name, price, epsilonMax, roundsMin, turnBlocks } = offer;
+  const installed = installedModels(state.options);
+  const models = installed.length === 0 ? '' : ` Installed models: ${installed.join(', ')}.`;
+  return {
+    name,
+    node: step.profile.self,
+    purpose: stock.cohort.purpose,
+    price,
+    epsilonMaxMilli: Math.round(1_000 * epsilonMax),
+    roundsMin,
+    about: `${stock.about} δ ≤ ${stock.delta}.${models}`,
+    turnBlocks,
+    manifests: stock.cohort.manifests.blob,
+    shape: stock.shape,
+  };
+}
+
+export function dueOfProduct(step: Step, state: State, id: Digest): Due | undefined {
+  if (!(id in state.products)) return undefined;
+  const { entry, at } = state.products[id]!;
+  const listing = listingOf(step, state, id);
+  const isOffered = entry?.isOffered === true;
+  if (listing === undefined) return isOffered ? { id, at, call: { type: 'withdraw-product', product: id } } : undefined;
+  if (isOffered && equalBytes(encode(entry), encode({ ...entry, ...listing }))) return undefined;
+  return { id, at, call: { type: 'offer-product', ...listing } };
+}
+
+export function productProved(step: Step, own: Own<State>, id: Digest, entry: Product | null): void {
+  const { products, refused, ordered } = own.state;
+  own.set({ products: { ...products, [id]: { entry, at: step.height } } });
+  const hasVanished = entry === null && products[id]?.entry?.isOffered === true;
+  const isByOwnOrder = ordered !== '' || own.state.endedAt > (products[id]?.at ?? 0);
+  if (!hasVanished || isByOwnOrder) return;
+  own.set({
+    refused: { ...refused, [id]: { reason: 'displaced', times: 0, until: step.context.ticks + displacedTicks } },
+  });
+}
+
+/** A withdrawn product that has left the chain needs no more proofs. */
+export const isFollowed = ({ offers, products, ordered, endedAt }: State, id: Digest): boolean =>
+  !offers[id]!.isWithdrawn || products[id]?.entry !== null || ordered === id || products[id].at < endedAt;
+
+export function takeOffer(step: Step, own: Own<State>, call: string, input: InputOf<'market.offer'>): void {
+  const { product: name, withdraw: isWithdrawn = false, ...changes } = input;
+  const { account, offers, survey, refused } = own.state;
+  if (survey === null) return step.decline(call, 'starting');
+  const id = productIdOf(account, name);
+  const price = changes.price ?? offers[id]?.price;
+  if ((isWithdrawn ? offers[id] : surveyed(own.state, name)) === undefined) return step.decline(call, 'unknownProduct');
+  if (price === undefined) return step.decline(call, 'noPrice');
+  const others = idsOf(offers).filter((other) => other !== id && !offers[other]!.isWithdrawn);
+  if (!isWithdrawn && others.length >= productsOfOwnerMax) return step.decline(call, 'tooManyProducts');
+  const offer = { ...offerDefaults, purpose: null, ...offers[id], ...changes, name, price, isWithdrawn };
+  own.set({ offers: { ...offers, [id]: offer }, survey: null, refused: without(refused, id) });
+  answerWhenSaved(own, call, offersKey, { product: id });
+}
+
+function viewOf(step: Step, state: State, id: Digest): ProductView {
+  const { purpose: _, isWithdrawn: __, ...offer } = state.offers[id]!;
+  const proved = state.products[id];
+  const isCurrent = proved !== undefined && proved.at >= state.endedAt && state.ordered !== id;
+  const shown = proved?.entry?.isOffered === true ? 'offered' : 'withdrawn';
+  return {
+    ...offer,
+    product: id,
+    status: isCurrent && dueOfProduct(step, state, id) === undefined ? shown : 'pending',
+    refusal: state.refused[id]?.reason ?? null,
+    persons: stockOf(state, offer.name)?.shape.persons ?? 0,
+    excluded: surveyed(state, offer.name)?.excluded ?? {},
+  };
+}
+
+export function showOffers(step: Step, { state }: Own<State>, call: string): void {
+  if (state.survey === null) return step.decline(call, 'starting');
+  step.answer(call, { account: state.account, products: idsOf(state.offers).map((id) => viewOf(step, state, id)) });
+}

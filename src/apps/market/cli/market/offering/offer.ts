@@ -1,0 +1,117 @@
+/** `orrery market offer`: enrols persons at a running owner, and waits until the chain shows its offer. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { counted, printable } from '../../../../../kernel/plain-words.ts';
+import { dataLeaseLimits } from '../../../../../protocols/market/data-leases/fields.ts';
+import {
+  ownerAdvice,
+  ownerOperations,
+  type InputOf,
+  type ProductView,
+} from '../../../../../protocols/market/home/operations.ts';
+import { exclusions } from '../../../../../protocols/personal-data/store.ts';
+import { CommandRefused } from '../../../../../terminal/command-refused.ts';
+import { countOf, type Call } from '../../../../chain/cli/flags.ts';
+import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
+import { nameOf, numberOf } from '../../../../learning/cli/privacy/flag-values.ts';
+import { partyOf, type PartyNode } from '../party.ts';
+import { readEnrolment, type Enrolment, type EnrolmentFlags } from './enrolment.ts';
+
+interface OfferFlags extends EnrolmentFlags {
+  readonly price?: string;
+  readonly epsilonMax?: string;
+  readonly roundsMin?: string;
+  readonly turnBlocks?: string;
+  readonly withdraw?: boolean;
+  readonly timeout: string;
+}
+
+type OwnerNode = PartyNode<typeof ownerOperations>;
+
+const pauseMs = 250;
+
+function offerOf(product: string, flags: OfferFlags): InputOf<'market.offer'> {
+  const { price, epsilonMax, roundsMin, turnBlocks, withdraw = false } = flags;
+  return {
+    product: nameOf('The product', product),
+    withdraw,
+    ...(price !== undefined && { price: countOf(price, '--price', 1) }),
+    ...(epsilonMax !== undefined && { epsilonMax: numberOf('--epsilon-max', epsilonMax, [0.001, 1e6]) }),
+    ...(roundsMin !== undefined && { roundsMin: countOf(roundsMin, '--rounds-min', 1, 1_000) }),
+    ...(turnBlocks !== undefined && {
+      turnBlocks: countOf(turnBlocks, '--turn-blocks', 1, dataLeaseLimits.turnBlocks),
+    }),
+  };
+}
+
+async function enrol(node: OwnerNode, { batches }: Enrolment, { terminal, flags }: Call<OfferFlags>): Promise<void> {
+  for (const batch of batches) {
+    const { persons, otherBudgets } = await node.ask('market.enrol', batch, ownerAdvice);
+    terminal.words(`Enrolled ${counted(persons, 'person')} at ${node.place.node}.`);
+    if (otherBudgets > 0) terminal.words(`${otherBudgets} of them get no new budget: an enrolment changes no limit.`);
+  }
+  if (flags.rows !== undefined) {
+    terminal.words(`${flags.rows} still has the rows in the clear, and no deletion reaches it.`);
+  }
+}
+
+async function provedView(
+  node: OwnerNode,
+  product: string,
+  timeoutMs: number,
+  { terminal }: Call,
+): Promise<ProductView> {
+  const untilMs = terminal.nowMs() + timeoutMs;
+  const goesOn = 'The node keeps trying; repeat this command to see how it stands';
+  for (;;) {
+    const { account, products } = await node.ask('market.offers', {});
+    const view = products.find((one) => one.product === product);
+    if (view !== undefined && view.status !== 'pending') return view;
+    if (view?.refusal) {
+      const reason = printable(view.refusal);
+      const advice = reason === 'insufficientFunds' ? `: send tokens for fees to ${account}` : '';
+      throw new ChainFailed('declined', reason, `the chain refused (${reason})${advice}. ${goesOn}`, { product });
+    }
+    if (terminal.nowMs() >= untilMs) {
+      throw new ChainFailed('pending', 'timeout', `the chain does not show the change yet. ${goesOn}`, { product });
+    }
+    await sleep(pauseMs);
+  }
+}
+
+function exclusionLines({ excluded }: ProductView): string[] {
+  const words = new Map<string, string>(Object.entries(exclusions));
+  return Object.entries(excluded).map(
+    ([reason, persons]) => `${counted(persons, 'person')} left out: ${words.get(reason) ?? printable(reason)}.`,
+  );
+}
+
+export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown> {
+  const { flags, terminal } = call;
+  const input = offerOf(name, flags);
+  const timeoutMs = 1_000 * countOf(flags.timeout, '--timeout', 1, 86_400);
+  const enrolment = readEnrolment(name, flags, terminal.words);
+  const node = partyOf(call, 'owner', ownerOperations);
+  const { products } = await node.ask('market.offers', {}, ownerAdvice);
+  if (!input.withdraw && input.price === undefined && products.every((one) => one.name !== name)) {
+    throw new CommandRefused(`${name} was never offered: give the --price of a round`);
+  }
+  if (enrolment !== undefined) await enrol(node, enrolment, call);
+  const purpose = enrolment && { purpose: enrolment.purpose };
+  const { product } = await node.ask('market.offer', { ...input, ...purpose }, ownerAdvice);
+  const view = await provedView(node, product, timeoutMs, call);
+  const { data: folder = null } = node.place;
+  const json = { ...view, folder };
+  if (input.withdraw) return { json, lines: [`${name} is withdrawn. Leases that have begun go on.`] };
+  if (view.status !== 'offered') {
+    const message = [`${name} is not offered until it has a person that it may use.`, ...exclusionLines(view)];
+    throw new ChainFailed('declined', 'noPersons', message.join(' '), { product });
+  }
+  const lines = [
+    `${name} is offered as ${product}.`,
+    `${counted(view.persons, 'person')}; ${view.price} a round; a lease has ε ≤ ${view.epsilonMax} and ` +
+      `at least ${counted(view.roundsMin, 'round')}.`,
+    ...exclusionLines(view),
+    ...(folder === null ? [] : [`The folder for \`orrery privacy spent\` and \`revoke\` is ${folder}.`]),
+  ];
+  return { json, lines };
+}

@@ -1,0 +1,39 @@
+/** Declares `orrery market offer`. */
+import { Option } from 'commander';
+import { local, type Verb } from '../../../../chain/cli/commands.ts';
+
+function offerFlags(): Option[] {
+  const ofOffer = [
+    new Option('--consent <path>', 'enrol these manifests: a file, or a folder of them'),
+    new Option('--rows <file>', "the persons' rows as CSV"),
+    new Option('--shape <file>', 'their public columns, classes and scaling, as YAML'),
+    new Option('--subject-column <name>', 'the column that says whose a row is (default: subject)'),
+    new Option('--budget <epsilon>', "a new person's ε for all leases together (default: 8)"),
+    new Option('--delta <delta>', 'δ of that budget (default: 0.00001)'),
+    new Option('--price <amount>', 'the price of one round'),
+    new Option('--epsilon-max <epsilon>', 'the most ε of one lease (default: as before, or 4)'),
+    new Option('--rounds-min <n>', 'the fewest rounds of one lease (default: as before, or 5)'),
+    new Option(
+      '--turn-blocks <n>',
+      'the blocks that a round or its confirmation may take (default: as before, or 600)',
+    ),
+  ];
+  return [
+    ...ofOffer,
+    new Option('--withdraw', 'take no further leases').conflicts(ofOffer.map((flag) => flag.attributeName())),
+    new Option('--timeout <seconds>', 'how long to wait for the chain').default('60'),
+    new Option('--party <node>', "the owner's node, where the folder has several"),
+    new Option('--token-file <file>', "the token of its control server (default: that of the network's folder)"),
+    ...local(),
+  ];
+}
+
+export const offerVerbs = (): Verb[] => [
+  [
+    'offer <product>',
+    'offer rows for private training at your own node, or change or withdraw the offer',
+    'vitals --rows patients.csv --consent consents.jsonl --shape shape.yaml --price 100',
+    offerFlags,
+    async () => (await import('./offer.ts')).offer,
+  ],
+];

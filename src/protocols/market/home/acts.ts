@@ -1,0 +1,235 @@
+/** What an owner's vault decides: which persons a product has, and whether a round may use those of a lease. */
+import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
+import { keyBytes } from '../../../crypto/primitives.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { encode } from '../../../kernel/codec.ts';
+import { decodeDataset } from '../../../ml/data/dataset.ts';
+import { parseEncoding } from '../../../ml/data/encoding.ts';
+import { fittedTo } from '../../../ml/models/models.ts';
+import {
+  epsilonOf,
+  faultOfBudget,
+  isWithin,
+  withCharge,
+  type Budget,
+  type Charge,
+  type Limit,
+} from '../../personal-data/budget.ts';
+import { isConsent, type Consent } from '../../personal-data/consent.ts';
+import {
+  chargedBudget,
+  deleteExpired,
+  hasPersonalData,
+  openRows,
+  ownerOf,
+  personalHandles,
+  readRowEncodings,
+  readSealedRows,
+  type Exclusion,
+  type SealedRows,
+} from '../../personal-data/store.ts';
+import type { Listing } from '../data-leases/fields.ts';
+import type { Home } from './enrolment.ts';
+import type { OwnerReason } from './reasons.ts';
+import { shapeWords } from './shape.ts';
+import { hashesIn, manifestsFile } from './terms.ts';
+
+/** The persons on whom a lease was agreed. `encoding` holds JSON. */
+export type Cohort = {
+  readonly product: string;
+  readonly purpose: string;
+  readonly manifests: BlobRef;
+  readonly encoding: BlobRef;
+};
+
+/** What a product can offer now. All of it is public. */
+export type Stock = {
+  readonly cohort: Cohort;
+  readonly shape: Listing['shape'];
+  readonly vocabulary: number | null;
+  readonly about: string;
+  /** The least of the persons' budgets. */
+  readonly delta: number;
+};
+
+export type Survey = {
+  /** By product. `stock` is null without a usable person. */
+  readonly products: readonly {
+    readonly name: string;
+    readonly stock: Stock | null;
+    readonly excluded: Readonly<Record<string, number>>;
+  }[];
+  /** By lease, why its cohort can no longer be used. */
+  readonly faults: Readonly<Record<string, OwnerReason>>;
+  /** When the next consent begins or ends. */
+  readonly changesAt: string | null;
+};
+
+type Stored = { readonly sealed: readonly SealedRows[]; readonly encodings: ReadonlyMap<string, string> };
+type Member = { readonly consent: Consent; readonly rows: Uint8Array; readonly budget: Budget };
+
+const paidRoundPrefix = 'personal/paid-round/';
+
+function storedOf({ held }: Home, vault: ActContext): Stored {
+  const bytes = held !== null && hasPersonalData(vault) ? vault.blobs.read(held) : undefined;
+  const sealed = bytes && readSealedRows(bytes);
+  return bytes && sealed ? { sealed, encodings: readRowEncodings(bytes) } : { sealed: [], encodings: new Map() };
+}
+
+function consentOf(person: SealedRows, vault: ActContext): Consent | undefined {
+  const consent = vault.get(personalHandles.consent(person));
+  return isConsent(consent) ? consent : undefined;
+}
+
+function memberOf(
+  { node, at }: Home,
+  person: SealedRows,
+  purpose: string | null,
+  vault: ActContext,
+): Member | Exclusion {
+  const consent = consentOf(person, vault);
+  if (consent === undefined) return 'invalidConsent';
+  const rows = openRows(vault, person, { dataProduct: person.dataProduct, purpose: purpose ?? consent.purpose, at });
+  if (typeof rows === 'string') return rows;
+  const budget = vault.get(personalHandles.budget(person));
+  return faultOfBudget(vault.primitives, budget, ownerOf(node, person)) ?? { consent, rows, budget: budget as Budget };
+}
+
+/** It costs next to nothing, but makes the accountant use the looser bound that a lease with other noise would meet. */
+const otherCharge: Charge = { samplingRate: 1, noiseMultiplier: 10_000, steps: 1 };
+const usableShare = 0.9;
+
+/** A person with so little budget would end most leases in their first round, and so leaves the product. */
+function isNearlySpent({ charges, limit }: Budget): boolean {
+  const usable = { ...limit, epsilon: usableShare * limit.epsilon };
+  return charges.length > 0 && !isWithin(withCharge(charges, otherCharge), usable);
+}
+
+function stockOf(members: readonly Member[], encodingText: string | undefined, { blobs }: ActContext): Stock | null {
+  const [first] = members;
+  const encoding = parseEncoding(encodingText);
+  if (first === undefined || encoding === undefined) return null;
+  const { shape: inputs, classes, vocabulary = null } = fittedTo(decodeDataset(first.rows, 'rows'));
+  const rows = members.reduce((sum, member) => sum + decodeDataset(member.rows, 'rows').labels.length, 0);
+  return {
+    cohort: {
+      product: first.consent.dataProduct,
+      purpose: first.consent.purpose,
+      manifests: blobs.write(manifestsFile(members.map(({ consent }) => consent.hash))),
+      encoding: blobs.write(new TextEncoder().encode(encodingText)),
+    },
+    shape: { persons: members.length, rows, inputs, classes },
+    vocabulary,
+    about: shapeWords(encoding),
+    delta: Math.min(...members.map(({ budget }) => budget.limit.delta)),
+  };
+}
+
+type Surveying = Home & {
+  readonly purposes: readonly (readonly [product: string, purpose: string | null])[];
+  readonly cohorts: Readonly<Record<string, Cohort>>;
+};
+
+function surveyProduct(input: Surveying, stored: Stored, name: string, vault: ActContext): Survey['products'][number] {
+  const members: Member[] = [];
+  const excluded: Record<string, number> = {};
+  const offeredFor = new Map(input.purposes).get(name);
+  for (const person of stored.sealed.filter(({ dataProduct }) => dataProduct === name)) {
+    const member = memberOf(input, person, offeredFor ?? members[0]?.consent.purpose ?? null, vault);
+    const judged = typeof member === 'object' && isNearlySpent(member.budget) ? 'spentBudget' : member;
+    if (typeof judged === 'string') excluded[judged] = (excluded[judged] ?? 0) + 1;
+    else members.push(judged);
+  }
+  return { name, stock: stockOf(members, stored.encodings.get(name), vault), excluded };
+}
+
+/** All persons of a cohort by their places, or why one is missing. A revocation changes the hash of a consent. */
+function membersOf(home: Home, stored: Stored, cohort: Cohort, vault: ActContext): Map<number, Member> | OwnerReason {
+  const encoding = new TextDecoder().decode(vault.blobs.read(cohort.encoding));
+  if (stored.encodings.get(cohort.product) !== encoding) return 'dataLost';
+  const hashes = new Set(hashesIn(vault.blobs.read(cohort.manifests)));
+  const members = new Map<number, Member>();
+  for (const [place, person] of stored.sealed.entries()) {
+    if (!hashes.has(consentOf(person, vault)?.hash ?? '')) continue;
+    const member = memberOf(home, person, cohort.purpose, vault);
+    if (typeof member === 'string') return member === 'expired' ? 'consentExpired' : 'dataLost';
+    members.set(place, member);
+  }
+  return members.size === hashes.size ? members : 'consentRevoked';
+}
+
+/** Also destroys the keys of persons whose retentions have ended, and forgets the leases that are not named. */
+export const surveyPersons = defineAct('home/survey', (input: Surveying, vault): Survey => {
+  const stored = storedOf(input, vault);
+  deleteExpired(vault, input.at);
+  for (const handle of vault.list(paidRoundPrefix)) {
+    if (!(handle.slice(paidRoundPrefix.length) in input.cohorts)) vault.forget(handle);
+  }
+  const faults = Object.entries(input.cohorts).flatMap(([lease, cohort]) => {
+    const members = membersOf(input, stored, cohort, vault);
+    return typeof members === 'string' ? [[lease, members] as const] : [];
+  });
+  const names = new Set(stored.sealed.map(({ dataProduct }) => dataProduct));
+  const times = stored.sealed.flatMap((person) => Object.values<string>(consentOf(person, vault)?.retention ?? {}));
+  return {
+    products: Array.from(names, (name) => surveyProduct(input, stored, name, vault)),
+    faults: Object.fromEntries(faults),
+    changesAt: times.filter((time) => time > input.at).sort()[0] ?? null,
+  };
+});
+
+export type RoundOpening = Home & {
+  readonly lease: string;
+  readonly round: number;
+  readonly cohort: Cohort;
+  readonly charge: Charge;
+};
+
+/** The content of `secrets`. The seed of the noise also salts the blob's name, which journals keep. */
+export type RoundSecrets = { readonly seed: Uint8Array; readonly rows: readonly Uint8Array[] };
+
+export type OpenedRound = {
+  /** Plaintext. No record or message may name it. */
+  readonly secrets: BlobRef;
+  readonly persons: readonly number[];
+  /** The most that one of them has spent, and the widest of their limits. */
+  readonly epsilon: number;
+  readonly limit: Limit;
+  readonly isSimulated: boolean;
+};
+
+function refuse(reason: OwnerReason): never {
+  throw new ActRefused(reason);
+}
+
+/**
+ * Charges a round to all persons of a lease or to none, and decrypts their rows. The charges are on disk before the
+ * actor learns of them. A round that a restart interrupted is not charged again: the ledger takes one model for each
+ * round, and the owner gives out no other.
+ */
+export const openRound = defineAct('home/open-round', (input: RoundOpening, vault): OpenedRound => {
+  const { node, lease, round, cohort, charge } = input;
+  const members = membersOf(input, storedOf(input, vault), cohort, vault);
+  if (typeof members === 'string') refuse(members);
+  const isPaid = vault.get(paidRoundPrefix + lease) === round;
+  const budgets = Array.from(members.values(), ({ consent, budget }) => {
+    if (isPaid) return budget;
+    const charged = chargedBudget(vault, node, consent, charge, budget.limit);
+    if (typeof charged === 'string') refuse('budgetSpent');
+    vault.put(personalHandles.budget(consent), charged, 'disk');
+    return charged;
+  });
+  vault.put(paidRoundPrefix + lease, round, 'disk');
+  const secrets: RoundSecrets = {
+    seed: vault.random(keyBytes),
+    rows: Array.from(members.values(), ({ rows }) => rows),
+  };
+  const most = (figureOf: (budget: Budget) => number): number => Math.max(...budgets.map(figureOf));
+  return {
+    secrets: vault.blobs.write(encode(secrets)),
+    persons: [...members.keys()],
+    epsilon: most(({ charges, limit }) => epsilonOf(charges, limit.delta)),
+    limit: { epsilon: most(({ limit }) => limit.epsilon), delta: most(({ limit }) => limit.delta) },
+    isSimulated: vault.primitives.isDeployed !== true,
+  };
+});

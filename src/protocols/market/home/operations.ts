@@ -1,0 +1,110 @@
+/** What the user of an owner's node may ask of it. */
+import * as Schema from 'effect/Schema';
+import { between, CountSchema, DigestSchema } from '../../define.ts';
+import { Delta, Epsilon } from '../../personal-data/budget.ts';
+import { Name, Timestamp } from '../../personal-data/documents.ts';
+import { revocationOperations } from '../../personal-data/revocation.ts';
+import { personsMax } from '../../personal-data/store.ts';
+import { described } from '../../quantities.ts';
+import { listingFields } from '../data-leases/fields.ts';
+
+export const productsOfOwnerMax = 8;
+export const budgetDefaults = { epsilon: 8, delta: 1e-5 } as const;
+export const offerDefaults = { epsilonMax: 4, roundsMin: 5, turnBlocks: 600 } as const;
+
+const optional = <Field extends Schema.Top>(field: Field, about: string) => described(Schema.optionalKey(field), about);
+const product = described(Name, 'The `dataProduct` of its consents.');
+
+const offerFields = {
+  price: described(between(1, Number.MAX_SAFE_INTEGER), 'Of one round.'),
+  epsilonMax: described(Epsilon, 'The most ε of one lease.'),
+  roundsMin: described(listingFields.roundsMin.check(Schema.isLessThanOrEqualTo(1_000)), 'The shortest lease.'),
+  turnBlocks: described(listingFields.turnBlocks, 'The time for a round, and for its confirmation.'),
+};
+
+/** `purpose` is null if any that the consents name will do. */
+export type Offer = Schema.Struct.Type<typeof offerFields> & {
+  readonly purpose: string | null;
+  readonly isWithdrawn: boolean;
+};
+
+const ProductView = Schema.Struct({
+  ...offerFields,
+  name: Name,
+  product: DigestSchema,
+  status: described(Schema.String, '`offered` or `withdrawn` once a proof shows it, and `pending` before.'),
+  refusal: described(Schema.NullOr(Schema.String), 'Why the chain refused the last try. The node tries again.'),
+  persons: described(CountSchema, 'Those whose consent and budget allow a training.'),
+  excluded: described(Schema.Record(Schema.String, CountSchema), 'The other persons, counted by reason.'),
+});
+export type ProductView = typeof ProductView.Type;
+
+export const ownerOperations = {
+  'market.enrol': {
+    about: "Stores persons' consents and encrypted rows, all or none. Each private field holds at most 4 MiB.",
+    changes: true,
+    input: Schema.Struct({
+      product,
+      shape: optional(Schema.String.check(Schema.isMaxLength(500_000)), 'With rows: their shape as JSON.'),
+      rows: optional(Schema.String, 'CSV with the column `subject`.'),
+      encodedRows: optional(Schema.Uint8Array, 'In place of rows: as `orrery market offer` has read them.'),
+      consents: optional(Schema.String, 'A JSON list of manifests.'),
+      madeUp: optional(
+        Schema.Struct({ purpose: Name, until: Timestamp }),
+        'In a simulation, which begins in 1970: a consent of every person with rows.',
+      ),
+      epsilon: optional(Epsilon, `A new person's budget for all leases; ${budgetDefaults.epsilon} by default.`),
+      delta: optional(Delta, `Its δ; ${budgetDefaults.delta} by default.`),
+    }),
+    result: Schema.Struct({
+      persons: CountSchema,
+      otherBudgets: described(CountSchema, 'Persons who keep an earlier limit.'),
+    }),
+    privateFields: ['rows', 'encodedRows', 'consents'],
+  },
+  'market.offer': {
+    about: 'Offers the enrolled persons of a data product, or withdraws it. A field that is left out keeps its value.',
+    changes: true,
+    input: Schema.Struct({
+      product,
+      price: Schema.optionalKey(offerFields.price),
+      epsilonMax: Schema.optionalKey(offerFields.epsilonMax),
+      roundsMin: Schema.optionalKey(offerFields.roundsMin),
+      turnBlocks: Schema.optionalKey(offerFields.turnBlocks),
+      purpose: optional(Name, 'By default that of the first valid consent.'),
+      withdraw: optional(Schema.Boolean, 'Leases that have begun go on.'),
+    }),
+    result: Schema.Struct({ product: DigestSchema }),
+  },
+  'market.offers': {
+    about: "The owner's data products.",
+    changes: false,
+    input: Schema.Struct({}),
+    result: Schema.Struct({ account: DigestSchema, products: Schema.Array(ProductView) }),
+  },
+  ...revocationOperations,
+} as const;
+
+export type InputOf<Operation extends keyof typeof ownerOperations> =
+  (typeof ownerOperations)[Operation]['input']['Type'];
+
+/** Why these operations are declined, and what to do. */
+export const ownerAdvice = {
+  notOnThisChain: 'data products need a chain with ledger.market.rules: 2',
+  invalidConsent: 'a manifest is malformed or does not match its hash: get an unchanged copy',
+  expired: "a consent has ended by the node's clock: get a new one",
+  revoked: 'a consent was revoked, or began before a revocation or a restore: leave that person out, or get a new one',
+  otherUse: 'a consent is for another data product',
+  madeUpConsents: 'only a simulation makes up consents: give the manifests',
+  badShape: 'rows need a valid shape',
+  otherShape: 'the product has rows of another shape: give the same shape, or use a new data product',
+  badRows: 'the rows do not fit the shape: `orrery market offer` says where',
+  rowsWithoutConsent: 'a person with rows has no consent: add the manifest, or remove the rows',
+  consentWithoutRows: 'a person with a consent has no rows: give them, or leave the manifest out',
+  tooManyPersons: `an owner holds ${personsMax} persons and 256 MiB of rows: enrol the others at another owner`,
+  entryTooLarge: 'the rows of one person take at most 4 MiB',
+  damagedRows: 'the stored rows are damaged or of a later Orrery',
+  tooManyProducts: `an owner offers at most ${productsOfOwnerMax} products: withdraw one`,
+  unknownProduct: 'no person is enrolled in this product, or it was never offered',
+  noPrice: 'a first offer needs a price',
+} as const;

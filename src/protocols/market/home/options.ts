@@ -1,0 +1,66 @@
+/** What a scenario may set under `owner`: the code that an owner has installed, and how much it computes. */
+import * as Schema from 'effect/Schema';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { isModulePath } from '../../../kernel/modules.ts';
+import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
+import { trainerWords } from '../../learning/training/trainer.ts';
+import { described, withDefault } from '../../quantities.ts';
+
+export const builtInModels = ['softmax', 'mlp', 'cnn'] as const;
+/** The name by which a lease asks for the model of the owner's trainer. */
+export const trainerModel = 'trainer';
+
+const trainerTimeoutMs = 7_200_000;
+
+const Words = Schema.Struct({
+  models: described(
+    withDefault(Schema.Record(Schema.String, Schema.String).check(Schema.isMaxProperties(8)), {}),
+    'TypeScript files of models, by the name under which a lease asks for one.',
+  ),
+  trainer: described(
+    trainerWords.trainer,
+    `The command of a trainer that adds noise. Its model is named ${trainerModel}.`,
+  ),
+  roundGflopMax: described(
+    withDefault(between(1, 1_000_000_000), 100),
+    'Billions of floating-point operations of one round. A larger lease is refused.',
+  ),
+});
+
+/** In a prepared section, `models` has the ids of modules in place of their paths. */
+export type OwnerOptions = typeof Words.Type;
+
+const wordsOf = (section: ValueMap): OwnerOptions => section as OwnerOptions;
+
+function prepare(section: ValueMap, input: PrepareInput): OwnerOptions {
+  const taken: readonly string[] = [...builtInModels, trainerModel];
+  const models = Object.entries(wordsOf(section).models).map(([name, path]) => {
+    if (!/^[A-Za-z0-9][\w.-]{0,31}$/u.test(name) || taken.includes(name)) {
+      throw new SectionRefused(`expected a word of up to 32 letters other than ${taken.join(', ')}`, ['models', name]);
+    }
+    if (!isModulePath(path)) throw new SectionRefused('expected the path of a TypeScript file', ['models', name]);
+    return [name, input.module(path).id] as const;
+  });
+  return { ...wordsOf(section), models: Object.fromEntries(models) };
+}
+
+export const ownerSection: SectionDefinition = {
+  key: 'owner',
+  about: 'The models that an owner of data has installed. It runs no code of a requester.',
+  schema: Words,
+  modules: (section) => Object.values(wordsOf(section).models).filter(isModulePath),
+  program(section) {
+    const { trainer: command } = wordsOf(section);
+    if (command === undefined) return undefined;
+    // The shape of the data is known only with a lease.
+    return { key: 'trainer', command, processes: 1, timeoutMs: trainerTimeoutMs, opening: () => undefined };
+  },
+  prepare,
+};
+
+export const ownerOptionsOf = (config: ValueMap): OwnerOptions => config[ownerSection.key] as OwnerOptions;
+
+export const installedModels = ({ models, trainer }: OwnerOptions): string[] => [
+  ...Object.keys(models).sort(),
+  ...(trainer === undefined ? [] : [trainerModel]),
+];

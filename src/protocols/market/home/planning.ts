@@ -1,0 +1,139 @@
+/** Turns the terms of a lease into a model, its first weights and the noise. It sees no row. */
+import { sha256Pure } from '../../../crypto/digest.ts';
+import { present } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { toHex } from '../../../kernel/bytes.ts';
+import { moduleOf, pathOfModule } from '../../../kernel/modules.ts';
+import { askProgram } from '../../../kernel/programs.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import type { Dataset } from '../../../ml/data/dataset.ts';
+import { isSame, parseEncoding, type Encoding } from '../../../ml/data/encoding.ts';
+import { bytesOfFloats } from '../../../ml/floats.ts';
+import { firstWeights } from '../../../ml/models/first-weights.ts';
+import { modelFileOf, parametersOfFile } from '../../../ml/models/model-file.ts';
+import { ModelRefused } from '../../../ml/models/model-refused.ts';
+import { parameterCount, type Model } from '../../../ml/models/models.ts';
+import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
+import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
+import { initializedModel, initializeRequest } from '../../../ml/training/trainer-calls.ts';
+import { unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
+import { SectionRefused } from '../../define.ts';
+import { leastNoise, noiseRange } from '../../learning/private-training/options.ts';
+import { workOfDpSgd } from '../../learning/private-training/tasks.ts';
+import type { Noise, PrivateTerms } from '../../learning/private-training/terms.ts';
+import { modelFor } from '../../learning/training/model.ts';
+import { encodingIn, isPersonal, marksIn } from '../../learning/training/provenance.ts';
+import { probeOf } from '../../learning/training/site-shape.ts';
+import { askingForNoise } from '../../learning/training/trainer.ts';
+import type { Stock } from './acts.ts';
+import { builtInModels, installedModels, trainerModel, type OwnerOptions } from './options.ts';
+import type { OwnerReason } from './reasons.ts';
+import { stepsOfRound, type LeaseTraining } from './terms.ts';
+
+export type Planning = {
+  readonly training: LeaseTraining;
+  readonly start: BlobRef | null;
+  readonly stock: Stock;
+  readonly options: OwnerOptions;
+};
+
+/** `first` is a model's file, and `work` the operations of a round. */
+export type Plan = {
+  readonly model: Model;
+  readonly first: BlobRef;
+  readonly terms: PrivateTerms;
+  readonly work: number;
+};
+
+/** Their file fits into a message. */
+const parametersMax = 16_000_000;
+/** What the search for the noise costs, about. */
+const planningOperations = 100_000_000;
+
+/** The requester learns the word before the colon. The details stay in the owner's log. */
+function refuse(reason: OwnerReason, details: string = ''): never {
+  throw new TaskRefused(`${reason}: ${details}`);
+}
+
+function modelOfTrainer({ training, stock }: Planning, probe: Dataset): ReturnType<typeof initializedModel> {
+  if (stock.shape.rows > stock.shape.persons) refuse('severalRows');
+  const privacy = { mechanism: 'dp-sgd' } as const;
+  const answer = askProgram(() => askingForNoise(initializeRequest(probe, training.seed), { privacy }));
+  if ('fault' in answer) refuse('unfitModel', `the trainer ${answer.fault}`);
+  if (unconfirmedSetting(answer, privacy) !== undefined) refuse('modelNotPrivate', 'the trainer adds no noise');
+  return initializedModel(answer, probe);
+}
+
+function modelOf(planning: Planning, probe: Dataset): { readonly model: Model; readonly weights?: Float32Array } {
+  const { training, options } = planning;
+  const { model: wanted } = training;
+  const isInstalled = typeof wanted === 'string' && !builtInModels.some((name) => name === wanted);
+  if (isInstalled && !installedModels(options).includes(wanted)) refuse('unknownModel', wanted);
+  if (wanted === trainerModel) return modelOfTrainer(planning, probe);
+  if (typeof wanted === 'string' && !isInstalled && probe.targets !== undefined) {
+    refuse('unfitModel', `${wanted} predicts classes, and the product has numbers`);
+  }
+  const id = isInstalled ? options.models[wanted]! : '';
+  const words = { ...training, model: isInstalled ? pathOfModule(id) : wanted, privacy: {} };
+  return { model: modelFor(words, probe, { counts: {}, module: () => ({ id, exports: moduleOf(id) }) }) };
+}
+
+function noiseOf(training: LeaseTraining): Noise {
+  const { epsilon, delta, clip, samplingRate, rounds } = training;
+  const steps = stepsOfRound(training);
+  const least = leastNoise(JSON.stringify([{ samplingRate, steps: steps * rounds }, { epsilon, delta }, 'pld']));
+  if (least === 0 || least > noiseRange[1]) refuse('epsilonTooLow');
+  const noiseMultiplier = Math.max(least, noiseRange[0]);
+  return { mechanism: 'dp-sgd', epsilon, delta, clip, noiseMultiplier, samplingRate, steps, colluders: 0, mock: false };
+}
+
+/** Weights that were trained on other columns or classes would fit in their shapes only. */
+function checkStart(file: Uint8Array, model: Model, { columns, outputs }: Encoding): void {
+  parametersOfFile(model, file);
+  const earlier = encodingIn(marksIn(file) ?? {});
+  const namesOf = (all: Encoding['columns']): unknown => all?.map(({ column, texts }) => [column, texts]);
+  if (earlier === undefined || isSame([namesOf(earlier.columns), earlier.outputs], [namesOf(columns), outputs])) return;
+  refuse('unfitWeights', 'they were trained on other columns or classes');
+}
+
+function planOf(planning: Planning, context: TaskContext): Plan {
+  const { training, start, stock, options } = planning;
+  const text = new TextDecoder().decode(context.read(stock.cohort.encoding));
+  const encoding = present(parseEncoding(text), 'the encoding of a product');
+  const { model, weights } = modelOf(planning, probeOf(encoding, stock.vocabulary ?? undefined));
+  const unfit = whyNotPrivate(model);
+  if (unfit !== undefined) refuse('modelNotPrivate', unfit);
+  const work = workOfDpSgd(model, stock.shape.rows, training.samplingRate, stepsOfRound(training));
+  if (parameterCount(model) > parametersMax || work > 1e9 * options.roundGflopMax) {
+    refuse('tooMuchWork', `${parameterCount(model)} parameters, and ${work} operations a round`);
+  }
+  if (start !== null) checkStart(context.read(start), model, encoding);
+  const first =
+    start ?? context.write(modelFileOf(model, bytesOfFloats(weights ?? firstWeights(model, training.seed))));
+  const isDrawn = start === null && weights === undefined;
+  const origin = {
+    firstWeights: isDrawn ? 'drawn' : 'given',
+    seedDigest: isDrawn ? toHex(sha256Pure(new TextEncoder().encode(String(training.seed)))) : first.blob,
+    earlierRounds: 0,
+    isPersonal: start !== null && isPersonal(marksIn(context.read(start)) ?? {}),
+  } as const;
+  const terms = { privacy: noiseOf(training), isEnrolled: true, sharesPersons: true, hasDataset: false, origin };
+  return { model, first, work, terms: { ...terms, trustsTrainer: model.name === 'process' } };
+}
+
+export const planLeaseTask: TaskDefinition = {
+  name: 'home/plan',
+  version: 1,
+  small: () => false,
+  work: () => planningOperations,
+  asksProgram: ({ training, options }: Planning) => training.model === trainerModel && options.trainer !== undefined,
+  run(planning: Planning, context: TaskContext): Plan {
+    try {
+      return planOf(planning, context);
+    } catch (error) {
+      if (error instanceof SectionRefused || error instanceof ModelRefused) refuse('unfitModel', error.message);
+      if (error instanceof SafetensorsRefused) refuse('unfitWeights', error.message);
+      throw error;
+    }
+  },
+};

@@ -1,0 +1,100 @@
+/** One round of a lease: DP-SGD on the opened rows, and the two files that leave the owner. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { decode } from '../../../kernel/codec.ts';
+import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { decodeDataset, joinDatasets } from '../../../ml/data/dataset.ts';
+import { bytesOfFloats } from '../../../ml/floats.ts';
+import { parametersOfFile } from '../../../ml/models/model-file.ts';
+import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
+import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
+import { artifactUnder, noRefusalAssumption, type Artifact } from '../../learning/private-training/artifact.ts';
+import { trainByDpSgd } from '../../learning/private-training/tasks.ts';
+import { termsText } from '../../learning/private-training/terms.ts';
+import { provenanceMarks, trainedModelFile } from '../../learning/training/provenance.ts';
+import { withHash } from '../../personal-data/documents.ts';
+import { artifactChunks } from '../data-leases/stated-artifact.ts';
+import type { OpenedRound, RoundSecrets } from './acts.ts';
+import type { Plan } from './planning.ts';
+import type { LeaseTraining } from './terms.ts';
+
+export type RoundInput = Pick<OpenedRound, 'secrets' | 'isSimulated'> & {
+  readonly lease: string;
+  readonly round: number;
+  readonly training: LeaseTraining;
+  readonly plan: Omit<Plan, 'first'>;
+  /** The file of the model before this round. */
+  readonly before: BlobRef;
+  readonly encoding: BlobRef;
+  readonly atUs: Micros;
+};
+
+/** `hash` is that of the artifact, and `chunks` are the artifact as the ledger takes it. */
+export type RoundResult = {
+  readonly round: number;
+  readonly model: BlobRef;
+  readonly artifact: BlobRef;
+  readonly hash: string;
+  readonly chunks: readonly Uint8Array[];
+};
+
+const leaseAssumptions = [
+  "only this lease counts: others on the same persons add to its ε, up to each person's budget at the owner",
+  "the product's columns, classes and scaling are public, and so is the time that a round takes",
+];
+
+function trainedWeights({ secrets, training, plan, before, round }: RoundInput, context: TaskContext): Float32Array {
+  const { seed: secret, rows } = decode(context.read(secrets)) as RoundSecrets;
+  const parts = rows.map((bytes) => decodeDataset(bytes, 'rows'));
+  const data = joinDatasets(parts, 'rows');
+  const samples = data.labels.length;
+  const { seed, rate, momentum, optimizer, localEpochs: epochs, samplingRate } = training;
+  const batch = Math.ceil(samplingRate * samples);
+  const options = { seed, worker: 'owner', round, epochs, batch, rate, momentum, optimizer };
+  const begun = { weights: parametersOfFile(plan.model, context.read(before)), data, heldOut: null, samples, options };
+  const privacy = { ...plan.terms.privacy, rowsOfPersons: parts.map(({ labels }) => labels.length), skipsUnfit: true };
+  return trainByDpSgd({ model: plan.model, privacy }, begun, secret).weights;
+}
+
+/** The reason of a failure enters the journal, and that of a model or trainer may quote a row. */
+function checkedWeights(input: RoundInput, context: TaskContext): Float32Array {
+  let weights: Float32Array;
+  try {
+    weights = trainedWeights(input, context);
+  } catch (error) {
+    if (!(asTaskRefusal(error) instanceof TaskRefused || error instanceof SafetensorsRefused)) throw error;
+    throw new TaskRefused('trainingFailed: try the model on public rows with `orrery run` to see why');
+  }
+  if (weights.every(Number.isFinite)) return weights;
+  throw new TaskRefused('trainingFailed: the weights are not finite');
+}
+
+function artifactOf({ lease, round, plan, isSimulated, atUs }: RoundInput, model: BlobRef): Artifact {
+  const finished = { job: lease, modelDigest: model.blob, round, isSimulated, atUs };
+  const artifact = artifactUnder(plan.terms, plan.model.name, finished, []);
+  const guarantees = artifact.guarantees.map((guarantee) => ({
+    ...guarantee,
+    assumes: [...guarantee.assumes.filter((words) => words !== noRefusalAssumption), ...leaseAssumptions],
+  }));
+  return withHash({ ...artifact, guarantees });
+}
+
+export const trainRoundTask: TaskDefinition = {
+  name: 'home/train',
+  version: 1,
+  small: () => false,
+  work: ({ plan }: RoundInput) => plan.work,
+  asksProgram: ({ plan }: RoundInput) => plan.model.name === 'process',
+  run(input: RoundInput, context: TaskContext): RoundResult {
+    const { plan, round } = input;
+    const marks = {
+      [provenanceMarks.encoding]: new TextDecoder().decode(context.read(input.encoding)),
+      [provenanceMarks.personal]: 'true',
+      [provenanceMarks.privacy]: termsText([plan.terms]),
+    };
+    const model = context.write(trainedModelFile(plan, bytesOfFloats(checkedWeights(input, context)), marks));
+    const document = artifactOf(input, model);
+    const artifact = context.write(new TextEncoder().encode(`${JSON.stringify(document, null, 2)}\n`));
+    return { round, model, artifact, hash: document.hash, chunks: artifactChunks(document) };
+  },
+};

@@ -1,0 +1,58 @@
+/**
+ * The shape of a data product: its columns, categories, classes and scaling. Every model carries it without noise, so
+ * the owner declares it, and nothing in it is computed from the rows.
+ */
+import * as Schema from 'effect/Schema';
+import { present } from '../../../kernel/assert.ts';
+import { selectSamples } from '../../../ml/data/dataset.ts';
+import type { Encoding } from '../../../ml/data/encoding.ts';
+import { scalesOf } from '../../../ml/data/recoding.ts';
+import { dataWords } from '../../data-sets/words.ts';
+import type { RowForm } from '../../learning/private-training/personal-rows.ts';
+import { declaredEncoding, probeOf, Shape } from '../../learning/training/site-shape.ts';
+
+const { columns, shape, scaling, vocabulary, classes, targets } = Shape.fields;
+
+/** The keys mean the same as those of a federation's sites. */
+export const ProductShape = Schema.Struct({
+  label: Schema.optionalKey(Schema.String),
+  classes,
+  targets,
+  columns,
+  shape,
+  scaling,
+  vocabulary,
+  decimal: dataWords.decimal,
+  missing: dataWords.missing,
+});
+
+export type ProductShape = typeof ProductShape.Type;
+
+/** Throws `SectionRefused`. */
+export function readingOf(declared: ProductShape): { readonly encoding: Encoding; readonly form: RowForm } {
+  const { label = 'label', decimal, missing, ...rest } = declared;
+  const sites = { ...rest, format: rest.shape === undefined ? 'csv' : 'numpy' } as const;
+  const encoding = present(declaredEncoding({ dataset: 'sites', model: null, label, sites }), 'a declared encoding');
+  const form: RowForm = {
+    empty: selectSamples(probeOf(encoding, rest.vocabulary), []),
+    scales: scalesOf(encoding),
+    decimal,
+    missing,
+    outputs: encoding.predicts === 'numbers' ? encoding.outputs : [label],
+    classNames: [encoding.outputs],
+    features: encoding.columns ?? undefined,
+    unused: [],
+    source: { name: 'the shape', missingKey: "the shape's missing" },
+  };
+  return { encoding, form };
+}
+
+const wordsBytesMax = 600;
+
+/** What a requester reads of a product. */
+export function shapeWords(encoding: Encoding): string {
+  const inputs = encoding.columns?.map(({ column }) => column).join(', ') ?? `${encoding.shape.join(' × ')} values`;
+  const words = `Predicts the ${encoding.predicts} ${encoding.outputs.join(', ')} from ${inputs}.`.toWellFormed();
+  const { read } = new TextEncoder().encodeInto(words, new Uint8Array(wordsBytesMax));
+  return read === words.length ? words : `${words.slice(0, read)}…`;
+}
