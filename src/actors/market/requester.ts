@@ -1,7 +1,6 @@
 /**
  * The role `requester`: a sponsor of the market. It posts jobs on its own data, serves them, and reviews each result.
  */
-import type { BlobRef } from '../../kernel/blobs.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { isLess } from '../../protocols/chain/ledger/amounts.ts';
 import type { Digest } from '../../protocols/chain/simplex/votes.ts';
@@ -17,6 +16,7 @@ import {
   type Sponsor,
 } from '../../protocols/market/entries.ts';
 import { requesterOptionsOf, requestersSection } from '../../protocols/market/exchange/options.ts';
+import { evaluateTask, prepareTask, showModel, storePiece } from '../../protocols/market/posting/tasks.ts';
 import { arrivalsOf, jobCountOf } from '../../protocols/market/workload.ts';
 import { nodesOf } from '../chain/client/job.ts';
 import type { Own } from '../chain/client/part.ts';
@@ -27,12 +27,21 @@ import { leasing } from './leasing/part.ts';
 import { bundleLabel } from './party/exchange.ts';
 import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { folderAt, followJobs, partyRole } from './party/role.ts';
-import { dueNumber, fundingOf, postingOf, revocationsOf, revokes } from './requester/posting.ts';
+import { applicationProved, preparationEnded, tendApplications } from './requester/applications.ts';
+import { deletedLabel, newestStateIn, outcomeProved, restorePosts, tendPost } from './requester/endings.ts';
+import { answerCancellations, jobOperations, saveEnded, vaultAnswered } from './requester/operations.ts';
+import {
+  dueNumber,
+  fundingOf,
+  neededConsents,
+  postingEnded,
+  postingOf,
+  revocationsOf,
+  revokes,
+} from './requester/posting.ts';
+import { noPosts } from './requester/posts.ts';
 import { conclude, concludeEnded, nextPartIn, partLabel, reviewOf } from './requester/reviews.ts';
-import { madeJobOf, numberLabel, type State } from './requester/state.ts';
-
-const numberIn = ({ folders }: State, id: Digest): number | undefined =>
-  folders[id]?.items[numberLabel]?.value as number | undefined;
+import { isOwners, madeJobOf, numberIn, numberLabel, type State } from './requester/state.ts';
 
 /** A requester that has lost records finds the numbers of its jobs by their ids. */
 function takeSponsor(step: Step, own: Own<State>, sponsor: Sponsor): void {
@@ -50,28 +59,27 @@ function takeSponsor(step: Step, own: Own<State>, sponsor: Sponsor): void {
 function takeAbsence(step: Step, own: Own<State>, id: Digest): void {
   const [{ sponsor, folders }, number] = [own.state, numberIn(own.state, id)];
   if (sponsor === null || sponsor.jobs.includes(id)) return;
+  if (isOwners(own.state, id)) return number! < sponsor.drafted ? putItem(own, id, deletedLabel, 0, true) : undefined;
   if (number === undefined || (number >= sponsor.drafted && revokes(step, own.state))) return dropFolder(step, own, id);
   if (number >= sponsor.drafted) return;
   const { job, items } = folders[id]!;
   const ended = job !== null && hasEnded(job.status) ? job : null;
   // A model that it has is being measured.
   if (ended !== null && stateLabel(ended.artifact) in items) return;
-  const saved = Object.keys(items)
-    .sort()
-    .filter((label) => label.startsWith(stateLabel('')) && items[label]!.record !== null);
-  const newest = saved.map((label) => items[label]!).sort((a, b) => b.era - a.era)[0];
-  conclude(step, own, id, ended, ended === null ? (newest?.value as BlobRef | undefined) : undefined);
+  conclude(step, own, id, ended, ended === null ? newestStateIn(folders[id]!) : undefined);
 }
 
 function proved(step: Step, own: Own<State>, key: string, value: Value): void {
   const [{ account, consents, folders }, id] = [own.state, folderAt(own.state, key)];
+  applicationProved(own, key, value);
+  outcomeProved(own, key, value);
   if (key === sponsorKey(account)) return takeSponsor(step, own, (value as Sponsor | null) ?? { drafted: 0, jobs: [] });
   if (key === pricesKey) return own.set({ prices: value as Prices, pricesAt: step.height });
   if (id !== undefined) return value === null ? takeAbsence(step, own, id) : undefined;
   const hash = Object.keys(consents).find((one) => consentKey(one) === key);
   if (hash !== undefined) {
     const standing = value === null ? 'unknown' : (value as ConsentEntry).isRevoked ? 'revoked' : 'granted';
-    return own.set({ consents: { ...(revokes(step, own.state) && consents), [hash]: { standing, at: step.height } } });
+    return own.set({ consents: { ...neededConsents(step, own.state), [hash]: { standing, at: step.height } } });
   }
   for (const { job } of Object.values(folders)) {
     const part = job === null ? undefined : nextPartIn({ step, own, job });
@@ -82,13 +90,17 @@ function proved(step: Step, own: Own<State>, key: string, value: Value): void {
 
 function tendJobs(step: Step, own: Own<State>): void {
   for (const id of Object.keys(own.state.folders).sort()) {
+    if (isOwners(own.state, id)) {
+      tendPost(step, own, id);
+      continue;
+    }
     const [{ job, items }, number] = [own.state.folders[id]!, numberIn(own.state, id)];
     if (job === null || number === undefined) continue;
     if (!(bundleLabel in items)) madeJobOf(step, own, id, number);
     if (hasEnded(job.status)) concludeEnded({ step, own, job });
   }
   const { sponsor, arrivals, folders, requesters, isFinished } = own.state;
-  if (isFinished || sponsor === null || Object.keys(folders).length > 0) return;
+  if (isFinished || sponsor === null || Object.keys(folders).some((id) => !isOwners(own.state, id))) return;
   if (sponsor.drafted < arrivals.length && !revokes(step, own.state)) return;
   own.set({ isFinished: true });
   if (jobCountOf(own.state.workload) > 0 && own.state.index >= 0) {
@@ -106,6 +118,7 @@ const requesting = partyRole<State>(
       const [index, requesters] = [nodes.indexOf(self), nodes.length];
       return {
         ...party,
+        ...noPosts,
         options: requesterOptionsOf(config),
         index,
         requesters,
@@ -118,8 +131,9 @@ const requesting = partyRole<State>(
         isFinished: false,
       };
     },
+    start: (own, _, records) => restorePosts(own, records),
     poll(step, { state }) {
-      if (state.isFinished) return;
+      if (state.isFinished && Object.keys(state.folders).length === 0) return;
       read(step, sponsorKey(state.account));
       const hasDraft = Object.values(state.folders).some(({ job }) => job?.status === 'draft');
       if (hasDraft || dueNumber(step, state) !== undefined) read(step, pricesKey);
@@ -128,12 +142,24 @@ const requesting = partyRole<State>(
     proved,
     wishes(step, own) {
       tendJobs(step, own);
+      answerCancellations(step, own);
+      tendApplications(step, own);
       return [...revocationsOf(step, own), postingOf(step, own)];
     },
+    operations: jobOperations,
+    ended: (_, own, wish, reason) => postingEnded(own, wish, reason),
+    saved: saveEnded,
+    computed: preparationEnded,
+    answered: vaultAnswered,
     wishFor: (at, duty) => (duty === 'fund' ? fundingOf(at) : reviewOf(at)),
     overtakenAt: ({ prices, pricesAt }, call) =>
       call.type === 'fund' && prices !== null && isLess(call.baseFeeMax, prices.baseFee) ? pricesAt : undefined,
   },
 );
 
-export const requester = defineRole({ ...requesting, section: requestersSection });
+export const requester = defineRole({
+  ...requesting,
+  section: requestersSection,
+  tasks: [...requesting.tasks, prepareTask, evaluateTask],
+  acts: [...requesting.acts!, storePiece, showModel],
+});

@@ -73,6 +73,8 @@ export interface Conduct<State extends Party> {
   readonly ended?: (step: Step, own: Own<State>, wish: string, reason: string | null) => void;
   /** It gets the end of every save, also of an item's. */
   readonly saved?: (step: Step, own: Own<State>, event: Happened<'saved' | 'saveFailed'>) => void;
+  /** For a question to the vault that makes no item. */
+  readonly answered?: Part<State>['answered'];
   /** For a task that makes no item. */
   readonly computed?: (step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>) => void;
 }
@@ -271,7 +273,10 @@ function partOf<State extends Party>(conduct: Conduct<State>): Part {
       if (event.key in own.state.making) taskEnded(step, own, event);
       else conduct.computed?.(step, own, event);
     },
-    answered: (_, own, key, result) => endMaking(own, key, result),
+    answered(step, own, key, result) {
+      if (key in own.state.making) endMaking(own, key, result);
+      else conduct.answered?.(step, own, key, result);
+    },
     saved(step, own, event) {
       itemSaved(step, own, event);
       conduct.saved?.(step, own, event);

@@ -13,12 +13,10 @@ import { bundleLabel, fetchedState } from '../party/exchange.ts';
 import { decided, dropFolder, itemOf, keeps, made, putState, stateLabel, stateOf } from '../party/folders.ts';
 import type { CaseOf } from '../party/role.ts';
 import { wishOf, type Wish } from '../party/state.ts';
+import { modelPrefix, modelsKept, rememberConcluded } from './endings.ts';
 import { numberLabel, type State } from './state.ts';
 
 type At = CaseOf<State>;
-
-/** The last models stay on the disk, under `market/model/N` with the job's number modulo this. */
-const modelsKept = 256;
 
 export const partLabel = (part: number): string => `part ${part}`;
 
@@ -124,7 +122,10 @@ export function conclude(
 ): void {
   const number = own.state.folders[id]!.items[numberLabel]!.value as number;
   const outcome = { job: id, number, status: job?.status ?? 'unknown', done: job?.done ?? null };
-  if (state !== undefined) step.save(`market/model/${number % modelsKept}`, { ...outcome, state });
+  if (state !== undefined) {
+    step.save(`${modelPrefix}${number % modelsKept}`, { ...outcome, state });
+    rememberConcluded(own, { ...outcome, state });
+  }
   step.observe('job-concluded', { ...outcome, state: state?.blob ?? null });
   dropFolder(step, own, id);
 }

@@ -15,6 +15,7 @@ import { idleReadingKeys } from '../../learning/training/idle-keys.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { described, DurationUs, withDefault } from '../../quantities.ts';
 import { jobsPerSponsorMax } from '../jobs.ts';
+import { packTable } from '../posting/material.ts';
 import { checkTrade, roleOfSide, tradeAdvice } from '../trade.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { jobDefaults, JobRefused } from '../work-proof/kinds.ts';
@@ -31,6 +32,10 @@ const { partition: _partition, partitionBy: _partitionBy, alpha: _alpha, gamma: 
 const Words = Schema.Struct({
   ...readingWords,
   dataset: described(readingWords.dataset, 'The data set from which each job draws its rows. A surrogate needs none.'),
+  tables: described(
+    Schema.optionalKey(Schema.Record(Name, Schema.Struct(readingWords))),
+    'By name, the data on which the operation `market.post` can make a job.',
+  ),
   seed: option(between(0, 0xffff_ffff), 1, "Seed of the data, and of each job's rows and first weights."),
   batch: option(between(1, networkLimits.batch), jobDefaults.batch, 'Samples of one step.'),
   hidden: option(between(1, networkLimits.hidden), jobDefaults.hidden, 'Width of the hidden layer of an mlp.'),
@@ -58,10 +63,32 @@ export type RequesterOptions = Pick<
 > & {
   readonly train: BlobRef | null;
   readonly test: BlobRef | null;
+  readonly tables?: { readonly [name: string]: BlobRef };
 };
 
 const wordsOf = (section: ValueMap) =>
   ({ ...(section as unknown as Words), partition: 'iid', alpha: 1, gamma: 1, model: null }) as const;
+
+/** The words of each of `tables`. */
+function tablesOf(section: ValueMap) {
+  const { tables = {}, seed } = wordsOf(section);
+  return Object.entries(tables).map(([name, table]) => ({ name, words: wordsOf({ ...table, seed }) }));
+}
+
+const allWordsOf = (section: ValueMap) => [wordsOf(section), ...tablesOf(section).map(({ words }) => words)];
+
+function packedTables(section: ValueMap, input: PrepareInput): Pick<RequesterOptions, 'tables'> {
+  const tables = tablesOf(section).map(({ name, words }) => {
+    try {
+      return [name, input.write(packTable(loadParts(words, input)))];
+    } catch (error) {
+      throw error instanceof SectionRefused
+        ? new SectionRefused(error.message, ['tables', name, ...error.path])
+        : error;
+    }
+  });
+  return tables.length === 0 ? {} : { tables: Object.fromEntries(tables) };
+}
 
 function refuse(message: string): never {
   throw new SectionRefused(message, []);
@@ -131,6 +158,7 @@ function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
     revokeAt,
     train: blobOf(parts?.train),
     test: blobOf(parts?.test),
+    ...packedTables(section, input),
   };
 }
 
@@ -155,11 +183,17 @@ export const requestersSection: SectionDefinition = {
   about:
     'The data, the models and the consents of the jobs that requesters post. The jobs themselves are under `market`.',
   schema: Words as unknown as SectionDefinition['schema'],
-  files: (section) => dataFiles(wordsOf(section)),
-  notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
+  files: (section) => [...new Set(allWordsOf(section).flatMap(dataFiles))],
+  notesOnFiles: (section, input) => allWordsOf(section).flatMap((words) => notesOnData(words, input)),
   prepare,
   advise,
   idleKeys: [
+    idleIf(
+      [...Object.keys(readingWords), 'batch', 'rate', 'hidden', 'inFlight'],
+      ({ sections }) => valueAt(sections, 'market.jobs') === 0 && valueAt(sections, 'market.surge.jobs') === 0,
+      'market.jobs is 0, and market.post takes its data from requesters.tables',
+    ),
+    ...idleReadingKeys.map((rule) => ({ ...rule, each: 'tables' })),
     idleIf(
       [...Object.keys(readingWords), 'batch', 'rate'],
       ({ sections }) => valueAt(sections, 'market.kind') === 'surrogate',

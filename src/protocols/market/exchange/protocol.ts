@@ -23,7 +23,8 @@ const allJobsSettle: Property<{ settled: { [job: string]: NodeId }; finished: { 
   start: () => ({ settled: {}, finished: {} }),
   observe({ settled, finished }, { kind, node, data }) {
     if (kind === 'job-concluded') {
-      if (bringsModel(data)) settled[data.job] = node;
+      // Only a job of `market.post` has the field `name`.
+      if (bringsModel(data) && !('name' in data)) settled[data.job] = node;
       return unmet;
     }
     if (Object.values(settled).filter((one) => one === node).length === data.jobs) finished[node] = true;
@@ -67,6 +68,7 @@ export const exchangeProtocol = defineProtocol({
     'result-demanded': 'a requester got no result from a worker, and will demand it on the chain',
     'deadline-claimed': 'a proof showed a party that its claim of an overdue job was executed',
     'funding-deferred': 'a requester holds a job back, because the base fee is above its limit',
+    'post-accepted': 'a requester has saved a job of `market.post`, and will draft and fund it',
     'job-concluded': 'a requester saw one of its jobs end; `state` names the last model, if it has it',
     'job-evaluated': 'a requester measured the accuracy of the model of a settled job',
     'requester-finished': 'a requester has no job left of the `jobs` that the scenario gives it',

@@ -13,7 +13,7 @@ import type { DataShowFlags } from './flags.ts';
 /** A file or folder may be given by any path, with its format before it or without. Throws `CommandRefused`. */
 export function dataWordsOf(
   given: string,
-  flags: DataShowFlags,
+  flags: Omit<DataShowFlags, 'alpha' | 'gamma' | 'seed'>,
 ): { readonly words: ReadingWords; readonly folder: string } {
   const { imageSize, label: labels, ignore, categories, sites: _, ...same } = flags;
   const label = flags.predict === 'numbers' ? labels : labels?.slice(-1);

@@ -16,7 +16,7 @@ function parsed(json: string, refuse: (why: string) => never): unknown {
   }
 }
 
-function tensorIn(text: string, name: string): Tensor {
+export function tensorIn(text: string, name: string): Tensor {
   const refuse = (why: string): never => {
     throw new CommandRefused(`${name} ${why}`);
   };

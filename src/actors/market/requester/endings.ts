@@ -1,0 +1,212 @@
+/** Follows the jobs of a requester's owner to their ends, and keeps each one's model. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { hasEnded } from '../../../protocols/market/entries.ts';
+import { trainTask } from '../../../protocols/market/exchange/tasks.ts';
+import { outcomeKey, type Outcome } from '../../../protocols/market/outcomes.ts';
+import type { JobSummary } from '../../../protocols/market/posting/operations.ts';
+import { evaluateTask } from '../../../protocols/market/posting/tasks.ts';
+import type { Own } from '../../chain/client/part.ts';
+import { read } from '../../chain/client/reader.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { accountOf, isIdle } from '../../chain/client/wallet.ts';
+import { bundleLabel, fetchedState } from '../party/exchange.ts';
+import { areKept, dropFolder, dropItems, madeIn, putItem, stateLabel } from '../party/folders.ts';
+import type { Folder } from '../party/state.ts';
+import { blankSummary, bySponsor, openSummary, postIn, postLabel, stopIn, stopLabel, type Ended } from './posts.ts';
+import { numberIn, numberLabel, type State } from './state.ts';
+
+/** Ended jobs stay on the disk with their models, under this prefix and their numbers modulo `endedKept`. */
+export const endedPrefix = 'market/ended/';
+const endedKept = 1_024;
+/** The same for the jobs of the scenario. */
+export const modelPrefix = 'market/model/';
+export const modelsKept = 256;
+
+/** Says that the ledger has deleted the job. */
+export const deletedLabel = 'deleted';
+/** The item is false if the ledger has no outcome. */
+const outcomeLabel = 'outcome';
+const accuracyLabel = 'accuracy';
+/** Status periods for which it asks for a model before it computes that itself. */
+const askingTicks = 10;
+
+/** The record of a job of the scenario. */
+export type Concluded = Pick<JobSummary, 'job' | 'number' | 'status' | 'done'> & { readonly state: BlobRef };
+
+/** Forgets the job whose record the new one replaces. */
+function remember(own: Own<State>, latest: Ended, kept: number): void {
+  const others = own.state.ended.filter(({ summary }) => ![0, kept].includes(latest.summary.number - summary.number));
+  own.set({ ended: [...others, latest] });
+}
+
+export function rememberConcluded(own: Own<State>, { state, ...outcome }: Concluded): void {
+  const summary = {
+    ...blankSummary(outcome.job, outcome.number),
+    ...outcome,
+    steps: own.state.workload.steps,
+    model: state.blob,
+  };
+  remember(own, { summary, asked: null, model: { state, form: 'builtIn' } }, modelsKept);
+}
+
+export function restorePosts(own: Own<State>, records: ValueMap): void {
+  const under = (prefix: string): Value[] =>
+    Object.keys(records)
+      .filter((key) => key.startsWith(prefix) && records[key] !== null)
+      .sort()
+      .map((key) => records[key]!);
+  for (const record of under(modelPrefix)) rememberConcluded(own, record as Concluded);
+  own.set({ ended: [...own.state.ended, ...(under(endedPrefix) as Ended[])] });
+  for (const [id, folder] of Object.entries(own.state.folders)) {
+    const post = postIn(folder);
+    if (post !== undefined) putItem(own, id, numberLabel, 0, post.number);
+  }
+}
+
+export function outcomeProved(own: Own<State>, key: string, value: Value): void {
+  const prefix = outcomeKey('');
+  const id = key.slice(prefix.length);
+  if (key.startsWith(prefix) && id in own.state.folders) putItem(own, id, outcomeLabel, 0, value ?? false);
+}
+
+export function newestStateIn({ items }: Folder): BlobRef | undefined {
+  const saved = Object.keys(items)
+    .sort()
+    .filter((label) => label.startsWith(stateLabel('')) && items[label]!.record !== null);
+  return saved.map((label) => items[label]!).sort((a, b) => b.era - a.era)[0]?.value as BlobRef | undefined;
+}
+
+/** Steps have one result, so a requester that gets no model can train it. Null if that gives another. */
+function recomputed(
+  step: Step,
+  own: Own<State>,
+  id: Digest,
+  digest: Digest,
+  steps: number,
+): BlobRef | null | undefined {
+  const post = postIn(own.state.folders[id]!);
+  if (post === undefined) return null;
+  const { bundle, state, terms } = post;
+  const input = { bundle, state, stepGas: terms.stepGas, span: { first: 0, steps }, segments: 1, trained: steps };
+  const where = { job: id, label: `recomputed ${steps}`, era: 0 };
+  const result = madeIn(step, own, where, trainTask, input, 'check')?.checkpoints.at(-1);
+  if (result === undefined) return where.label in own.state.folders[id]!.items ? null : undefined;
+  if (result.blob !== digest) return null;
+  putItem(own, id, stateLabel(digest), 0, result);
+  return result;
+}
+
+/** The model after `done` steps. Undefined while it may still come, and null once it cannot. */
+function obtained(step: Step, own: Own<State>, id: Digest, digest: Digest, done: number): BlobRef | null | undefined {
+  const { job, items, asking } = own.state.folders[id]!;
+  const label = stateLabel(digest);
+  if (label in items) return items[label]!.value as BlobRef;
+  if (job === null || deletedLabel in items) return recomputed(step, own, id, digest, done);
+  fetchedState({ step, own, job }, digest, [job.holder]);
+  const isLate = step.context.ticks > (asking[label]?.since ?? Infinity) + askingTicks;
+  return isLate ? (recomputed(step, own, id, digest, done) ?? undefined) : undefined;
+}
+
+function endedSummary(id: Digest, number: number, folder: Folder, outcome: Outcome | false): JobSummary {
+  const { job } = folder;
+  const closed = { ...openSummary(id, number, folder), isOpen: false, isCancelling: false };
+  const seen = job !== null && hasEnded(job.status) ? { ...job, reason: null, endedAt: job.deadline } : undefined;
+  const end = outcome || seen;
+  if (end === undefined) return { ...closed, status: 'unknown', done: null, spent: null, model: null };
+  const { status, reason, done, steps, reward, spent, artifact: model, endedAt } = end;
+  const stop = stopIn(folder);
+  // For the ledger, a job fails whose consent was revoked in order to cancel it.
+  const isStopped = stop !== undefined && (status === 'cancelled' || status === 'failed');
+  const why = isStopped ? { status: 'cancelled', reason: stop } : { status, reason };
+  return { ...closed, ...why, done, steps, reward, spent, model, endedAt };
+}
+
+/** Undefined until the outcome, the model and its accuracy are known. */
+function endOf(step: Step, own: Own<State>, id: Digest, number: number): Ended | undefined {
+  const folder = own.state.folders[id]!;
+  const outcome = folder.items[outcomeLabel]?.value as Outcome | false | undefined;
+  if (outcome === undefined) return void read(step, outcomeKey(id));
+  const summary = endedSummary(id, number, folder, outcome);
+  const state =
+    summary.model === null ? (newestStateIn(folder) ?? null) : obtained(step, own, id, summary.model, summary.done!);
+  if (state === undefined) return undefined;
+  const { asked = null, dense = null } = postIn(folder) ?? {};
+  if (state === null || dense === null) return { summary, asked, model: state && { state, form: null } };
+  const { form, test } = dense;
+  const accuracy =
+    madeIn(step, own, { job: id, label: accuracyLabel, era: 0 }, evaluateTask, { state, form, test }) ?? null;
+  return accuracyLabel in folder.items
+    ? { summary: { ...summary, accuracy }, asked, model: { state, form } }
+    : undefined;
+}
+
+function file(step: Step, own: Own<State>, id: Digest, number: number): void {
+  if (own.state.filing !== null || own.state.filingFailedIn === step.context.ticks) return;
+  const filing = endOf(step, own, id, number);
+  if (filing === undefined) return;
+  own.set({ filing });
+  step.save(`${endedPrefix}${number % endedKept}`, filing);
+}
+
+/** After a crash it may conclude a job again. */
+function conclude(step: Step, own: Own<State>, { summary, model }: Ended): void {
+  const { job, number, name, status, done, accuracy } = summary;
+  const state = model?.state.blob ?? null;
+  if (status === 'settled' && accuracy !== null) step.observe('job-evaluated', { job, state, accuracy });
+  step.observe('job-concluded', { job, number, name, status, done, state });
+  dropFolder(step, own, job);
+}
+
+export function endSaved(step: Step, own: Own<State>, isSaved: boolean): void {
+  if (isSaved) remember(own, own.state.filing!, endedKept);
+  own.set({ filing: null, ...(!isSaved && { filingFailedIn: step.context.ticks }) });
+}
+
+/** A stopped post ends without the ledger, once a proof shows that no draft of it was executed. */
+function tendUndrafted(step: Step, own: Own<State>, id: Digest, number: number): void {
+  const { folders, sponsorAt, endedAt, ended } = own.state;
+  const folder = folders[id]!;
+  if (postIn(folder) === undefined) return dropFolder(step, own, id);
+  const reason = stopIn(folder);
+  if (reason === undefined || sponsorAt < endedAt || !isIdle(accountOf(step, step.profile.self))) return;
+  const status = reason === bySponsor ? 'cancelled' : 'refused';
+  const summary = { ...openSummary(id, number, folder), status, isOpen: false, isCancelling: false, done: 0, spent: 0 };
+  const end = { summary, asked: null, model: null };
+  own.set({ ended: [...ended, end] });
+  conclude(step, own, end);
+}
+
+/** Offers the post's data to the job's workers. A draft without its post is never funded. */
+function unpack(step: Step, own: Own<State>, id: Digest): void {
+  const folder = own.state.folders[id]!;
+  const post = postIn(folder);
+  // A draft that had been given up has taken the number.
+  if (post !== undefined && folder.job !== null && folder.job.consent !== post.consent) {
+    dropItems(step, own, id, (label) => label === postLabel || label === bundleLabel);
+    return unpack(step, own, id);
+  }
+  if (post === undefined) {
+    return folder.job?.status === 'draft' ? putItem(own, id, stopLabel, 0, 'postLost') : undefined;
+  }
+  putItem(own, id, bundleLabel, 0, post.bundle);
+  putItem(own, id, stateLabel(post.state.blob), 0, post.state);
+}
+
+export function tendPost(step: Step, own: Own<State>, id: Digest): void {
+  const { sponsor, ended, folders, applications } = own.state;
+  if (sponsor === null || applications[0]?.job === id) return;
+  const filed = ended.find(({ summary }) => summary.job === id);
+  if (filed !== undefined && !sponsor.jobs.includes(id)) return conclude(step, own, filed);
+  if (filed?.summary.endedAt === null) own.set({ ended: ended.filter((one) => one !== filed) });
+  else if (filed !== undefined) return;
+  const number = numberIn(own.state, id)!;
+  const { job, items } = folders[id]!;
+  if (job === null && number >= sponsor.drafted) return tendUndrafted(step, own, id, number);
+  unpack(step, own, id);
+  if (deletedLabel in items || (job !== null && hasEnded(job.status))) return file(step, own, id, number);
+  if (job === null || job.done === 0) return;
+  // A lease may have been paid while the requester was away.
+  if (obtained(step, own, id, job.artifact, job.done)) areKept(step, own, id, stateLabel(job.artifact));
+}

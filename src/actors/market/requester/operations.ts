@@ -1,0 +1,163 @@
+/** The operations of a requester's owner; protocols/market/posting/operations describes them. */
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import type { PrivateRef } from '../../../kernel/vault.ts';
+import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
+import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import {
+  jobsCalled,
+  requesterOperations,
+  uploadBytesMax,
+  type JobSummary,
+  type PostInput,
+} from '../../../protocols/market/posting/operations.ts';
+import { showModel, storePiece } from '../../../protocols/market/posting/tasks.ts';
+import { askVault, serving, type Happened, type Own, type ServedOperations } from '../../chain/client/part.ts';
+import type { Step } from '../../chain/client/step.ts';
+import { areKept, putItem } from '../party/folders.ts';
+import { postSaved } from './applications.ts';
+import { endedPrefix, endSaved } from './endings.ts';
+import { bySponsor, openSummary, postIn, postLabel, stopLabel } from './posts.ts';
+import { numberIn, type State } from './state.ts';
+
+const materialsMax = 16;
+const piecesMax = 4_096;
+const applicationsMax = 16;
+
+type OfJob = { readonly job: string };
+type Piece = { readonly upload: Digest; readonly offset: number; readonly piece: PrivateRef };
+
+function summariesOf(state: State): JobSummary[] {
+  const ended = state.ended.map(({ summary }) => summary);
+  const open = Object.entries(state.folders).flatMap(([id, folder]) => {
+    const number = numberIn(state, id);
+    return number === undefined || ended.some(({ job }) => job === id) ? [] : [openSummary(id, number, folder)];
+  });
+  return [...ended, ...open].sort((a, b) => a.number - b.number);
+}
+
+const bytesOf = (pieces: readonly BlobRef[]): number => pieces.reduce((sum, { bytes }) => sum + bytes, 0);
+const piecesOf = ({ materials }: State, digest: Digest): readonly BlobRef[] =>
+  materials.find(({ upload }) => upload === digest)?.pieces ?? [];
+
+/** A piece at any other offset changes nothing. The answer says where to go on. */
+function takePiece(step: Step, { state }: Own<State>, call: string, { upload, offset, piece }: Piece): void {
+  const bytes = bytesOf(piecesOf(state, upload));
+  if (offset !== bytes) return step.answer(call, { bytes });
+  askVault(step, `piece ${upload} ${call}`, storePiece.call({ piece }));
+}
+
+function pieceStored(step: Step, own: Own<State>, call: string, upload: Digest, piece: BlobRef): void {
+  const pieces = [...piecesOf(own.state, upload), piece];
+  const materials = [...own.state.materials.filter((one) => one.upload !== upload), { upload, pieces }].slice(
+    -materialsMax,
+  );
+  if (bytesOf(pieces) > uploadBytesMax || pieces.length > piecesMax) {
+    return step.decline(call, `tooLarge: an upload has at most ${uploadBytesMax} bytes, in ${piecesMax} pieces`);
+  }
+  while (bytesOf(materials.flatMap((one) => one.pieces)) > uploadBytesMax) materials.shift();
+  own.set({ materials });
+  step.answer(call, { bytes: bytesOf(pieces) });
+}
+
+function materialOf(state: State, { table, upload }: PostInput): readonly BlobRef[] | string {
+  const { tables = {} } = state.options;
+  if (upload !== undefined && table === undefined) {
+    const pieces = piecesOf(state, upload);
+    return pieces.length > 0 ? pieces : 'noUpload: the requester has no such upload: send it with market.upload';
+  }
+  if (upload !== undefined || table === undefined) return 'badJob: give either a table or an upload';
+  if (Object.hasOwn(tables, table)) return [tables[table]!];
+  return `unknownTable: requesters.tables has ${Object.keys(tables).sort().join(', ') || 'no table'}`;
+}
+
+function post(step: Step, own: Own<State>, call: string, input: PostInput): void {
+  // The limits of a post do not make it another job.
+  const { name: given, queue: _queue, baseFeeMax: _baseFeeMax, ...wanted } = input;
+  const asked = digestOf('market-post', wanted);
+  const name = given ?? `job-${asked.slice(0, 10)}`;
+  const { applications, folders, ended } = own.state;
+  const waiting = applications.find((one) => one.name === name);
+  const open = Object.values(folders)
+    .map(postIn)
+    .find((one) => one?.name === name);
+  const earlier = waiting ?? open ?? ended.find((one) => one.summary.name === name && one.asked !== null);
+  if (earlier !== undefined && earlier.asked !== asked) {
+    return step.decline(call, `nameTaken: ${name} is a job with other data or settings: choose another name`);
+  }
+  if (waiting !== undefined) {
+    const renewed = { ...waiting, calls: [...waiting.calls, call], calledAt: step.now };
+    return own.set({ applications: applications.map((one) => (one === waiting ? renewed : one)) });
+  }
+  if (earlier !== undefined) {
+    const summary = jobsCalled(name, summariesOf(own.state)).at(-1);
+    return step.answer(call, { ...summary, isNew: false, quote: open?.order?.quote ?? null });
+  }
+  const pieces = materialOf(own.state, input);
+  if (typeof pieces === 'string') return step.decline(call, pieces);
+  if (applications.length >= applicationsMax) return step.decline(call, `busy: ${applicationsMax} posts wait already`);
+  const application = { name, asked, input, pieces, calls: [call], calledAt: step.now };
+  own.set({ applications: [...applications, { ...application, prepared: null, entries: null, job: null }] });
+}
+
+/** Declines the call unless the text means one job. */
+function jobOf(step: Step, state: State, call: string, text: string): JobSummary | undefined {
+  const found = jobsCalled(text, summariesOf(state));
+  if (found.length === 1) return found[0];
+  step.decline(
+    call,
+    `unknownJob: ${found.length === 0 ? 'no' : 'more than one'} job of this requester is called ${text}`,
+  );
+  return undefined;
+}
+
+function cancel(step: Step, own: Own<State>, call: string, { job: text }: OfJob): void {
+  const summary = jobOf(step, own.state, call, text);
+  if (summary === undefined) return;
+  if (summary.isOpen) putItem(own, summary.job, stopLabel, 0, bySponsor);
+  own.set({ cancellations: [...own.state.cancellations, { call, job: summary.job }] });
+}
+
+/** A cancellation is answered once it would outlast a restart. */
+export function answerCancellations(step: Step, own: Own<State>): void {
+  for (const { call, job } of own.state.cancellations) {
+    if (own.state.folders[job]?.items[stopLabel] !== undefined && !areKept(step, own, job, stopLabel)) continue;
+    own.set({ cancellations: own.state.cancellations.filter((one) => one.call !== call) });
+    const summary = jobOf(step, own.state, call, job);
+    if (summary !== undefined) step.answer(call, summary);
+  }
+}
+
+function giveModel(step: Step, { state }: Own<State>, call: string, { job: text }: OfJob): void {
+  const found = jobOf(step, state, call, text);
+  if (found === undefined) return;
+  const { job, status, isOpen } = found;
+  if (isOpen) return step.decline(call, `notEnded: the job is ${status}: wait for its end`);
+  const { model } = state.ended.find(({ summary }) => summary.job === job)!;
+  if (model === null) return step.decline(call, `noModel: the job is ${status}, and the requester got no model of it`);
+  askVault(step, `model ${job} ${call}`, showModel.call({ ...model, call }));
+}
+
+export function vaultAnswered(step: Step, own: Own<State>, about: string, result: Value): void {
+  const [, kind, digest = '', call = ''] = /^(piece|model) (\w{64}) (.*)$/su.exec(about) ?? [];
+  if (kind === undefined) return;
+  if (result === null) return step.decline(call, "vaultRefused: see the requester's log");
+  if (kind === 'piece') return pieceStored(step, own, call, digest, result as BlobRef);
+  step.answer(call, { ...summariesOf(own.state).find(({ job }) => job === digest), ...(result as ValueMap) });
+}
+
+export function saveEnded(step: Step, own: Own<State>, { type, key, ticket }: Happened<'saved' | 'saveFailed'>): void {
+  const [id = '', label] = ticket.split('/');
+  if (key.startsWith(endedPrefix)) endSaved(step, own, type === 'saved');
+  if (label === postLabel) postSaved(step, own, id, type === 'saved');
+}
+
+export const jobOperations: ServedOperations<State> = {
+  'market.upload': { definition: requesterOperations['market.upload'], serve: takePiece },
+  'market.post': serving(requesterOperations['market.post'], post),
+  'market.jobs': serving(requesterOperations['market.jobs'], (step, { state }, call) =>
+    step.answer(call, { jobs: summariesOf(state) }),
+  ),
+  'market.cancel': serving(requesterOperations['market.cancel'], cancel),
+  'market.model': serving(requesterOperations['market.model'], giveModel),
+};

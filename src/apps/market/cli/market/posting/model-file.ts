@@ -1,0 +1,49 @@
+import { parseEncoding } from '../../../../../ml/data/encoding.ts';
+/** The state of a job as a safetensors file. */
+import { modelFileMarks } from '../../../../../ml/models/model-file.ts';
+import { writeSafetensors, type Metadata } from '../../../../../ml/models/safetensors.ts';
+import { provenanceMarks } from '../../../../../protocols/learning/training/provenance.ts';
+import type { Layer } from '../../../../../protocols/market/posting/dense-layers.ts';
+import { layersIn, weightsIn } from '../../../../../protocols/market/posting/dense-model.ts';
+import type { Form } from '../../../../../protocols/market/posting/operations.ts';
+import { decodeTensors } from '../../../../../protocols/market/vm/tensor-bytes.ts';
+
+export const marketMarks = { job: 'orrery.market.job', state: 'orrery.market.state' } as const;
+
+export const predictsNumbers = ({ encoding }: Form): boolean =>
+  parseEncoding(encoding ?? undefined)?.predicts === 'numbers';
+
+/**
+ * Dense layers get floats under PyTorch's names. Any other state keeps its integers, as the tensors 0, 1 and so on.
+ * Undefined for a state that does not have its form.
+ */
+export function fileOfState(state: Uint8Array, form: Form | null, marks: Metadata): Uint8Array | undefined {
+  if (form === null) {
+    const tensors = decodeTensors(state)?.map(({ shape, values }, place) => ({
+      name: String(place),
+      shape,
+      values: new Int32Array(values),
+    }));
+    return tensors && writeSafetensors(tensors, { format: 'pt', ...marks });
+  }
+  const { layers, encoding } = form;
+  const weights = weightsIn(state, form);
+  const metadata = {
+    ...modelFileMarks,
+    ...marks,
+    [provenanceMarks.model]: `layers (${layers.join(', ')}) with the loss ${predictsNumbers(form) ? 'mse' : 'cross-entropy'}`,
+    ...(encoding !== null && { [provenanceMarks.encoding]: encoding }),
+  };
+  return weights && writeSafetensors(weights, metadata);
+}
+
+function torchLayer(layer: Layer): string {
+  if (layer.kind === 'dense') {
+    return `nn.Linear(${layer.inputs}, ${layer.outputs}${layer.hasBias ? '' : ', bias=False'})`;
+  }
+  if (layer.kind === 'leakyrelu') return `nn.LeakyReLU(${layer.slope})`;
+  return { relu: 'nn.ReLU()', tanh: 'nn.Tanh()', sigmoid: 'nn.Sigmoid()', flatten: 'nn.Flatten()' }[layer.kind];
+}
+
+/** The module that loads the file. */
+export const torchModule = (form: Form): string => `nn.Sequential(${layersIn(form).map(torchLayer).join(', ')})`;

@@ -1,0 +1,103 @@
+/** `orrery market model`: takes a job's last state from the requester, verifies it against the chain, and writes it. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { ValueMap } from '../../../../../kernel/codec.ts';
+import { isEmptyOrBeginsAs } from '../../../../../platform/own-files.ts';
+import { replaceFile } from '../../../../../platform/whole-file.ts';
+import { hasEnded, marketJobKey } from '../../../../../protocols/market/entries.ts';
+import { outcomeKey } from '../../../../../protocols/market/outcomes.ts';
+import type { Form, JobSummary } from '../../../../../protocols/market/posting/operations.ts';
+import { CommandRefused } from '../../../../../terminal/command-refused.ts';
+import type { Call } from '../../../../chain/cli/flags.ts';
+import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
+import { readerOf } from '../../../../chain/cli/reader.ts';
+import { notVerified } from '../../../../chain/cli/verifier.ts';
+import { digestOf, replaceFile as replaceMachineFile } from '../../vm/files.ts';
+import { fileOfState, marketMarks, predictsNumbers, torchModule } from './model-file.ts';
+import { jobJson, Requester, standingWords } from './requester.ts';
+
+export type ModelFlags = { readonly out: string; readonly state?: string; readonly unfinished?: boolean };
+
+/** Adds to a result what it was verified against. */
+type Verified = (json: ValueMap, lines: readonly string[]) => Shown;
+
+/** Only the model of the same job is replaced, so a forgotten `--out` destroys no other. */
+function refuseOtherFile(file: string, job: string): void {
+  if (!existsSync(file) || isEmptyOrBeginsAs(file, (head) => head.includes(`"${marketMarks.job}":"${job}"`))) return;
+  throw new CommandRefused(`${file} exists, and is not the model of this job: name another file with --out`);
+}
+
+/** Where the ledger has forgotten the job, the proof counts that the requester, a light client, checked at its end. */
+async function verify(
+  call: Call,
+  requester: Requester,
+  { job, model, status }: JobSummary,
+  digest: string,
+): Promise<Verified> {
+  const reader = await readerOf(call);
+  let entry = await reader.entry(marketJobKey(job));
+  // The requester may follow a validator that is a block ahead of this one.
+  while (entry !== null && !hasEnded(entry.status) && (await requester.pause())) {
+    entry = await reader.entry(marketJobKey(job));
+  }
+  const proved = entry ?? (await reader.entry(outcomeKey(job)));
+  const expected = proved?.artifact ?? model ?? digest;
+  if (expected !== digest) {
+    throw notVerified('otherModel', `the job's model is ${expected}, and the requester gave ${digest}`);
+  }
+  if (proved !== null) return (json, lines) => reader.shown(json, lines);
+  if (call.flags.checkpoint !== undefined) {
+    throw notVerified(
+      'jobDeleted',
+      "the ledger has deleted the job: without --checkpoint, the requester's own proof counts",
+    );
+  }
+  const { node } = requester.node.place;
+  const [against, words] =
+    status === 'unknown'
+      ? ['nothing', `Not verified: the ledger deleted the job while ${node} was away. This is its newest model.`]
+      : ['requester', `The ledger has deleted the job. ${node} verified this model by a proof when the job ended.`];
+  return (json, lines) => ({ json: { ...json, verified: { against, node } }, lines: [...lines, words] });
+}
+
+function formRows(form: Form, accuracy: number | null): string[][] {
+  const measure = predictsNumbers(form) ? 'R²' : 'accuracy';
+  return [
+    ...(accuracy === null ? [] : [[measure, `${accuracy.toFixed(3)} on the test rows`]]),
+    ['PyTorch', torchModule(form)],
+  ];
+}
+
+export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<Shown> {
+  const { out, state: stateFile, unfinished } = call.flags;
+  if (stateFile !== undefined && resolve(stateFile) === resolve(out)) {
+    throw new CommandRefused('--out and --state name the same file');
+  }
+  const requester = new Requester(call);
+  const found = await requester.find(text);
+  if (found === undefined) throw requester.unknown(text);
+  refuseOtherFile(out, found.job);
+  const job = await requester.follow(found, ({ isOpen }) => !isOpen, 'The job goes on: repeat the command');
+  if (job.status !== 'settled' && unfinished !== true) {
+    throw new ChainFailed('declined', 'notSettled', `${standingWords(job)}: --unfinished takes its last model`);
+  }
+  const { state, form } = await requester.ask('market.model', { job: job.job });
+  const digest = digestOf(state);
+  const verified = await verify(call, requester, job, digest);
+  const file = fileOfState(state, form, { [marketMarks.job]: job.job, [marketMarks.state]: digest });
+  if (file === undefined) {
+    throw notVerified('notModel', 'a lease that was not audited has left a state that is no model');
+  }
+  // The wait may have been long.
+  refuseOtherFile(out, job.job);
+  if (stateFile !== undefined) replaceMachineFile('tensors', stateFile, state);
+  replaceFile(out, file, { flush: true });
+  const json = {
+    ...jobJson(job),
+    model: digest,
+    file: out,
+    ...(form && { layers: form.layers, module: torchModule(form) }),
+  };
+  const rows = [['file', out], ['state', digest], ...(form === null ? [] : formRows(form, job.accuracy))];
+  return verified(json, [`${standingWords(job)}.`, ...tableLines(rows)]);
+}

@@ -1,0 +1,139 @@
+/** `orrery market post`: hands a job to the requester's node, and waits until it is funded. */
+import { printable } from '../../../../../kernel/plain-words.ts';
+import { stepsMax } from '../../../../../protocols/market/calls.ts';
+import { lifeBlocksMax } from '../../../../../protocols/market/jobs.ts';
+import { gasMax } from '../../../../../protocols/market/parameters.ts';
+import { rateBounds } from '../../../../../protocols/market/posting/dense-contract.ts';
+import {
+  pieceBytesMax,
+  uploadBytesMax,
+  type JobSummary,
+  type PostInput,
+  type Quote,
+} from '../../../../../protocols/market/posting/operations.ts';
+import { networkLimits } from '../../../../../protocols/market/work-proof/contracts.ts';
+import { CommandRefused } from '../../../../../terminal/command-refused.ts';
+import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
+import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
+import { digestOf } from '../../vm/files.ts';
+import { readMaterial, type MaterialFlags } from './material.ts';
+import { jobJson, Requester, standingWords, titleOf } from './requester.ts';
+
+type Counts = 'batch' | 'seed' | 'steps' | 'stepGas' | 'reward' | 'baseFeeMax' | 'lifeBlocks';
+type PostFlags = MaterialFlags & { readonly [Flag in Counts | 'layers' | 'rate' | 'name']?: string } & {
+  readonly queue?: boolean;
+};
+
+/** Members that were started together with the command need some blocks to join. */
+const joiningMs = 30_000;
+const lackingMembers: ReadonlySet<string> = new Set(['noProvider', 'tooFewAuditors']);
+
+function rateOf(text: string): number {
+  const { minimum, maximum } = rateBounds;
+  if (Number(text) >= minimum && Number(text) <= maximum) return Number(text);
+  throw new CommandRefused(
+    `--rate is "${printable(text)}": write a number from ${minimum} to ${maximum}, with a point`,
+  );
+}
+
+/** The brackets of a list that was copied from a scenario may stay. */
+const layersIn = (text: string): string[] =>
+  text
+    .replace(/^\s*\[(.*)\]\s*$/su, '$1')
+    .split(',')
+    .map((layer) => layer.trim())
+    .filter((layer) => layer !== '');
+
+function settingsOf(flags: PostFlags): PostInput {
+  const { name, layers, rate, queue } = flags;
+  const count = (key: Counts, flag: string, least: number, most?: number): PostInput =>
+    flags[key] === undefined ? {} : { [key]: countOf(flags[key], flag, least, most) };
+  return {
+    ...(name !== undefined && { name }),
+    ...(layers !== undefined && { layers: layersIn(layers) }),
+    ...(rate !== undefined && { rate: rateOf(rate) }),
+    ...(queue === true && { queue }),
+    ...count('batch', '--batch', 1, networkLimits.batch),
+    ...count('seed', '--seed', 0, 0xffff_ffff),
+    ...count('steps', '--steps', 1, stepsMax),
+    ...count('stepGas', '--step-gas', 1, gasMax),
+    ...count('reward', '--reward', 1),
+    ...count('baseFeeMax', '--base-fee-max', 0),
+    ...count('lifeBlocks', '--life-blocks', 1, lifeBlocksMax),
+  };
+}
+
+/** The node says where to go on, so an upload that was cut off resumes. */
+async function send(requester: Requester, upload: string, bytes: Uint8Array): Promise<void> {
+  for (let offset = 0; offset < bytes.length;) {
+    const piece = bytes.subarray(offset, offset + pieceBytesMax);
+    offset = (await requester.ask('market.upload', { upload, offset, piece })).bytes;
+  }
+}
+
+async function accepted({ terminal }: Call, requester: Requester, settings: PostInput, bytes: Uint8Array) {
+  const upload = digestOf(bytes);
+  const joinedByMs = terminal.nowMs() + joiningMs;
+  let told = '';
+  for (;;) {
+    try {
+      await send(requester, upload, bytes);
+      return await requester.ask('market.post', { ...settings, upload });
+    } catch (error) {
+      if (!(error instanceof ChainFailed)) throw error;
+      const { kind, reason, message } = error;
+      if (kind !== 'declined') throw new ChainFailed(kind, reason, `${message}. Repeat the command: it pays only once`);
+      const mayPass = reason === 'noUpload' || (lackingMembers.has(reason) && terminal.nowMs() < joinedByMs);
+      if (!mayPass || !(await requester.pause())) {
+        const advice = lackingMembers.has(reason) ? '; --queue lets the job wait' : '';
+        throw new ChainFailed(kind, reason, `${message}${advice}. Nothing was paid`);
+      }
+      if (message !== told) terminal.words(`Waiting: ${message}.`);
+      told = message;
+    }
+  }
+}
+
+function quoteRows({ steps, reward }: JobSummary, { layers, batches, stepGas, escrow, burned }: Quote): string[][] {
+  return [
+    ...(layers === null ? [] : [['layers', printable(layers.join(', '))]]),
+    ['steps', `${steps} of ${stepGas} gas, over ${batches} batches`],
+    [
+      'escrow',
+      `${decimal(escrow)}: a reward of ${decimal(reward ?? 0)}, and pay for audits. What is not spent returns`,
+    ],
+    ['base fee', decimal(burned)],
+  ];
+}
+
+export async function post(call: Call<PostFlags>, file: string): Promise<Shown> {
+  const settings = settingsOf(call.flags);
+  const bytes = await readMaterial(call, file, settings.seed ?? 1);
+  if (bytes.length > uploadBytesMax) {
+    throw new CommandRefused(
+      `the data take ${bytes.length} bytes, and a requester takes ${uploadBytesMax}: use fewer rows or columns`,
+    );
+  }
+  const requester = new Requester(call);
+  const { isNew, quote, ...first } = await accepted(call, requester, settings, bytes);
+  const isDecided = ({ status }: JobSummary): boolean => !['posting', 'draft', 'ending'].includes(status);
+  const job = await requester.follow(first, isDecided, 'The requester goes on. Repeating the command pays only once');
+  if (!job.isOpen && job.status !== 'settled') {
+    const words = `${standingWords(job)}, and holds no tokens. To post it again, give it a new --name`;
+    throw new ChainFailed('declined', job.reason ?? job.status, words, { job: job.job });
+  }
+  const terms = quote && { ...quote, escrow: decimal(quote.escrow), burned: decimal(quote.burned) };
+  return {
+    json: { ...jobJson(job), isNew, ...terms },
+    lines: [
+      ...tableLines([
+        ['job', job.job],
+        ['name', titleOf(job)],
+        ['status', printable(job.status)],
+        ...(quote === null ? [] : quoteRows(job, quote)),
+      ]),
+      ...(isNew ? [] : ['This job was posted before, and is not paid again. A new --name posts it once more.']),
+      `Keep the requester running. \`orrery market model ${titleOf(job)}\` waits for the model.`,
+    ],
+  };
+}

@@ -1,0 +1,84 @@
+/** Declares `orrery market post`, `cancel` and `model`. */
+import { Option } from 'commander';
+import { repeated, type Verb } from '../../../../chain/cli/commands.ts';
+import { partyFlags } from '../party-flags.ts';
+
+const tableFlags = (): Option[] => [
+  repeated('--label <column>', 'the column to predict, or each of them for numbers'),
+  new Option(
+    '--layers <layers>',
+    'hidden widths, such as 64,32, or all layers: "dense 8, tanh, dense 3" (default: 64)',
+  ),
+  new Option('--predict <what>', 'classification or regression').choices(['classes', 'numbers']),
+  repeated('--ignore <column>', 'a column to exclude from the features'),
+  repeated('--categories <column>', 'a column of names that look like numbers'),
+  new Option('--decimal <mark>', 'the decimal separator').choices(['point', 'comma']),
+  new Option('--missing <way>', 'how to handle incomplete rows').choices(['skip', 'refuse']),
+  new Option('--test-data <file>', 'rows on which the model is measured (default: a fifth of the table)'),
+  new Option('--batch <rows>', 'the rows of a step (default: 32, or more for a large table)'),
+  new Option('--rate <number>', 'the first learning rate (default: 0.2, or 0.05 for numbers)'),
+  new Option('--seed <n>', 'decides the test rows, the batches and the first weights (default: 1)'),
+];
+
+const contractFlags = (): Option[] => [
+  repeated('--state <tensors>', 'for a contract: its first state, written as for --input of `orrery vm run`'),
+  new Option('--batches <files...>', 'for a contract: files of tensors, or of text with one batch in each line'),
+  new Option('--step-gas <n>', 'the gas that the job declares for a step (default: as measured)'),
+];
+
+const waiting = (seconds: number): Option =>
+  new Option('--timeout <seconds>', 'how long to wait').default(String(seconds));
+
+/** For commands that ask no validator. */
+const requesterFlags = (): Option[] => partyFlags().filter((option) => !['node', 'checkpoint'].includes(option.name()));
+
+const postFlags = (): Option[] => [
+  ...tableFlags().map((option) => option.conflicts(['state', 'batches'])),
+  ...contractFlags(),
+  new Option(
+    '--steps <n>',
+    'training steps (default: 60 passes over a table, within 500 to 20000; one for a contract)',
+  ),
+  new Option('--reward <amount>', 'the pay for the whole job (default: by market.price, at least one token a step)'),
+  new Option('--base-fee-max <amount>', 'the highest base fee at which it is funded (default: market.baseFeeMax)'),
+  new Option(
+    '--life-blocks <n>',
+    "blocks within which its leases must begin (default: market.lifeBlocks and the work's)",
+  ),
+  new Option('--queue', 'post it although no provider could take it now'),
+  new Option('--name <name>', 'a name for the job; another name posts the same job again'),
+  waiting(120),
+  ...requesterFlags(),
+];
+
+const modelFlags = (): Option[] => [
+  new Option('--out <file>', 'the file to write').default('model.safetensors'),
+  new Option('--state <file>', 'also write the state, whose SHA-256 the chain holds, for `orrery vm run`'),
+  new Option('--unfinished', 'take the last model of a job that did not settle'),
+  waiting(600),
+  ...partyFlags(),
+];
+
+export const postingVerbs = (): Verb[] => [
+  [
+    'post <file>',
+    'pay for the training of dense layers on a table, or for the steps of your own contract',
+    'fruit.csv --label kind --layers 32',
+    postFlags,
+    async () => (await import('./post.ts')).post,
+  ],
+  [
+    'cancel <job>',
+    'end a job after its running lease, and take back the rest of its escrow',
+    'JOB',
+    () => [waiting(600), ...requesterFlags()],
+    async () => (await import('./cancel.ts')).cancel,
+  ],
+  [
+    'model <job>',
+    'wait for the end of a job, verify its model, and write that as safetensors',
+    'JOB',
+    modelFlags,
+    async () => (await import('./model.ts')).fetchModel,
+  ],
+];

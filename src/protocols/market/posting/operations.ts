@@ -1,0 +1,125 @@
+/** What the owner of a requester can ask of it: the input and the result of each operation. */
+import * as Schema from 'effect/Schema';
+import { AmountSchema } from '../../chain/ledger/amounts.ts';
+import { between, CountSchema, DigestSchema, listOf } from '../../define.ts';
+import { Name } from '../../personal-data/documents.ts';
+import { stepsMax } from '../calls.ts';
+import { lifeBlocksMax } from '../jobs.ts';
+import { gasMax } from '../parameters.ts';
+import { networkLimits } from '../work-proof/contracts.ts';
+import { rateBounds } from './dense-contract.ts';
+
+const { NullOr: orNull, optionalKey: optional, String: Text, Struct: struct } = Schema;
+
+/** As hexadecimal digits, a piece fits the body of a request. */
+export const pieceBytesMax = 120 * 1024;
+/** Of all uploads that a requester holds. A table has twice the bytes of its batches, and its test rows. */
+export const uploadBytesMax = 160 * 1024 * 1024;
+
+export type PostInput = typeof PostSchema.Type;
+const PostSchema = struct({
+  /** By default it follows from the other fields, so that a repetition finds its job. */
+  name: optional(Name),
+  table: optional(Name),
+  upload: optional(DigestSchema),
+  layers: optional(listOf(Schema.Union([Text.check(Schema.isMaxLength(100)), CountSchema]), 256)),
+  batch: optional(between(1, networkLimits.batch)),
+  rate: optional(Schema.Finite.check(Schema.isBetween(rateBounds))),
+  seed: optional(between(0, 0xffff_ffff)),
+  steps: optional(between(1, stepsMax)),
+  stepGas: optional(between(1, gasMax)),
+  reward: optional(between(1, Number.MAX_SAFE_INTEGER)),
+  baseFeeMax: optional(CountSchema),
+  lifeBlocks: optional(between(1, lifeBlocksMax)),
+  /** Whether the job may wait for providers or auditors that the market lacks now. */
+  queue: optional(Schema.Boolean),
+});
+
+/**
+ * `status` is the ledger's, or `posting` before the draft, `refused` without one, `ending` while the last model is
+ * fetched, or `unknown` if the ledger deleted the job unseen.
+ */
+export type JobSummary = typeof JobSummarySchema.Type;
+const JobSummarySchema = struct({
+  job: DigestSchema,
+  number: CountSchema,
+  name: orNull(Text),
+  status: Text,
+  reason: orNull(Text),
+  isOpen: Schema.Boolean,
+  isCancelling: Schema.Boolean,
+  done: orNull(CountSchema),
+  steps: orNull(CountSchema),
+  reward: orNull(AmountSchema),
+  spent: orNull(AmountSchema),
+  model: orNull(DigestSchema),
+  endedAt: orNull(CountSchema),
+  accuracy: orNull(Schema.Finite),
+});
+
+/** What a post was accepted with. `layers` is null for a contract of the owner's. */
+export type Quote = typeof QuoteSchema.Type;
+const QuoteSchema = struct({
+  layers: orNull(Schema.Array(Text)),
+  batches: CountSchema,
+  stepGas: CountSchema,
+  escrow: AmountSchema,
+  burned: AmountSchema,
+});
+
+/** `encoding` is that of ml/data/encoding, as JSON. */
+export type Form = typeof FormSchema.Type;
+export const FormSchema = struct({
+  layers: Schema.Array(Text),
+  inputs: CountSchema,
+  outputs: CountSchema,
+  encoding: orNull(Text),
+});
+
+/** A job's name, its id, or the first six or more digits of that. */
+const ofJob = struct({ job: Name });
+
+/** A reason for declining is a word, a colon and a sentence. */
+export const requesterOperations = {
+  'market.upload': {
+    about: 'Takes the next piece of a table or a contract for `market.post`. `upload` is the SHA-256 of all pieces.',
+    changes: true,
+    input: struct({
+      upload: DigestSchema,
+      offset: CountSchema,
+      piece: Schema.Uint8Array.check(Schema.isMinLength(1), Schema.isMaxLength(pieceBytesMax)),
+    }),
+    privateFields: ['piece'],
+    result: struct({ bytes: CountSchema }),
+  },
+  'market.post': {
+    about: 'Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job.',
+    changes: true,
+    input: PostSchema,
+    result: struct({ ...JobSummarySchema.fields, isNew: Schema.Boolean, quote: orNull(QuoteSchema) }),
+  },
+  'market.jobs': {
+    about: 'The open and the ended jobs of the requester, oldest first.',
+    changes: false,
+    input: struct({}),
+    result: struct({ jobs: Schema.Array(JobSummarySchema) }),
+  },
+  'market.cancel': {
+    about: 'Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.',
+    changes: true,
+    input: ofJob,
+    result: JobSummarySchema,
+  },
+  'market.model': {
+    about: "The last state of an ended job, and its layers. It needs the owner's token.",
+    changes: true,
+    input: ofJob,
+    result: struct({ ...JobSummarySchema.fields, state: Schema.Uint8Array, form: orNull(FormSchema) }),
+  },
+} as const;
+
+/** The jobs that a name, an id or the beginning of an id stands for. */
+export function jobsCalled(text: string, jobs: readonly JobSummary[]): JobSummary[] {
+  const named = jobs.filter(({ name }) => name === text);
+  return named.length > 0 || text.length < 6 ? named : jobs.filter(({ job }) => job.startsWith(text.toLowerCase()));
+}

@@ -1,0 +1,118 @@
+/** What a requester computes for its owner's jobs, and how bytes pass between its operations and its blobs. */
+import * as Schema from 'effect/Schema';
+import { defineAct } from '../../../crypto/acts.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import { concatBytes } from '../../../kernel/bytes.ts';
+import { decode, encode } from '../../../kernel/codec.ts';
+import { TaskRefused, type TaskContext } from '../../../kernel/tasks.ts';
+import { privateHandle, type PrivateRef } from '../../../kernel/vault.ts';
+import { DatasetRefused, decodeDataset, featuresPerSample } from '../../../ml/data/dataset.ts';
+import { defineTask, type MadeJob } from '../exchange/tasks.ts';
+import { decodeTensors } from '../vm/tensor-bytes.ts';
+import { JobRefused } from '../work-proof/kinds.ts';
+import { stateDigest, termsOf } from '../work-proof/terms.ts';
+import { denseJob } from './dense-job.ts';
+import { spelledOut } from './dense-layers.ts';
+import { accuracyOn } from './dense-model.ts';
+import { materialIn, type ContractMaterial, type TableMaterial } from './material.ts';
+import { FormSchema, type Form, type PostInput } from './operations.ts';
+import { triedStepGas, type Tried } from './trial.ts';
+
+/** `dense` is null for a contract of the owner's. */
+export type Prepared = MadeJob & {
+  readonly steps: number;
+  readonly dense: { readonly layers: readonly string[]; readonly form: BlobRef; readonly test: BlobRef } | null;
+};
+
+type Preparation = { readonly pieces: readonly BlobRef[]; readonly input: PostInput };
+
+/** The trial of an owner's contract takes each batch once, and at least so many steps. */
+const triedStepsMin = 64;
+
+function written(job: Tried, stepGas: number, { write, sha256 }: TaskContext): Omit<Prepared, 'dense'> {
+  const { code, batches, state, steps } = job;
+  const terms = termsOf({ code, batches, stepGas }, sha256);
+  return { bundle: write(encode([code, ...batches])), state: write(state.slice()), terms, steps };
+}
+
+function fromTable({ train, test, encoding }: TableMaterial, input: PostInput, context: TaskContext): Prepared {
+  const data = decodeDataset(train.slice(), 'the training rows');
+  const heldOut = test.slice();
+  decodeDataset(heldOut, 'the test rows');
+  const job = denseJob(data, input);
+  const { layers } = job;
+  const form: Form = { layers, inputs: featuresPerSample(data), outputs: data.classes, encoding };
+  const made = written(job, triedStepGas(job, 1, input.stepGas), context);
+  return { ...made, dense: { layers, form: context.write(encode(form)), test: context.write(heldOut) } };
+}
+
+function fromContract(contract: ContractMaterial, input: PostInput, context: TaskContext): Prepared {
+  const idle = (['layers', 'batch', 'rate', 'seed'] as const).find((field) => input[field] !== undefined);
+  if (idle !== undefined) throw new JobRefused(`${idle} applies to a table, and this is a contract: leave it out`);
+  const job = { ...contract, steps: input.steps ?? contract.batches.length };
+  const stepGas = triedStepGas(job, Math.max(triedStepsMin, job.batches.length), input.stepGas);
+  return { ...written(job, stepGas, context), dense: null };
+}
+
+/** Even a small contract may have a long trial, which must not run on the node's own thread. */
+const preparationGas = ({ pieces }: Preparation): number =>
+  pieces.reduce((sum, { bytes }) => sum + 10 * bytes, 10_000_000);
+
+export const prepareTask = defineTask('prepare-post', preparationGas, ({ pieces, input }, context): Prepared => {
+  const bytes = concatBytes(...pieces.map((piece) => context.read(piece)));
+  if (input.upload !== undefined && stateDigest(bytes, context.sha256) !== input.upload) {
+    throw new TaskRefused('noUpload: the pieces do not have the SHA-256 of the upload: send them again');
+  }
+  try {
+    const material = materialIn(bytes);
+    if (material === undefined) throw new JobRefused('the upload is neither a table nor a contract');
+    return 'code' in material ? fromContract(material, input, context) : fromTable(material, input, context);
+  } catch (error) {
+    if (error instanceof JobRefused || error instanceof DatasetRefused) {
+      throw new TaskRefused(`badJob: ${error.message}`);
+    }
+    throw error;
+  }
+});
+
+const formIn = (bytes: Uint8Array): Form => Schema.decodeUnknownSync(FormSchema)(decode(bytes));
+
+type Evaluation = { readonly state: BlobRef; readonly form: BlobRef; readonly test: BlobRef };
+
+export const evaluateTask = defineTask(
+  'evaluate-post',
+  ({ test, state }: Evaluation) => 100 * (test.bytes + state.bytes),
+  ({ state, form, test }, { read }): number | null =>
+    accuracyOn(decodeDataset(read(test), 'the test rows'), read(state), formIn(read(form))),
+);
+
+/** A piece goes from the vault into a blob, so that no trace or journal holds the owner's rows. */
+export const storePiece = defineAct('market/store-piece', ({ piece }: { readonly piece: PrivateRef }, vault): BlobRef =>
+  vault.blobs.write((vault.get(piece.private) as Uint8Array).slice()),
+);
+
+/** The state of a `softmax` or `mlp` job shows its layers. */
+function builtInForm(state: Uint8Array): Form | null {
+  const matrices = decodeTensors(state)?.filter((_, place) => place % 2 === 0) ?? [];
+  if (matrices.length === 0 || matrices.some(({ shape }) => shape.length !== 2)) return null;
+  const widths = matrices.map(({ shape }) => shape[1]!);
+  const outputs = widths.pop()!;
+  return { layers: spelledOut(widths, outputs, true), inputs: matrices[0]!.shape[0]!, outputs, encoding: null };
+}
+
+export type KeptModel = { readonly state: BlobRef; readonly form: BlobRef | 'builtIn' | null };
+
+/** Hands a model to the operation `call` as private content, which the vault forgets with the answer. */
+export const showModel = defineAct('market/show-model', (input: KeptModel & { readonly call: string }, vault) => {
+  const { call, form } = input;
+  const state = vault.blobs.read(input.state);
+  const shown = (field: string, value: Uint8Array | Form | null): PrivateRef => {
+    const handle = privateHandle(`operation/${call}/${field}`);
+    vault.put(handle, value, 'memory');
+    return { private: handle };
+  };
+  return {
+    state: shown('state', state.slice()),
+    form: shown('form', form === 'builtIn' ? builtInForm(state) : form && formIn(vault.blobs.read(form))),
+  };
+});
