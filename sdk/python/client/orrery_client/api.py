@@ -1120,6 +1120,101 @@ class MarketLeaseFileResult(TypedDict):
     bytes: bytes
 
 
+class MarketUploadResult(TypedDict):
+    bytes: int
+
+
+class MarketPostResultQuote(TypedDict):
+    layers: Optional[List[str]]
+    batches: int
+    stepGas: int
+    escrow: Union[int, bytes]
+    burned: Union[int, bytes]
+
+
+class MarketPostResult(TypedDict):
+    job: str
+    number: int
+    name: Optional[str]
+    status: str
+    reason: Optional[str]
+    isOpen: bool
+    isCancelling: bool
+    done: Optional[int]
+    steps: Optional[int]
+    reward: Union[int, bytes, None]
+    spent: Union[int, bytes, None]
+    model: Optional[str]
+    endedAt: Optional[int]
+    accuracy: Optional[float]
+    isNew: bool
+    quote: Optional[MarketPostResultQuote]
+
+
+class MarketJobsResultJobsItem(TypedDict):
+    job: str
+    number: int
+    name: Optional[str]
+    status: str
+    reason: Optional[str]
+    isOpen: bool
+    isCancelling: bool
+    done: Optional[int]
+    steps: Optional[int]
+    reward: Union[int, bytes, None]
+    spent: Union[int, bytes, None]
+    model: Optional[str]
+    endedAt: Optional[int]
+    accuracy: Optional[float]
+
+
+class MarketJobsResult(TypedDict):
+    jobs: List[MarketJobsResultJobsItem]
+
+
+class MarketCancelResult(TypedDict):
+    job: str
+    number: int
+    name: Optional[str]
+    status: str
+    reason: Optional[str]
+    isOpen: bool
+    isCancelling: bool
+    done: Optional[int]
+    steps: Optional[int]
+    reward: Union[int, bytes, None]
+    spent: Union[int, bytes, None]
+    model: Optional[str]
+    endedAt: Optional[int]
+    accuracy: Optional[float]
+
+
+class MarketModelResultForm(TypedDict):
+    layers: List[str]
+    inputs: int
+    outputs: int
+    encoding: Optional[str]
+
+
+class MarketModelResult(TypedDict):
+    job: str
+    number: int
+    name: Optional[str]
+    status: str
+    reason: Optional[str]
+    isOpen: bool
+    isCancelling: bool
+    done: Optional[int]
+    steps: Optional[int]
+    reward: Union[int, bytes, None]
+    spent: Union[int, bytes, None]
+    model: Optional[str]
+    endedAt: Optional[int]
+    accuracy: Optional[float]
+    state: bytes
+    form: Optional[MarketModelResultForm]
+
+
 class WalletTransferResult(TypedDict):
     height: int
 
@@ -1140,6 +1235,38 @@ class MarketLeaveResult(TypedDict):
 
 class MarketJoinResult(TypedDict):
     isLeaving: bool
+
+
+class MarketEnrolResult(TypedDict):
+    persons: int
+    otherBudgets: int
+
+
+class MarketEnrolMadeUp(TypedDict):
+    purpose: str
+    until: str
+
+
+class MarketOfferResult(TypedDict):
+    product: str
+
+
+class MarketOffersResultProductsItem(TypedDict):
+    price: int
+    epsilonMax: float
+    roundsMin: int
+    turnBlocks: int
+    name: str
+    product: str
+    status: str
+    refusal: Optional[str]
+    persons: int
+    excluded: Dict[str, int]
+
+
+class MarketOffersResult(TypedDict):
+    account: str
+    products: List[MarketOffersResultProductsItem]
 
 
 class NodeClient(Connection):
@@ -1340,7 +1467,7 @@ class NodeClient(Connection):
         return result
 
     def privacy_revoke(self, *, subject: str, data_product: Optional[str] = None) -> List[PrivacyRevokeResultItem]:
-        """Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person. Roles: worker."""
+        """Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person. Roles: worker, owner."""
         result: List[PrivacyRevokeResultItem] = self._operate(
             List[PrivacyRevokeResultItem],
             "privacy.revoke",
@@ -1388,8 +1515,57 @@ class NodeClient(Connection):
         )
         return result
 
+    def market_upload(self, *, upload: str, offset: int, piece: bytes) -> MarketUploadResult:
+        """Takes the next piece of a table or a contract for `market.post`. `upload` is the SHA-256 of all pieces. Roles: requester."""
+        result: MarketUploadResult = self._operate(
+            MarketUploadResult,
+            "market.upload",
+            {"upload": upload, "offset": offset, "piece": piece},
+        )
+        return result
+
+    def market_post(
+        self,
+        *,
+        name: Optional[str] = None,
+        table: Optional[str] = None,
+        upload: Optional[str] = None,
+        layers: Optional[List[Union[str, int]]] = None,
+        batch: Optional[int] = None,
+        rate: Optional[float] = None,
+        seed: Optional[int] = None,
+        steps: Optional[int] = None,
+        step_gas: Optional[int] = None,
+        reward: Optional[int] = None,
+        base_fee_max: Optional[int] = None,
+        life_blocks: Optional[int] = None,
+        queue: Optional[bool] = None,
+    ) -> MarketPostResult:
+        """Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job. Roles: requester."""
+        result: MarketPostResult = self._operate(
+            MarketPostResult,
+            "market.post",
+            {**({} if name is None else {"name": name}), **({} if table is None else {"table": table}), **({} if upload is None else {"upload": upload}), **({} if layers is None else {"layers": layers}), **({} if batch is None else {"batch": batch}), **({} if rate is None else {"rate": rate}), **({} if seed is None else {"seed": seed}), **({} if steps is None else {"steps": steps}), **({} if step_gas is None else {"stepGas": step_gas}), **({} if reward is None else {"reward": reward}), **({} if base_fee_max is None else {"baseFeeMax": base_fee_max}), **({} if life_blocks is None else {"lifeBlocks": life_blocks}), **({} if queue is None else {"queue": queue})},
+        )
+        return result
+
+    def market_jobs(self) -> MarketJobsResult:
+        """The open and the ended jobs of the requester, oldest first. Roles: requester."""
+        result: MarketJobsResult = self._operate(MarketJobsResult, "market.jobs", {})
+        return result
+
+    def market_cancel(self, *, job: str) -> MarketCancelResult:
+        """Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid. Roles: requester."""
+        result: MarketCancelResult = self._operate(MarketCancelResult, "market.cancel", {"job": job})
+        return result
+
+    def market_model(self, *, job: str) -> MarketModelResult:
+        """The last state of an ended job, and its layers. It needs the owner's token. Roles: requester."""
+        result: MarketModelResult = self._operate(MarketModelResult, "market.model", {"job": job})
+        return result
+
     def wallet_transfer(self, *, to: str, amount: Union[int, bytes]) -> WalletTransferResult:
-        """Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason. Roles: requester, provider, auditor."""
+        """Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason. Roles: requester, provider, auditor, owner."""
         result: WalletTransferResult = self._operate(WalletTransferResult, "wallet.transfer", {"to": to, "amount": amount})
         return result
 
@@ -1406,4 +1582,48 @@ class NodeClient(Connection):
     def market_join(self) -> MarketJoinResult:
         """Undoes `market.leave`. A member that has left joins again once it has its stake back. Roles: provider, auditor."""
         result: MarketJoinResult = self._operate(MarketJoinResult, "market.join", {})
+        return result
+
+    def market_enrol(
+        self,
+        *,
+        product: str,
+        shape: Optional[str] = None,
+        rows: Optional[str] = None,
+        encoded_rows: Optional[bytes] = None,
+        consents: Optional[str] = None,
+        made_up: Optional[MarketEnrolMadeUp] = None,
+        epsilon: Optional[float] = None,
+        delta: Optional[float] = None,
+    ) -> MarketEnrolResult:
+        """Stores persons' consents and encrypted rows, all or none. Each private field holds at most 4 MiB. Roles: owner."""
+        result: MarketEnrolResult = self._operate(
+            MarketEnrolResult,
+            "market.enrol",
+            {"product": product, **({} if shape is None else {"shape": shape}), **({} if rows is None else {"rows": rows}), **({} if encoded_rows is None else {"encodedRows": encoded_rows}), **({} if consents is None else {"consents": consents}), **({} if made_up is None else {"madeUp": made_up}), **({} if epsilon is None else {"epsilon": epsilon}), **({} if delta is None else {"delta": delta})},
+        )
+        return result
+
+    def market_offer(
+        self,
+        *,
+        product: str,
+        price: Optional[int] = None,
+        epsilon_max: Optional[float] = None,
+        rounds_min: Optional[int] = None,
+        turn_blocks: Optional[int] = None,
+        purpose: Optional[str] = None,
+        withdraw: Optional[bool] = None,
+    ) -> MarketOfferResult:
+        """Offers the enrolled persons of a data product, or withdraws it. A field that is left out keeps its value. Roles: owner."""
+        result: MarketOfferResult = self._operate(
+            MarketOfferResult,
+            "market.offer",
+            {"product": product, **({} if price is None else {"price": price}), **({} if epsilon_max is None else {"epsilonMax": epsilon_max}), **({} if rounds_min is None else {"roundsMin": rounds_min}), **({} if turn_blocks is None else {"turnBlocks": turn_blocks}), **({} if purpose is None else {"purpose": purpose}), **({} if withdraw is None else {"withdraw": withdraw})},
+        )
+        return result
+
+    def market_offers(self) -> MarketOffersResult:
+        """The owner's data products. Roles: owner."""
+        result: MarketOffersResult = self._operate(MarketOffersResult, "market.offers", {})
         return result
