@@ -11,17 +11,20 @@ import type { Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import type { BackupFlags } from '../recovery-commands.ts';
 import { configuredNodes, refusingFiles, withoutRule, type ConfiguredNode } from './configured-nodes.ts';
+import { asFilesOfNode, namesOf, readFolderFiles, type FolderFiles } from './folder-files.ts';
 
 function whyLeftOut({ rule, role, data }: ConfiguredNode): string | undefined {
   if (rule === undefined) return withoutRule(role);
   return hasRecords(data) ? undefined : `it has not run in ${data}`;
 }
 
-function* copiesOf(nodes: readonly ConfiguredNode[]): Generator<NodeToBackUp> {
+function* copiesOf(nodes: readonly ConfiguredNode[], ofFolder: FolderFiles): Generator<NodeToBackUp> {
   for (const { node, scenario, publicKey, data, rule } of nodes) {
     const takenAtMs = Date.now();
     const copy = copyNode(data, fromHex(publicKey));
-    yield { node, scenario, publicKey, takenAtMs, copy: { ...copy, stored: backedUp(rule!, copy.stored) } };
+    const carriesFolder = node === nodes[0]!.node && ofFolder.length > 0;
+    const added = carriesFolder && { files: { ...copy.files, ...asFilesOfNode(ofFolder) } };
+    yield { node, scenario, publicKey, takenAtMs, copy: { ...copy, ...added, stored: backedUp(rule!, copy.stored) } };
   }
 }
 
@@ -47,7 +50,13 @@ export async function backup(
     return why === undefined;
   });
   if (nodes.length === 0) throw new CommandRefused('there is no node to back up');
-  await refusingFiles(() => writeBackup(out, copiesOf(nodes)));
+  const ofFolder = places.length === 1 && flags.node === undefined ? readFolderFiles(places[0]!, nodes) : [];
+  await refusingFiles(() => writeBackup(out, copiesOf(nodes, ofFolder)));
+  if (ofFolder.length > 0) {
+    terminal.words(`The backup also holds ${counted(ofFolder.length, 'file')} of ${places[0]}: ${namesOf(ofFolder)}.`);
+  } else if (nodes.some(({ rule }) => rule?.folderFiles !== undefined)) {
+    terminal.words("The backup lacks the secrets of the network's folder. For those, name only that folder.");
+  }
   return showBackup(out, json, terminal);
 }
 

@@ -1,14 +1,18 @@
 /** The nodes that a command means, each with its folder, its key in the roster, and the rule of its role. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import { toHex } from '../../kernel/bytes.ts';
-import { compareText, parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
+import { compareText, isStrangerId, parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
+import { identityFileName, openIdentity } from '../../live/node/storage/identity.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { configurationsIn } from '../../live/service/control-addresses.ts';
 import { noScenario, readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
 import type { Environment } from '../../live/service/node-layers.ts';
+import { strangerRoleOf } from '../../live/service/open-node.ts';
 import { readRoster } from '../../live/service/roster.ts';
+import { ed25519Node } from '../../platform/ed25519.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
@@ -34,7 +38,7 @@ const refusalOf = ({ problems }: { readonly problems: readonly Problem[] }): Err
 type ListedNode = Omit<ConfiguredNode, 'data'>;
 
 async function networkOf(
-  { scenario: file, set, seed, roster }: NodeConfiguration,
+  { id, data, scenario: file, set, seed, roster }: NodeConfiguration,
   variables: Environment,
 ): Promise<ListedNode[]> {
   if (file === '') return joinedNetwork(roster);
@@ -43,12 +47,20 @@ async function networkOf(
     overrides: set,
     systems,
     variables,
+    strangerRole: strangerRoleOf(id),
     ...(seed === undefined ? {} : { seed }),
   });
   if (loaded.kind === 'refused') throw refusalOf(loaded);
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') throw refusalOf(read);
-  return listed(read.peers, loaded.scenario.name, loaded.registry.roles);
+  const peers = isStrangerId(id) ? [{ id, publicKey: await refusingFiles(() => strangersKey(data)) }] : read.peers;
+  return listed(peers, loaded.scenario.name, loaded.available.roles);
+}
+
+/** No roster lists a stranger. Its key is empty if its folder is lost. */
+function strangersKey(data: string): Uint8Array {
+  if (!existsSync(join(data, identityFileName))) return new Uint8Array();
+  return ed25519Node.signerOf(openIdentity(data, {}, true)).publicKey;
 }
 
 /** A site that has joined has no scenario of its own, and plays a built-in role. */
@@ -94,7 +106,7 @@ export async function configuredNodes(
     if (found.has(id)) {
       throw new CommandRefused(`${file} configures ${id} a second time: name one deployment, and each node once`);
     }
-    const key = JSON.stringify([scenario, set, roster]);
+    const key = JSON.stringify([scenario, set, roster, isStrangerId(id) && id]);
     if (!networks.has(key)) networks.set(key, await networkOf(read.configuration, environment));
     const node = networks.get(key)!.find((one) => one.node === id);
     if (node === undefined) throw new CommandRefused(`${roster} has no ${id}`);

@@ -22,6 +22,7 @@ import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
 import type { RestoreFlags } from '../recovery-commands.ts';
 import { configuredNodes, refusingFiles, withoutRule, type ConfiguredNode } from './configured-nodes.ts';
+import { folderFilesIn, namesOf, restoreFolderFiles } from './folder-files.ts';
 
 type Chosen = ConfiguredNode & { readonly backedUp: BackedUpNode };
 
@@ -87,10 +88,15 @@ export async function restore(
     throw new CommandRefused(`${folder} is no backup (${described.words}). ${order}`);
   }
   if (described.kind === 'refused') throw new CommandRefused(described.words);
+  if (places.length === 1 && flags.node === undefined) {
+    const written = restoreFolderFiles(places[0]!, folderFilesIn(folder, described.nodes));
+    if (written.length > 0) terminal.words(`The missing files of ${places[0]} are restored: ${namesOf(written)}.`);
+  }
   const configured = await configuredNodes(places, flags.node, terminal.environment);
   const chosen = configured.flatMap((node): Chosen[] => {
     const backedUp = described.nodes.find((one) => one.node === node.node);
-    if (backedUp !== undefined) return [{ ...node, backedUp }];
+    // A stranger's id follows from its key, so the backup of that id has the right one.
+    if (backedUp !== undefined) return [{ ...node, publicKey: node.publicKey || backedUp.publicKey, backedUp }];
     if (flags.node !== undefined) throw new CommandRefused(`${folder} has no ${node.node}`);
     terminal.words(`${node.node} is left out: the backup does not have it`);
     return [];
