@@ -36,6 +36,7 @@ import { problemText } from '../../../scenario/problems.ts';
 import { decodeStrictly } from '../../../scenario/schema-problems.ts';
 import type { LooseSchema } from '../../../scenario/words.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
+import { OpenNetworkSchema, type OpenNetwork } from './open-genesis.ts';
 
 export interface Files {
   wallet: { readonly account: string; readonly secret: string };
@@ -44,6 +45,8 @@ export interface Files {
     readonly signatures: SchemeName;
     readonly unbondingBlocks: number;
     readonly written: string;
+    /** Only the genesis of an open chain has it, and is then of version 2. */
+    readonly network?: OpenNetwork;
   };
   proof: OperationResults['chain.prove'] & { readonly chain: string; readonly handovers: readonly Head[] };
   order: {
@@ -76,12 +79,13 @@ const fields: Readonly<Record<keyof Files, Schema.Struct.Fields>> = {
     signatures: Schema.Literals(schemeNames),
     unbondingBlocks: CountSchema,
     written: Time,
+    network: Schema.optionalKey(OpenNetworkSchema),
   },
   proof: { chain: DigestSchema, ...provedFields, handovers: listOf(HeadSchema, handoversMax) },
   order: { chain: DigestSchema, nonce: CountSchema, order: CouncilOrderSchema, approvals },
 };
 
-const version = 1;
+const versionOf = (content: object): number => ('network' in content ? 2 : 1);
 const formatOf = (kind: keyof Files): string => `orrery-chain-${kind}`;
 
 /** A proof with all of its handovers, for the largest sets. */
@@ -103,6 +107,7 @@ export function parseFile<Kind extends keyof Files>(kind: Kind, file: string, te
     const found = other === undefined ? 'must be' : `is "${formatOf(other)}", not`;
     throw new CommandRefused(`${file} is no ${kind} file: its "format" ${found} "${formatOf(kind)}"`);
   }
+  const version = versionOf(content);
   if (given !== version) {
     const found = typeof given === 'number' ? `has version ${given}` : 'has no number as its "version"';
     throw new CommandRefused(`${file} ${found}, and this Orrery reads version ${version}: use the one that wrote it`);
@@ -121,7 +126,7 @@ export async function readFile<Kind extends Public>(kind: Kind, file: string): P
 }
 
 export function textOfFile<Kind extends keyof Files>(kind: Kind, content: Files[Kind]): string {
-  return `${JSON.stringify(jsonOf({ format: formatOf(kind), version, ...content }), null, 2)}\n`;
+  return `${JSON.stringify(jsonOf({ format: formatOf(kind), version: versionOf(content), ...content }), null, 2)}\n`;
 }
 
 export function writeNewFile<Kind extends keyof Files>(kind: Kind, file: string, content: Files[Kind]): void {
@@ -143,6 +148,9 @@ export async function replaceFile<Kind extends Public>(kind: Kind, file: string,
   });
   if (before?.chain !== content.chain) {
     throw new CommandRefused(`${file} exists, and is no ${kind} of this chain: name a new file`);
+  }
+  if (versionOf(before) > versionOf(content)) {
+    throw new CommandRefused(`${file} is the genesis by which strangers join, and stays as it is: name a new file`);
   }
   replaceWholeFile(file, textOfFile(kind, content), { flush: true });
 }

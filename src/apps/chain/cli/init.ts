@@ -38,8 +38,9 @@ import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { keepSecretsOutOfGit, refuseForeignFolder } from '../../../terminal/deployment-folder.ts';
 import { contentOf, keepCopy } from '../../../terminal/deployment-record.ts';
 import { scenarioFile } from '../../../terminal/scenario-names.ts';
-import { readFile, writeNewFile } from './files.ts';
+import { readFile, replaceFile as replaceChainFile, type Files } from './files.ts';
 import { amountOf, countOf, decimal, folderOf, isName, walletFileOf, type Call } from './flags.ts';
+import { openNetworkOf } from './open-genesis.ts';
 import type { Shown } from './outcomes.ts';
 import { timeNow } from './trusting.ts';
 import { usualChain, usualMarket } from './usual-scenarios.ts';
@@ -85,7 +86,7 @@ async function load(
 }
 
 /** Also checks that the genesis adds up. */
-function planIn({ scenario, place }: LoadedScenario, keys?: NamedKeys): GenesisPlan {
+export function planIn({ scenario, place }: LoadedScenario, keys?: NamedKeys): GenesisPlan {
   const cast = Object.fromEntries(
     Object.entries(scenario.nodes).map(([role, indices]) => [role, nodeIdsOf({ [role]: indices })]),
   );
@@ -155,22 +156,35 @@ const firstRulesNote =
 
 const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';
 
-function scenarioText(loaded: LoadedScenario, file: string, folder: string, plan: GenesisPlan): string {
-  const { scenario, words } = loaded;
-  const steady =
-    steadinessOf(loaded)?.isAdded === true
-      ? { simplex: { ...(words['simplex'] as ValueMap | undefined), steadyBlocks: true } }
-      : {};
-  const ledger = {
+function ledgerWords({ words }: LoadedScenario, plan: GenesisPlan): ValueMap {
+  return {
     ...(words['ledger'] as ValueMap | undefined),
     validators: plan.validators.map(({ node }) => node),
     balance: 0,
     balances: Object.fromEntries(plan.accounts.map(({ name, balance }) => [name, written(balance)])),
     keys: plan.keys,
   };
+}
+
+function scenarioText(loaded: LoadedScenario, file: string, folder: string, plan: GenesisPlan): string {
+  const { scenario, words } = loaded;
+  const steady =
+    steadinessOf(loaded)?.isAdded === true
+      ? { simplex: { ...(words['simplex'] as ValueMap | undefined), steadyBlocks: true } }
+      : {};
+  const ledger = ledgerWords(loaded, plan);
   const { roles } = withRolesSeenFrom(scenario, file, folder, new Map());
   const own = words['roles'] === undefined ? {} : { roles };
   return heading + yamlText({ ...words, ...own, ...steady, ledger });
+}
+
+export function firstCheckpointOf(plan: GenesisPlan): Omit<Files['checkpoint'], 'written'> {
+  const { keys, signatures, parameters } = plan;
+  const { digest, set } = genesisOf(plan, {
+    account: (name) => keys[name]!.account,
+    vote: (name) => keys[name]!.vote!,
+  });
+  return { chain: digest, height: 0, digest, signatures, unbondingBlocks: parameters.unbondingBlocks, set };
 }
 
 export async function init(call: Call, given: string | undefined): Promise<Shown> {
@@ -191,10 +205,8 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   if (identities.kind === 'refused') throw new CommandRefused(problemText(identities.problems[0]!));
   const keys = keysOf(unkeyed, call);
   const plan = planIn(loaded, keys);
-  const { digest: chain, set } = genesisOf(plan, {
-    account: (name) => keys[name]!.account,
-    vote: (name) => keys[name]!.vote!,
-  });
+  const first = firstCheckpointOf(plan);
+  const { chain } = first;
   if (before !== undefined && before.chain !== chain) {
     throw new CommandRefused(`${folder} holds another chain, which stays as it is: name a new folder with --net`);
   }
@@ -209,12 +221,11 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
     if (steadiness !== undefined) call.terminal.words(steadiness.note);
     if (plan.market !== undefined && plan.market.rules !== 2) call.terminal.words(firstRulesNote);
   }
-  const {
-    signatures,
-    parameters: { unbondingBlocks },
-  } = plan;
-  const genesis = { chain, height: 0, digest: chain, signatures, unbondingBlocks, written: timeNow(), set };
-  if (before === undefined) writeNewFile('checkpoint', genesisPath, genesis);
+  const [ledger, { sections }] = [ledgerWords(loaded, plan), loaded.scenario];
+  const open = ledger['open'] === true && { network: openNetworkOf(ledger, sections, identities.publicKeys) };
+  const genesis = { ...first, written: before?.written ?? timeNow(), ...open };
+  // A chain that exists may have been opened, or may have got more nodes.
+  if (before === undefined || (open && given !== undefined)) await replaceChainFile('checkpoint', genesisPath, genesis);
   makeWalletsOfNodes(plan, call);
   return shownNetwork(call, plan, { chain, scenario: scenarioPath, checkpoint: genesisPath });
 }

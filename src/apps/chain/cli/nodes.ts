@@ -1,7 +1,9 @@
 /** The validators that a verb asks: where their control servers are, and their answers after a check of their form. */
 import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { parseNodeId } from '../../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { ControlClient } from '../../../live/client/control-client.ts';
 import { Declined, NoAnswer, NodeApiError, Refused, TryLater, Unauthorized } from '../../../live/client/errors.ts';
 import { readControlAddresses, type ControlledPlace } from '../../../live/service/control-addresses.ts';
@@ -10,6 +12,7 @@ import { chainOperations, type OperationResults } from '../../../protocols/chain
 import { problemText } from '../../../scenario/problems.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { folderOf, type Call } from './flags.ts';
+import { gatewayOf, type Gateway } from './gateway.ts';
 import { ChainFailed } from './outcomes.ts';
 
 type Name = keyof OperationResults;
@@ -19,7 +22,22 @@ const statusPatience = { timeoutMs: 5_000, waitMsMax: 2_000 };
 /** How long the choice of a node waits for the others, once one has answered. */
 const stragglersMs = 300;
 
-export class Validator {
+export type Validator = Pick<ControlledValidator, 'name' | 'ask' | 'status'>;
+
+function declinedBy(name: string, declined: string): ChainFailed {
+  if (declined === 'starting') return new ChainFailed('unavailable', declined, `${name} is starting`);
+  if (declined === 'noFinalBlock') return new ChainFailed('unavailable', declined, `${name} has no final block yet`);
+  return new ChainFailed('declined', declined, `${name} declined: ${declined}`);
+}
+
+const notValidator = (name: string, operation: string): ChainFailed =>
+  new ChainFailed(
+    'unavailable',
+    'notValidator',
+    `${name} does not answer ${operation} as a validator of this version does`,
+  );
+
+class ControlledValidator {
   readonly #place: ControlledPlace;
   readonly #signal: AbortSignal;
   /** For messages. */
@@ -77,21 +95,11 @@ export class Validator {
       return new CommandRefused(`${this.name} refused: ${error.words}. Give the token's file with --token-file`);
     }
     const declined = error instanceof Declined ? (error.declined ?? '') : '';
-    if (declined === 'starting') return new ChainFailed('unavailable', declined, `${this.name} is starting`);
-    if (declined === 'noFinalBlock') {
-      return new ChainFailed('unavailable', declined, `${this.name} has no final block yet`);
-    }
-    if (/^[A-Za-z]{1,64}$/u.test(declined)) {
-      return new ChainFailed('declined', declined, `${this.name} declined: ${declined}`);
-    }
+    if (/^[A-Za-z]{1,64}$/u.test(declined)) return declinedBy(this.name, declined);
     if (error instanceof TryLater || (error instanceof Refused && [503, 504].includes(error.status))) {
       return new ChainFailed('unavailable', 'busy', `${this.name} is not ready: ${error.words}`);
     }
-    return new ChainFailed(
-      'unavailable',
-      'notValidator',
-      `${this.name} does not answer ${name} as a validator of this version does`,
-    );
+    return notValidator(this.name, name);
   }
 
   /** The nodes of several machines have the same addresses on loopback, so the name is checked. */
@@ -104,6 +112,44 @@ export class Validator {
       `${this.name} is not on this machine: ${status.node} answers there`,
     );
   }
+}
+
+/** These reasons say nothing against the request, which may even have been done. */
+const notReady: ReadonlySet<string> = new Set([
+  'busy',
+  'aborted',
+  'outcomeUnknown',
+  'nodeStopped',
+  'tooManyOperations',
+]);
+const busyPausesMs = [250, 500, 1_000, 2_000];
+
+/** A validator of an open chain, as a stranger reaches it. */
+function publicValidator(gateway: Gateway, node: NodeId, interrupted: AbortSignal): Validator {
+  async function ask<Asked extends Name>(
+    name: Asked,
+    input: ValueMap = {},
+    cancel: AbortSignal = interrupted,
+  ): Promise<OperationResults[Asked]> {
+    let outcome = await gateway.call(node, name, input, cancel);
+    for (const pauseMs of busyPausesMs) {
+      if ('result' in outcome || outcome.declined !== 'busy') break;
+      await sleep(pauseMs);
+      outcome = await gateway.call(node, name, input, cancel);
+    }
+    if ('declined' in outcome) {
+      const { declined } = outcome;
+      throw notReady.has(declined)
+        ? new ChainFailed('unavailable', 'busy', `${node} is busy`)
+        : declinedBy(node, declined);
+    }
+    const schema: Schema.Codec<unknown> = chainOperations[name].result;
+    if (!Schema.is(schema)(outcome.result)) throw notValidator(node, name);
+    const { chain = gateway.chain } = outcome.result as ValueMap;
+    if (chain === gateway.chain) return outcome.result as OperationResults[Asked];
+    throw new ChainFailed('notVerified', 'otherChain', `${node} is not on the chain of the genesis, ${gateway.chain}`);
+  }
+  return { name: node, ask, status: (cancel) => ask('chain.status', {}, cancel) };
 }
 
 export function placesIn(place: string): ControlledPlace[] {
@@ -135,15 +181,16 @@ export function validatorsOf(call: Call, only: string | undefined = call.flags.n
   } = call;
   const isAsked = ({ node }: ControlledPlace): boolean =>
     only === undefined ? node === undefined || parseNodeId(node)?.role === 'validator' : node === only;
-  const places =
-    only !== undefined && parseNodeId(only) === undefined
-      ? placesIn(only)
-      : placesInFolder(call, ', or an address with --node').filter(isAsked);
+  const isAddress = only !== undefined && parseNodeId(only) === undefined;
+  const gateway = isAddress ? undefined : gatewayOf(call);
+  const founders = gateway?.validators.filter((node) => node === (only ?? node)) ?? [];
+  if (founders.length > 0) return founders.map((node) => publicValidator(gateway!, node, terminal.interrupted));
+  const places = isAddress ? placesIn(only) : placesInFolder(call, ', or an address with --node').filter(isAsked);
   if (places.length === 0) {
     throw new CommandRefused(`${folderOf(call)} has no ${only ?? 'validator'} that can be reached from here`);
   }
   return places.map(
-    (place) => new Validator(tokenFile === undefined ? place : { ...place, tokenFile }, terminal.interrupted),
+    (place) => new ControlledValidator(tokenFile === undefined ? place : { ...place, tokenFile }, terminal.interrupted),
   );
 }
 
@@ -177,7 +224,8 @@ export async function furthestOf(
   const answered = standings.filter((one) => 'status' in one).sort((a, b) => b.status.height - a.status.height);
   const [first] = standings;
   if (answered.length === 0 && first !== undefined && 'failure' in first) {
-    const { reason, message } = first.failure;
+    const { kind, reason, message } = first.failure;
+    if (kind === 'notVerified') throw first.failure;
     throw new ChainFailed('unavailable', reason, standings.length === 1 ? message : `no validator answers. ${message}`);
   }
   const best = answered.find(({ status }) => status.chain === (chain ?? status.chain));

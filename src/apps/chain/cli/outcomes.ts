@@ -37,6 +37,21 @@ export class ChainFailed extends Error {
   }
 }
 
+const closers = new WeakMap<Terminal, (() => Promise<void>)[]>();
+
+/** For a connection that would keep the process alive. */
+export function closeAfterVerb(terminal: Terminal, close: () => Promise<void>): void {
+  if (!closers.has(terminal)) {
+    closers.set(terminal, []);
+    terminal.interrupted.addEventListener('abort', () => void closeConnections(terminal), { once: true });
+  }
+  closers.get(terminal)!.push(close);
+}
+
+export async function closeConnections(terminal: Terminal): Promise<void> {
+  await Promise.all((closers.get(terminal) ?? []).splice(0).map((close) => close()));
+}
+
 /**
  * Prints the outcome of a verb, and returns its exit code. A `CommandRefused` passes through to the command line's own
  * handling.
@@ -52,6 +67,8 @@ export async function show(verb: () => Shown | Promise<Shown>, asJson: boolean, 
     terminal.words(`orrery: ${message}`);
     if (asJson) terminal.result(printableJson(jsonOf({ error: kind, reason, message, ...facts })));
     return terminal.interrupted.aborted ? exitCodes.interrupted : codes[kind];
+  } finally {
+    await closeConnections(terminal);
   }
 }
 

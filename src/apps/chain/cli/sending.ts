@@ -56,7 +56,7 @@ const advice: Readonly<Record<string, string>> = {
 /**
  * Tries `attempt` until it gives a result. After the time limit it throws the last `unavailable`, or gives undefined.
  */
-async function persisting<Result>(
+export async function persisting<Result>(
   { terminal }: Call,
   untilMs: number,
   attempt: () => Promise<Result | undefined>,

@@ -3,14 +3,17 @@
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { printableJson } from '../../../kernel/plain-words.ts';
+import { printableJson, shellWord } from '../../../kernel/plain-words.ts';
 import { nodeEnvironment } from '../../../live/service/node-environment.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
+import { readFile } from './files.ts';
 import { folderOf, type Call } from './flags.ts';
+import { nodeWordsIn, textsAt } from './gateway.ts';
 import { isUndeployed, placesInFolder } from './nodes.ts';
 import type { Shown } from './outcomes.ts';
 
@@ -53,12 +56,26 @@ function nodesOf(call: Call, named: readonly string[]): { node: string; address:
   return chosen;
 }
 
+async function inviteStrangers(call: Call, nodes: ReturnType<typeof nodesOf>): Promise<void> {
+  const genesis = join(folderOf(call), 'genesis.json');
+  const entrance = nodes.find(({ node }) => node.startsWith('validator-'));
+  if (entrance === undefined || !existsSync(genesis)) return;
+  const { network } = await readFile('checkpoint', genesis);
+  const [address] = textsAt(nodeWordsIn(entrance.configuration), 'announce');
+  if (network?.ledger['market'] === undefined || address === undefined) return;
+  const who = address.startsWith('/ip4/127.') ? 'Others on this machine' : 'Others, with a copy of the genesis,';
+  const words = `${who} join by: npx orrery market join ${shellWord(genesis)} ${address} --net FOLDER`;
+  call.terminal.result(call.flags.json === true ? printableJson({ genesis, address }) : words);
+}
+
 /** A node that ends is not restarted, and the others go on. */
 export async function start(call: StartCall, named: readonly string[]): Promise<Shown> {
   const { flags, terminal } = call;
   deployIfNeeded(call);
+  const nodes = nodesOf(call, named);
+  await inviteStrangers(call, nodes);
   const ends = await Promise.all(
-    nodesOf(call, named).map(async ({ node, address, configuration }) => {
+    nodes.map(async ({ node, address, configuration }) => {
       const logging = ['--log', flags.json === true ? 'json' : 'text', '--log-level', flags.logLevel!];
       const parameters = [launcher, 'node', '--config', configuration, ...logging];
       const env = { ...nodeEnvironment, ...terminal.environment };

@@ -32,6 +32,7 @@ export const usualMarket = {
   nodes: { validator: 4, requester: 1, provider: 1, auditor: 3 },
   simplex: { ...usualChain.simplex, steadyBlocks: true },
   ledger: {
+    open: true,
     unbondingBlocks: 10_000_000,
     balance: 10_000_000,
     balances: { founder: 1_000_000_000 },

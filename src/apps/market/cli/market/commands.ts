@@ -5,8 +5,10 @@ import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
 import { addModuleVerbs, extendChain, reading, type Verb } from '../../../chain/cli/commands.ts';
 import type { EstimateFlags } from './estimate.ts';
+import { joiningVerbs } from './joining/commands.ts';
 import type { MarketFlags } from './market-scenario.ts';
 import { offerVerbs } from './offering/verbs.ts';
+import { postingVerbs } from './posting/verbs.ts';
 
 type End = (exitCode: number) => void;
 
@@ -83,7 +85,7 @@ function addDeterrence(market: Command, surroundings: Surroundings, end: End): v
 const loadView = async () => (await import('../chain/market.ts')).marketView;
 
 /** The commands for a running market. */
-const liveVerbs = (): readonly Verb[] => [...offerVerbs()];
+const liveVerbs = (): readonly Verb[] => [...joiningVerbs(), ...postingVerbs(), ...offerVerbs()];
 
 function addToChain(program: Command, surroundings: Surroundings, end: End): void {
   const about = 'show the market for training, or one member, sponsor or job of it';

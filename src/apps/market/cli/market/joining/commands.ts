@@ -1,0 +1,53 @@
+/** Declares `orrery market join` and `orrery market leave`. */
+import { Option } from 'commander';
+import { local, repeated, type Verb } from '../../../../chain/cli/commands.ts';
+import type { Call } from '../../../../chain/cli/flags.ts';
+import { partyFlags } from '../party-flags.ts';
+
+export const joiningRoles = ['provider', 'auditor', 'requester', 'owner'] as const;
+
+export type JoinCall = Call<{
+  readonly as?: string;
+  readonly wallet?: string;
+  readonly stake?: string;
+  readonly price?: string;
+  readonly listen?: readonly string[];
+  readonly announce?: readonly string[];
+  readonly relay?: string;
+  readonly trust?: string;
+}>;
+
+const joining = (): Option[] => [
+  new Option('--as <role>', 'the part to take (default: provider)').choices(joiningRoles),
+  new Option('--wallet <wallet>', 'use the account of this wallet (default: a new one)'),
+  new Option('--stake <amount>', 'what a provider or auditor stakes (default: by the genesis)'),
+  new Option('--price <amount>', 'the least pay for a unit of work that a provider accepts (default: 60)'),
+  repeated('--listen <address>', 'where the node listens (default: a free port)'),
+  repeated('--announce <address>', 'the address at which others reach the node'),
+  new Option('--relay <mode>', '"use" where others cannot dial this machine').choices(['use', 'off']),
+  new Option('--trust <validator>', "take this validator's word for a checkpoint once the genesis has expired"),
+  new Option('--timeout <seconds>', 'how long to try to reach the chain').default('30'),
+  ...local(),
+];
+
+const leaving = (): Option[] => [
+  new Option('--no-wait', 'end once the member has left, before its stake is back'),
+  ...partyFlags(),
+];
+
+export const joiningVerbs = (): Verb[] => [
+  [
+    'join [genesis] [address]',
+    'take part in an open market until interrupted; repeat it to go on',
+    'genesis.json /ip4/192.0.2.1/tcp/4001 --net mine',
+    joining,
+    async () => (await import('./join.ts')).join,
+  ],
+  [
+    'leave',
+    'end the membership of a provider or auditor, and get its stake back',
+    '--net mine',
+    leaving,
+    async () => (await import('./leave.ts')).leave,
+  ],
+];
