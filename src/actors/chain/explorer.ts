@@ -3,13 +3,21 @@ import type { ViewDefinition, ViewPage } from '../system-view.ts';
 import { chainOf, type Chain } from './explorer/cells.ts';
 import { blocksPage, epochPage, oneViewPage, validatorsPage } from './explorer/consensus-pages.ts';
 import { History } from './explorer/history.ts';
-import { accountPage, accountsPage, eventsPage, proofsPage, transactionsPage } from './explorer/ledger-pages.ts';
+import {
+  accountPage,
+  accountsPage,
+  eventsPage,
+  jobsPage,
+  proofsPage,
+  transactionsPage,
+} from './explorer/ledger-pages.ts';
 
 const menu = [
   { page: 'blocks', title: 'Blocks', make: blocksPage },
   { page: 'validators', title: 'Validators', make: validatorsPage },
   { page: 'accounts', title: 'Accounts', make: accountsPage },
   { page: 'transactions', title: 'Transactions', make: transactionsPage },
+  { page: 'jobs', title: 'Jobs in rounds', make: jobsPage },
   { page: 'events', title: 'Ledger events', make: eventsPage },
   { page: 'proofs', title: 'Proofs', make: proofsPage },
 ];

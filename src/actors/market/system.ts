@@ -1,6 +1,7 @@
 /** The market: strangers train for money on the chain, and cheating does not pay. */
 import type { SystemDefinition } from '../system.ts';
 import { auditor } from './auditor.ts';
+import { marketTab } from './explorer.ts';
 import { marketplace } from './marketplace.ts';
 import { marketOutline } from './outline.ts';
 import { owner } from './owner.ts';
@@ -10,4 +11,5 @@ import { requester } from './requester.ts';
 export const market: SystemDefinition = {
   ...marketOutline,
   roles: [requester, provider, auditor, owner, marketplace],
+  view: marketTab,
 };

@@ -2,7 +2,7 @@
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isUnsigned, toBigInt } from '../../../kernel/integers.ts';
-import { grouped, truncated } from '../../../kernel/plain-words.ts';
+import { grouped, printable, truncated } from '../../../kernel/plain-words.ts';
 import type { ViewCell, ViewObservation } from '../../system-view.ts';
 import { numberIn, textIn } from '../../view-fields.ts';
 import { BlockTree, viewName, viewPage } from './block-tree.ts';
@@ -44,7 +44,7 @@ export const viewCell = (view: { readonly epoch: number; readonly view: number }
 export const nodeCell = ({ history }: Chain, node: NodeId): ViewCell =>
   history.byzantine.has(node) ? { text: `${node} (Byzantine)`, tone: 'bad' } : node;
 
-export const accountCell = ({ names }: Chain, account: string): ViewCell =>
+export const accountCell = ({ names }: Pick<Chain, 'names'>, account: string): ViewCell =>
   account === ''
     ? ''
     : { text: names.get(account) ?? account.slice(0, shortLength), full: account, page: `account/${account}` };
@@ -77,6 +77,6 @@ function wordsOf(chain: Chain, value: Value): string {
 
 /** Any value in one line, with the names of accounts and short digests. */
 export function valueText(chain: Chain, value: Value): string {
-  const words = wordsOf(chain, value).replace(/^\{(.*)\}$/u, '$1');
+  const words = printable(wordsOf(chain, value)).replace(/^\{(.*)\}$/u, '$1');
   return words.length > wordsLengthMax ? `${truncated(words, wordsLengthMax)}…` : words;
 }

@@ -13,6 +13,8 @@ import {
   valueText,
   type Chain,
 } from './cells.ts';
+import { booked, EventBooks, ledgerBookings } from './event-books.ts';
+import { jobsTable } from './job-summary.ts';
 
 type Events = readonly ViewObservation[];
 
@@ -72,6 +74,16 @@ export function eventsPage(chain: Chain): ViewPage {
   );
   const lead = 'What final blocks did to stake, locks, proposals and training jobs.';
   return { title: 'Ledger events', lead, facts: [['events', table.rows.length]], tables: [table] };
+}
+
+export function jobsPage(chain: Chain): ViewPage {
+  const { jobs } = booked(new EventBooks(), ledgerBookings, chain.events);
+  return {
+    title: 'Jobs in rounds',
+    lead: 'A sponsor closes each round, and so pays its contributors.',
+    facts: [['jobs', jobs.size]],
+    tables: [jobsTable([...jobs.values()], { job: digestCell, account: (account) => accountCell(chain, account) })],
+  };
 }
 
 type Holdings = { balance: Value; bonded: Value; sent: number; changed: number };

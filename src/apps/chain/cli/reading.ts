@@ -20,10 +20,14 @@ import { parameterNames, parameterRules } from '../../../protocols/chain/ledger/
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
-import { changeWords, countOf, decimal, idOf, type Call } from './flags.ts';
+import { balancesIn } from './accounts.ts';
+import { changeWords, countOf, decimal, idOf, isDigest, type Call } from './flags.ts';
+import { completedId, idPrefixOf, jobsIn, summaryJson, summaryOfRounds, summaryRows } from './job-view.ts';
+import type { AccountPart } from './module-view.ts';
 import { standingOf, validatorsOf, type Standing } from './nodes.ts';
 import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
 import { readerOf, type Reader } from './reader.ts';
+import { readState, readStateIfListed } from './state.ts';
 import { accountToRead } from './wallets.ts';
 
 /** A node whose identity is not the one from which the genesis was made follows the chain without a complaint. */
@@ -122,6 +126,24 @@ function sanctionOf({ isTombstoned, jailedUntil }: ValidatorEntry): string | und
   return isTombstoned ? 'tombstoned' : jailedUntil === null ? undefined : `jailed until block ${jailedUntil}`;
 }
 
+/** The state has no list of an account's jobs and proposals, so all of it is read. */
+async function locksOf({ views }: Call, reader: Reader, id: string): Promise<AccountPart> {
+  const state = await readStateIfListed(reader);
+  if (state === undefined) {
+    return {
+      json: { escrow: null, deposits: null },
+      rows: [['in escrow', 'unknown: this validator lists no entries']],
+    };
+  }
+  const { escrow, deposits } = balancesIn(state, views).of(id);
+  const json = { escrow: String(escrow), deposits: String(deposits) };
+  const rows = [
+    ['in escrow', json.escrow],
+    ['in deposits', json.deposits],
+  ];
+  return { json, rows: rows.filter(([, tokens]) => tokens !== '0') };
+}
+
 export async function account(call: Call, name: string): Promise<Shown> {
   const id = accountToRead(name, call);
   const reader = await readerOf(call);
@@ -143,7 +165,7 @@ export async function account(call: Call, name: string): Promise<Shown> {
   };
   const last = nonce === 0 ? null : entry!.last;
   const answers = await Promise.all(call.views.map((view) => view.account(reader, id)));
-  const ofModules = answers.filter((part) => part !== undefined);
+  const parts = [await locksOf(call, reader, id), ...answers.filter((part) => part !== undefined)];
   const json = {
     account: id,
     exists: entry !== null,
@@ -154,7 +176,7 @@ export async function account(call: Call, name: string): Promise<Shown> {
     unbonding,
     validator,
     reputation,
-    ...Object.fromEntries(ofModules.flatMap((part) => Object.entries(part.json))),
+    ...Object.fromEntries(parts.flatMap((part) => Object.entries(part.json))),
   };
   return reader.shown(
     json,
@@ -170,7 +192,7 @@ export async function account(call: Call, name: string): Promise<Shown> {
       ...(registered === null
         ? []
         : [['validator', [registered.node, sanctionOf(registered)].filter(Boolean).join(', ')]]),
-      ...ofModules.flatMap(({ rows }) => rows),
+      ...parts.flatMap(({ rows }) => rows),
       ...(reputation === null ? [] : [['reputation', reputation]]),
     ]),
   );
@@ -279,9 +301,16 @@ async function modelOfModule(call: Call, reader: Reader, id: string, round: numb
 }
 
 export async function model(call: Call, written: string): Promise<Shown> {
-  const id = idOf(written, 'job');
+  const prefix = idPrefixOf(written);
   const asked = call.flags.round === undefined ? undefined : countOf(call.flags.round, '--round', 1);
   const reader = await readerOf(call);
+  if (isDigest(prefix)) return shownJob(call, reader, prefix, asked);
+  const ids = jobsIn(await readState(reader), call.views).map(({ job }) => job);
+  return shownJob(call, reader, completedId(prefix, ids), asked);
+}
+
+/** A job of any kind. Of a job in rounds it shows the round `asked`, or else the last. */
+export async function shownJob(call: Call, reader: Reader, id: string, asked?: number): Promise<Shown> {
   const job = await reader.entry(jobKey(id));
   if (job === null) return modelOfModule(call, reader, id, asked);
   const number = asked ?? job.round;
@@ -291,26 +320,18 @@ export async function model(call: Call, written: string): Promise<Shown> {
     throw new ChainFailed('declined', 'unknownRound', words);
   }
   const contributors = (round?.contributors ?? []).map((one) => ({ ...one, pay: decimal(one.pay) }));
-  const { sponsor, status: stage, model: current, round: closed, rounds, deadline } = job;
+  const { status: stage, round: closed, rounds, deadline } = job;
+  const summary = summaryOfRounds(id, job);
   const json = {
-    job: id,
-    sponsor,
-    status: stage,
-    model: current,
+    ...summaryJson(summary),
     closed,
     rounds,
     deadline,
     reward: decimal(job.reward),
-    escrow: decimal(job.escrow),
     round: round && { ...round, number, contributors },
   };
   const progress = `${stage}; ${closed} of ${counted(rounds, 'round')} closed`;
-  const rows = [
-    ['job', id],
-    ['sponsor', sponsor],
-    ['status', progress],
-    ['current model', current],
-  ];
+  const rows = summaryRows({ ...summary, status: progress });
   if (round === null) return reader.shown(json, tableLines(rows));
   rows.push(
     ['round', `${number}, closed in block ${round.height}`],

@@ -4,6 +4,7 @@ import { compareText } from '../../../kernel/ids.ts';
 import type { Key } from '../../../protocols/chain/ledger/entries.ts';
 import { startAfter } from '../../../protocols/chain/ledger/state-tree.ts';
 import { isDigest } from './flags.ts';
+import { ChainFailed } from './outcomes.ts';
 import type { Reader } from './reader.ts';
 import { notVerified } from './verifier.ts';
 
@@ -40,4 +41,12 @@ export async function readState(reader: Reader): Promise<State> {
         .filter((key) => key.startsWith(prefix) && isDigest(key.slice(prefix.length)))
         .map((key) => [key.slice(prefix.length), entry<Entry>(key)!] as const),
   };
+}
+
+/** Undefined for a validator of a version that proves only single entries. */
+export async function readStateIfListed(reader: Reader): Promise<State | undefined> {
+  return readState(reader).catch((error: unknown) => {
+    if (error instanceof ChainFailed && ['notValidator', 'unknownOperation'].includes(error.reason)) return undefined;
+    throw error;
+  });
 }

@@ -8,6 +8,7 @@ import {
   listOf,
   NodeIdSchema,
 } from '../../../../protocols/define.ts';
+import { DataLeaseSchema, ProductSchema } from '../../../../protocols/market/data-leases/entries.ts';
 import { jobsPerSweepMax } from '../../../../protocols/market/jobs.ts';
 import { rosterMax } from '../../../../protocols/market/members.ts';
 import { marketParameterRules } from '../../../../protocols/market/parameters.ts';
@@ -15,11 +16,17 @@ import { marketParameterRules } from '../../../../protocols/market/parameters.ts
 const { Array: list, NullOr: orNull, String: Text, Struct: struct } = Schema;
 
 const Word = Text.check(Schema.isPattern(/^[A-Za-z]{1,64}$/u));
-const offerFields = { worker: Digest, first: Count, steps: Count, pay: Amount };
+const Positive = between(1, Number.MAX_SAFE_INTEGER);
+const offerFields = { worker: Digest, first: Count, steps: Count, pay: Amount, stake: Amount };
 const { sweepBlocks } = marketParameterRules;
 
 export const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
-  market: struct({ sweepBlocks: between(sweepBlocks.min, sweepBlocks.max) }),
+  market: struct({
+    sweepBlocks: between(sweepBlocks.min, sweepBlocks.max),
+    panel: Count,
+    gasPerUnit: Positive,
+    stakeBps: Count,
+  }),
   'market/prices': struct({ baseFee: Amount }),
   'market/beacon': struct({ round: Count, open: orNull(struct({ deadline: Count })) }),
   'market/workers': listOf(Digest, rosterMax.worker),
@@ -37,6 +44,8 @@ export const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
     spent: Amount,
     endedAt: Count,
   }),
+  'market/product': ProductSchema,
+  'market/data-lease': DataLeaseSchema,
   'market/member': struct({
     role: Word,
     node: NodeIdSchema,
@@ -55,7 +64,11 @@ export const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
     sponsor: Digest,
     status: Word,
     done: Count,
-    steps: Count,
+    steps: Positive,
+    redone: Schema.optionalKey(Count),
+    terms: struct({ stepGas: Positive }),
+    speedMin: Count,
+    passedOver: list(Digest),
     deadline: Count,
     artifact: Digest,
     holder: NodeIdSchema,
@@ -66,8 +79,23 @@ export const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
     spent: Amount,
     offer: orNull(struct(offerFields)),
     lease: orNull(
-      struct({ ...offerFields, seats: list(struct({ account: Digest, node: NodeIdSchema, finding: orNull(Word) })) }),
+      struct({
+        ...offerFields,
+        number: Count,
+        node: NodeIdSchema,
+        challenge: orNull(struct({ cause: orNull(Word) })),
+        review: list(Word),
+        seats: list(struct({ account: Digest, node: NodeIdSchema, finding: orNull(Word) })),
+      }),
     ),
-    dispute: orNull(struct({ challenger: Digest, subject: Word })),
+    dispute: orNull(
+      struct({
+        challenger: Digest,
+        subject: Word,
+        deposit: Amount,
+        range: struct({ steps: Count }),
+        defenders: list(Digest),
+      }),
+    ),
   }),
 };

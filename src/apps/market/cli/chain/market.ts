@@ -1,9 +1,9 @@
 /** What `orrery chain` shows of the market for training: the whole, or one of its members, sponsors or jobs. */
+import { jobsTable, type JobSummary } from '../../../../actors/chain/explorer/job-summary.ts';
 import { counted } from '../../../../kernel/plain-words.ts';
 import { jobKey } from '../../../../protocols/chain/ledger/entries.ts';
 import {
   beaconKey,
-  hasEnded,
   jobIdOf,
   marketJobKey,
   marketKey,
@@ -17,10 +17,15 @@ import {
   type Sponsor,
 } from '../../../../protocols/market/entries.ts';
 import { decimal, type Call } from '../../../chain/cli/flags.ts';
+import { linesOf } from '../../../chain/cli/job-view.ts';
 import type { AccountPart, ModuleView } from '../../../chain/cli/module-view.ts';
 import { ChainFailed, tableLines, type Shown } from '../../../chain/cli/outcomes.ts';
 import { readerOf, type Reader } from '../../../chain/cli/reader.ts';
+import { shownJob } from '../../../chain/cli/reading.ts';
 import { accountToRead } from '../../../chain/cli/wallets.ts';
+import { addLocks } from '../overview/from-state.ts';
+import { readSummariesOfWork, shownMarketJob, workJson } from '../overview/one-job.ts';
+import { marketJobsIn } from '../overview/summaries.ts';
 import { entrySchemas } from './entry-schemas.ts';
 
 /** How many of a sponsor's newest jobs are looked up, besides its open ones. */
@@ -34,45 +39,8 @@ function memberJson(
   return { account, role, node, standing, stake: decimal(stake), locked: decimal(locked), freeAt, jobs, work };
 }
 
-function jobJson(job: MarketJob) {
-  const { id, sponsor, status, done, steps, deadline, artifact, holder, leases, failures, offer, lease, dispute } = job;
-  const held = lease ?? offer;
-  return {
-    job: id,
-    sponsor,
-    status,
-    done,
-    steps,
-    deadline,
-    model: artifact,
-    holder,
-    leases,
-    failures,
-    reward: decimal(job.reward),
-    escrow: decimal(job.escrow),
-    spent: decimal(job.spent),
-    work: held && {
-      worker: held.worker,
-      isAccepted: lease !== null,
-      first: held.first,
-      steps: held.steps,
-      pay: decimal(held.pay),
-    },
-    seats: (lease?.seats ?? []).map(({ account, node, finding }) => ({ account, node, finding })),
-    dispute: dispute && { challenger: dispute.challenger, subject: dispute.subject },
-  };
-}
-
-const deadlineWords = ({ status, deadline }: MarketJob): string =>
-  `${hasEnded(status) ? 'ended in ' : ''}block ${deadline}`;
-
-const jobLines = (jobs: readonly MarketJob[]): string[] =>
-  jobs.length === 0
-    ? []
-    : tableLines([
-        ['job', 'status', 'steps done', 'deadline'],
-        ...jobs.map((job) => [job.id, job.status, `${job.done} of ${job.steps}`, deadlineWords(job)]),
-      ]);
+const jobLines = (jobs: readonly JobSummary[]): string[] =>
+  linesOf(jobsTable(jobs, { job: (id) => id, account: (account) => account.slice(0, 8) }));
 
 const deletionWords = (sweepBlocks: number): string =>
   `The ledger deletes a job ${sweepBlocks} to ${2 * sweepBlocks} blocks after its end.`;
@@ -111,11 +79,18 @@ async function overview(reader: Reader, sweepBlocks: number): Promise<Shown> {
     work?.paid ?? '',
     account,
   ]);
+  const summaryOf = await readSummariesOfWork(reader);
   const heads = ['node', 'role', 'standing', 'stake', 'gas per block', 'paid leases', 'account'];
   const beacon =
     round === 0 ? 'no round yet' : `round ${round}, ${open === null ? 'closed' : `open until block ${open.deadline}`}`;
   return reader.shown(
-    { baseFee, beacon: { round, deadline: open?.deadline ?? null }, workers, auditors, jobs: jobs.map(jobJson) },
+    {
+      baseFee,
+      beacon: { round, deadline: open?.deadline ?? null },
+      workers,
+      auditors,
+      jobs: jobs.map((job) => workJson(job, summaryOf)),
+    },
     [
       ...tableLines([
         ['base fee', `${baseFee} for a unit of work`],
@@ -126,49 +101,20 @@ async function overview(reader: Reader, sweepBlocks: number): Promise<Shown> {
       ...(members.length === 0 ? [] : tableLines([heads, ...members])),
       '',
       `The state holds ${counted(jobs.length, 'job')}. ${deletionWords(sweepBlocks)}`,
-      ...jobLines(jobs),
+      ...jobLines(jobs.map(summaryOf)),
     ],
   );
 }
 
-function shownJob(reader: Reader, job: MarketJob): Shown {
-  const json = jobJson(job);
-  const { work, dispute } = json;
-  return reader.shown(
-    json,
-    tableLines([
-      ['job', job.id],
-      ['sponsor', job.sponsor],
-      ['status', job.status],
-      ['steps done', `${job.done} of ${job.steps}`],
-      ['deadline', deadlineWords(job)],
-      ['current model', `${job.artifact}, made by ${job.holder}`],
-      ['reward', json.reward],
-      ['escrow', `${json.escrow} left, ${json.spent} spent`],
-      ['leases', `${job.leases}, ${job.failures} of them unpaid`],
-      ...(work === null
-        ? []
-        : [
-            [
-              work.isAccepted ? 'leased to' : 'offered to',
-              `${work.worker}: ${counted(work.steps, 'step')} for ${work.pay}`,
-            ],
-          ]),
-      ...json.seats.map(({ node, finding }) => ['auditor', `${node}: ${finding ?? 'no finding yet'}`]),
-      ...(dispute === null ? [] : [['dispute', `about the ${dispute.subject}, by ${dispute.challenger}`]]),
-    ]),
-  );
-}
-
 async function marketModel(reader: Reader, id: string, round: number | undefined): ReturnType<ModuleView['model']> {
-  const job = await reader.entry(marketJobKey(id));
-  if (job === null) {
+  const shown = await shownMarketJob(reader, id);
+  if (shown === undefined) {
     const parameters = await reader.entry(marketKey);
     if (parameters === null) return {};
     return { hint: `If it was a job of the market: ${deletionWords(parameters.sweepBlocks)}` };
   }
-  if (round === undefined) return shownJob(reader, job);
-  const message = 'a job of the market has no rounds, and the state keeps only its current model: leave out --round';
+  if (round === undefined) return shown;
+  const message = 'the state keeps only the current model of a job of the market: leave out --round';
   throw new ChainFailed('declined', 'unknownRound', message);
 }
 
@@ -204,10 +150,6 @@ function jobIdsOf(account: string, { drafted, jobs }: Sponsor): string[] {
 async function shownParty(reader: Reader, account: string, sweepBlocks: number): Promise<Shown> {
   const [entry, sponsor] = [await reader.entry(memberKey(account)), await reader.entry(sponsorKey(account))];
   if (entry === null && sponsor === null) {
-    if ((await reader.entry(jobKey(account))) !== null) {
-      const message = `this training job is outside the market: "orrery chain model ${account}" shows it`;
-      throw new ChainFailed('declined', 'notInMarket', message);
-    }
     throw new ChainFailed(
       'declined',
       'notInMarket',
@@ -219,14 +161,15 @@ async function shownParty(reader: Reader, account: string, sweepBlocks: number):
     reader,
     new Set([...(sponsor === null ? [] : jobIdsOf(account, sponsor)), ...(entry?.jobs ?? [])]),
   );
+  const summaryOf = await readSummariesOfWork(reader);
   const counts = sponsor && { drafted: sponsor.drafted, open: sponsor.jobs.length };
-  return reader.shown({ account, member, sponsor: counts, jobs: jobs.map(jobJson) }, [
+  return reader.shown({ account, member, sponsor: counts, jobs: jobs.map((job) => workJson(job, summaryOf)) }, [
     ...tableLines([
       ['account', account],
       ...(member === null ? [] : memberRows(member)),
       ...(counts === null ? [] : [['sponsor', `${counted(counts.drafted, 'job')} drafted, ${counts.open} open`]]),
     ]),
-    ...jobLines(jobs),
+    ...jobLines(jobs.map(summaryOf)),
     ...(counts === null ? [] : [deletionWords(sweepBlocks)]),
   ]);
 }
@@ -243,8 +186,8 @@ export async function market(call: Call, name: string | undefined): Promise<Show
     );
   }
   if (id === undefined) return overview(reader, parameters.sweepBlocks);
-  const job = await reader.entry(marketJobKey(id));
-  return job === null ? shownParty(reader, id, parameters.sweepBlocks) : shownJob(reader, job);
+  if ((await reader.entry(jobKey(id))) !== null) return shownJob(call, reader, id);
+  return (await shownMarketJob(reader, id)) ?? shownParty(reader, id, parameters.sweepBlocks);
 }
 
 async function stakeOf(reader: Reader, account: string): Promise<AccountPart | undefined> {
@@ -262,5 +205,7 @@ export const marketView: ModuleView = {
   accountKeyKinds: ['market/member', 'market/sponsor'],
   sharingRoles: ['requester', 'provider', 'auditor', 'owner'],
   account: stakeOf,
+  addLocks,
+  jobs: marketJobsIn,
   model: marketModel,
 };
