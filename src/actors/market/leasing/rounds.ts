@@ -73,8 +73,7 @@ export function takeRound(step: Step, own: Own<Leasing>, from: NodeId, given: Re
   const held = own.state.held[id];
   if (held?.kept.lease?.ownerNode !== from) return step.reject('unknownLease', { from });
   const { kept, proved, checking } = held;
-  // An answer may be late, or ahead of the requester's proofs.
-  if (lackingRound(held)?.model !== model.blob || checking !== null) return;
+  if (lackingRound(held) === undefined || artifact.blob === kept.result?.artifact.blob || checking !== null) return;
   if (proved === null || proved.value === null) return;
   const files = { model, artifact, manifests };
   change(own, id, { checking: { ...files, proved } });
@@ -88,7 +87,7 @@ export function roundChecked(step: Step, own: Own<Leasing>, id: string, checked:
   if (checked === null || checking === null) return;
   if ('fault' in checked) {
     step.reject(checked.fault, { lease: id });
-    // Two rounds may have the same model, so this can be the artifact of an earlier or a later one.
+    // An honest answer may be late, or ahead of the requester's proofs.
     if (checked.fault !== 'unrecordedArtifact') keep(own, id, { cancelling: checked.fault });
     return;
   }

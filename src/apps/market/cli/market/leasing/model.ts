@@ -16,6 +16,7 @@ import { leaseFiles } from './folder.ts';
 import { followLinks } from './links.ts';
 import { awaitLease, leaseFailed, leasingNodeOf, shortId, shownLease, type LeasingNode } from './reports.ts';
 
+type LeaseModelFlags = { readonly out?: string; readonly state?: string; readonly unfinished?: boolean };
 type File = { readonly sha256: string; readonly size: number };
 
 async function fetchFile(node: LeasingNode, lease: string, { sha256, size }: File): Promise<Uint8Array> {
@@ -39,15 +40,19 @@ function refuseExisting(folder: string): void {
 }
 
 /** Waits for the end of the lease. The requester's node has verified the proof, and `--checkpoint` does so again. */
-export async function leaseModel(call: Call, first: LeaseReport, out: string | undefined): Promise<Shown> {
+export async function leaseModel(call: Call<LeaseModelFlags>, first: LeaseReport): Promise<Shown> {
   const { lease } = first;
-  const folder = out ?? `lease-${shortId(lease)}`;
+  const { out: folder = `lease-${shortId(lease)}`, state, unfinished, checkpoint } = call.flags;
+  if (state !== undefined) throw new CommandRefused('a data lease has no state of the VM: leave out --state');
   if (folder.endsWith('.safetensors')) {
     throw new CommandRefused('the model of a data lease comes with its artifact and proof: name a folder with --out');
   }
   refuseExisting(folder);
   const report = await awaitLease(call, first, ({ hasEnded }) => hasEnded);
   if (report.modelRound === null) throw leaseFailed(report, 'the requester has no model');
+  if (report.status !== 'settled' && unfinished !== true) {
+    throw leaseFailed(report, `the lease did not settle: --unfinished takes the model of round ${report.modelRound}`);
+  }
 
   const node = leasingNodeOf(call);
   const { chain, proved, terms, model, artifact, manifests } = await node.ask('market.leaseResult', { lease });
@@ -61,7 +66,6 @@ export async function leaseModel(call: Call, first: LeaseReport, out: string | u
   ];
   refuseExisting(folder);
   replaceFolder(folder, files);
-  const { checkpoint } = call.flags;
   if (checkpoint !== undefined) await followLinks(join(folder, leaseFiles.artifact), { checkpoint });
 
   const { json, lines } = shownLease(report);

@@ -112,8 +112,8 @@ export function leaseFailed(report: LeaseReport, what: string): ChainFailed {
 
 /** `orrery market cancel` for a data lease. Repeating it changes nothing. */
 export async function cancelLease(call: Call, report: LeaseReport): Promise<Shown> {
-  if (report.status === 'cancelled') return shownLease(report);
-  if (report.hasEnded) throw leaseFailed(report, 'there is nothing to cancel');
+  timeoutMsOf(call);
+  if (report.hasEnded) return shownLease(report);
   const cancelling = await leasingNodeOf(call).ask('market.cancelLease', { lease: report.lease });
   return shownLease(await awaitLease(call, cancelling, ({ hasEnded }) => hasEnded));
 }

@@ -13,10 +13,12 @@ import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outco
 import { readerOf } from '../../../../chain/cli/reader.ts';
 import { notVerified } from '../../../../chain/cli/verifier.ts';
 import { digestOf, replaceFile as replaceMachineFile } from '../../vm/files.ts';
+import { leaseModel } from '../leasing/model.ts';
+import { findLease } from '../leasing/reports.ts';
 import { fileOfState, marketMarks, predictsNumbers, torchModule } from './model-file.ts';
 import { jobJson, Requester, standingWords } from './requester.ts';
 
-export type ModelFlags = { readonly out: string; readonly state?: string; readonly unfinished?: boolean };
+export type ModelFlags = { readonly out?: string; readonly state?: string; readonly unfinished?: boolean };
 
 /** Adds to a result what it was verified against. */
 type Verified = (json: ValueMap, lines: readonly string[]) => Shown;
@@ -69,12 +71,14 @@ function formRows(form: Form, accuracy: number | null): string[][] {
 }
 
 export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<Shown> {
-  const { out, state: stateFile, unfinished } = call.flags;
+  const { out = 'model.safetensors', state: stateFile, unfinished } = call.flags;
   if (stateFile !== undefined && resolve(stateFile) === resolve(out)) {
     throw new CommandRefused('--out and --state name the same file');
   }
   const requester = new Requester(call);
   const found = await requester.find(text);
+  const lease = found === undefined ? await findLease(call, text) : undefined;
+  if (lease !== undefined) return leaseModel(call, lease);
   if (found === undefined) throw requester.unknown(text);
   refuseOtherFile(out, found.job);
   const job = await requester.follow(found, ({ isOpen }) => !isOpen, 'The job goes on: repeat the command');

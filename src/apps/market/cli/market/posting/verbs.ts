@@ -52,7 +52,7 @@ const postFlags = (): Option[] => [
 ];
 
 const modelFlags = (): Option[] => [
-  new Option('--out <file>', 'the file to write').default('model.safetensors'),
+  new Option('--out <path>', 'the file (default: model.safetensors); for a data lease, a folder (default: lease-ID)'),
   new Option('--state <file>', 'also write the state, whose SHA-256 the chain holds, for `orrery vm run`'),
   new Option('--unfinished', 'take the last model of a job that did not settle'),
   waiting(600),
@@ -69,14 +69,14 @@ export const postingVerbs = (): Verb[] => [
   ],
   [
     'cancel <job>',
-    'end a job after its running lease, and take back the rest of its escrow',
+    'end a data lease, or a job after its running lease, and take back the rest of its escrow',
     'JOB',
     () => [waiting(600), ...requesterFlags()],
     async () => (await import('./cancel.ts')).cancel,
   ],
   [
     'model <job>',
-    'wait for the end of a job, verify its model, and write that as safetensors',
+    'wait for the end of a job or data lease, verify its model, and write that as safetensors',
     'JOB',
     modelFlags,
     async () => (await import('./model.ts')).fetchModel,
