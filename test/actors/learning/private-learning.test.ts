@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Fault, FaultEffect } from '../../../src/faults/faults.ts';
 import { privacyLoss } from '../../../src/ml/privacy/accountant.ts';
+import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { countsOf, trained } from '../../support/private-stories.ts';
 import { simulate, type Simulated } from '../../support/simulate.ts';
 import {
@@ -174,4 +175,18 @@ describe('consent', () => {
     const run = ran({ consent: { rows: 'enrolled' }, ...more });
     expect(run.of('training-stopped')[0]!.data['reason']).toContain('no rows are enrolled at this worker');
   });
+});
+
+test('a revocation reaches a running worker, whose next round leaves the person out', async () => {
+  const closed = { observe: 'round-closed', where: { round: 1 } };
+  const { findings, observations } = await runScenario({
+    name: 'revoking',
+    nodes: countsOf(1),
+    training: { model: 'quadratic', rounds: 3, privacy: dpSgd, consent },
+    operate: [{ at: closed, name: 'privacy.revoke', input: { subject: 'worker-00.person-0' }, expect: 'answered' }],
+  });
+  expect(findings).toEqual([]);
+  const opened = observations.filter(({ kind }) => kind === 'rows-opened').map(({ data }) => data['persons']);
+  expect(opened[0]).toContain(0);
+  expect(opened[2]).toEqual((opened[0] as number[]).slice(1));
 });

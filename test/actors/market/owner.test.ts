@@ -48,12 +48,21 @@ test('a consent that expires ends the lease', async () => {
 });
 
 test('a lease that the owner will not run is refunded with a reason, and charges no budget', async () => {
-  const unfit = [{ epsilon: 5 }, { delta: 0.01 }, { model: 'linear-svm.ts' }, { model: { layers: ['dense 3'] } }];
+  const unfit = [{ delta: 0.01 }, { model: 'linear-svm.ts' }, { model: { layers: ['dense 3'] } }];
   const run = await clinicRun([...offering(), ...unfit.map((training) => lease(training))]);
   expect(run.findings).toEqual([]);
-  const reasons = ['deltaTooHigh', 'epsilonTooHigh', 'unfitModel', 'unknownModel'];
+  const reasons = ['deltaTooHigh', 'unfitModel', 'unknownModel'];
   expect(run.ends.toSorted()).toEqual(reasons.map((reason) => [reason, 0, 200]));
   expect(run.seen('lease-rows-opened')).toEqual([]);
+});
+
+test.each([
+  [{ epsilonMax: 1 }, 'epsilonTooHigh'],
+  [{ price: 101 }, 'offerChanged'],
+])('an offer of %j that overtakes a lease refuses it', async (change, reason) => {
+  const changing = { at: '1200ms', name: 'market.offer', input: { product: 'vitals', ...change } };
+  const run = await clinicRun([...offering(), lease(), changing]);
+  expect(run.ends).toEqual([[reason, 0, 200]]);
 });
 
 test('a withdrawal lets a begun lease end, here with a model that the owner has installed', async () => {

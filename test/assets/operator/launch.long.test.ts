@@ -135,6 +135,9 @@ test('the commands of the runbook work on a deployed training', async () => {
   await Promise.all(nodes.map((node) => node.says(({ message }) => message.startsWith('listening on'))));
   await nodes[ids.indexOf('client-00')]!.says(({ message }) => message === 'client-finished');
   await project.output('backup net --out backups/monday');
+  for (const state of ['is revoked', 'was already revoked']) {
+    expect(await project.output(`privacy revoke 007 ${dataOf('worker-01')}`)).toContain(state);
+  }
 
   const [oldKey, oldRoster] = [project.read('net/keys/worker-00.pem'), project.read('net/127.0.0.1/roster.json')];
   const [printed, stored]: [string[], string[]] = [[], []];

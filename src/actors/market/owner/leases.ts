@@ -170,8 +170,9 @@ export function roundOpened(step: Step, own: Own<State>, lease: Digest, result: 
   const { training, cohort, plan: whole, results } = own.state.runs[lease]!;
   const { first, ...plan } = whole!;
   const { secrets, isSimulated, ...charged } = result as OpenedRound;
-  const round = own.state.leases[lease]!.entry.done + 1;
-  const agreed = { lease, round, terms: trainingDigest(training), manifests: cohort.manifests.blob };
+  const { entry, at: height } = own.state.leases[lease]!;
+  const round = entry.done + 1;
+  const agreed = { lease, round, height, terms: trainingDigest(training), manifests: cohort.manifests.blob };
   step.observe('lease-rows-opened', { ...agreed, ...charged, charge: chargeOf(whole!) });
   const files = { secrets, before: results.at(-1)?.model ?? first, encoding: cohort.encoding };
   const input: RoundInput = { lease, round, training, plan, ...files, isSimulated, atUs: step.at };

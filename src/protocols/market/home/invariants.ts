@@ -10,6 +10,8 @@ export type OwnerData = {
   'lease-rows-opened': {
     readonly lease: string;
     readonly round: number;
+    /** That of the lease's proof. */
+    readonly height: number;
     readonly terms: string;
     readonly manifests: string;
     readonly persons: readonly number[];
@@ -30,30 +32,50 @@ export const ownerRecords: Readonly<Record<keyof OwnerData, string>> = {
   'lease-given-up': 'an owner will refuse or stop a lease, and why',
 };
 
-const { property } = observing<OwnerData & DataEvents>();
+type InBlocks = { [Kind in keyof DataEvents]: DataEvents[Kind] & { readonly height: number } };
 
-/** `roundMax` is the last round that the ledger has allowed. */
-type Agreed = { readonly terms: string; readonly manifests: string; roundMax: number };
+const { property } = observing<OwnerData & InBlocks>();
 
-const onlyUnderLease: Property<Record<string, Agreed>> = property({
+/** What the ledger has agreed and what the owner has used: the digests, and by round the first height. */
+type Account = { digests: string | null; readonly heights: Record<string, number> };
+type Compared = { readonly agreed: Account; readonly used: Account; hasEnded: boolean };
+
+/** A validator may give a proof before it reports the block, so a use is judged once both are known. */
+function faultOf({ agreed, used, hasEnded }: Compared): string | undefined {
+  if (agreed.digests === null || used.digests === null) return undefined;
+  if (agreed.digests !== used.digests) return 'with other terms or consents than those of the lease';
+  const [round] =
+    Object.entries(used.heights).find(([one, height]) => height < (agreed.heights[one] ?? (hasEnded ? Infinity : 0))) ??
+    [];
+  return round && `round ${round} before the ledger allowed it`;
+}
+
+const onlyUnderLease: Property<Record<string, Compared>> = property({
   name: 'an owner trains only what an accepted lease says',
   kind: 'always',
-  watches: ['data-lease-requested', 'data-lease-accepted', 'data-round-paid', 'lease-rows-opened'],
+  watches: ['data-lease-requested', 'data-lease-accepted', 'data-round-paid', 'data-lease-ended', 'lease-rows-opened'],
   start: () => ({}),
   observe(leases, observation) {
-    const { kind, node, data } = observation;
-    if (kind === 'data-lease-requested') {
-      leases[data.lease] ??= { terms: data.terms, manifests: data.manifests, roundMax: 0 };
-      return irrelevant;
+    const { kind, data } = observation;
+    const empty = (): Account => ({ digests: null, heights: {} });
+    const lease = (leases[data.lease] ??= { agreed: empty(), used: empty(), hasEnded: false });
+    const { agreed, used } = lease;
+    if (kind === 'data-lease-requested') agreed.digests = data.terms + data.manifests;
+    if (kind === 'data-lease-accepted') agreed.heights[1] = data.height;
+    if (kind === 'data-round-paid') agreed.heights[data.round + 1] = data.height;
+    if (kind === 'data-lease-ended') {
+      lease.hasEnded = true;
+      // The report of an earlier block may have been lost with its validator.
+      const roundMax = data.status === 'refused' ? 0 : Math.min(data.done + 1, data.rounds);
+      for (let round = 1; round <= roundMax; round += 1) agreed.heights[round] ??= 0;
     }
-    const agreed = leases[data.lease];
-    if (kind !== 'lease-rows-opened') {
-      if (agreed) agreed.roundMax = Math.max(agreed.roundMax, kind === 'data-round-paid' ? data.round + 1 : 1);
-      return irrelevant;
+    if (kind === 'lease-rows-opened') {
+      used.digests = data.terms + data.manifests;
+      used.heights[data.round] ??= data.height;
     }
-    const isAgreed = agreed?.terms === data.terms && agreed.manifests === data.manifests;
-    if (isAgreed && data.round <= agreed.roundMax) return satisfied;
-    return violated(`${node} trained without a lease for it`, factOf(observation, `it opened round ${data.round}`));
+    const fault = faultOf(lease);
+    if (fault === undefined) return used.digests === null ? irrelevant : satisfied;
+    return violated(`an owner trained ${fault}`, factOf(observation, `${kind} at the height ${data.height}`));
   },
 });
 

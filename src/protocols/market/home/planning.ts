@@ -70,9 +70,6 @@ function modelOf(planning: Planning, probe: Dataset): { readonly model: Model; r
   const isInstalled = typeof wanted === 'string' && !builtInModels.some((name) => name === wanted);
   if (isInstalled && !installedModels(options).includes(wanted)) refuse('unknownModel', wanted);
   if (wanted === trainerModel) return modelOfTrainer(planning, probe);
-  if (typeof wanted === 'string' && !isInstalled && probe.targets !== undefined) {
-    refuse('unfitModel', `${wanted} predicts classes, and the product has numbers`);
-  }
   const id = isInstalled ? options.models[wanted]! : '';
   const words = { ...training, model: isInstalled ? pathOfModule(id) : wanted, privacy: {} };
   return { model: modelFor(words, probe, { counts: {}, module: () => ({ id, exports: moduleOf(id) }) }) };

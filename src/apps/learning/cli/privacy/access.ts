@@ -1,5 +1,6 @@
 /** `orrery privacy access`: all that a worker holds about one person, as the answer to a request of access. */
 import { existsSync } from 'node:fs';
+import { parseNodeId } from '../../../../kernel/ids.ts';
 import { counted } from '../../../../kernel/plain-words.ts';
 import { decodeDataset, featuresPerSample, type Dataset, type Scale } from '../../../../ml/data/dataset.ts';
 import { parseEncoding, type Encoding } from '../../../../ml/data/encoding.ts';
@@ -91,7 +92,7 @@ function writePrivately(file: string, text: string): void {
 
 export async function access(
   subject: string,
-  name: string,
+  name: string | undefined,
   folder: string,
   flags: AccessFlags,
   surroundings: Surroundings,
@@ -99,13 +100,13 @@ export async function access(
   const { terminal } = surroundings;
   nameOf('The subject', subject);
   requireNodeFolder(folder);
-  const [node, at, training] = [
-    workerOf(folder, flags.id),
-    now(),
-    await loadTraining(name, flags.set, 'deployed', surroundings),
-  ];
-  const form = training.options['train'] === null ? undefined : rowFormIn(training);
-  const { dataProduct: trained } = (training.options['consent'] ?? {}) as { readonly dataProduct?: string };
+  const [node, at] = [workerOf(folder, flags.id), now()];
+  if (name === undefined && (parseNodeId(node)?.role !== 'owner' || flags.set.length > 0)) {
+    throw new CommandRefused('name the scenario before the folder: only an owner of the market needs none');
+  }
+  const training = name === undefined ? undefined : await loadTraining(name, flags.set, 'deployed', surroundings);
+  const form = training === undefined || training.options['train'] === null ? undefined : rowFormIn(training);
+  const { dataProduct: trained } = (training?.options['consent'] ?? {}) as { readonly dataProduct?: string };
   const worker = new StoppedWorker(folder);
   let dataProducts;
   try {

@@ -156,8 +156,8 @@ function addInforming(privacy: Command, surroundings: Surroundings, end: End): v
     .command('access')
     .description("write a person's consents, budgets and rows at a stopped worker, as JSON")
     .argument('<subject>', 'the pseudonym of the person')
-    .argument('<scenario>', 'the scenario that the worker runs')
-    .argument('<folder>', 'the folder of the worker')
+    .argument('<scenario>', "the scenario that the worker runs, or only the folder of a market's owner")
+    .argument('[folder]', 'the folder of the worker')
     .option('--out <file>', 'write them into a new file that only you can read (default: standard output)')
     .option(...idFlag)
     .addOption(setOption())
@@ -168,7 +168,8 @@ function addInforming(privacy: Command, surroundings: Surroundings, end: End): v
         ['look at what is left after a deletion', 'orrery privacy access ada clinic.yaml nodes/worker-00'],
       ),
     )
-    .action(async (subject: string, scenario: string, folder: string, flags: AccessFlags) => {
+    .action(async (subject: string, first: string, second: string | undefined, flags: AccessFlags) => {
+      const [scenario, folder] = second === undefined ? [undefined, first] : [first, second];
       end(await (await import('./access.ts')).access(subject, scenario, folder, flags, surroundings));
     });
 }

@@ -1,0 +1,194 @@
+/** An owner's acts and tasks, without a chain. */
+import { describe, expect, test } from 'vitest';
+import { defineAct, type ActContext } from '../../../src/crypto/acts.ts';
+import { Vault } from '../../../src/crypto/vault.ts';
+import { blobsForActs } from '../../../src/host/vault-ports.ts';
+import { BlobStore, type BlobRef } from '../../../src/kernel/blobs.ts';
+import { encode, type Value, type ValueMap } from '../../../src/kernel/codec.ts';
+import { withProgram, type ProgramCall } from '../../../src/kernel/programs.ts';
+import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
+import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
+import { primitivesNode } from '../../../src/platform/primitives.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
+import { openRound, surveyPersons } from '../../../src/protocols/market/home/acts.ts';
+import { enrolPersons, type Enrolled } from '../../../src/protocols/market/home/enrolment.ts';
+import { planLeaseTask, type Plan } from '../../../src/protocols/market/home/planning.ts';
+import { trainRoundTask, type RoundResult } from '../../../src/protocols/market/home/round.ts';
+import { trainingDefaults } from '../../../src/protocols/market/home/terms.ts';
+import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
+import { revokeConsents } from '../../../src/protocols/personal-data/revocation.ts';
+import { randomBytes } from '../../support/random.ts';
+
+const year = (number: number): string => `${number}-01-01T00:00:00Z`;
+const consentOf = (subject: string, until = 2030, dataProduct = 'vitals') =>
+  grantConsent({ subject, dataProduct, purpose: 'triage', retention: { from: year(2020), until: year(until) } });
+const [ada, bo] = [consentOf('ada'), consentOf('bo')];
+const shape = { classes: ['well', 'ill'], columns: { pulse: { mean: 80, deviation: 10 } } };
+const usual = { shape, rows: 'subject,pulse,label\nada,60,well\nbo,100,ill\n', consents: [ada, bo] };
+
+/** A deployed owner. A refusal is thrown, after the vault has undone the act. */
+class Clinic {
+  readonly blobs = blobsForActs(new BlobStore(sha256Node));
+  readonly home = { node: 'owner-00', at: year(2026), held: null as BlobRef | null };
+  #work: (vault: ActContext) => Value = () => null;
+  readonly #act = defineAct('test/work', (_, vault) => this.#work(vault));
+  readonly vault = new Vault(
+    { name: 'owner', acts: [this.#act] },
+    {
+      primitives: { ...primitivesNode, isDeployed: true },
+      blobs: this.blobs,
+      random: (bytes) => new Uint8Array(randomBytes(bytes)),
+      write: () => undefined,
+    },
+  );
+
+  run<Result extends Value>(work: (vault: ActContext) => Result): Result {
+    this.#work = work;
+    const event = this.vault.run({ type: 'vault', ticket: null, calls: [this.#act.call({})] });
+    if (event.type === 'vaultRefused') throw new Error(event.reason);
+    return event.results[0] as Result;
+  }
+
+  enrol(changes: object = {}): this {
+    const given: Record<string, unknown> = { product: 'vitals', epsilon: 1e6, ...this.home, ...usual, ...changes };
+    const input = { ...given, shape: JSON.stringify(given['shape']), consents: JSON.stringify(given['consents']) };
+    const enrolled: Enrolled = this.run((vault) => {
+      const hidden = Object.entries<unknown>(input).map(([key, value]) => {
+        if (value === undefined || !['rows', 'encodedRows', 'consents'].includes(key)) return [key, value];
+        vault.put(
+          `private/${key}`,
+          typeof value === 'string' ? new TextEncoder().encode(value) : encode(value as Value),
+          'memory',
+        );
+        return [key, { private: `private/${key}` }];
+      });
+      return enrolPersons.run(Object.fromEntries(hidden), vault);
+    });
+    this.home.held = enrolled.held;
+    return this;
+  }
+
+  product() {
+    return this.run((vault) => surveyPersons.run({ ...this.home, purposes: [], cohorts: {} }, vault)).products[0]!;
+  }
+
+  /** Trains one round of one step with little noise. */
+  train(changes: object, file?: Uint8Array) {
+    const stock = this.product().stock!;
+    const { cohort } = stock;
+    const training = { ...trainingDefaults, rounds: 1, samplingRate: 1, epsilon: 30, ...changes };
+    const options = { models: {}, trainer: 'train', roundGflopMax: 1 };
+    const start = file === undefined ? null : this.blobs.write(file);
+    const plan = planLeaseTask.run({ training, start, stock, options }, this.blobs) as Plan;
+    const { samplingRate, noiseMultiplier, steps } = plan.terms.privacy;
+    const round = { lease: 'a'.repeat(64), round: 1, cohort, charge: { samplingRate, noiseMultiplier, steps } };
+    const opened = this.run((vault) => openRound.run({ ...this.home, ...round }, vault));
+    const input = { ...round, ...opened, training, plan, before: plan.first, encoding: cohort.encoding, atUs: 0 };
+    const { model, artifact } = trainRoundTask.run(input, this.blobs) as RoundResult;
+    const document = JSON.parse(new TextDecoder().decode(this.blobs.read(artifact)));
+    return { file: this.blobs.read(model), ...readSafetensors(this.blobs.read(model)), artifact: document };
+  }
+}
+
+describe('an enrolment', () => {
+  test.each([
+    ['invalidConsent', { consents: [ada, { ...bo, purpose: 'adverts' }] }],
+    ['expired', { consents: [ada, consentOf('bo', 2025)] }],
+    ['otherUse', { consents: [ada, consentOf('bo', 2030, 'scans')] }],
+    ['rowsWithoutConsent', { consents: [ada] }],
+    ['consentWithoutRows', { consents: [ada, bo, consentOf('cy')] }],
+    ['madeUpConsents', { consents: undefined, madeUp: { purpose: 'triage', until: year(2030) } }],
+    ['badShape', { shape: { columns: shape.columns } }],
+    ['badShape', { shape: { ...shape, colour: 1 } }],
+    ['badRows', { rows: 'subject,pulse,label\nada,60,secret\n' }],
+    ['badRows', { rows: undefined, encodedRows: [['ada', new Uint8Array(9)]] }],
+  ])('is refused as %s, and stores nothing', (reason, changes) => {
+    const clinic = new Clinic();
+    expect(() => clinic.enrol(changes)).toThrow(new Error(reason));
+    expect(clinic.vault.entries('disk')).toEqual([]);
+  });
+
+  test('renews a consent without rows, mixes no shapes, and undoes no revocation', () => {
+    const clinic = new Clinic().enrol().enrol({ rows: undefined, consents: [consentOf('bo', 2040)] });
+    const other = { shape: { ...shape, columns: { pulse: 'number' } }, rows: 'subject,pulse,label\nada,60,well\n' };
+    expect(() => clinic.enrol(other)).toThrow('otherShape');
+    clinic.run((vault) => revokeConsents(vault, 'ada', null, year(2026)));
+    expect(() => clinic.enrol()).toThrow('revoked');
+    clinic.home.at = year(2035);
+    expect(clinic.product()).toMatchObject({ stock: { shape: { persons: 1 } }, excluded: { deleted: 1 } });
+  });
+});
+
+describe('a round', () => {
+  const weightsOf = (value: number): Uint8Array =>
+    writeSafetensors([
+      { name: '0.bias', shape: [2], values: new Float32Array(2) },
+      { name: '0.weight', shape: [2, 1], values: Float32Array.of(value, -value) },
+    ]);
+  const dense = { model: { layers: ['dense 2'] } };
+
+  test('moves the given weights by the clipped gradient, with fresh noise', () => {
+    const subjects = Array.from({ length: 100 }, (_, index) => `p${index}`);
+    const rows = `subject,pulse,label\n${subjects.map((subject) => `${subject},100,ill\n`).join('')}`;
+    const clinic = new Clinic().enrol({ rows, consents: subjects.map((subject) => consentOf(subject)) });
+    const { tensors, artifact, file } = clinic.train(dense, weightsOf(0));
+    // The input is 2, so the gradient is ±0.5 for the biases and ±1 for the weights.
+    const expected = [-0.5, 0.5, -1, 1].map((value) => expect.closeTo((0.5 * value) / Math.sqrt(2.5), 1.5));
+    expect(tensors.flatMap(({ values }) => [...values])).toEqual(expected);
+    expect(artifact).toMatchObject({ private: true, firstWeights: 'given', epsilon: expect.closeTo(30, 0) });
+    expect(clinic.train(dense, weightsOf(0)).file).not.toEqual(file);
+    expect(clinic.train(dense, file).artifact.private).toBe(false);
+  });
+
+  test('does not fail on weights that overflow on a row', () => {
+    expect(new Clinic().enrol().train(dense, weightsOf(3e38)).artifact.rounds).toBe(1);
+  });
+
+  const pixels = [...Array(256).keys()].join(',');
+  const images = `subject,${pixels.replaceAll(/\d+/gu, 'p$&')},label\nada,${pixels},0\nbo,${pixels},1\n`;
+  const numbers = {
+    shape: { columns: shape.columns, targets: { days: 'number' } },
+    rows: 'subject,pulse,days\nada,60,1\nbo,90,4\nbo,95,5\n',
+  };
+
+  test.each([
+    ['mlp', {}, 4],
+    ['cnn', { shape: { shape: [1, 16, 16], classes: 2, scaling: { mean: 0, deviation: 255 } }, rows: images }, 6],
+    ['softmax', numbers, 2],
+    [{ layers: ['dense 1'] }, numbers, 2],
+  ])('trains %j', (model, changes, tensors) => {
+    expect(new Clinic().enrol(changes).train({ model }).tensors).toHaveLength(tensors);
+  });
+
+  test.each([
+    ['unfitModel', { model: 'cnn' }],
+    ['unknownModel', { model: 'constructor' }],
+    ['modelNotPrivate', { model: { layers: ['dense 2', 'batchnorm'] } }],
+    ['tooMuchWork', { model: { layers: ['dense 3000', 'dense 3000', 'dense 2'] } }],
+    ['epsilonTooLow', { epsilon: 0.001, localEpochs: 100 }],
+  ])('is not planned: %s', (reason, changes) => {
+    expect(() => new Clinic().enrol().train(changes)).toThrow(reason);
+  });
+
+  test('takes no weights of another model or of other classes', () => {
+    const { file } = new Clinic().enrol().train({});
+    expect(() => new Clinic().enrol().train(dense, file)).toThrow('unfitWeights');
+    const turned = new Clinic().enrol({ shape: { ...shape, classes: ['ill', 'well'] } });
+    expect(() => turned.train({}, file)).toThrow('other columns or classes');
+  });
+
+  test("needs a trainer that adds noise, and repeats nothing of a trainer's failure", () => {
+    const sound: ProgramCall = (request) => {
+      const { secret: _, ...privacy } = request().head['privacy'] as ValueMap;
+      return { head: { tensors: [{ name: 'w', shape: [1] }], loss: 0.731, privacy }, body: new Uint8Array(4) };
+    };
+    const trainBy = (call: ProgramCall, changes = {}) =>
+      withProgram(call, () => new Clinic().enrol(changes).train({ model: 'trainer' }));
+    expect(JSON.stringify(trainBy(sound))).not.toContain('0.731');
+    expect(() => trainBy(sound, numbers)).toThrow('severalRows');
+    expect(() => trainBy(() => ({ head: {}, body: new Uint8Array(0) }))).toThrow('modelNotPrivate');
+    const telling: ProgramCall = (request) =>
+      request().head['call'] === 'train' ? { fault: 'saw 60' } : sound(request);
+    expect(() => trainBy(telling)).toThrow(/^trainingFailed\D*$/u);
+  });
+});
