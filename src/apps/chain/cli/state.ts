@@ -31,6 +31,11 @@ export async function readState(reader: Reader): Promise<State> {
     height = Math.max(height, part.header.height);
     start = startAfter(start, part);
   }
+  return stateOf(values, height, reader);
+}
+
+/** `reader` checks the form of each entry that is used. */
+export function stateOf(values: ReadonlyMap<string, Value>, height: number, reader: Pick<Reader, 'checked'>): State {
   const keys = [...values.keys()].toSorted(compareText);
   const entry = <Entry extends Value>(key: Key<Entry>): Entry | null => reader.checked(key, values.get(key) ?? null);
   return {

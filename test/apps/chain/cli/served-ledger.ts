@@ -129,6 +129,10 @@ export class ServedLedger {
     this.offline(...words, '--node', this.#address, '--token-file', this.file('token'));
   readonly chain = (...words: readonly string[]): Promise<Said> => this.inWords(...words, '--json');
 
+  get address(): string {
+    return this.#address;
+  }
+
   get tip(): Ledger {
     return this.finals.at(-1)?.ledger ?? this.#genesis;
   }

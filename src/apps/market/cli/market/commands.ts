@@ -9,6 +9,7 @@ import { joiningVerbs } from './joining/commands.ts';
 import type { MarketFlags } from './market-scenario.ts';
 import { offerVerbs } from './offering/verbs.ts';
 import { postingVerbs } from './posting/verbs.ts';
+import { addToUi, viewingVerbs } from './viewing-verbs.ts';
 
 type End = (exitCode: number) => void;
 
@@ -85,7 +86,7 @@ function addDeterrence(market: Command, surroundings: Surroundings, end: End): v
 const loadView = async () => (await import('../chain/market.ts')).marketView;
 
 /** The commands for a running market. */
-const liveVerbs = (): readonly Verb[] => [...joiningVerbs(), ...postingVerbs(), ...offerVerbs()];
+const liveVerbs = (): readonly Verb[] => [...joiningVerbs(), ...postingVerbs(), ...offerVerbs(), ...viewingVerbs()];
 
 function addToChain(program: Command, surroundings: Surroundings, end: End): void {
   const about = 'show the market for training, or one member, sponsor or job of it';
@@ -104,6 +105,7 @@ function addMarket(program: Command, surroundings: Surroundings, end: End, inFul
   if (inFull) addModuleVerbs(market, surroundings, end, { verbs: liveVerbs(), loadView });
   if (inFull) for (const add of [addEstimate, addDeterrence]) add(market, surroundings, end);
   addToChain(program, surroundings, end);
+  addToUi(program, surroundings);
 }
 
 export const verbs: Verbs = { market: addMarket };

@@ -1,0 +1,112 @@
+/** `orrery market jobs`: all jobs of a chain and the data on offer, or one of them. */
+import { compareJobs, isOpenJob, jobColumns, jobsTable } from '../../../../actors/chain/explorer/job-summary.ts';
+import type { Overview } from '../../../../actors/market/explorer/overview.ts';
+import { namingOf, productsTable, shortId } from '../../../../actors/market/explorer/tables.ts';
+import type { ValueMap } from '../../../../kernel/codec.ts';
+import { counted, printable } from '../../../../kernel/plain-words.ts';
+import { productKey, type Product } from '../../../../protocols/market/data-leases/entries.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import { localNamesOf } from '../../../chain/cli/accounts.ts';
+import { decimal, isDigest, type Call } from '../../../chain/cli/flags.ts';
+import { completedId, idPrefixOf, linesOf, summaryJson } from '../../../chain/cli/job-view.ts';
+import { tableLines, type Shown } from '../../../chain/cli/outcomes.ts';
+import { readerOf, type Reader } from '../../../chain/cli/reader.ts';
+import { shownJob } from '../../../chain/cli/reading.ts';
+import { readState, type State } from '../../../chain/cli/state.ts';
+import { offerOf, overviewOfState, productsOnOffer } from './from-state.ts';
+import { ownJobsOf, recordJson, recordRow, type OwnJob } from './own-jobs.ts';
+
+interface Known {
+  readonly reader: Reader;
+  readonly state: State;
+  readonly overview: Overview;
+  readonly own: readonly OwnJob[];
+  /** Those of `own` that the state lacks, newest first. */
+  readonly unproved: readonly OwnJob[];
+}
+
+/** Of the proved ones, and of the others. JSON has all. */
+const endedRowsMax = 20;
+
+const nameOf = ({ own }: Known, id: string): string | null => own.find(({ job }) => job === id)?.name ?? null;
+
+function productJson({ id, price, ...listing }: Product): ValueMap {
+  return { product: id, ...listing, price: decimal(price) };
+}
+
+function jobLines(known: Known, endedMax: number): string[] {
+  const { overview, unproved } = known;
+  const open = overview.jobs.filter(isOpenJob).length;
+  const label = (id: string): string => `${shortId(id)} ${nameOf(known, id) ?? ''}`.trimEnd();
+  const listed = overview.jobs.toSorted(compareJobs).slice(0, open + endedMax);
+  const table = jobsTable(listed, { ...namingOf(overview), job: label });
+  const rows = [...table.rows, ...unproved.slice(0, endedMax).map((record) => recordRow(record, label(record.job)))];
+  const omitted = overview.jobs.length + unproved.length - rows.length;
+  if (rows.length === 0) return ['The chain has no job.'];
+  return [...linesOf({ ...table, rows }), ...(omitted === 0 ? [] : [`--all adds ${counted(omitted, 'older job')}.`])];
+}
+
+function shownList(known: Known, endedMax: number): Shown {
+  const { reader, state, overview, unproved } = known;
+  const proved = overview.jobs
+    .toSorted(compareJobs)
+    .map((job) => ({ ...summaryJson(job), name: nameOf(known, job.job), isProved: true }));
+  const json = { jobs: [...proved, ...unproved.map(recordJson)], products: productsOnOffer(state).map(productJson) };
+  const offers = linesOf(productsTable(overview, overview.products));
+  return reader.shown(json, [...jobLines(known, endedMax), ...(offers.length === 0 ? [] : ['', ...offers])]);
+}
+
+function shownProduct(reader: Reader, entry: Product): Shown {
+  const { product, name, owner, purpose, price, details } = offerOf(entry);
+  const rows = [
+    ['product', product],
+    ['name', name],
+    ['owner', owner],
+    ['status', `${entry.isOffered ? 'offered' : 'withdrawn'}; ${counted(entry.leases.length, 'open lease')}`],
+    ['purpose', purpose],
+    ['price of a round', String(price)],
+    ['consents', entry.manifests],
+    ['as its owner says', details],
+  ];
+  return reader.shown(productJson(entry), tableLines(rows));
+}
+
+function shownRecord(record: OwnJob): Shown {
+  const rows = recordRow(record, record.job).map((text, column) => [jobColumns[column]!, printable(text)]);
+  return { json: recordJson(record), lines: tableLines(rows.filter(([, text]) => text !== '')) };
+}
+
+/** A name of the user's own jobs goes first, then an id, and then the name of a product, which any stranger chooses. */
+function idCalled({ state, overview, own }: Known, text: string): string {
+  const products = state.under(productKey(''));
+  const ownNamed = own.filter(({ name }) => name === text).map(({ job }) => job);
+  const offered = products.filter(([, { name }]) => name === text && !/^[0-9a-f]{6,}$/iu.test(name)).map(([id]) => id);
+  const named = ownNamed.length > 0 ? ownNamed : offered;
+  if (named.length > 1) throw new CommandRefused(`${named.map(shortId).join(', ')} have that name: give an id`);
+  if (named.length === 1) return named[0]!;
+  const prefix = idPrefixOf(text);
+  const ids = [...[...overview.jobs, ...own].map(({ job }) => job), ...products.map(([id]) => id)];
+  return isDigest(prefix) ? prefix : completedId(prefix, ids);
+}
+
+async function shownOne(call: Call, known: Known, id: string): Promise<Shown> {
+  const product = known.state.entry(productKey(id));
+  if (product !== null) return shownProduct(known.reader, product);
+  const record = known.unproved.find(({ job }) => job === id);
+  if (record !== undefined) return shownRecord(record);
+  const { json, lines } = await shownJob(call, known.reader, id);
+  return { json: { ...json, name: nameOf(known, id), isProved: true }, lines };
+}
+
+export async function jobs(call: Call<{ readonly all?: boolean }>, written: string | undefined): Promise<Shown> {
+  const { all = false } = call.flags;
+  if (all && written !== undefined) throw new CommandRefused('--all lists all jobs: leave out either it or the job');
+  const reader = await readerOf(call);
+  const own = await ownJobsOf(call);
+  const state = await readState(reader);
+  const overview = overviewOfState(state, call.views, localNamesOf(call));
+  const proved = new Set(overview.jobs.map(({ job }) => job));
+  const known = { reader, state, overview, own, unproved: own.filter(({ job }) => !proved.has(job)).toReversed() };
+  if (written === undefined) return shownList(known, all ? Infinity : endedRowsMax);
+  return shownOne(call, known, idCalled(known, written));
+}
