@@ -6,6 +6,7 @@ import type { Verbs } from '../../../../terminal/verbs.ts';
 import { addModuleVerbs, extendChain, reading, type Verb } from '../../../chain/cli/commands.ts';
 import type { EstimateFlags } from './estimate.ts';
 import { joiningVerbs } from './joining/commands.ts';
+import { extendVerify, leaseVerbs } from './leasing/verbs.ts';
 import type { MarketFlags } from './market-scenario.ts';
 import { offerVerbs } from './offering/verbs.ts';
 import { postingVerbs } from './posting/verbs.ts';
@@ -86,7 +87,13 @@ function addDeterrence(market: Command, surroundings: Surroundings, end: End): v
 const loadView = async () => (await import('../chain/market.ts')).marketView;
 
 /** The commands for a running market. */
-const liveVerbs = (): readonly Verb[] => [...joiningVerbs(), ...postingVerbs(), ...offerVerbs(), ...viewingVerbs()];
+const liveVerbs = (): readonly Verb[] => [
+  ...joiningVerbs(),
+  ...postingVerbs(),
+  ...offerVerbs(),
+  ...leaseVerbs(),
+  ...viewingVerbs(),
+];
 
 function addToChain(program: Command, surroundings: Surroundings, end: End): void {
   const about = 'show the market for training, or one member, sponsor or job of it';
@@ -105,6 +112,7 @@ function addMarket(program: Command, surroundings: Surroundings, end: End, inFul
   if (inFull) addModuleVerbs(market, surroundings, end, { verbs: liveVerbs(), loadView });
   if (inFull) for (const add of [addEstimate, addDeterrence]) add(market, surroundings, end);
   addToChain(program, surroundings, end);
+  extendVerify(program, surroundings, end);
   addToUi(program, surroundings);
 }
 
