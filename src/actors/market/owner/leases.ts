@@ -145,7 +145,7 @@ function runRound(step: Step, own: Own<State>, { id, done, confirmed }: DataLeas
     return isSaved(own.state, runPrefix + id) ? { type: 'deliver-round', lease: id, artifact: last.chunks } : undefined;
   }
   if (run.code !== codeOf(own.state, run.training)) {
-    return giveUp(step, own, id, 'unknownModel', 'its code has changed');
+    return giveUp(step, own, id, 'unknownModel', "the model's code has changed");
   }
   if (!mayBegin(step, own, id)) return;
   const opening = { lease: id, round: done + 1, cohort: run.cohort, charge: chargeOf(run.plan) };

@@ -32,12 +32,16 @@ export type OwnerOptions = typeof Words.Type;
 
 const wordsOf = (section: ValueMap): OwnerOptions => section as OwnerOptions;
 
-function prepare(section: ValueMap, input: PrepareInput): OwnerOptions {
+export function faultOfModelName(name: string): string | undefined {
   const taken: readonly string[] = [...builtInModels, trainerModel];
+  if (/^[A-Za-z0-9][\w.-]{0,31}$/u.test(name) && !taken.includes(name)) return undefined;
+  return `expected a word of up to 32 letters other than ${taken.join(', ')}`;
+}
+
+function prepare(section: ValueMap, input: PrepareInput): OwnerOptions {
   const models = Object.entries(wordsOf(section).models).map(([name, path]) => {
-    if (!/^[A-Za-z0-9][\w.-]{0,31}$/u.test(name) || taken.includes(name)) {
-      throw new SectionRefused(`expected a word of up to 32 letters other than ${taken.join(', ')}`, ['models', name]);
-    }
+    const fault = faultOfModelName(name);
+    if (fault !== undefined) throw new SectionRefused(fault, ['models', name]);
     if (!isModulePath(path)) throw new SectionRefused('expected the path of a TypeScript file', ['models', name]);
     return [name, input.module(path).id] as const;
   });

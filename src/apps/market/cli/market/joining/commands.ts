@@ -15,6 +15,8 @@ export type JoinCall = Call<{
   readonly announce?: readonly string[];
   readonly relay?: string;
   readonly trust?: string;
+  readonly model?: readonly string[];
+  readonly trainer?: string;
 }>;
 
 const joining = (): Option[] => [
@@ -22,6 +24,8 @@ const joining = (): Option[] => [
   new Option('--wallet <wallet>', 'use the account of this wallet (default: a new one)'),
   new Option('--stake <amount>', 'what a provider or auditor stakes (default: by the genesis)'),
   new Option('--price <amount>', 'the least pay for a unit of work that a provider accepts (default: 60)'),
+  repeated('--model <file>', "a TypeScript model that an owner trains when a lease names the file's stem"),
+  new Option('--trainer <command>', 'a trainer that an owner runs for leases of the model "trainer"'),
   repeated('--listen <address>', 'where the node listens (default: a free port)'),
   repeated('--announce <address>', 'the address at which others reach the node'),
   new Option('--relay <mode>', '"use" where others cannot dial this machine').choices(['use', 'off']),

@@ -1,7 +1,7 @@
 /** Tells in plain lines what a party's node does. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ValueMap } from '../../../../../kernel/codec.ts';
-import { counted, printableJson } from '../../../../../kernel/plain-words.ts';
+import { counted, printable, printableJson } from '../../../../../kernel/plain-words.ts';
 import type { NodeWatcher } from '../../../../../live/node/host/watcher.ts';
 import { jsonOf } from '../../../../../platform/json-value.ts';
 import { isLess } from '../../../../../protocols/chain/ledger/amounts.ts';
@@ -21,6 +21,8 @@ const sentences = new Map<string, (data: ValueMap) => string>([
   ['offer-declined', ({ job, reason }) => `Declined an offer of job ${job}: ${reason}.`],
   ['lease-checked', ({ job, isSound }) => `Checked a lease of job ${job}: ${isSound ? 'sound' : 'false'}.`],
   ['job-concluded', ({ job, status }) => `Job ${job} has ended: ${status}.`],
+  ['lease-round-trained', ({ lease, round }) => `Trained round ${round} of lease ${lease}.`],
+  ['lease-given-up', ({ lease, reason, details }) => `Ending lease ${lease}: ${printable(`${details || reason}`)}`],
   ['checkpoint-expired', () => 'Its checkpoint has expired. It goes on only with --trust VALIDATOR.'],
 ]);
 

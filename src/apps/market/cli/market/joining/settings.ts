@@ -6,6 +6,7 @@ import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf } from '../../../../chain/cli/flags.ts';
 import { textsAt } from '../../../../chain/cli/gateway.ts';
 import type { OpenNetwork } from '../../../../chain/cli/open-genesis.ts';
+import { installedBy } from '../offering/installing.ts';
 import type { JoinCall } from './commands.ts';
 
 export interface Settings {
@@ -69,6 +70,7 @@ export function settingsOf(call: JoinCall, given: Given): Settings {
   if (rule !== undefined) values.set(rule.path, `${stake}`);
   if (price !== undefined) values.set('market.cost', `${price}`);
   if (flags.trust !== undefined) values.set('chain.checkpointFrom', flags.trust);
+  for (const [path, value] of installedBy(call, role)) values.set(path, value);
   const words = { ...before, ...addressWords(call, given), set: [...values].map((pair) => pair.join('=')) };
   return { words, addresses: textsAt(words, 'bootstrap'), stake, price, trusted: values.get('chain.checkpointFrom') };
 }
