@@ -51,7 +51,6 @@ import {
 } from './validator/restoring.ts';
 import {
   giveCheckpoint,
-  giveEntries,
   giveHead,
   giveHistory,
   giveProof,
@@ -91,7 +90,6 @@ type Takers = {
 const fromAnyNode: Takers = {
   HeadWanted: giveHead,
   ProofWanted: giveProof,
-  EntriesWanted: giveEntries,
   CheckpointWanted: giveCheckpoint,
   TransactionSubmitted: (step, from, { transaction }) => takeTransaction(step, { by: 'client', from }, transaction),
 };

@@ -14,13 +14,7 @@ import {
 } from '../define.ts';
 import { CheckpointSchema, handoversMax, HeadSchema } from './heads.ts';
 import { HeaderSchema } from './ledger/blocks.ts';
-import {
-  keyLengthMax,
-  PartStartSchema,
-  stateBytesMax,
-  statePartFields,
-  StateProofSchema,
-} from './ledger/state-tree.ts';
+import { keyLengthMax, stateBytesMax, StateProofSchema } from './ledger/state-tree.ts';
 import { TransactionSchema } from './ledger/transactions.ts';
 import { BallotSchema, CertificateSchema, EpochSchema, SignatureSchema, ViewSchema } from './simplex/votes.ts';
 
@@ -107,20 +101,6 @@ const proofWanted = defineMessage('ProofWanted', { key: StateKeySchema }, [], in
 export type ProofGiven = typeof proofGiven.Type;
 const proofGiven = defineMessage('ProofGiven', proved, [], inline);
 
-/** Asks for a part of the newest final state. A validator does not answer before its first final block. */
-export type EntriesWanted = typeof entriesWanted.Type;
-const entriesWanted = defineMessage('EntriesWanted', { start: PartStartSchema }, [], inline);
-
-export const provedPartFields = {
-  header: HeaderSchema,
-  certificate: CertificateSchema,
-  start: PartStartSchema,
-  ...statePartFields,
-};
-
-export type EntriesGiven = typeof entriesGiven.Type;
-const entriesGiven = defineMessage('EntriesGiven', provedPartFields, [], inline);
-
 /**
  * The receiver passes it on to all validators as `TransactionPassed`, or answers `TransactionRefused`. Send it again
  * until it is final.
@@ -153,7 +133,5 @@ export const chainMessages = [
   transactionSubmitted,
   transactionPassed,
   transactionRefused,
-  entriesWanted,
-  entriesGiven,
 ];
 export type ChainMessage = MessageIn<typeof chainMessages>;

@@ -5,9 +5,9 @@ import { CountSchema, DigestSchema, NodeIdSchema } from '../define.ts';
 import { AnyBlockSchema, FrozenBlockSchema } from './frozen-blocks.ts';
 import { CheckpointSchema, HeadSchema } from './heads.ts';
 import { HeaderSchema } from './ledger/blocks.ts';
-import { PartStartSchema, StateProofSchema } from './ledger/state-tree.ts';
+import { PartStartSchema, statePartFields, StateProofSchema } from './ledger/state-tree.ts';
 import { TransactionSchema } from './ledger/transactions.ts';
-import { provedPartFields, StateKeySchema } from './messages.ts';
+import { StateKeySchema } from './messages.ts';
 import { schemeNames } from './simplex/signatures.ts';
 import { CertificateSchema, SignatureSchema, VoteKeySchema } from './simplex/votes.ts';
 
@@ -81,7 +81,12 @@ export const chainOperations = {
       'All entries of a subtree of the newest final state, with its proof. Declined as `noFinalBlock` at the genesis.',
     changes: false,
     input: Schema.Struct({ start: PartStartSchema }),
-    result: Schema.Struct(provedPartFields),
+    result: Schema.Struct({
+      header: HeaderSchema,
+      certificate: CertificateSchema,
+      start: PartStartSchema,
+      ...statePartFields,
+    }),
   },
   'chain.handover': {
     about: 'The head that ends an epoch, with the next validators. Declined as `notFinal` or `pruned`.',

@@ -2,12 +2,13 @@
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { acceptanceOf } from '../../../protocols/acceptance.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
+import { partAt } from '../../../protocols/chain/ledger/state-tree.ts';
 import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { sizeOf } from '../../../protocols/chain/mempool.ts';
 import { chainOperations, type OperationResults, type Standing } from '../../../protocols/chain/operations.ts';
 import { readHandover, readStored } from '../../../protocols/chain/validator-acts.ts';
 import { provePossession, slotNumber } from '../../../protocols/chain/vote-log.ts';
-import { checkpointOf, partOf, proofOf, takeTransaction } from './serving.ts';
+import { checkpointOf, proofOf, takeTransaction } from './serving.ts';
 import type { Continuation, Step } from './step.ts';
 import { nearBlocks, trust } from './syncing.ts';
 
@@ -102,7 +103,10 @@ const operations: {
     return epoch >= step.set.epoch || writes.some(({ what }) => what === 'handover') ? 'notFinal' : 'pruned';
   },
   'chain.prove': (step, _, { key }: { key: string }) => proofOf(step, key) ?? 'noFinalBlock',
-  'chain.entries': (step, _, { start }: { start: string }) => partOf(step, start) ?? 'noFinalBlock',
+  'chain.entries'({ context: { head, tip } }, _, { start }: { start: string }) {
+    if (head === null) return 'noFinalBlock';
+    return { header: head.header, certificate: head.certificate, start, ...partAt(tip.state, start) };
+  },
   'chain.checkpoint': checkpointOf,
   'chain.submit': (step, id, { transaction }: { transaction: Transaction }) =>
     takeTransaction(step, { by: 'owner', id }, transaction),

@@ -2,13 +2,11 @@
 import { isStrangerId, type NodeId } from '../../../kernel/ids.ts';
 import type { Checkpoint } from '../../../protocols/chain/heads.ts';
 import { nonceOf, sharedAdmissionRefusal } from '../../../protocols/chain/ledger/execution.ts';
-import { partAt, prove, valueAt } from '../../../protocols/chain/ledger/state-tree.ts';
+import { prove, valueAt } from '../../../protocols/chain/ledger/state-tree.ts';
 import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { holds, refusalOf, withTransaction } from '../../../protocols/chain/mempool.ts';
 import {
   followTicks,
-  type EntriesGiven,
-  type EntriesWanted,
   type HeadWanted,
   type HistoryWanted,
   type ProofGiven,
@@ -122,16 +120,6 @@ export function proofOf({ context: { head, tip } }: Step, key: string): Omit<Pro
 export function giveProof(step: Step, from: NodeId, { key }: ProofWanted): void {
   const proof = step.affords(from, 'proof') ? proofOf(step, key) : undefined;
   if (proof !== undefined) step.send(from, { kind: 'ProofGiven', ...proof });
-}
-
-export function partOf({ context: { head, tip } }: Step, start: string): Omit<EntriesGiven, 'kind'> | undefined {
-  if (head === null) return undefined;
-  return { header: head.header, certificate: head.certificate, start, ...partAt(tip.state, start) };
-}
-
-export function giveEntries(step: Step, from: NodeId, { start }: EntriesWanted): void {
-  const part = step.affords(from, 'entries') ? partOf(step, start) : undefined;
-  if (part !== undefined) step.send(from, { kind: 'EntriesGiven', ...part });
 }
 
 export const checkpointOf = ({ context: { profile, tip } }: Step): Checkpoint => ({

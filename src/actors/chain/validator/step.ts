@@ -23,7 +23,6 @@ const costs = {
   status: 4,
   head: 8,
   proof: 4,
-  entries: 16,
   certificates: 16,
   block: 8,
   blocks: 64,
