@@ -3,20 +3,9 @@ import { expect, it } from 'vitest';
 import { digest } from '../../../protocols/chain/ledger/test-chain.ts';
 import { TestMarket } from '../../../protocols/market/test-market.ts';
 import { ServedLedger } from '../../chain/cli/served-ledger.ts';
+import { serve } from './served-market.ts';
 
-/** `wen` and `sponsor` are names of `ledger.keys` without wallets. */
-async function servedMarket(parameters: object) {
-  const market = new TestMarket(parameters);
-  const names = ['wen', 'sponsor'].flatMap((name) => [`balances.${name}=1`, `keys.${name}.account="${digest(name)}"`]);
-  const served = await ServedLedger.open(...names);
-  const { set } = served.tip;
-  const publish = (): void => {
-    const { block } = market.block([]);
-    const certificate = served.certificateOf(set, market.ledger.digest, block.header.view);
-    served.finals.push({ block, certificate, ledger: { ...market.ledger, set } });
-  };
-  return { market, served, publish };
-}
+const servedMarket = (parameters: object) => serve(new TestMarket(parameters));
 
 it('shows the members, and a job from its audit to its deletion', async () => {
   const { market, served, publish } = await servedMarket({ probationLeases: 1, sweepBlocks: 4 });
