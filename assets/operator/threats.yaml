@@ -142,6 +142,20 @@ boundaries:
         tests:
           test/protocols/market/disputes.test.ts: ['the referee runs the first wrong step, after a logarithmic number of rounds']
           test/compute/trainers.long.test.ts: ['death and nonsense are faults of one worker in one round, and are replayed']
+      - id: job-spoiled-unaudited
+        category: tampering
+        threat: A provider spoils a model in a lease that is not audited.
+        control: Under rules 2 its conviction in any job undoes its unaudited work in all open jobs, at its cost.
+        remaining: A job that ends before the conviction stays spoiled.
+        tests:
+          test/protocols/market/redo.test.ts: ['a running last lease is paid but settles nothing, and the convict cannot withdraw before']
+      - id: job-self-dealing
+        category: elevation of privilege
+        threat: With ledger.turns, a validator posts jobs to its own provider to propose more blocks.
+        control: Its share is capped at a multiple of its stake's, its jobs burn base fees, and it gains no voting power.
+        remaining: Up to the cap, this pays if the block reward is high or the market is idle.
+        tests:
+          test/protocols/chain/ledger/turns.test.ts: ['shares follow the formula, and none exceeds its cap']
       - id: job-denied-result
         category: repudiation
         threat: A provider replaces its result when it learns what is audited.

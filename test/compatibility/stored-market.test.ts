@@ -13,19 +13,27 @@ import { orreryHere } from '../support/orrery-here.ts';
 
 const folder = join(import.meta.dirname, 'stored', 'market');
 
-test('the stored blocks of a market lead to the states that their headers name', () => {
-  const stored = decode(new Uint8Array(readFileSync(join(folder, 'blocks.cbor')))) as {
+/** Executes the stored blocks, and gives a field of their events of one kind. */
+function replayed(file: string, wanted: string, field: string): unknown[] {
+  const stored = decode(new Uint8Array(readFileSync(join(folder, file)))) as {
     ledger: object;
     blocks: Block[];
   };
   let { ledger } = new TestChain(stored.ledger);
-  const outcomes = stored.blocks.flatMap((block) => {
+  return stored.blocks.flatMap((block) => {
     const executed = executeBlock(ledger, block);
     if ('refusal' in executed) throw new Error(`block ${block.header.height} is refused: ${executed.refusal}`);
     ledger = executed;
-    return executed.events.filter(({ kind }) => kind === 'lease-ended').map(({ data }) => data['outcome']);
+    return executed.events.filter(({ kind }) => kind === wanted).map(({ data }) => data[field]);
   });
-  expect(outcomes).toEqual(['refuted', 'paid', 'silent']);
+}
+
+test('the stored blocks of a market lead to the states that their headers name', () => {
+  expect(replayed('blocks.cbor', 'lease-ended', 'outcome')).toEqual(['refuted', 'paid', 'silent']);
+});
+
+test('stored blocks whose turns follow work pay the same proposers', () => {
+  expect(replayed('turns.cbor', 'turns-shared', 'turns')).toEqual([[2_222, 3_333, 2_222, 2_222]]);
 });
 
 test.each([

@@ -42,7 +42,7 @@ export const reading = (): Option[] => [
     "verify against this checkpoint (default: the asked validator's own word for the set)",
   ),
 ];
-const sending = (): Option[] => [
+export const sending = (): Option[] => [
   from(),
   new Option('--fee <amount>', 'the fee (default: minimumFee)'),
   new Option('--nonce <n>', "the nonce; with it the command is safe to repeat (default: the account's next)"),

@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
-import { addModuleVerbs, extendChain, reading, type Verb } from '../../../chain/cli/commands.ts';
+import { addModuleVerbs, extendChain, reading, sending, type Verb } from '../../../chain/cli/commands.ts';
 import type { EstimateFlags } from './estimate.ts';
 import { joiningVerbs } from './joining/commands.ts';
 import { extendVerify, leaseVerbs } from './leasing/verbs.ts';
@@ -86,6 +86,14 @@ function addDeterrence(market: Command, surroundings: Surroundings, end: End): v
 
 const loadView = async () => (await import('../chain/market.ts')).marketView;
 
+const creditVerb: Verb = [
+  'credit <validator>',
+  "let a provider's audited work earn turns as proposer for a validator",
+  'validator-01 --from provider',
+  sending,
+  async () => (await import('./credit.ts')).credit,
+];
+
 /** The commands for a running market. */
 const liveVerbs = (): readonly Verb[] => [
   ...joiningVerbs(),
@@ -93,6 +101,7 @@ const liveVerbs = (): readonly Verb[] => [
   ...offerVerbs(),
   ...leaseVerbs(),
   ...viewingVerbs(),
+  creditVerb,
 ];
 
 function addToChain(program: Command, surroundings: Surroundings, end: End): void {
