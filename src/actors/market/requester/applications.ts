@@ -124,11 +124,15 @@ function placeOf(step: Step, state: State, prepared: Prepared, view: MarketView)
 /** Whether an earlier job of the owner may still take tokens or a number. */
 const isPosting = (state: State): boolean =>
   Object.entries(state.folders).some(
-    ([id, { job }]) => isOwners(state, id) && (job === null || job.status === 'draft'),
+    ([id, { job }]) =>
+      numberIn(state, id) === undefined || (isOwners(state, id) && (job === null || job.status === 'draft')),
   );
 
 function judge(step: Step, own: Own<State>, prepared: Prepared): void {
   const { name, asked, entries, input } = own.state.applications[0]!;
+  if (step.follower.expired) {
+    return decline(step, own, 'expired: the requester was away for an unbonding period, and needs a new checkpoint');
+  }
   if (isPosting(own.state)) return change(own, { entries: null });
   if (entries === null) change(own, { entries: {} });
   const view = viewOf(step, own.state);

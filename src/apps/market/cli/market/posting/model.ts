@@ -29,36 +29,43 @@ function refuseOtherFile(file: string, job: string): void {
   throw new CommandRefused(`${file} exists, and is not the model of this job: name another file with --out`);
 }
 
-/** Where the ledger has forgotten the job, the proof counts that the requester, a light client, checked at its end. */
-async function verify(
-  call: Call,
-  requester: Requester,
-  { job, model, status }: JobSummary,
-  digest: string,
-): Promise<Verified> {
-  const reader = await readerOf(call);
-  let entry = await reader.entry(marketJobKey(job));
-  // The requester may follow a validator that is a block ahead of this one.
-  while (entry !== null && !hasEnded(entry.status) && (await requester.pause())) {
-    entry = await reader.entry(marketJobKey(job));
+type Proved = { readonly artifact: string; readonly shown: Verified };
+
+/** The job's last model by a fresh proof, or why there is none. */
+async function provedModel(call: Call, requester: Requester, job: string): Promise<Proved | string> {
+  try {
+    const reader = await readerOf(call);
+    let entry = await reader.entry(marketJobKey(job));
+    // The requester may follow a validator that is a block ahead of this one.
+    while (entry !== null && !hasEnded(entry.status)) {
+      if (!(await requester.pause())) return `${reader.validator.name} is behind`;
+      entry = await reader.entry(marketJobKey(job));
+    }
+    const end = entry ?? (await reader.entry(outcomeKey(job)));
+    if (end === null) return 'the ledger has deleted the job';
+    return { artifact: end.artifact, shown: (json, lines) => reader.shown(json, lines) };
+  } catch (error) {
+    if (error instanceof ChainFailed && error.kind === 'unavailable') return error.message;
+    throw error;
   }
-  const proved = entry ?? (await reader.entry(outcomeKey(job)));
-  const expected = proved?.artifact ?? model ?? digest;
-  if (expected !== digest) {
+}
+
+/** Without a fresh proof, the one counts that the requester, a light client, checked at the job's end. */
+async function verify(call: Call, requester: Requester, { job, model }: JobSummary, digest: string): Promise<Verified> {
+  const proved = await provedModel(call, requester, job);
+  const expected = typeof proved === 'string' ? model : proved.artifact;
+  if (expected !== null && expected !== digest) {
     throw notVerified('otherModel', `the job's model is ${expected}, and the requester gave ${digest}`);
   }
-  if (proved !== null) return (json, lines) => reader.shown(json, lines);
+  if (typeof proved !== 'string') return proved.shown;
   if (call.flags.checkpoint !== undefined) {
-    throw notVerified(
-      'jobDeleted',
-      "the ledger has deleted the job: without --checkpoint, the requester's own proof counts",
-    );
+    throw notVerified('noProof', `${proved}. Without --checkpoint, the requester's own proof counts`);
   }
   const { node } = requester.node.place;
   const [against, words] =
-    status === 'unknown'
+    model === null
       ? ['nothing', `Not verified: the ledger deleted the job while ${node} was away. This is its newest model.`]
-      : ['requester', `The ledger has deleted the job. ${node} verified this model by a proof when the job ended.`];
+      : ['requester', `Verified by the proof that ${node} checked at the job's end. There is no fresh one: ${proved}.`];
   return (json, lines) => ({ json: { ...json, verified: { against, node } }, lines: [...lines, words] });
 }
 
