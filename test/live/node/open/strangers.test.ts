@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { isStrangerId, parseNodeId } from '../../../../src/kernel/ids.ts';
 import { streamNameIn } from '../../../../src/live/node/open/kademlia.ts';
 import type { PublicOperations } from '../../../../src/live/node/open/options.ts';
-import { strangerIdOf } from '../../../../src/live/node/open/stranger-keys.ts';
+import { strangerIdOf, strangerWithKey } from '../../../../src/live/node/open/stranger-keys.ts';
 import { NodeIdSchema } from '../../../../src/protocols/define.ts';
 import { freePort } from '../../../support/ports.ts';
 import { RawPeer } from '../../../support/raw-peer.ts';
@@ -119,4 +119,11 @@ it('tells a visitor a dead address from another network', async () => {
   ]) {
     await expect(nodes.visit(address, other)).rejects.toMatchObject({ reason: 'otherNetwork' });
   }
+});
+
+it('keeps the ids that ledgers hold', () => {
+  // Computed with Python's hashlib.
+  expect(strangerWithKey(['auditor', 'provider'], new Uint8Array(32).fill(124))).toBe(
+    'provider-xl8p62id9o8993mbugtqua5-524182',
+  );
 });
