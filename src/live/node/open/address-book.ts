@@ -15,7 +15,7 @@ const addressesOfNodeMax = 8;
 function linesIn(folder: string): string[] {
   const file = join(folder, fileName);
   try {
-    return statSync(file).size > fileBytesMax ? [] : readFileSync(file, 'utf8').split('\n');
+    return statSync(file).size > fileBytesMax ? [] : readFileSync(file, 'utf8').split(/[\r\n]+/u);
   } catch {
     return []; // The node then depends on its bootstrap addresses, as at its first start.
   }

@@ -124,6 +124,8 @@ function checkMarketOf(
   const parameters = ledger.market ?? refuse('the ledger has no market for them: write `market: {}` under `ledger`');
   // Parties may join later, and `market.post` judges each job by the market of its day.
   if (jobCountOf(workload) === 0) return;
+  // The jobs of the workload are those of the roster's requesters. A stranger posts none of them.
+  if (counts['requester'] === 0) return;
   checkTrade({
     workload,
     ledger,
