@@ -156,6 +156,14 @@ boundaries:
         remaining: Up to the cap, this pays if the block reward is high or the market is idle.
         tests:
           test/protocols/chain/ledger/turns.test.ts: ['shares follow the formula, and none exceeds its cap']
+      - id: job-false-delivery
+        category: tampering
+        threat: The owner of a data product claims pay for a model that it has not delivered, or a requester takes one without paying.
+        control: Models and pay are exchanged round by round. The ledger takes only the lease's own artifact, and ends a lease at its deadline.
+        remaining: Either party can take half a round's price from the other. The owner is trusted to train as its artifact says.
+        tests:
+          test/protocols/market/data-leases/ledger.test.ts: [the hash of the last artifact settles a lease]
+          test/actors/market/leasing.test.ts: ['a requester that misses its deadline pays half a round, and still fetches it']
       - id: job-denied-result
         category: repudiation
         threat: A provider replaces its result when it learns what is audited.

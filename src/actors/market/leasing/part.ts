@@ -29,6 +29,7 @@ import {
   allHeld,
   change,
   hasEnded,
+  idle,
   isOnDisk,
   keep,
   reportOf,
@@ -138,8 +139,6 @@ const operations: ServedOperations<Leasing> = {
     step.compute(readPieceTask.name, call, { file, offset: input.offset });
   }),
 };
-
-const idle: Leasing = { held: {}, inquiries: [], endedAt: 0, refusals: 0, restsUntil: 0, failedIn: -1, pollAt: 0 };
 
 const part = definePart<Leasing>({
   name: 'leasing',

@@ -81,6 +81,16 @@ export type Leasing = {
   readonly pollAt: Micros;
 };
 
+export const idle: Leasing = {
+  held: {},
+  inquiries: [],
+  endedAt: 0,
+  refusals: 0,
+  restsUntil: 0,
+  failedIn: -1,
+  pollAt: 0,
+};
+
 /** A further lease erases the oldest that has ended. */
 const heldMax = 256;
 const recordPrefix = 'market/lease/';

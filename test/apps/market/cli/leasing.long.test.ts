@@ -1,0 +1,71 @@
+/** `market lease`, `model` and `cancel` against a live owner, and `privacy verify` once the chain is off. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { rows, shape } from '../../../actors/market/owner-stories.ts';
+import { ended, startOrrery } from '../../../end-to-end/orrery-process.ts';
+import { orreryHere } from '../../../support/orrery-here.ts';
+import { patiently } from '../../../support/patience.ts';
+import { freeRange } from '../../../support/ports.ts';
+import { temporaryFolder } from '../../../support/temporary-folder.ts';
+
+test('a leased model verifies offline, after a change of validators, and bad input costs nothing', async () => {
+  const folder = temporaryFolder();
+  const run = (line: string, ...more: string[]) => orreryHere([...line.split(' '), ...more], { folder });
+  async function passes(line: string, ...more: string[]): Promise<string> {
+    const { exitCode, stdout, stderr } = await run(line, ...more);
+    expect(exitCode, `${line}: ${stderr}`).toBe(0);
+    return stdout;
+  }
+  const json = async (line: string, ...more: string[]) =>
+    JSON.parse(await passes(line, ...more, '--json')) as Record<string, string>;
+  const fails = async (line: string, exitCode: number, words: string): Promise<void> =>
+    expect(await run(line)).toMatchObject({ exitCode, stderr: expect.stringContaining(words) });
+
+  const files = { 'package.json': '{}', 'rows.csv': rows, 'shape.yaml': JSON.stringify(shape) };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  await passes('chain init --market --validators 1 --set nodes.owner=1 --set ledger.epochBlocks=10');
+  const nodes = ['validator-00', 'requester-00', 'owner-00'];
+  const chain = startOrrery(['chain', 'start', ...nodes, '--port', String(await freeRange(20))], { folder });
+  const end = ended(chain);
+  async function stop(): Promise<void> {
+    chain.kill('SIGINT');
+    await end;
+  }
+  onTestFinished(stop);
+  await passes(
+    'privacy consent adalind bo cy di --purpose triage --data-product vitals --until 2090-01-01 --out all.jsonl',
+  );
+  const offer =
+    'market offer vitals --rows rows.csv --consent all.jsonl --shape shape.yaml --price 100000 --rounds-min 2';
+  await expect.poll(() => run(offer), { ...patiently, interval: 1_000 }).toMatchObject({ exitCode: 0 });
+  await passes('chain stake 5000 --from validator-00');
+
+  await expect
+    .poll(async () => (await run('market lease vitals --rounds 1')).stderr, patiently)
+    .toContain('at least 2');
+  await fails('market lease vitals --rounds 1000', 20, 'the escrow for 1000 rounds is 100000000');
+  await fails('market lease pulses', 20, 'offered are: vitals');
+  await fails('market lease vitals --sampling-rate 2', 2, '--sampling-rate');
+  await fails('market lease vitals --model other', 20, '0 paid, 1000000 refunded');
+
+  const layers = ['--layers', 'dense 4, tanh, dense 2'];
+  const { lease: first } = await json('market lease vitals --rounds 2', ...layers);
+  const fetched = await json(`market model ${first!.slice(0, 8)} --out first --checkpoint chain/genesis.json`);
+  expect(fetched).toMatchObject({ status: 'settled', spent: '200000', refund: '0' });
+  await fails(`market model ${first} --out first`, 2, 'exists already');
+
+  const { lease: second } = await json('market lease vitals --rounds 80 --start first/model.safetensors', ...layers);
+  const progress = async () => (await run(`market model ${second} --timeout 0`)).stderr;
+  await expect.poll(progress, patiently).toMatch(/after [1-9]/u);
+  const cancelled = await json(`market cancel ${second}`);
+  expect(cancelled).toMatchObject({ status: 'cancelled', spent: String(100_000 * Number(cancelled['done']) + 50_000) });
+  await fails(`market model ${second}`, 20, '--unfinished');
+  await passes(`market model ${second} --unfinished --out second`);
+
+  await stop();
+  for (const name of ['first', 'second']) {
+    const verified = await passes(`privacy verify ${name} --checkpoint chain/genesis.json --consent all.jsonl`);
+    expect(verified).toContain('all.jsonl has all of them');
+  }
+});
