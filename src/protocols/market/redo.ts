@@ -35,9 +35,11 @@ export function withLeaseNoted(books: Books, job: MarketJob, lease: Lease): Mark
 
 function rewoundTo(books: Books, job: MarketJob, place: number): MarketJob {
   const { worker, lease, done, artifact, holder, spent, staked } = marksOf(job)[place]!;
-  const { stake, locked } = books.member(worker);
+  const { stake, locked, standing } = books.member(worker);
   const owed = minus(job.spent, spent);
-  const repaid = least(least(owed, staked), minus(stake, locked));
+  // A worker that was not refuted may only have been down.
+  const liable = standing === 'banned' ? owed : least(owed, staked);
+  const repaid = least(liable, minus(stake, locked));
   books.changeMember(worker, { stake: minus(stake, repaid) });
   books.release(worker, job.id, 0);
   const steps = job.done - done;

@@ -15,7 +15,7 @@ export type Mark = {
   readonly artifact: Digest;
   readonly holder: NodeId;
   readonly spent: Unsigned;
-  /** What the worker's unaudited leases in this job have locked together. It repays no more. */
+  /** What the worker's unaudited leases in this job have locked together. It repays no more, unless it is banned. */
   readonly staked: Unsigned;
   /** Whether the job goes back to here when its running lease ends. */
   readonly isConvicted: boolean;

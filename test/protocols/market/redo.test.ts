@@ -130,11 +130,14 @@ test.each([
   expect(market.complete(job)).toMatchObject(end);
 });
 
-test('a convict repays no more than its unaudited leases had locked', () => {
+test.each([
+  ['lease', 800],
+  ['delivery', 400],
+] as const)('only a refuted worker repays more than its unaudited leases had locked: %s', (about, repaid) => {
   const market = new Redoing({ stakeBps: 5_000 });
   market.finish(market.leased('wil', market.spoiltJob()), spoilt);
-  market.convict();
-  expect(market.events('job-rewound')).toMatchObject([{ owed: 800, repaid: 400 }]);
+  market.convict('wil', about);
+  expect(market.events('job-rewound')).toMatchObject([{ owed: 800, repaid }]);
 });
 
 test('a job names the models that parties must keep, and has room for few', () => {

@@ -17,7 +17,7 @@ import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { amountOf, countOf, decimal, type Call } from './flags.ts';
 import { validatorsOf } from './nodes.ts';
 import { ChainFailed, type Shown } from './outcomes.ts';
-import { openReader, ownVerifier, type Reader } from './reader.ts';
+import { openReader, ownVerifier, Reader } from './reader.ts';
 import { notVerified, trustOf } from './verifier.ts';
 import { walletOf } from './wallets.ts';
 
@@ -231,7 +231,8 @@ async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promis
   let hasWaited = false;
   const { reader, unsigned } = (await persisting(call, untilMs, async () => {
     try {
-      const opened = await openReader(validators, own);
+      const { validator, status, verifier } = await openReader(validators, own);
+      const opened = new Reader(validator, status, verifier, call.views);
       const nonce = givenNonce ?? (await opened.entry(accountKey(from)))?.nonce ?? 0;
       const fee = givenFee ?? (await opened.need(parametersKey)).entry.minimumFee;
       return { reader: opened, unsigned: { from, nonce, fee, action: await actionOf(from, opened) } };
