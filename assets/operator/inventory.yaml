@@ -233,6 +233,22 @@ entries:
     retention: Until a later one replaces it.
     deletion: Remove the node's folder.
   - kind: vault
+    names: [chain/given-account, chain/first-order]
+    roles: [requester, provider, auditor, owner]
+    holds: The secret of the wallet with which the node joined, and the number of its first order after a restore
+    personal: yes
+    purpose: The node signs for the account of its owner's wallet.
+    retention: As long as the node exists.
+    deletion: Remove the node's folder, and the wallet beside it.
+  - kind: record
+    names: [member/leaving]
+    roles: [provider, auditor]
+    holds: Whether its owner has told the node to leave the market
+    personal: no
+    purpose: The node does not stake again after a restart.
+    retention: As long as the node exists.
+    deletion: Remove the node's folder.
+  - kind: vault
     names: [wallet/*]
     roles: [light-client, sponsor, contributor, requester, provider, auditor, owner, layer-server]
     holds: The node's account, with its transactions that are not final

@@ -24,6 +24,13 @@ boundaries:
         tests:
           test/live/node/open/strangers.test.ts: ['knows a stranger by its key, and not by the id that it claims', turns away a stranger %s]
           test/apps/chain/cli/open-chain.long.test.ts: ['a validator serves strangers as clients only, and the journals of both fold']
+      - id: link-open-genesis
+        category: tampering
+        threat: A changed genesis file gives a stranger other rules, or makes it load code or read files.
+        control: The chain's digest is computed again from the file. No value that is taken from it can be a path.
+        remaining: The stranger must learn the true digest elsewhere. It does not cover the founders' node keys or the default stake.
+        tests:
+          test/apps/market/cli/joining.test.ts: ['refuses a genesis that was changed, or that names code or other roles']
       - id: link-open-blobs
         category: information disclosure
         threat: A stranger requests a blob whose hash it has read on the ledger.

@@ -30,6 +30,17 @@ async function withValidator(project: string): Promise<string> {
   return `--net ${join(folder, 'chain')}`;
 }
 
+async function withOpenMarket(project: string): Promise<string> {
+  const [folder, port] = [temporaryFolder(), await freeRange(12)];
+  execFileSync('cp', [join(project, 'package.json'), folder]);
+  expect(await exitCodeOf(folder, 'chain init --market --validators 1')).toBe(0);
+  expect(await exitCodeOf(folder, `${deployChain} --port ${port}`)).toBe(0);
+  await new NodeProcess(join(folder, 'chain/127.0.0.1/validator-00'), 'node').says(({ message }) =>
+    message.includes('begins'),
+  );
+  return `${join(folder, 'chain/genesis.json')} /ip4/127.0.0.1/tcp/${port + 10}`;
+}
+
 /** The peer has a model, and a bundle from bob. */
 async function withPeer(project: string): Promise<string> {
   const [alice, bob] = [await livePeer(), await livePeer()];
@@ -93,6 +104,12 @@ export const writersWithProcesses: readonly Writer[] = [
   },
   { line: 'peer model get --out model.safetensors', prepare: withPeer },
   { line: 'peer bundle get bob notes --out notes.tar', prepare: withPeer },
+  {
+    line: 'market join --net mine --timeout 400',
+    prepare: withOpenMarket,
+    until: /A holder/u,
+    usedBy: 'chain key show provider --net mine',
+  },
   { line: 'chain checkpoint mine.json', prepare: withValidator },
   { line: 'chain prove account/alice proof.json', prepare: withValidator },
   { line: 'chain council schedule order.json Fee minimumFee=2', prepare: withValidator, isOnce: true },

@@ -101,7 +101,7 @@ export async function fillFolder(folder: string, contents: Contents): Promise<{ 
     const { id, secret } = identityAt(data) ?? newStrangerKey(role);
     openIdentity(data, { secret }, false);
     const { account } = shareWallet(folder, derivedSecret(id, secret, 'account'), contents);
-    saveKeyFiles(join(folder, 'keys'), new Map());
+    orRefuse('write', folder, () => saveKeyFiles(join(folder, 'keys'), new Map()));
     makeTokenFile(join(folder, 'keys'));
     replaceFile(join(folder, 'chain.yaml'), scenarioText);
     replaceFile(join(folder, 'roster.json'), rosterText(foundersOf(genesis.network)));

@@ -76,6 +76,8 @@ async function prepare(given: JoinCall, plan: Plan): Promise<Watching | undefine
     checkMember(member, node, account);
     if (isBonded(member)) await updateMember(call, role, member, settings);
     else await waitForTokens(call, account, stake, fees);
+  } else if (balance === '0') {
+    call.terminal.words(`It needs tokens. A holder runs: npx orrery chain transfer ${account} AMOUNT --from WALLET`);
   }
   await closeConnections(call.terminal);
   await writeSettings(folder, node, settings.words);
@@ -106,6 +108,9 @@ export async function join(call: JoinCall, genesis: string | undefined, address:
     const watching = await prepare(call, await planOf(call, genesis, address));
     return call.terminal.interrupted.aborted ? stopped : await run(call, watching);
   } catch (error) {
+    if (call.terminal.interrupted.aborted && error instanceof ChainFailed && error.kind === 'unavailable') {
+      return stopped;
+    }
     if (error instanceof NodeRefused || error instanceof NodeFolderRefused) throw new CommandRefused(error.message);
     if (!(error instanceof ChainFailed && ['expired', 'noHandover', 'tooManyEpochs'].includes(error.reason))) {
       throw error;
