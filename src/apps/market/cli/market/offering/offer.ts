@@ -25,7 +25,7 @@ interface OfferFlags extends EnrolmentFlags {
   readonly timeout: string;
 }
 
-type OwnerNode = PartyNode<typeof ownerOperations>;
+type OwnerNode = Pick<PartyNode<typeof ownerOperations>, 'place' | 'ask'>;
 
 const pauseMs = 250;
 
@@ -43,9 +43,28 @@ function offerOf(product: string, flags: OfferFlags): InputOf<'market.offer'> {
   };
 }
 
+/** A node with many persons may answer too late. Each of these operations is safe to repeat. */
+function patientOwner(call: Call, timeoutMs: number): OwnerNode {
+  const node = partyOf(call, 'owner', ownerOperations);
+  const { terminal } = call;
+  return {
+    place: node.place,
+    async ask(name, input) {
+      for (const untilMs = terminal.nowMs() + timeoutMs; ; await sleep(pauseMs)) {
+        try {
+          return await node.ask(name, input, ownerAdvice);
+        } catch (error) {
+          const isLate = error instanceof ChainFailed && (error.kind === 'pending' || error.reason === 'busy');
+          if (!isLate || terminal.interrupted.aborted || terminal.nowMs() >= untilMs) throw error;
+        }
+      }
+    },
+  };
+}
+
 async function enrol(node: OwnerNode, { batches }: Enrolment, { terminal, flags }: Call<OfferFlags>): Promise<void> {
   for (const batch of batches) {
-    const { persons, otherBudgets } = await node.ask('market.enrol', batch, ownerAdvice);
+    const { persons, otherBudgets } = await node.ask('market.enrol', batch);
     terminal.words(`Enrolled ${counted(persons, 'person')} at ${node.place.node}.`);
     if (otherBudgets > 0) terminal.words(`${otherBudgets} of them get no new budget: an enrolment changes no limit.`);
   }
@@ -68,7 +87,9 @@ async function provedView(
     if (view !== undefined && view.status !== 'pending') return view;
     if (view?.refusal) {
       const reason = printable(view.refusal);
-      const advice = reason === 'insufficientFunds' ? `: send tokens for fees to ${account}` : '';
+      const advice = ['insufficientFunds', 'unknownAccount'].includes(reason)
+        ? `: send tokens for fees to ${account}`
+        : '';
       throw new ChainFailed('declined', reason, `the chain refused (${reason})${advice}. ${goesOn}`, { product });
     }
     if (terminal.nowMs() >= untilMs) {
@@ -90,14 +111,14 @@ export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown
   const input = offerOf(name, flags);
   const timeoutMs = 1_000 * countOf(flags.timeout, '--timeout', 1, 86_400);
   const enrolment = readEnrolment(name, flags, terminal.words);
-  const node = partyOf(call, 'owner', ownerOperations);
-  const { products } = await node.ask('market.offers', {}, ownerAdvice);
+  const node = patientOwner(call, timeoutMs);
+  const { products } = await node.ask('market.offers', {});
   if (!input.withdraw && input.price === undefined && products.every((one) => one.name !== name)) {
     throw new CommandRefused(`${name} was never offered: give the --price of a round`);
   }
   if (enrolment !== undefined) await enrol(node, enrolment, call);
   const purpose = enrolment && { purpose: enrolment.purpose };
-  const { product } = await node.ask('market.offer', { ...input, ...purpose }, ownerAdvice);
+  const { product } = await node.ask('market.offer', { ...input, ...purpose });
   const view = await provedView(node, product, timeoutMs, call);
   const { data: folder = null } = node.place;
   const json = { ...view, folder };

@@ -1,0 +1,116 @@
+/** A stranger joins a live market as an owner of data. */
+import { once } from 'node:events';
+import { copyFileSync, readFileSync, rmSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { parse } from 'yaml';
+import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
+import { startOrrery } from '../../../end-to-end/orrery-process.ts';
+import { patiently } from '../../../support/patience.ts';
+import { freeRange } from '../../../support/ports.ts';
+import { needs, python } from '../../../support/python.ts';
+import { filesWith } from '../../../support/secret-search.ts';
+import { DeployedChain } from '../../chain/cli/deployed-chain.ts';
+import { command, readJson, type Json } from '../../chain/cli/served-ledger.ts';
+import { clinicFiles } from './clinic-files.ts';
+
+const slowly = ['--timeout', '400'];
+const terms = ['--price', '100', '--rounds-min', '2', '--turn-blocks', '5000'];
+
+async function succeeds(...words: readonly string[]): Promise<Json> {
+  const said = await command(words);
+  expect(said.exitCode, `${words.join(' ')}\n${said.words}`).toBe(0);
+  return said.json;
+}
+
+async function joins(folder: string, ...words: readonly string[]) {
+  const environment = { PYTHONPATH: resolve('sdk/python') };
+  const child = startOrrery(['market', 'join', ...words, '--net', 'clinic', ...slowly], { folder, environment });
+  let said = '';
+  for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (text) => (said += text));
+  async function says(text: string): Promise<void> {
+    await vi.waitUntil(() => said.includes(text) || child.exitCode !== null, patiently);
+    expect(said).toContain(text);
+  }
+  await says('Following');
+  return { says, kill: () => (child.kill('SIGKILL'), once(child, 'exit')) };
+}
+
+async function marketWith({ folder, file }: ReturnType<typeof clinicFiles>, ...installed: readonly string[]) {
+  const network = new DeployedChain();
+  await succeeds('chain', 'init', '--market', '--validators', '1', '--net', network.folder);
+  await network.deploy('--port', `${await freeRange(12)}`);
+  network.start('validator-00', 'requester-00');
+  const [address] = parse(readFileSync(network.file('127.0.0.1', 'validator-00', 'node.yaml'), 'utf8')).announce;
+  const owner = await joins(folder, network.file('genesis.json'), address, '--as', 'owner', ...installed);
+  const atFounder = ['--net', network.folder, '--json', ...slowly];
+  return {
+    network,
+    owner,
+    fund: () =>
+      succeeds('chain', 'transfer', file('clinic/wallets/owner.wallet'), '1000', '--from', 'founder', ...atFounder),
+    offer: (...words: readonly string[]) =>
+      command(['market', 'offer', 'vitals', ...words, '--net', file('clinic'), '--json', ...slowly]),
+    lease: async (...words: readonly string[]) =>
+      String((await succeeds('market', 'lease', 'vitals', ...words, ...atFounder))['lease']),
+    model: (lease: string) => command(['market', 'model', lease, '--out', file(lease), ...atFounder]),
+  };
+}
+
+/** A high pulse must raise the score of `ill` above that of `well`. */
+function expectLearned(folder: string): void {
+  const { tensors } = readSafetensors(readFileSync(join(folder, 'model.safetensors')));
+  const [well, ill] = tensors.find(({ name }) => name === 'weight')!.values;
+  expect(ill! - well!).toBeGreaterThan(1);
+  expect(readJson(join(folder, 'artifact.json'))).toMatchObject({ private: true, budget: 2 });
+}
+
+test('an owner trains its own model through a kill, follows a revocation, and leaks no person', async () => {
+  // So many persons take two calls.
+  const files = clinicFiles(4_200);
+  const { file, folder, flags } = files;
+  copyFileSync('examples/own-model/linear-svm.ts', file('svm.ts'));
+  const { network, owner, fund, offer, lease, model } = await marketWith(files, '--model', 'svm.ts');
+  expect((await offer(...flags, ...terms)).words).toContain('send tokens for fees');
+  await fund();
+  expect((await offer()).json).toMatchObject({ status: 'offered', persons: 4_200 });
+
+  const first = await lease('--model', 'svm', '--rounds', '3');
+  await owner.says('Trained round 1');
+  await owner.kill();
+  const again = await joins(folder);
+  expect(await model(first)).toMatchObject({ exitCode: 0 });
+  expectLearned(file(first));
+  await succeeds('privacy', 'verify', file(first), '--checkpoint', network.file('genesis.json'));
+
+  const second = await lease('--rounds', '1000');
+  await succeeds('privacy', 'revoke', 'the-patient-0', file('clinic/data'));
+  expect((await model(second)).words).toContain('revoked');
+  expect((await offer()).json).toMatchObject({ persons: 4_199, excluded: { revoked: 1 } });
+  expect((await command(['privacy', 'spent', file('clinic/data')])).out).toMatch(/the-patient-0 .*revoked/u);
+
+  await succeeds('backup', file('clinic'), '--out', file('backup'));
+  await again.kill();
+  expect((await command(['privacy', 'access', 'the-patient-1', file('clinic/data')])).out).toContain('"pulse": 61');
+  for (const place of [file('clinic/data/journal'), file('backup'), file(first), network.folder]) {
+    expect(filesWith(place, Buffer.from('the-patient-'))).toEqual([]);
+  }
+  rmSync(file('clinic'), { recursive: true });
+  await succeeds('restore', file('backup'), file('clinic'));
+  await joins(folder);
+  expect((await offer(...flags)).json).toMatchObject({ reason: 'revoked' });
+  expect((await offer('--withdraw')).json).toMatchObject({ status: 'withdrawn', persons: 0 });
+});
+
+test("an owner's PyTorch trainer trains a lease (needs Opacus)", async (context) => {
+  needs(context, 'opacus');
+  const script =
+    'from orrery_trainer import serve_torch\nfrom torch import nn\nserve_torch(lambda job: nn.Linear(1, 2))\n';
+  const files = clinicFiles(800, { 'train.py': script });
+  const { fund, offer, lease, model } = await marketWith(files, '--trainer', `${python} train.py`);
+  await fund();
+  expect(await offer(...files.flags, ...terms)).toMatchObject({ exitCode: 0 });
+  const id = await lease('--model', 'trainer', '--rounds', '2');
+  expect(await model(id)).toMatchObject({ exitCode: 0 });
+  expectLearned(files.file(id));
+});
