@@ -21,6 +21,8 @@ class MarketBooks extends EventBooks {
   readonly workLeases = new Map<string, WorkLease[]>();
   /** By job, the model that its running lease has revealed. */
   readonly results = new Map<string, string>();
+  /** By job, the root that its provider last showed in a trial, and how many auditors took it for true. */
+  readonly trials = new Map<string, { readonly shown: string; readonly believers: number }>();
   readonly dataLeases = new Map<string, LeaseOfData>();
   /** By lease of data, the time for each of its moves. */
   readonly turnBlocks = new Map<string, number>();
@@ -124,8 +126,13 @@ const leaseBookings: Bookings<MarketBooks> = {
   'challenge-drawn'(books, { text }) {
     if (text('cause') !== '') noteCheck(books, text('job'), `audit (${text('cause')})`);
   },
+  'checkpoints-shown': ({ trials }, { text }) => void trials.set(text('job'), { shown: text('root'), believers: 0 }),
+  'finding-unsealed'({ trials }, { text }) {
+    change(trials, text('job'), ({ shown, believers }) => (text('root') === shown ? { believers: believers + 1 } : {}));
+  },
   'trial-ended'(books, { text, has }) {
-    if (has('plant')) noteCheck(books, text('job'), 'planted error');
+    const believers = books.trials.get(text('job'))?.believers ?? 0;
+    if (has('plant')) noteCheck(books, text('job'), `planted error (missed by ${believers})`);
   },
   'lease-attested': (books, { text }) => noteCheck(books, text('job'), text('finding')),
   'dispute-opened': (books, { text }) => noteCheck(books, text('job'), `dispute (${text('subject')})`),

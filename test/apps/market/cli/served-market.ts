@@ -1,12 +1,18 @@
 /** A ledger whose participants a test moves by hand, behind the control server of a validator. */
 import { writeFileSync } from 'node:fs';
 import { digest, type TestChain } from '../../../protocols/chain/ledger/test-chain.ts';
-import { command, ServedLedger, type Said } from '../../chain/cli/served-ledger.ts';
+import { command, readJson, ServedLedger, type Said } from '../../chain/cli/served-ledger.ts';
 
 /** `wen` and `sponsor` are names of `ledger.keys` without wallets. `publish` makes a block, and serves it. */
 export async function serve<Chain extends TestChain>(market: Chain) {
   const names = ['wen', 'sponsor'].flatMap((name) => [`balances.${name}=1`, `keys.${name}.account="${digest(name)}"`]);
   const served = await ServedLedger.open(...names);
+  // The served validators have other vote keys than those of `chain init`, and so another genesis.
+  const genesis = served.file('genesis.json');
+  writeFileSync(
+    genesis,
+    JSON.stringify({ ...readJson(genesis), chain: served.id, digest: served.id, set: served.tip.set }),
+  );
   const { set } = served.tip;
   const publish = (): void => {
     const { block } = market.block([]);

@@ -1,5 +1,7 @@
 /** What the requesters of the user's folder record of their jobs. No proof stands behind it. */
 import { existsSync } from 'node:fs';
+import { checkedScale } from '../../../../kernel/integers.ts';
+import { leaseOperations, type LeaseReport } from '../../../../protocols/market/data-leases/operations.ts';
 import { requesterOperations, type JobSummary as Recorded } from '../../../../protocols/market/posting/operations.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { decimal, folderOf, type Call } from '../../../chain/cli/flags.ts';
@@ -7,7 +9,32 @@ import { isUndeployed } from '../../../chain/cli/nodes.ts';
 import { ChainFailed } from '../../../chain/cli/outcomes.ts';
 import { PartyNode, partyPlaceOf, partyPlacesOf, type PartyPlace } from '../market/party.ts';
 
-export type OwnJob = Recorded & { readonly node: string };
+/** `steps` counts the rounds of a lease of data. */
+export type OwnJob = Omit<Recorded, 'number' | 'isOpen' | 'isCancelling' | 'accuracy'> & {
+  readonly kind: 'work' | 'data';
+  readonly node: string;
+};
+
+function ownLease(
+  { lease: job, status, reason, done, rounds: steps, price, spent }: LeaseReport,
+  node: string,
+): OwnJob {
+  const reward = checkedScale(price, steps) ?? null;
+  return {
+    job,
+    kind: 'data',
+    node,
+    status,
+    reason,
+    done,
+    steps,
+    reward,
+    spent,
+    name: null,
+    model: null,
+    endedAt: null,
+  };
+}
 
 function requestersOf(call: Call): PartyPlace[] {
   if (call.flags.party !== undefined) return [partyPlaceOf(call, ['requester'])];
@@ -16,10 +43,21 @@ function requestersOf(call: Call): PartyPlace[] {
   return existsSync(folder) && !isUndeployed(folder) ? partyPlacesOf(call, ['requester']) : [];
 }
 
+/** A market of rules 1 has none. */
+function noLeases(error: unknown): { readonly leases: readonly LeaseReport[] } {
+  if (error instanceof ChainFailed && error.reason === 'notOnThisChain') return { leases: [] };
+  throw error;
+}
+
 async function recordsAt(call: Call, place: PartyPlace): Promise<OwnJob[]> {
   try {
     const { jobs } = await new PartyNode(call, place, requesterOperations).ask('market.jobs', {});
-    return jobs.map((job) => ({ ...job, node: place.node }));
+    const { leases } = await new PartyNode(call, place, leaseOperations).ask('market.leases', {}).catch(noLeases);
+    const { node } = place;
+    return [
+      ...leases.map((lease) => ownLease(lease, node)),
+      ...jobs.map((job): OwnJob => ({ ...job, kind: 'work', node })),
+    ];
   } catch (error) {
     if (!(error instanceof ChainFailed || error instanceof CommandRefused)) throw error;
     call.terminal.words(`The names of your jobs, and those that the ledger has deleted, are missing. ${error.message}`);
@@ -32,15 +70,15 @@ export async function ownJobsOf(call: Call): Promise<OwnJob[]> {
 }
 
 /** The fields of a proved job. Those that the record lacks are null. */
-export function recordJson({ job, name, status, done, steps, endedAt, reason, model, reward, spent }: OwnJob) {
+export function recordJson({ job, name, kind, status, done, steps, endedAt, reason, model, reward, spent }: OwnJob) {
   return {
     job,
     name,
     isProved: false,
-    kind: 'work',
+    kind,
     sponsor: null,
     status,
-    unit: 'steps',
+    unit: kind === 'work' ? 'steps' : 'rounds',
     done,
     total: steps,
     dueAt: null,

@@ -98,12 +98,24 @@ test('when a conviction undoes a paid lease', () => {
 });
 
 test.each([
-  [10_000, ['audit (probation)', 'planted error', 'sound', 'sound']],
+  [10_000, ['audit (probation)', 'planted error (missed by 0)', 'sound', 'sound']],
   [0, ['audit (probation)', 'sound', 'sound']],
 ])('in an audit with plantRateBps %i', (plantRateBps, checks) => {
   const market = new TestMarket({ rules: 2, probationLeases: 1, plantRateBps });
   market.revealed();
   expect(expectAgreement(market).workLeases).toMatchObject([{ checks }]);
+});
+
+test('when an auditor misses a planted error', () => {
+  const market = new TestMarket({ rules: 2, probationLeases: 1, plantRateBps: 10_000 });
+  const job = market.committed();
+  market.giveSecrets();
+  market.call('wen', market.showOf(job));
+  const roots = Object.entries({ ann: market.rootOf(job), ben: market.job(job).lease!.trial!.shown });
+  market.calls(roots.map(([name, root]) => [name, market.sealOf(name, job, root)]));
+  market.calls(roots.map(([name, root]) => [name, market.unsealOf(job, root)]));
+  market.call('wen', market.revealOf(job));
+  expect(expectAgreement(market).workLeases[0]!.checks).toContain('planted error (missed by 1)');
 });
 
 test('in every state of a lease of data', () => {

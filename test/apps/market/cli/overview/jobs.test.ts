@@ -6,6 +6,7 @@ import { completedId } from '../../../../../src/apps/chain/cli/job-view.ts';
 import type { ControlledNode } from '../../../../../src/live/node/control/answers.ts';
 import { serveControl } from '../../../../../src/live/node/control/control-server.ts';
 import { dataLeaseIdOf } from '../../../../../src/protocols/market/data-leases/entries.ts';
+import { leaseOperations } from '../../../../../src/protocols/market/data-leases/operations.ts';
 import { requesterOperations, type JobSummary } from '../../../../../src/protocols/market/posting/operations.ts';
 import { digest } from '../../../../protocols/chain/ledger/test-chain.ts';
 import { offer, product, request } from '../../../../protocols/market/data-leases/test-leases.ts';
@@ -26,8 +27,24 @@ async function threeKinds() {
   return { ...all, ids: { rounds, work, data: dataLeaseIdOf(digest('sponsor'), 0) } };
 }
 
+const oldLease = {
+  lease: digest('old'),
+  product,
+  status: 'settled',
+  reason: null,
+  hasEnded: true,
+  rounds: 2,
+  done: 2,
+  price: 9,
+  spent: 18,
+  modelRound: 2,
+};
+
 async function serveRequester({ served, deploy }: Awaited<ReturnType<typeof serve>>, jobs: readonly JobSummary[]) {
-  const operations = { definitions: requesterOperations, operate: async () => ({ result: { jobs } }) };
+  const operations = {
+    definitions: { ...requesterOperations, ...leaseOperations },
+    operate: async (name: string) => ({ result: name === 'market.jobs' ? { jobs } : { leases: [oldLease] } }),
+  };
   const token = readFileSync(served.file('token'), 'utf8');
   const server = await serveControl({} as ControlledNode, {
     host: '127.0.0.1',
@@ -80,6 +97,17 @@ it("lists the data on offer, and keeps an owner's text from the terminal's contr
   expect((await run('market', 'jobs', '--json')).json).toMatchObject({ products: [{ product, about, price: '101' }] });
 });
 
+it("does not deny a job that is in rounds, or is another requester's", async () => {
+  const all = await threeKinds();
+  await serveRequester(all, []);
+  const reasons = { [all.ids.rounds]: 'notInMarket', [all.ids.work]: 'notOwnJob', abcdef: 'unknownJob' };
+  for (const [id, reason] of Object.entries(reasons)) {
+    for (const verb of ['model', 'cancel']) {
+      expect(await all.run('market', verb, id, '--json')).toMatchObject({ exitCode: 20, json: { reason } });
+    }
+  }
+});
+
 it('says what the market lacks for a job', async () => {
   const { market, publish, run } = await serve(new TestMarket({ offerBlocks: 50, sweepBlocks: 100 }, 1));
   const awaited = async (job: string): Promise<unknown> => {
@@ -118,7 +146,8 @@ it.each([
   expect((await run('market', 'jobs', 'fruit', '--json')).json).toMatchObject({ ...end, total: 16, isProved });
   const { out } = await run('market', 'jobs');
   expect(out).toMatch(/ fruit +cancelled +0 of 16 +ended in block 4 +work/u);
-  expect(out.includes('not verified')).toBe(!isProved);
+  expect(/fruit.*not verified/u.test(out)).toBe(!isProved);
+  expect(out).toMatch(/settled +2 of 2 +data +requester-00 +18 +not verified/u);
   // No requester answers at the validator's address.
   all.deploy('requester-00', all.served.address);
   expect(await run('market', 'jobs')).toMatchObject({ exitCode: 0, words: expect.stringContaining('are missing') });

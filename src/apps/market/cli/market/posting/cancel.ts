@@ -1,6 +1,7 @@
 /** `orrery market cancel`: ends a job, and waits for its refund. */
 import { decimal, type Call } from '../../../../chain/cli/flags.ts';
 import type { Shown } from '../../../../chain/cli/outcomes.ts';
+import { foreignJobRefusal } from '../../overview/foreign-job.ts';
 import { cancelLease, findLease } from '../leasing/reports.ts';
 import { jobJson, Requester, standingWords } from './requester.ts';
 
@@ -9,7 +10,7 @@ export async function cancel(call: Call, text: string): Promise<Shown> {
   const found = await requester.find(text);
   const lease = found === undefined ? await findLease(call, text) : undefined;
   if (lease !== undefined) return cancelLease(call, lease);
-  if (found === undefined) throw requester.unknown(text);
+  if (found === undefined) throw await foreignJobRefusal(call, text, requester.unknown(text));
   const first = await requester.ask('market.cancel', { job: found.job });
   const job = await requester.follow(
     first,

@@ -12,6 +12,7 @@ import type { Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { readerOf } from '../../../../chain/cli/reader.ts';
 import { notVerified } from '../../../../chain/cli/verifier.ts';
+import { foreignJobRefusal } from '../../overview/foreign-job.ts';
 import { digestOf, replaceFile as replaceMachineFile } from '../../vm/files.ts';
 import { leaseModel } from '../leasing/model.ts';
 import { findLease } from '../leasing/reports.ts';
@@ -86,7 +87,7 @@ export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<
   const found = await requester.find(text);
   const lease = found === undefined ? await findLease(call, text) : undefined;
   if (lease !== undefined) return leaseModel(call, lease);
-  if (found === undefined) throw requester.unknown(text);
+  if (found === undefined) throw await foreignJobRefusal(call, text, requester.unknown(text));
   refuseOtherFile(out, found.job);
   const job = await requester.follow(found, ({ isOpen }) => !isOpen, 'The job goes on: repeat the command');
   if (job.status !== 'settled' && unfinished !== true) {
