@@ -623,6 +623,16 @@ boundaries:
           test/protocols/personal-data/store.test.ts: ['rows open only for their own person, under a standing consent and with the key']
           test/protocols/learning/private-training/acts.test.ts: ['are not used for another purpose, and damaged ones not at all']
           test/apps/peers/operations.long.test.ts: ['chats in each mode, and leaves no text in any file']
+      - id: leased-rows-probed
+        category: data disclosure
+        threat: A requester learns of an owner's rows by its own code, by crafted weights, or by many leases.
+        control: An owner runs only installed code, counts an overflowing gradient as zero, and charges all leases to one budget a person.
+        remaining: The shape, the counts, the hashes of consents and the time of a round have no noise.
+        tests:
+          test/protocols/market/home.test.ts: [does not fail on weights that overflow on a row]
+          test/actors/market/owner.test.ts:
+            - a lease that the owner will not run is refunded with a reason, and charges no budget
+            - budgets count over all leases and through a loss of power, which costs no second charge
       - id: site-rows-leave
         category: data disclosure
         threat: Rows of a site reach another node, as data or in the words of an error.

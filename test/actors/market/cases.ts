@@ -1,6 +1,7 @@
 /** What the tests of all systems need to know of the system `market`. */
 import { idleCase } from '../../scenario/idle-case.ts';
 import type { SystemCases } from '../../support/system-cases.ts';
+import { clinic, inRound, lease, offering } from './clinic.ts';
 
 const market = {
   simplex: { steadyBlocks: true },
@@ -26,6 +27,19 @@ export const cases: SystemCases = {
   },
   rolesWithoutMessages: ['marketplace'],
   cuts: [
+    {
+      name: 'data lease',
+      words: {
+        ...clinic,
+        operate: [...offering(), lease({}, { observe: 'product-offered' })],
+        limits: { virtualTime: '30s' },
+      },
+      goal: { kind: 'data-round-paid', count: 2 },
+      midway: inRound(1),
+      healsAfter: '2s',
+      lasting: {},
+      healing: { 'owner-00': ['validator', 'requester'] },
+    },
     {
       name: 'market',
       words: {

@@ -1,13 +1,19 @@
 /** An owner of data, against the real ledger and requester. */
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { clientRole } from '../../../src/actors/chain/client/chart.ts';
 import type { Part } from '../../../src/actors/chain/client/part.ts';
+import type { Step } from '../../../src/actors/chain/client/step.ts';
 import type { RoleDefinition } from '../../../src/actors/define.ts';
 import { owner, owning } from '../../../src/actors/market/owner.ts';
-import type { State } from '../../../src/actors/market/owner/state.ts';
+import { advanceLease } from '../../../src/actors/market/owner/leases.ts';
+import { firstState, restore, type State } from '../../../src/actors/market/owner/state.ts';
 import type { ActContext } from '../../../src/crypto/acts.ts';
+import { decode, type ValueMap } from '../../../src/kernel/codec.ts';
 import { privacyLoss } from '../../../src/ml/privacy/accountant.ts';
 import type { DataLease } from '../../../src/protocols/market/data-leases/entries.ts';
+import { statedArtifactOf } from '../../../src/protocols/market/data-leases/stated-artifact.ts';
+import { trainingDigest } from '../../../src/protocols/market/home/terms.ts';
 import type { Charge } from '../../../src/protocols/personal-data/budget.ts';
 import { afterEnd, clinicRun, inRound, lease, offering, revocation } from './owner-stories.ts';
 
@@ -73,6 +79,19 @@ test('a withdrawal lets a begun lease end, here with a model that the owner has 
   expect(run.findings).toEqual([]);
   expect(run.ends).toEqual([['allRounds', 2, 0]]);
   expect(run.seen('product-withdrawn')).toHaveLength(1);
+});
+
+test('stored records of format 1 still give the offer, the terms and the last round', () => {
+  const state = firstState({ models: {}, roundGflopMax: 1 });
+  const own = { state, set: (changes: Partial<State>) => void Object.assign(state, changes) };
+  restore(own, decode(new Uint8Array(readFileSync('test/compatibility/stored/owner/records.cbor'))) as ValueMap);
+  expect(Object.values(state.offers).map(({ name, price }) => [name, price])).toEqual([['vitals', 100]]);
+  const [id, run] = Object.entries(state.runs)[0]!;
+  expect(trainingDigest(run.training)).toBe('4a698da17ea6658492b1cc36ef37f9aaea30060158113cb5cb59d7ae52324f4e');
+  const entry = { id, status: 'running', done: 2, confirmed: { artifact: run.results[0]!.hash } } as DataLease;
+  own.set({ leases: { [id]: { entry, at: run.height } } });
+  const { call } = advanceLease({} as Step, own, id)!;
+  expect(call.type === 'deliver-round' && statedArtifactOf(call.artifact)).toMatchObject({ job: id, rounds: 3 });
 });
 
 describe('planted bugs', () => {

@@ -4,6 +4,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { present } from '../../../kernel/assert.ts';
+import { truncated } from '../../../kernel/plain-words.ts';
 import { selectSamples } from '../../../ml/data/dataset.ts';
 import type { Encoding } from '../../../ml/data/encoding.ts';
 import { scalesOf } from '../../../ml/data/recoding.ts';
@@ -54,5 +55,5 @@ export function shapeWords(encoding: Encoding): string {
   const inputs = encoding.columns?.map(({ column }) => column).join(', ') ?? `${encoding.shape.join(' × ')} values`;
   const words = `Predicts the ${encoding.predicts} ${encoding.outputs.join(', ')} from ${inputs}.`.toWellFormed();
   const { read } = new TextEncoder().encodeInto(words, new Uint8Array(wordsBytesMax));
-  return read === words.length ? words : `${words.slice(0, read)}…`;
+  return read === words.length ? words : `${truncated(words, read)}…`;
 }
