@@ -289,6 +289,14 @@ boundaries:
     about: The control server of a node, the API of a peer, and the explorer.
     method: STRIDE
     threats:
+      - id: api-false-listing
+        category: tampering
+        threat: A validator hides a job from a list, or the text of a data product controls the reader's terminal.
+        control: Each part of the state is verified against a final block. Text from the chain is made printable.
+        tests:
+          test/apps/market/cli/overview/jobs.test.ts:
+            - refuses a list that omits a job, and shows an account without a list
+            - lists the data on offer, and keeps an owner's text from the terminal's controls
       - id: api-no-token
         category: spoofing
         threat: Another user, or a web page in the operator's browser, acts as the operator.

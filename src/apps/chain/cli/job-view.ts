@@ -69,8 +69,10 @@ function textOf(cell: ViewCell): string {
 export const linesOf = ({ columns, rows }: ViewTable): string[] =>
   rows.length === 0 ? [] : tableLines([columns, ...rows.map((row) => row.map(textOf))]);
 
+export const isIdPrefix = (text: string): boolean => /^[0-9a-f]{6,64}$/iu.test(text);
+
 export function idPrefixOf(text: string): string {
-  if (/^[0-9a-f]{6,64}$/iu.test(text)) return text.toLowerCase();
+  if (isIdPrefix(text)) return text.toLowerCase();
   throw new CommandRefused(
     `"${printable(text.slice(0, 80))}" is not the id of a job: give its 64 hex digits, or at least the first 6`,
   );

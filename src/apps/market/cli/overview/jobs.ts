@@ -8,7 +8,7 @@ import { productKey, type Product } from '../../../../protocols/market/data-leas
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { localNamesOf } from '../../../chain/cli/accounts.ts';
 import { decimal, isDigest, type Call } from '../../../chain/cli/flags.ts';
-import { completedId, idPrefixOf, linesOf, summaryJson } from '../../../chain/cli/job-view.ts';
+import { completedId, isIdPrefix, linesOf, summaryJson } from '../../../chain/cli/job-view.ts';
 import { tableLines, type Shown } from '../../../chain/cli/outcomes.ts';
 import { readerOf, type Reader } from '../../../chain/cli/reader.ts';
 import { shownJob } from '../../../chain/cli/reading.ts';
@@ -80,11 +80,15 @@ function shownRecord(record: OwnJob): Shown {
 function idCalled({ state, overview, own }: Known, text: string): string {
   const products = state.under(productKey(''));
   const ownNamed = own.filter(({ name }) => name === text).map(({ job }) => job);
-  const offered = products.filter(([, { name }]) => name === text && !/^[0-9a-f]{6,}$/iu.test(name)).map(([id]) => id);
+  const offered = products.filter(([, { name }]) => name === text && !isIdPrefix(name)).map(([id]) => id);
   const named = ownNamed.length > 0 ? ownNamed : offered;
   if (named.length > 1) throw new CommandRefused(`${named.map(shortId).join(', ')} have that name: give an id`);
   if (named.length === 1) return named[0]!;
-  const prefix = idPrefixOf(text);
+  if (!isIdPrefix(text)) {
+    const words = `no job of yours and no product is called "${printable(text.slice(0, 80))}"`;
+    throw new CommandRefused(`${words}: give a name from the list, or at least 6 digits of an id`);
+  }
+  const prefix = text.toLowerCase();
   const ids = [...[...overview.jobs, ...own].map(({ job }) => job), ...products.map(([id]) => id)];
   return isDigest(prefix) ? prefix : completedId(prefix, ids);
 }
