@@ -59,15 +59,15 @@ export function quorumOf(set: ValidatorSet): number {
 /** 2^32 times the fractional parts of the golden ratio and of the root of 2. */
 const viewStride = 0x9e37_79b9;
 const epochStride = 0x6a09_e667;
-const circle = 0x1_0000_0000;
+const ringSize = 0x1_0000_0000;
 
 /**
- * Members own arcs of a circle, and each view moves on by the golden ratio (Fibonacci hashing: Knuth, The Art of
+ * Members own parts of a ring, and each view moves on by the golden ratio (Fibonacci hashing: Knuth, The Art of
  * Computer Programming, volume 3, section 6.4). So any run of views is close to the shares, and needs no state.
  */
 function leaderByShare(turns: readonly number[], epoch: number, view: number): number {
   const point = (Math.imul(view, viewStride) + Math.imul(epoch, epochStride)) >>> 0;
-  const place = Math.floor((point * turns.reduce((sum, share) => sum + share)) / circle);
+  const place = Math.floor((point * turns.reduce((sum, share) => sum + share)) / ringSize);
   let end = 0;
   return turns.findIndex((share) => (end += share) > place);
 }

@@ -122,7 +122,12 @@ describe('elections', () => {
   test('the largest set and the longest queue fit into an entry', () => {
     const member = { account: digest('a'), node: `${'a'.repeat(41)}-123456`, key: 'a'.repeat(96), power: powerMax };
     const members = Array.from({ length: validatorsMax }, () => member);
-    const set = { epoch: epochMax, members, leaders: Array.from({ length: leadersMax }, () => validatorsMax - 1) };
+    const set = {
+      epoch: epochMax,
+      members,
+      leaders: Array.from({ length: leadersMax }, () => validatorsMax - 1),
+      turns: members.map(() => 10_000),
+    };
     expect(encode([setKey, set]).length).toBeLessThan(entryBytesMax);
     expect(encode(Array.from({ length: releasesMax + validatorsMax }, () => member.account)).length).toBeLessThan(
       entryBytesMax - 100,

@@ -28,7 +28,11 @@ export const credit = (call: Call, name: string): Promise<Shown> =>
       throw new ChainFailed('declined', 'workEarnsNoTurns', message);
     }
     if ((await reader.entry(memberKey(from)))?.role !== 'worker') {
-      throw new ChainFailed('declined', 'notWorker', `${from} is no provider: give the wallet of one with --from`);
+      throw new ChainFailed(
+        'declined',
+        'notWorker',
+        `${from} has not joined as a provider: wait for that, or change --from`,
+      );
     }
     return { type: 'market', call: { type: 'credit', validator: await validatorNamed(call, reader, name) } };
   });
