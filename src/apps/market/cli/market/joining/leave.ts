@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isStrangerId, parseNodeId } from '../../../../../kernel/ids.ts';
 import { counted } from '../../../../../kernel/plain-words.ts';
 import { isLess } from '../../../../../protocols/chain/ledger/amounts.ts';
+import type { Header } from '../../../../../protocols/chain/ledger/blocks.ts';
 import { accountKey, parametersKey } from '../../../../../protocols/chain/ledger/entries.ts';
 import { memberKey, type Member } from '../../../../../protocols/market/entries.ts';
 import { memberOperations } from '../../../../../protocols/market/exchange/party-operations.ts';
@@ -40,7 +41,7 @@ async function sendWhatIsDue(call: Call, wallet: string, member: Member, height:
 }
 
 /** The balance is read first, so a withdrawal between the proofs does not look like a lack of fees. */
-async function readMember(reader: Reader, account: string) {
+async function readMember(reader: Reader, account: string): Promise<{ entry: Member | null; header: Header }> {
   const balance = (await reader.entry(accountKey(account)))?.balance ?? 0;
   const { minimumFee } = (await reader.need(parametersKey)).entry;
   const read = await reader.read(memberKey(account));

@@ -23,7 +23,8 @@ const sentences = new Map<string, (data: ValueMap) => string>([
   ['job-concluded', ({ job, status }) => `Job ${job} has ended: ${status}.`],
   ['lease-round-trained', ({ lease, round }) => `Trained round ${round} of lease ${lease}.`],
   ['lease-given-up', ({ lease, reason, details }) => `Ending lease ${lease}: ${printable(`${details || reason}`)}`],
-  ['checkpoint-expired', () => 'Its checkpoint has expired. It goes on only with --trust VALIDATOR.'],
+  ['checkpoint-expired', () => 'Its checkpoint has expired. It needs one from a validator that --trust names.'],
+  ['checkpoint-trusted', ({ height }) => `It has taken that validator's word for block ${height}.`],
 ]);
 
 export function progressWatcher(call: Call): NodeWatcher {
