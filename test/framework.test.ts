@@ -94,6 +94,8 @@ const otherwiseUsed = new Set([
   'a dial failed at the proxy',
   // A limit of HTTP servers.
   'connections',
+  // The caller that has a node's token.
+  'owner',
   // A profile of devices.
   'phone',
   // A key of workloads.
