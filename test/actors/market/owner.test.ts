@@ -106,11 +106,11 @@ describe('planted bugs', () => {
   /** It takes a delivered round as paid. */
   const hasty: Part = {
     ...owning,
-    proved(step, own, key, value) {
+    proved(step, own, key, value, proof) {
       const entry = value as DataLease | null;
       const isDelivered = entry?.status === 'delivered' && entry.id in (own.state as State).runs;
       const believed = isDelivered ? { ...entry, status: 'running', done: 1, confirmed: entry.delivered } : value;
-      owning.proved!(step, own, key, believed);
+      owning.proved!(step, own, key, believed, proof);
     },
   };
   const { machine } = clientRole({ name: 'owner', about: '', protocols: [], tasks: [], parts: [hasty] });
