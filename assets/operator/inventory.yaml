@@ -297,6 +297,14 @@ entries:
     retention: Offers as long as the node exists; a lease until four later ones have ended.
     deletion: Remove the node's folder.
   - kind: record
+    names: [market/ended/*]
+    roles: [requester]
+    holds: The outcomes and models of posted jobs, with the columns, categories and scaling of their tables
+    personal: derived
+    purpose: The owner fetches a model after the ledger has deleted its job.
+    retention: Until 1,024 later jobs have been posted.
+    deletion: Remove the node's folder.
+  - kind: record
     names: [market/item/*]
     roles: [requester, provider, auditor]
     holds: The data, models and checkpoints of open jobs

@@ -171,6 +171,13 @@ boundaries:
         tests:
           test/protocols/market/data-leases/ledger.test.ts: [the hash of the last artifact settles a lease]
           test/actors/market/leasing.test.ts: ['a requester that misses its deadline pays half a round, and still fetches it']
+      - id: job-repeated-post
+        category: tampering
+        threat: A post is repeated after a crash or a lost answer, and takes a second escrow.
+        control: The requester saves each post under a name before it signs, and answers a repetition with the first job.
+        remaining: A requester that is restored from a backup does not know the jobs that began and ended since.
+        tests:
+          test/actors/market/posts.test.ts: ['a post that is repeated around power cuts pays once, and its model outlasts the job']
       - id: job-denied-result
         category: repudiation
         threat: A provider replaces its result when it learns what is audited.

@@ -79,9 +79,10 @@ export async function verdictOf(
   const overrides = [...surrogate, ...set];
   const loaded = await loadScenario({ file: path, overrides, systems, seed });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
-  // Of all data files, a run needs only its language model here.
+  // Of all data files, a run needs only its language model or its requesters' tables here.
   const { scenario, registry, place } = loaded;
-  const read = 'inference' in scenario.sections ? await readDataFiles(scenario, registry, place, undefined) : undefined;
+  const needsFiles = 'inference' in scenario.sections || 'requesters' in scenario.sections;
+  const read = needsFiles ? await readDataFiles(scenario, registry, place, undefined) : undefined;
   const files = read?.kind === 'read' ? read.files : new Map<string, Uint8Array>();
   const { verdict } = await simulateScenario(scenario, registry, {
     scenarioFile: path,

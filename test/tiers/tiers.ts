@@ -43,6 +43,7 @@ const covering = [
   'test/actors/chain/validator.test.ts',
   'test/actors/chain/client/',
   'test/actors/market/owner.test.ts',
+  'test/actors/market/posts.test.ts',
   // So are the options and rules of trainings at sites.
   'test/actors/learning/site',
   'test/faults/members/roster.test.ts',

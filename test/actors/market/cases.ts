@@ -18,10 +18,11 @@ export const cases: SystemCases = {
     marketplace: 'sponsors workers auditors speed speedSpread outages outageBlocks deaths control dealerJobs',
     owner: 'models trainer roundGflopMax',
     requesters: `dataset label ignore categories decimal missing predict targets features testData testLabel
-      inputs channels imageSize colour seed batch hidden rate inFlight purpose retention revokeAt`,
+      inputs channels imageSize colour tables seed batch hidden rate inFlight purpose retention revokeAt`,
   },
   storingScenarios: {
     'scenarios/data-stays-home.yaml': [],
+    'scenarios/first-job.yaml': [],
     'scenarios/lazy-workers.yaml': [],
     'scenarios/marketplace.yaml': [],
   },
@@ -62,6 +63,12 @@ export const cases: SystemCases = {
     },
   ],
   idleCases: [
+    idleCase(
+      'a market without jobs',
+      traders,
+      { ...market, market: { jobs: 0 } },
+      { requesters: { inFlight: 1 }, market: { jobsPerBlock: 1 } },
+    ),
     idleCase(
       'a marketplace of honest workers',
       { marketplace: 1 },

@@ -27,7 +27,7 @@ const killAt = (at: { observe: string; where?: object }, restart = '100ms') => (
   restart,
 });
 
-async function story(operate: readonly object[], sections: object = {}, rules: object = {}) {
+function run(operate: readonly object[], sections: object = {}, rules: object = {}) {
   const unaudited = { auditRateBps: 0, probationLeases: 0, allowProfitableCheating: true };
   const scenario = {
     ...smallMarket,
@@ -39,7 +39,11 @@ async function story(operate: readonly object[], sections: object = {}, rules: o
     operate,
     ...sections,
   };
-  const { findings, observations, calls } = await runScenario(scenario, { folder: join(repositoryRoot, 'scenarios') });
+  return runScenario(scenario, { folder: join(repositoryRoot, 'scenarios') });
+}
+
+async function story(...words: Parameters<typeof run>) {
+  const { findings, observations, calls } = await run(...words);
   expect(findings).toEqual([]);
   const seen = (kind: string) => observations.filter((one) => one.kind === kind).map(({ data }) => data);
   const escrows = seen('lock-opened').filter(({ purpose }) => purpose === 'escrow').length;
@@ -64,6 +68,12 @@ test('a post that is repeated around power cuts pays once, and its model outlast
   const { seen, escrows, last } = await story(operate, { faults });
   expect(escrows).toBe(1);
   expect(last).toMatchObject({ status: 'settled', model: seen('job-closed')[0]!['artifact'] });
+});
+
+test('another name posts the same job again', async () => {
+  const operate = [firstPost, post({ name: 'again' }), { at: '5s', name: 'market.jobs' }];
+  const { findings } = await run(operate, { expect: [{ always: 'no requester funds the same work twice' }] });
+  expect(JSON.stringify(findings)).toContain('have the same data and first model');
 });
 
 test('a post that cannot be done is declined, and signs nothing', async () => {

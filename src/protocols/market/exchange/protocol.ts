@@ -4,7 +4,7 @@
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { irrelevant, observing, satisfied, unmet, type Property } from '../../../kernel/properties.ts';
+import { irrelevant, observing, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
 import { defineProtocol } from '../../define.ts';
 import { sometimes } from '../../sometimes.ts';
 import type { MarketEvents } from '../events.ts';
@@ -29,6 +29,22 @@ const allJobsSettle: Property<{ settled: { [job: string]: NodeId }; finished: { 
     }
     if (Object.values(settled).filter((one) => one === node).length === data.jobs) finished[node] = true;
     return Object.keys(finished).length === data.requesters ? satisfied : unmet;
+  },
+});
+
+/** `works` has the sponsor, data and first model of each job, and `funded` the job that was funded for each of these. */
+const fundedOnce: Property<{ works: { [job: string]: string }; funded: { [work: string]: string } }> = property({
+  name: 'no requester funds the same work twice',
+  kind: 'always',
+  watches: ['job-drafted', 'job-moved'],
+  start: () => ({ works: {}, funded: {} }),
+  observe({ works, funded }, { kind, data }) {
+    if (kind === 'job-drafted') works[data.job] = [data.sponsor, data.data, data.artifact].join(' ');
+    if (kind === 'job-drafted' || data.to !== 'funded') return irrelevant;
+    const first = (funded[works[data.job] ?? data.job] ??= data.job);
+    return first === data.job
+      ? satisfied
+      : violated(`the jobs ${first} and ${data.job} have the same data and first model`);
   },
 });
 
@@ -83,6 +99,7 @@ export const exchangeProtocol = defineProtocol({
       start: () => null,
       observe: (_, { data }) => (bringsModel(data) ? satisfied : unmet),
     },
+    fundedOnce,
     ticketsHarden,
     sometimes('a party claimed an overdue job', 'deadline-claimed'),
     sometimes('a provider declined an offer', 'offer-declined'),

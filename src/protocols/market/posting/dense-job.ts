@@ -35,7 +35,7 @@ export type DenseJob = Bundle & {
   readonly layers: readonly string[];
 };
 
-const usualRates = { classes: 0.2, numbers: 0.05 } as const;
+const usualRate = 0.2;
 const usualSteps = { least: 500, most: 20_000, epochs: 60 } as const;
 const usualBatch = { least: 32, most: 256, perEpoch: 200 } as const;
 const inputBitsBounds = { least: 4, most: 12 } as const;
@@ -132,7 +132,7 @@ export function denseJob(data: Dataset, settings: DenseSettings): DenseJob {
   const rows = data.labels.length;
   const count = Math.ceil(rows / sizes.batch);
   const predicts = data.targets === undefined ? 'classes' : 'numbers';
-  const { rate = usualRates[predicts], seed = 1 } = settings;
+  const { rate = usualRate, seed = 1 } = settings;
   const steps = settings.steps ?? Math.max(count, within(usualSteps.epochs * count, usualSteps));
   const features = featuresOf(data);
   const training: DenseTraining = {

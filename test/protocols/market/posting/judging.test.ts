@@ -15,7 +15,7 @@ const view: MarketView = { balance: 10_000, fee: 1, baseFee: 8, openJobs: 0, aud
 test('a bid at each limit is accepted, for what the ledger then takes', () => {
   const market = new TestMarket();
   const { escrow } = market.job(market.funded());
-  const burned = 1_000_000 - market.balance('sponsor') - Number(escrow) - 2;
+  const burned = 1_000_000 - Number(market.balance('sponsor')) - Number(escrow) - 2;
   expect(judgeBid(bid, view, market.entry(marketKey)!)).toMatchObject({ escrow, burned });
 });
 

@@ -47,6 +47,17 @@ function tableWords({ train, test, encoding }: LoadedParts): string {
   return `${rows}. It has ${counted(featuresPerSample(train), 'input')}, and predicts ${outputs}${names}.`;
 }
 
+const numberedClassesMax = 20;
+
+/** A job that took prices for classes would be paid for nothing. */
+function refuseLikelyNumbers({ encoding }: LoadedParts): void {
+  const labels = encoding?.outputs ?? [];
+  if (labels.length <= numberedClassesMax || !labels.every((label) => /^[-+\d.,e]+$/iu.test(label))) return;
+  throw new CommandRefused(
+    `the label has ${labels.length} different numbers: add --predict numbers, or --predict classes`,
+  );
+}
+
 async function readTable({ flags, terminal }: Call<MaterialFlags>, file: string, seed: number): Promise<Uint8Array> {
   if (!existsSync(file) && findDataset(file) === undefined) {
     throw new CommandRefused(`${printable(file)} does not exist`);
@@ -62,6 +73,7 @@ async function readTable({ flags, terminal }: Call<MaterialFlags>, file: string,
   const input = { files, gunzip: gunzipData };
   try {
     const parts = loadParts(words, input);
+    if (flags.predict === undefined) refuseLikelyNumbers(parts);
     for (const note of [...notes, ...notesOnData(words, input), ...tableAdvice(words)]) terminal.words(withFlags(note));
     terminal.words(printable(tableWords(parts)));
     return packTable(parts);

@@ -16,6 +16,8 @@ import { partyOf, type PartyNode } from '../party.ts';
 type Operations = typeof requesterOperations;
 
 const pauseMs = 400;
+/** A node that was started together with the command does not listen yet. */
+const startingMs = 20_000;
 
 /** The requester declines with a word, a colon and a sentence. */
 function explained(error: ChainFailed): Error {
@@ -28,12 +30,14 @@ export class Requester {
   readonly node: PartyNode<Operations>;
   readonly #call: Call;
   readonly #untilMs: number;
-  #hasAnswered = false;
+  /** Until then a node that does not answer is asked again. */
+  #expectedUntilMs: number;
 
   constructor(call: Call) {
     const seconds = countOf(call.flags.timeout!.replace(/s$/u, ''), '--timeout', 0, 86_400);
     this.node = partyOf(call, 'requester', requesterOperations);
     this.#call = call;
+    this.#expectedUntilMs = call.terminal.nowMs() + startingMs;
     this.#untilMs = call.terminal.nowMs() + 1_000 * seconds;
   }
 
@@ -53,11 +57,12 @@ export class Requester {
     for (;;) {
       try {
         const result = await this.node.ask(name, input);
-        this.#hasAnswered = true;
+        this.#expectedUntilMs = Infinity;
         return result;
       } catch (error) {
         if (!(error instanceof ChainFailed)) throw error;
-        const mayPass = error.reason === 'busy' || (error.reason === 'unreachable' && this.#hasAnswered);
+        const isExpected = this.#call.terminal.nowMs() < this.#expectedUntilMs;
+        const mayPass = error.reason === 'busy' || (error.reason === 'unreachable' && isExpected);
         if (!mayPass || !(await this.pause())) throw explained(error);
       }
     }

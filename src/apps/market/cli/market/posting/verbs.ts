@@ -16,7 +16,7 @@ const tableFlags = (): Option[] => [
   new Option('--missing <way>', 'how to handle incomplete rows').choices(['skip', 'refuse']),
   new Option('--test-data <file>', 'rows on which the model is measured (default: a fifth of the table)'),
   new Option('--batch <rows>', 'the rows of a step (default: 32, or more for a large table)'),
-  new Option('--rate <number>', 'the first learning rate (default: 0.2, or 0.05 for numbers)'),
+  new Option('--rate <number>', 'the first learning rate (default: 0.2)'),
   new Option('--seed <n>', 'decides the test rows, the batches and the first weights (default: 1)'),
 ];
 
