@@ -66,8 +66,19 @@ export const cases: SystemCases = {
     idleCase(
       'a market without jobs',
       traders,
-      { ...market, market: { jobs: 0 } },
-      { requesters: { inFlight: 1 }, market: { jobsPerBlock: 1 } },
+      { ...market, market: { jobs: 0 }, requesters: { tables: { mine: { dataset: 'digits' } } } },
+      {
+        requesters: { inFlight: 1 },
+        'requesters.tables.mine': {
+          decimal: 'comma',
+          categories: ['a'],
+          inputs: 'a',
+          colour: 'grey',
+          missing: 'skip',
+          targets: 'raw',
+        },
+        market: { jobsPerBlock: 1 },
+      },
     ),
     idleCase(
       'a marketplace of honest workers',

@@ -92,7 +92,7 @@ export const storePiece = defineAct('market/store-piece', ({ piece }: { readonly
 );
 
 /** The state of a `softmax` or `mlp` job shows its layers. */
-function builtInForm(state: Uint8Array): Form | null {
+export function builtInForm(state: Uint8Array): Form | null {
   const matrices = decodeTensors(state)?.filter((_, place) => place % 2 === 0) ?? [];
   if (matrices.length === 0 || matrices.some(({ shape }) => shape.length !== 2)) return null;
   const widths = matrices.map(({ shape }) => shape[1]!);

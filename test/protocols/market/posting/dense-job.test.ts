@@ -5,8 +5,10 @@ import type { NumberDataset } from '../../../../src/ml/data/dataset.ts';
 import { between, streamOf } from '../../../../src/ml/streams.ts';
 import { denseJob, type DenseJob, type DenseSettings } from '../../../../src/protocols/market/posting/dense-job.ts';
 import { accuracyOn, weightsIn } from '../../../../src/protocols/market/posting/dense-model.ts';
+import { builtInForm } from '../../../../src/protocols/market/posting/tasks.ts';
 import { triedStepGas } from '../../../../src/protocols/market/posting/trial.ts';
 import { decodeTensors, encodeTensors } from '../../../../src/protocols/market/vm/tensor-bytes.ts';
+import { makeJob } from '../../../../src/protocols/market/work-proof/kinds.ts';
 import { stateAfter, takeStep } from '../../../../src/protocols/market/work-proof/training.ts';
 import { randomInt } from '../../../support/random.ts';
 
@@ -97,6 +99,14 @@ test.each(['classes', 'numbers'])('a job learns %s with its default rate', (pred
   expect(accuracyOf(job.state)).toBeLessThan(0.7);
   expect(accuracyOf(state)).toBeGreaterThan(0.9);
   expect(accuracyOf(job.batches[0]!)).toBeNull();
+});
+
+test("the state of a scenario's mlp is a model in floats too", () => {
+  const data = tableOf(200, 2);
+  const { work, state: first } = makeJob('mlp', { seed: 1, data, hidden: 16, batch: 20 });
+  const state = stateAfter(work, first, { first: 0, steps: 200 });
+  expect(accuracyOn(data, state, builtInForm(state)!)).toBeGreaterThan(0.9);
+  expect(builtInForm(makeJob('surrogate', { seed: 1 }).state)).toBeNull();
 });
 
 test('every row is in one batch, and none takes more gas than the first', () => {
