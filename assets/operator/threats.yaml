@@ -184,6 +184,15 @@ boundaries:
         control: It commits on the ledger first, and can reveal only what it committed to.
         tests:
           test/protocols/market/audits.test.ts: ["a reveal must open the commitment, which must begin with the job's model"]
+      - id: job-unchecked-audit
+        category: tampering
+        threat: An auditor confirms work without a check, or copies another's finding.
+        control: Under rules 2, providers plant errors, findings are sealed, and a wrong one is fined.
+        remaining: A provider can tip off a friend. Later panels, and chains of rules 1, have no plants.
+        tests:
+          test/protocols/market/trials.test.ts:
+            - an auditor that confirms a plant is fined, whether it concedes, disputes or falls silent
+            - nothing is opened before all have sealed, and a copied seal cannot be opened
       - id: job-trainer-reads
         category: information disclosure
         threat: A trainer reads the keys and the environment of its node.

@@ -77,3 +77,11 @@ test.each(shortest)('the checker finds %s in %i steps', (plant, steps) => {
   const { broken, path } = checkMarket({ plant, steps: 1, failures: 1 });
   expect([broken, path?.length]).toEqual([knownFaults[plant], steps]);
 });
+
+test.each([
+  ['none', 'pass', undefined],
+  ['optional-plant', 'fail', 'a worker reveals other checkpoints than it showed exactly when it had to plant'],
+  ['paid-concession', 'fail', 'an auditor of a trial is paid only if it sealed the root of the paid work'],
+])('the check of rules 2 with the fault %s ends with %s', (plant, outcome, broken) => {
+  expect(checkMarket({ rules: 2, plant, steps: 1, failures: 1 })).toMatchObject({ outcome, broken });
+});

@@ -28,8 +28,12 @@ function replayed(file: string, wanted: string, field: string): unknown[] {
   });
 }
 
-test('the stored blocks of a market lead to the states that their headers name', () => {
-  expect(replayed('blocks.cbor', 'lease-ended', 'outcome')).toEqual(['refuted', 'paid', 'silent']);
+test.each([
+  ['blocks.cbor', ['refuted', 'paid', 'silent']],
+  // A plant with a fine, an unaudited lease, and a conviction that undoes it.
+  ['blocks-of-rules-2.cbor', ['paid', 'paid', 'refuted']],
+])('the stored %s of a market lead to the states that their headers name', (file, expected) => {
+  expect(replayed(file, 'lease-ended', 'outcome')).toEqual(expected);
 });
 
 test('stored blocks whose turns follow work pay the same proposers', () => {

@@ -4,7 +4,7 @@
  *
  *     orrery check examples/market.ts
  *     orrery check examples/market.ts --set plant=P4
- *     orrery check examples/market.ts --set rules=2 --set failures=1
+ *     orrery check examples/market.ts --set rules=2 --set steps=1 --set failures=1
  *
  * In each state, each party may send each call, and each deadline may pass. The cheater leaves out the first or the
  * last step of its lease, and may fall silent or pass the job on. All but the honest worker may send false digests and

@@ -1,0 +1,33 @@
+name: rules-2-against-rules-1
+about: >-
+  What the market's rules 2 change, with rules 1 as the control. Of five workers one skips its steps. Of five auditors one confirms
+  all work, and one copies. The second control has the audit rate and the stake of rules 2, but no plants, seals or redone work.
+scenario: common/default-market.yaml
+set:
+  market.strategies: { workers: { lazy: 1 }, auditors: { lazy-verifier: 1, front-runner: 1 } }
+axes:
+  rules:
+    title: rules
+    values:
+      - { label: rules 1, set: { ledger.market.rules: 1 } }
+      - { label: rules 1 at 10 %, set: { ledger.market: { rules: 1, auditRateBps: 1000, stakeBps: 300000 } } }
+      - { label: rules 2, set: { ledger.market.rules: 2 } }
+  jobs: { title: jobs, path: market.jobs, values: [40, 160] }
+seeds: 1..20
+measures:
+  - { measure: profit-honest-auditor, as: honest }
+  - { measure: profit-lazy-verifier-auditor, as: lazy-verifier }
+  - { measure: profit-front-runner-auditor, as: front-runner }
+  - { measure: profit-honest-sponsor, as: sponsor }
+  - false-leases-paid
+  - jobs-spoiled
+contrasts:
+  - { as: lazy-verifier-gain, of: lazy-verifier, minus: honest }
+  - { as: front-runner-gain, of: front-runner, minus: honest }
+  - { as: more-jobs-spoiled, of: jobs-spoiled, baseline: { rules: rules 1 } }
+charts:
+  - { chart: study-bars, title: What a lazy verifier gains over an honest auditor, x: rules, y: lazy-verifier-gain, colour: jobs }
+  - { chart: study-bars, title: Models with false work in them, x: rules, y: jobs-spoiled, colour: jobs }
+small:
+  axes: { jobs: [40] }
+  seeds: 1

@@ -1,0 +1,48 @@
+/**
+ * Under the defaults of rules 2, honesty is the best response. These tests read the gallery's tables;
+ * gallery.long.test.ts runs every strategy again, and fails if the code has left those tables behind.
+ */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { sides, strategiesOf } from '../../../src/protocols/market/strategies.ts';
+
+const textOf = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
+
+/** The 95 % intervals of a measure in a study of two axes. */
+function intervalsOf(study: string, measure: string) {
+  const rows = textOf(`docs/gallery/${study}/table.csv`)
+    .split('\n')
+    .map((line) => line.split(','));
+  return rows
+    .filter((row) => row[2] === measure)
+    .map((row) => ({ cell: row[0]!, mean: Number(row[5]), low: Number(row[6]), high: Number(row[7]) }));
+}
+
+const estimateOf = (measure: string, label: string) =>
+  intervalsOf('honesty-against-all', measure).find(({ cell }) => cell === label)!;
+
+test.each(sides)('the study plays every strategy of a %s, and an honest one makes a profit', (side) => {
+  for (const strategy of Object.keys(strategiesOf[side])) {
+    expect(textOf('sims/honesty-against-all.yaml')).toMatch(new RegExp(`${side}s(?:\\.|: \\{ )${strategy}: 1`, 'u'));
+  }
+  expect(estimateOf(`honest-${side}`, 'all honest').low).toBeGreaterThan(0);
+});
+
+test('every strategy is a loss, except three that show no gain', () => {
+  const unbeaten = intervalsOf('honesty-against-all', 'gain').filter(
+    ({ cell, high }) => high >= 0 && !cell.endsWith('honest'),
+  );
+  expect(unbeaten.map(({ cell }) => cell)).toEqual(['worker copies', 'sponsor is silent', 'ring tips off']);
+  expect(estimateOf('gain', 'worker copies').low).toBeLessThan(0);
+  expect(estimateOf('gain', 'ring tips off').low).toBeLessThan(0);
+  expect(estimateOf('gain', 'sponsor is silent').low).toBeLessThan(estimateOf('gain', 'that sponsor is honest').mean);
+});
+
+test.each(['lazy-verifier-gain', 'front-runner-gain'])(
+  '%s is a gain under rules 1, and a loss under rules 2',
+  (gain) => {
+    const under = (rules: string) => intervalsOf('rules-2-against-rules-1', gain).filter(({ cell }) => cell === rules);
+    expect(under('rules 1').map(({ low }) => low > 0)).toEqual([true, true]);
+    expect(under('rules 2').map(({ high }) => high < 0)).toEqual([true, true]);
+  },
+);
