@@ -17,6 +17,7 @@ import { freePorts, freeRange } from '../support/ports.ts';
 import { previousRelease } from '../support/previous-release.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
+import { needsGo, runGo } from './go.ts';
 import { needsPython, outputOf, runPython } from './python.ts';
 
 const token = 'the-token-of-this-test';
@@ -127,8 +128,33 @@ print(json.dumps([
   expect(await node.stopTraining()).toMatchObject({ accuracy: null });
 });
 
-it('the examples of the manual print what their comments say, and both clients read a validator alike', async (context) => {
-  needsPython(context);
+it.for(['the previous release', 'today'])('the Go client works with a node of %s', async (age, context) => {
+  needsGo(context);
+  const address = await idleClient(age === 'today' ? launcher : launcherOf(previousRelease(context)));
+  const node = new NodeClient(address);
+  const [{ run }, { peers }] = [await node.status(), await node.peers()];
+  const printed = await runGo(`package main
+import ("bytes"; "context"; "fmt"; orrery "orrery/client")
+func must[T any](value T, err error) T { if err != nil { panic(err) }; return value }
+func main() {
+  ctx, node := context.Background(), must(orrery.Connect("${address}", "${token}"))
+  _, refused := must(orrery.Connect("${address}", "")).StartTrainingWithResponse(ctx)
+  fmt.Println(
+    must(node.StatusWithResponse(ctx)).JSON200.Run,
+    len(must(node.PeersWithResponse(ctx)).JSON200.Peers),
+    must(node.TrainingWithResponse(ctx)).JSON200.Phase,
+    must(node.HealthWithResponse(ctx)).JSON200.Checks[0].Passes,
+    bytes.Contains(must(node.MetricsWithResponse(ctx)).Body, []byte("orrery_node_info")),
+    refused.(*orrery.Refused).Status,
+    must(node.StartTrainingWithResponse(ctx)).JSON202.Accuracy,
+  )
+}`);
+  expect(printed).toBe(`${run} ${peers.length} unknown true true 401 <nil>\n`);
+  await vi.waitFor(async () => expect((await node.status()).phase).toBe('living'), patiently);
+});
+
+/** A chain of one validator. Gives its address. */
+async function lonelyValidator(): Promise<string> {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'package.json'), '{}');
   const deploy = `deploy chain/chain.yaml --target systemd --out chain --port ${await freeRange(4)}`;
@@ -143,17 +169,36 @@ it('the examples of the manual print what their comments say, and both clients r
     `${readFileSync(configuration!, 'utf8').replace(/^logLevel:.*$/mu, '')}\nlogLevel: error\n`,
   );
   startNode(launcher, configuration!);
-  const node = new NodeClient(address);
-  const first = await vi.waitFor(() => node.call('chain.block', { height: 1 }), patiently);
+  await vi.waitFor(() => new NodeClient(address).call('chain.block', { height: 1 }), patiently);
+  return address;
+}
 
+function exampleIn(language: string, address: string): string {
   const page = textIn('docs/operate/node-api.md').replaceAll('http://127.0.0.1:4002', address);
-  const exampleIn = (language: string): string => page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
-  const promisedBy = (example: string): string =>
-    Array.from(example.matchAll(/ {2}(?:\/\/|#) (.*\n)/gu), ([, line]) => line).join('');
+  return page.split(`\`\`\`${language}\n`)[1]!.split('```')[0]!;
+}
+
+const promisedBy = (example: string): string =>
+  Array.from(example.matchAll(/ (?:\/\/|#) (.*\n)/gu), ([, line]) => line).join('');
+
+it('the Go example of the manual prints what its comments say', async (context) => {
+  needsGo(context);
+  const example = exampleIn('go', await lonelyValidator());
+  expect(await runGo(example)).toBe(promisedBy(example));
+});
+
+it('the examples of the manual print what their comments say, and both clients read a validator alike', async (context) => {
+  needsPython(context);
+  const address = await lonelyValidator();
+  const node = new NodeClient(address);
+  const first = await node.call('chain.block', { height: 1 });
+
   const entry = pathToFileURL(join(repositoryRoot, 'src', 'live', 'client', 'node-client.ts')).href;
-  expect(await runModule(exampleIn('ts').replace('orrery/client', entry))).toBe(promisedBy(exampleIn('ts')));
-  expect(await runPython(exampleIn('python'))).toBe(promisedBy(exampleIn('python')));
-  const [, body, url] = /^curl --json '(.*)' (\S+)/u.exec(exampleIn('sh'))!;
+  expect(await runModule(exampleIn('ts', address).replace('orrery/client', entry))).toBe(
+    promisedBy(exampleIn('ts', address)),
+  );
+  expect(await runPython(exampleIn('python', address))).toBe(promisedBy(exampleIn('python', address)));
+  const [, body, url] = /^curl --json '(.*)' (\S+)/u.exec(exampleIn('sh', address))!;
   const answer = await fetch(url!, { method: 'POST', body: body!, headers: { 'content-type': 'application/json' } });
   expect(await answer.json()).toMatchObject({ result: { block: { header: first.block.header } } });
 

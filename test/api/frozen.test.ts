@@ -14,6 +14,7 @@ import { breakingChanges } from '../../tools/contracts/breaking-changes.ts';
 import { frozenIn, nodeApiFile, peerApiFile, requestsOf, textIn } from '../../tools/contracts/descriptions.ts';
 import { currentKinds, extendCatalogue, frozenVersions, latestOf } from '../../tools/contracts/event-catalogue.ts';
 import { updatedFiles } from '../../tools/contracts/frozen-files.ts';
+import { goFile, goStampOf } from '../../tools/contracts/go-client.ts';
 import { additions, breaks, planted } from './planted-changes.ts';
 
 const frozen = frozenIn(nodeApiFile);
@@ -26,6 +27,10 @@ it('the code breaks nothing that is frozen, and the frozen files, the Python cli
     Object.keys(files).filter((file) => files[file] !== textIn(file)),
     'run `npm run freeze`',
   ).toEqual([]);
+});
+
+it('the Go client is generated from the current description', () => {
+  expect(textIn(goFile).startsWith(goStampOf(frozen)), 'run `npm run freeze`').toBe(true);
 });
 
 describe('the comparison', () => {

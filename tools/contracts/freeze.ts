@@ -7,12 +7,22 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { repositoryRoot } from '../../test/tidy/sources.ts';
-import { textIn } from './descriptions.ts';
+import { frozenIn, nodeApiFile, textIn } from './descriptions.ts';
 import { updatedFiles } from './frozen-files.ts';
+import { goClientOf, goFile, goStampOf } from './go-client.ts';
 
 const { values } = parseArgs({ options: { 'new-version': { type: 'string', multiple: true, default: [] } } });
 const since = execFileSync('git', ['rev-parse', '--short=8', 'HEAD'], { cwd: repositoryRoot, encoding: 'utf8' }).trim();
 const { files, refusals } = updatedFiles({ raised: values['new-version'], since });
+
+/** Go is needed only if the node's description has changed. */
+function updateGoClient(): void {
+  const description = frozenIn(nodeApiFile);
+  if (!textIn(goFile).startsWith(goStampOf(description))) {
+    writeFileSync(join(repositoryRoot, goFile), goClientOf(description));
+    process.stdout.write(`Wrote ${goFile}.\n`);
+  }
+}
 
 if (refusals.length > 0) {
   process.stderr.write(
@@ -25,4 +35,5 @@ if (refusals.length > 0) {
   process.stdout.write(
     changed.length === 0 ? 'The frozen files are current.\n' : `Wrote ${changed.map(([file]) => file).join(', ')}.\n`,
   );
+  updateGoClient();
 }
