@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 210b9844a10249ce2beedecf08e16800638dc7bd90bb8cf3e405865a19e68151.
+// Written by `npm run freeze` from the input 52135d567254e9aadb23acc94ad8c51d77849951e8199755f211a6b75038878b.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -16,6 +16,48 @@ import (
 
 	"github.com/oapi-codegen/runtime"
 )
+
+// Defines values for AnyBlockEvidenceFirstBallotVote.
+const (
+	AnyBlockEvidenceFirstBallotVoteFinalize AnyBlockEvidenceFirstBallotVote = "finalize"
+	AnyBlockEvidenceFirstBallotVoteNotarize AnyBlockEvidenceFirstBallotVote = "notarize"
+	AnyBlockEvidenceFirstBallotVoteNullify  AnyBlockEvidenceFirstBallotVote = "nullify"
+)
+
+// Valid indicates whether the value is a known member of the AnyBlockEvidenceFirstBallotVote enum.
+func (e AnyBlockEvidenceFirstBallotVote) Valid() bool {
+	switch e {
+	case AnyBlockEvidenceFirstBallotVoteFinalize:
+		return true
+	case AnyBlockEvidenceFirstBallotVoteNotarize:
+		return true
+	case AnyBlockEvidenceFirstBallotVoteNullify:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for AnyBlockEvidenceSecondBallotVote.
+const (
+	AnyBlockEvidenceSecondBallotVoteFinalize AnyBlockEvidenceSecondBallotVote = "finalize"
+	AnyBlockEvidenceSecondBallotVoteNotarize AnyBlockEvidenceSecondBallotVote = "notarize"
+	AnyBlockEvidenceSecondBallotVoteNullify  AnyBlockEvidenceSecondBallotVote = "nullify"
+)
+
+// Valid indicates whether the value is a known member of the AnyBlockEvidenceSecondBallotVote enum.
+func (e AnyBlockEvidenceSecondBallotVote) Valid() bool {
+	switch e {
+	case AnyBlockEvidenceSecondBallotVoteFinalize:
+		return true
+	case AnyBlockEvidenceSecondBallotVoteNotarize:
+		return true
+	case AnyBlockEvidenceSecondBallotVoteNullify:
+		return true
+	default:
+		return false
+	}
+}
 
 // Defines values for BlockEvidenceFirstBallotVote.
 const (
@@ -1547,6 +1589,186 @@ func (e TransactionInputAction12Call20Type) Valid() bool {
 	}
 }
 
+// Defines values for TransactionInputAction12Call21Type.
+const (
+	TransactionInputAction12Call21TypeCredit TransactionInputAction12Call21Type = "credit"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call21Type enum.
+func (e TransactionInputAction12Call21Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call21TypeCredit:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call22Type.
+const (
+	TransactionInputAction12Call22TypeShow TransactionInputAction12Call22Type = "show"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call22Type enum.
+func (e TransactionInputAction12Call22Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call22TypeShow:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call23Type.
+const (
+	TransactionInputAction12Call23TypeSeal TransactionInputAction12Call23Type = "seal"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call23Type enum.
+func (e TransactionInputAction12Call23Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call23TypeSeal:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call24Type.
+const (
+	TransactionInputAction12Call24TypeUnseal TransactionInputAction12Call24Type = "unseal"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call24Type enum.
+func (e TransactionInputAction12Call24Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call24TypeUnseal:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call25Type.
+const (
+	TransactionInputAction12Call25TypeOfferProduct TransactionInputAction12Call25Type = "offer-product"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call25Type enum.
+func (e TransactionInputAction12Call25Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call25TypeOfferProduct:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call26Type.
+const (
+	TransactionInputAction12Call26TypeWithdrawProduct TransactionInputAction12Call26Type = "withdraw-product"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call26Type enum.
+func (e TransactionInputAction12Call26Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call26TypeWithdrawProduct:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call27Type.
+const (
+	TransactionInputAction12Call27TypeLeaseData TransactionInputAction12Call27Type = "lease-data"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call27Type enum.
+func (e TransactionInputAction12Call27Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call27TypeLeaseData:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call28Type.
+const (
+	TransactionInputAction12Call28TypeAcceptLease TransactionInputAction12Call28Type = "accept-lease"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call28Type enum.
+func (e TransactionInputAction12Call28Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call28TypeAcceptLease:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call29Type.
+const (
+	TransactionInputAction12Call29TypeDeliverRound TransactionInputAction12Call29Type = "deliver-round"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call29Type enum.
+func (e TransactionInputAction12Call29Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call29TypeDeliverRound:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call30Type.
+const (
+	TransactionInputAction12Call30TypeConfirmRound TransactionInputAction12Call30Type = "confirm-round"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call30Type enum.
+func (e TransactionInputAction12Call30Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call30TypeConfirmRound:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call31Type.
+const (
+	TransactionInputAction12Call31TypeEndLease TransactionInputAction12Call31Type = "end-lease"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call31Type enum.
+func (e TransactionInputAction12Call31Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call31TypeEndLease:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TransactionInputAction12Call32Type.
+const (
+	TransactionInputAction12Call32TypeCancelLease TransactionInputAction12Call32Type = "cancel-lease"
+)
+
+// Valid indicates whether the value is a known member of the TransactionInputAction12Call32Type enum.
+func (e TransactionInputAction12Call32Type) Valid() bool {
+	switch e {
+	case TransactionInputAction12Call32TypeCancelLease:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TransactionInputAction12Type.
 const (
 	TransactionInputAction12TypeMarket TransactionInputAction12Type = "market"
@@ -1661,6 +1883,30 @@ func (e InferenceRead200JSONResponseBodyResultEnd) Valid() bool {
 	}
 }
 
+// Defines values for MarketLeaseJSONBodyTrainingModel1Loss.
+const (
+	MarketLeaseJSONBodyTrainingModel1LossCrossEntropy MarketLeaseJSONBodyTrainingModel1Loss = "cross-entropy"
+	MarketLeaseJSONBodyTrainingModel1LossHuber        MarketLeaseJSONBodyTrainingModel1Loss = "huber"
+	MarketLeaseJSONBodyTrainingModel1LossMae          MarketLeaseJSONBodyTrainingModel1Loss = "mae"
+	MarketLeaseJSONBodyTrainingModel1LossMse          MarketLeaseJSONBodyTrainingModel1Loss = "mse"
+)
+
+// Valid indicates whether the value is a known member of the MarketLeaseJSONBodyTrainingModel1Loss enum.
+func (e MarketLeaseJSONBodyTrainingModel1Loss) Valid() bool {
+	switch e {
+	case MarketLeaseJSONBodyTrainingModel1LossCrossEntropy:
+		return true
+	case MarketLeaseJSONBodyTrainingModel1LossHuber:
+		return true
+	case MarketLeaseJSONBodyTrainingModel1LossMae:
+		return true
+	case MarketLeaseJSONBodyTrainingModel1LossMse:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for RosterList200JSONResponseBodyResultNodesStanding.
 const (
 	RosterList200JSONResponseBodyResultNodesStandingExpired RosterList200JSONResponseBodyResultNodesStanding = "expired"
@@ -1683,6 +1929,50 @@ func (e RosterList200JSONResponseBodyResultNodesStanding) Valid() bool {
 	default:
 		return false
 	}
+}
+
+// AnyBlock defines model for AnyBlock.
+type AnyBlock struct {
+	Evidence []struct {
+		First struct {
+			Ballot struct {
+				Digest string                          `json:"digest"`
+				Epoch  int64                           `json:"epoch"`
+				Parent int64                           `json:"parent"`
+				View   int64                           `json:"view"`
+				Vote   AnyBlockEvidenceFirstBallotVote `json:"vote"`
+			} `json:"ballot"`
+			Signature Bytes `json:"signature"`
+		} `json:"first"`
+		Key    string `json:"key"`
+		Second struct {
+			Ballot struct {
+				Digest string                           `json:"digest"`
+				Epoch  int64                            `json:"epoch"`
+				Parent int64                            `json:"parent"`
+				View   int64                            `json:"view"`
+				Vote   AnyBlockEvidenceSecondBallotVote `json:"vote"`
+			} `json:"ballot"`
+			Signature Bytes `json:"signature"`
+		} `json:"second"`
+	} `json:"evidence"`
+	Header       Header           `json:"header"`
+	Transactions []AnyTransaction `json:"transactions"`
+}
+
+// AnyBlockEvidenceFirstBallotVote defines model for AnyBlock.Evidence.First.Ballot.Vote.
+type AnyBlockEvidenceFirstBallotVote string
+
+// AnyBlockEvidenceSecondBallotVote defines model for AnyBlock.Evidence.Second.Ballot.Vote.
+type AnyBlockEvidenceSecondBallotVote string
+
+// AnyTransaction defines model for AnyTransaction.
+type AnyTransaction struct {
+	Action    any    `json:"action"`
+	Fee       Amount `json:"fee"`
+	From      string `json:"from"`
+	Nonce     int64  `json:"nonce"`
+	Signature Bytes  `json:"signature"`
 }
 
 // Block defines model for Block.
@@ -2330,6 +2620,10 @@ type TransactionAction12Call13 struct {
 			Proof  []Bytes `json:"proof"`
 		} `json:"before"`
 	} `json:"ends"`
+	Hidden *struct {
+		Root   string `json:"root"`
+		Secret string `json:"secret"`
+	} `json:"hidden,omitempty"`
 	Job    string `json:"job"`
 	Lease  int64  `json:"lease"`
 	Result struct {
@@ -2832,6 +3126,10 @@ type TransactionInputAction12Call13 struct {
 			Proof  []Bytes `json:"proof"`
 		} `json:"before"`
 	} `json:"ends"`
+	Hidden *struct {
+		Root   string `json:"root"`
+		Secret string `json:"secret"`
+	} `json:"hidden,omitempty"`
 	Job    string `json:"job"`
 	Lease  int64  `json:"lease"`
 	Result struct {
@@ -2937,6 +3235,144 @@ type TransactionInputAction12Call20 struct {
 // TransactionInputAction12Call20Type defines model for TransactionInput.Action.12.Call.20.Type.
 type TransactionInputAction12Call20Type string
 
+// TransactionInputAction12Call21 defines model for TransactionInput.Action.12.Call.21.
+type TransactionInputAction12Call21 struct {
+	Type      TransactionInputAction12Call21Type `json:"type"`
+	Validator string                             `json:"validator"`
+}
+
+// TransactionInputAction12Call21Type defines model for TransactionInput.Action.12.Call.21.Type.
+type TransactionInputAction12Call21Type string
+
+// TransactionInputAction12Call22 defines model for TransactionInput.Action.12.Call.22.
+type TransactionInputAction12Call22 struct {
+	Checkpoints []string                           `json:"checkpoints"`
+	Job         string                             `json:"job"`
+	Lease       int64                              `json:"lease"`
+	Type        TransactionInputAction12Call22Type `json:"type"`
+}
+
+// TransactionInputAction12Call22Type defines model for TransactionInput.Action.12.Call.22.Type.
+type TransactionInputAction12Call22Type string
+
+// TransactionInputAction12Call23 defines model for TransactionInput.Action.12.Call.23.
+type TransactionInputAction12Call23 struct {
+	Job   string                             `json:"job"`
+	Lease int64                              `json:"lease"`
+	Seal  string                             `json:"seal"`
+	Type  TransactionInputAction12Call23Type `json:"type"`
+}
+
+// TransactionInputAction12Call23Type defines model for TransactionInput.Action.12.Call.23.Type.
+type TransactionInputAction12Call23Type string
+
+// TransactionInputAction12Call24 defines model for TransactionInput.Action.12.Call.24.
+type TransactionInputAction12Call24 struct {
+	Job    string                             `json:"job"`
+	Lease  int64                              `json:"lease"`
+	Root   *string                            `json:"root"`
+	Secret string                             `json:"secret"`
+	Type   TransactionInputAction12Call24Type `json:"type"`
+}
+
+// TransactionInputAction12Call24Type defines model for TransactionInput.Action.12.Call.24.Type.
+type TransactionInputAction12Call24Type string
+
+// TransactionInputAction12Call25 defines model for TransactionInput.Action.12.Call.25.
+type TransactionInputAction12Call25 struct {
+	About           string `json:"about"`
+	EpsilonMaxMilli int64  `json:"epsilonMaxMilli"`
+	Manifests       string `json:"manifests"`
+	Name            string `json:"name"`
+	Node            string `json:"node"`
+	Price           Amount `json:"price"`
+	Purpose         string `json:"purpose"`
+	RoundsMin       int64  `json:"roundsMin"`
+	Shape           struct {
+		Classes int64   `json:"classes"`
+		Inputs  []int64 `json:"inputs"`
+		Persons int64   `json:"persons"`
+		Rows    int64   `json:"rows"`
+	} `json:"shape"`
+	TurnBlocks int64                              `json:"turnBlocks"`
+	Type       TransactionInputAction12Call25Type `json:"type"`
+}
+
+// TransactionInputAction12Call25Type defines model for TransactionInput.Action.12.Call.25.Type.
+type TransactionInputAction12Call25Type string
+
+// TransactionInputAction12Call26 defines model for TransactionInput.Action.12.Call.26.
+type TransactionInputAction12Call26 struct {
+	Product string                             `json:"product"`
+	Type    TransactionInputAction12Call26Type `json:"type"`
+}
+
+// TransactionInputAction12Call26Type defines model for TransactionInput.Action.12.Call.26.Type.
+type TransactionInputAction12Call26Type string
+
+// TransactionInputAction12Call27 defines model for TransactionInput.Action.12.Call.27.
+type TransactionInputAction12Call27 struct {
+	Manifests string                             `json:"manifests"`
+	Node      string                             `json:"node"`
+	Number    int64                              `json:"number"`
+	Price     Amount                             `json:"price"`
+	Product   string                             `json:"product"`
+	Rounds    int64                              `json:"rounds"`
+	Terms     string                             `json:"terms"`
+	Type      TransactionInputAction12Call27Type `json:"type"`
+}
+
+// TransactionInputAction12Call27Type defines model for TransactionInput.Action.12.Call.27.Type.
+type TransactionInputAction12Call27Type string
+
+// TransactionInputAction12Call28 defines model for TransactionInput.Action.12.Call.28.
+type TransactionInputAction12Call28 struct {
+	Lease string                             `json:"lease"`
+	Type  TransactionInputAction12Call28Type `json:"type"`
+}
+
+// TransactionInputAction12Call28Type defines model for TransactionInput.Action.12.Call.28.Type.
+type TransactionInputAction12Call28Type string
+
+// TransactionInputAction12Call29 defines model for TransactionInput.Action.12.Call.29.
+type TransactionInputAction12Call29 struct {
+	Artifact []Bytes                            `json:"artifact"`
+	Lease    string                             `json:"lease"`
+	Type     TransactionInputAction12Call29Type `json:"type"`
+}
+
+// TransactionInputAction12Call29Type defines model for TransactionInput.Action.12.Call.29.Type.
+type TransactionInputAction12Call29Type string
+
+// TransactionInputAction12Call30 defines model for TransactionInput.Action.12.Call.30.
+type TransactionInputAction12Call30 struct {
+	Artifact string                             `json:"artifact"`
+	Lease    string                             `json:"lease"`
+	Type     TransactionInputAction12Call30Type `json:"type"`
+}
+
+// TransactionInputAction12Call30Type defines model for TransactionInput.Action.12.Call.30.Type.
+type TransactionInputAction12Call30Type string
+
+// TransactionInputAction12Call31 defines model for TransactionInput.Action.12.Call.31.
+type TransactionInputAction12Call31 struct {
+	Lease  string                             `json:"lease"`
+	Reason string                             `json:"reason"`
+	Type   TransactionInputAction12Call31Type `json:"type"`
+}
+
+// TransactionInputAction12Call31Type defines model for TransactionInput.Action.12.Call.31.Type.
+type TransactionInputAction12Call31Type string
+
+// TransactionInputAction12Call32 defines model for TransactionInput.Action.12.Call.32.
+type TransactionInputAction12Call32 struct {
+	Lease string                             `json:"lease"`
+	Type  TransactionInputAction12Call32Type `json:"type"`
+}
+
+// TransactionInputAction12Call32Type defines model for TransactionInput.Action.12.Call.32.Type.
+type TransactionInputAction12Call32Type string
+
 // TransactionInput_Action_12_Call defines model for TransactionInput.Action.12.Call.
 type TransactionInput_Action_12_Call struct {
 	union json.RawMessage
@@ -2960,6 +3396,7 @@ type ValidatorSet struct {
 		Node    string `json:"node"`
 		Power   int64  `json:"power"`
 	} `json:"members"`
+	Turns *[]int64 `json:"turns,omitempty"`
 }
 
 // ValidatorSetInput defines model for ValidatorSetInput.
@@ -2972,6 +3409,12 @@ type ValidatorSetInput struct {
 		Node    string `json:"node"`
 		Power   int64  `json:"power"`
 	} `json:"members"`
+	Turns *[]int64 `json:"turns,omitempty"`
+}
+
+// ChainAnyBlockJSONBody defines body for ChainAnyBlock for application/json ContentType.
+type ChainAnyBlockJSONBody struct {
+	Height int64 `json:"height"`
 }
 
 // ChainBlockJSONBody defines body for ChainBlock for application/json ContentType.
@@ -3053,6 +3496,277 @@ type InferenceReadJSONBody struct {
 // InferenceRead200JSONResponseBodyResultEnd defines model for InferenceRead200JSONResponseBody.Result.End.
 type InferenceRead200JSONResponseBodyResultEnd string
 
+// MarketCancelJSONBody defines body for MarketCancel for application/json ContentType.
+type MarketCancelJSONBody struct {
+	Job string `json:"job"`
+}
+
+// MarketCancel200JSONResponseBodyResultReward0 defines model for MarketCancel200JSONResponseBody.Result.Reward.0.
+type MarketCancel200JSONResponseBodyResultReward0 = int64
+
+// MarketCancel200JSONResponseBodyResultReward1 defines model for MarketCancel200JSONResponseBody.Result.Reward.1.
+type MarketCancel200JSONResponseBodyResultReward1 = Bytes
+
+// MarketCancel200JSONResponseBody_Result_Reward defines model for MarketCancel200JSONResponseBody.Result.Reward.
+type MarketCancel200JSONResponseBody_Result_Reward struct {
+	union json.RawMessage
+}
+
+// MarketCancel200JSONResponseBodyResultSpent0 defines model for MarketCancel200JSONResponseBody.Result.Spent.0.
+type MarketCancel200JSONResponseBodyResultSpent0 = int64
+
+// MarketCancel200JSONResponseBodyResultSpent1 defines model for MarketCancel200JSONResponseBody.Result.Spent.1.
+type MarketCancel200JSONResponseBodyResultSpent1 = Bytes
+
+// MarketCancel200JSONResponseBody_Result_Spent defines model for MarketCancel200JSONResponseBody.Result.Spent.
+type MarketCancel200JSONResponseBody_Result_Spent struct {
+	union json.RawMessage
+}
+
+// MarketCancelLeaseJSONBody defines body for MarketCancelLease for application/json ContentType.
+type MarketCancelLeaseJSONBody struct {
+	Lease MarketCancelLeaseJSONBody_Lease `json:"lease"`
+}
+
+// MarketCancelLeaseJSONBodyLease0 defines model for MarketCancelLeaseJSONBody.Lease.0.
+type MarketCancelLeaseJSONBodyLease0 = string
+
+// MarketCancelLeaseJSONBodyLease1 defines model for MarketCancelLeaseJSONBody.Lease.1.
+type MarketCancelLeaseJSONBodyLease1 = int64
+
+// MarketCancelLeaseJSONBody_Lease defines model for MarketCancelLeaseJSONBody.Lease.
+type MarketCancelLeaseJSONBody_Lease struct {
+	union json.RawMessage
+}
+
+// MarketEnrolJSONBody defines body for MarketEnrol for application/json ContentType.
+type MarketEnrolJSONBody struct {
+	Consents    any    `json:"consents,omitempty"`
+	Delta       any    `json:"delta,omitempty"`
+	EncodedRows *Bytes `json:"encodedRows,omitempty"`
+	Epsilon     any    `json:"epsilon,omitempty"`
+	MadeUp      *struct {
+		Purpose string `json:"purpose"`
+		Until   string `json:"until"`
+	} `json:"madeUp,omitempty"`
+	Product any `json:"product"`
+	Rows    any `json:"rows,omitempty"`
+	Shape   any `json:"shape,omitempty"`
+}
+
+// MarketJobsJSONBody defines body for MarketJobs for application/json ContentType.
+type MarketJobsJSONBody = map[string]any
+
+// MarketJobs200JSONResponseBodyResultJobsReward0 defines model for MarketJobs200JSONResponseBody.Result.Jobs.Reward.0.
+type MarketJobs200JSONResponseBodyResultJobsReward0 = int64
+
+// MarketJobs200JSONResponseBodyResultJobsReward1 defines model for MarketJobs200JSONResponseBody.Result.Jobs.Reward.1.
+type MarketJobs200JSONResponseBodyResultJobsReward1 = Bytes
+
+// MarketJobs200JSONResponseBody_Result_Jobs_Reward defines model for MarketJobs200JSONResponseBody.Result.Jobs.Reward.
+type MarketJobs200JSONResponseBody_Result_Jobs_Reward struct {
+	union json.RawMessage
+}
+
+// MarketJobs200JSONResponseBodyResultJobsSpent0 defines model for MarketJobs200JSONResponseBody.Result.Jobs.Spent.0.
+type MarketJobs200JSONResponseBodyResultJobsSpent0 = int64
+
+// MarketJobs200JSONResponseBodyResultJobsSpent1 defines model for MarketJobs200JSONResponseBody.Result.Jobs.Spent.1.
+type MarketJobs200JSONResponseBodyResultJobsSpent1 = Bytes
+
+// MarketJobs200JSONResponseBody_Result_Jobs_Spent defines model for MarketJobs200JSONResponseBody.Result.Jobs.Spent.
+type MarketJobs200JSONResponseBody_Result_Jobs_Spent struct {
+	union json.RawMessage
+}
+
+// MarketJoinJSONBody defines body for MarketJoin for application/json ContentType.
+type MarketJoinJSONBody = map[string]any
+
+// MarketLeaseJSONBody defines body for MarketLease for application/json ContentType.
+type MarketLeaseJSONBody struct {
+	PriceMax *Amount `json:"priceMax,omitempty"`
+	Product  any     `json:"product"`
+	Start    *Bytes  `json:"start,omitempty"`
+	Training *struct {
+		Clip         any                                 `json:"clip,omitempty"`
+		Delta        any                                 `json:"delta,omitempty"`
+		Epsilon      any                                 `json:"epsilon,omitempty"`
+		Hidden       any                                 `json:"hidden,omitempty"`
+		LocalEpochs  any                                 `json:"localEpochs,omitempty"`
+		Model        *MarketLeaseJSONBody_Training_Model `json:"model,omitempty"`
+		Momentum     any                                 `json:"momentum,omitempty"`
+		Optimizer    any                                 `json:"optimizer,omitempty"`
+		Rate         any                                 `json:"rate,omitempty"`
+		Rounds       any                                 `json:"rounds,omitempty"`
+		SamplingRate any                                 `json:"samplingRate,omitempty"`
+		Seed         any                                 `json:"seed,omitempty"`
+	} `json:"training,omitempty"`
+}
+
+// MarketLeaseJSONBodyTrainingModel0 defines model for MarketLeaseJSONBody.Training.Model.0.
+type MarketLeaseJSONBodyTrainingModel0 = string
+
+// MarketLeaseJSONBodyTrainingModel1 defines model for MarketLeaseJSONBody.Training.Model.1.
+type MarketLeaseJSONBodyTrainingModel1 struct {
+	Layers []string                               `json:"layers"`
+	Loss   *MarketLeaseJSONBodyTrainingModel1Loss `json:"loss,omitempty"`
+}
+
+// MarketLeaseJSONBodyTrainingModel1Loss defines model for MarketLeaseJSONBody.Training.Model.1.Loss.
+type MarketLeaseJSONBodyTrainingModel1Loss string
+
+// MarketLeaseJSONBody_Training_Model defines model for MarketLeaseJSONBody.Training.Model.
+type MarketLeaseJSONBody_Training_Model struct {
+	union json.RawMessage
+}
+
+// MarketLeaseFileJSONBody defines body for MarketLeaseFile for application/json ContentType.
+type MarketLeaseFileJSONBody struct {
+	Lease  MarketLeaseFileJSONBody_Lease `json:"lease"`
+	Offset int64                         `json:"offset"`
+	Sha256 string                        `json:"sha256"`
+}
+
+// MarketLeaseFileJSONBodyLease0 defines model for MarketLeaseFileJSONBody.Lease.0.
+type MarketLeaseFileJSONBodyLease0 = string
+
+// MarketLeaseFileJSONBodyLease1 defines model for MarketLeaseFileJSONBody.Lease.1.
+type MarketLeaseFileJSONBodyLease1 = int64
+
+// MarketLeaseFileJSONBody_Lease defines model for MarketLeaseFileJSONBody.Lease.
+type MarketLeaseFileJSONBody_Lease struct {
+	union json.RawMessage
+}
+
+// MarketLeaseResultJSONBody defines body for MarketLeaseResult for application/json ContentType.
+type MarketLeaseResultJSONBody struct {
+	Lease MarketLeaseResultJSONBody_Lease `json:"lease"`
+}
+
+// MarketLeaseResultJSONBodyLease0 defines model for MarketLeaseResultJSONBody.Lease.0.
+type MarketLeaseResultJSONBodyLease0 = string
+
+// MarketLeaseResultJSONBodyLease1 defines model for MarketLeaseResultJSONBody.Lease.1.
+type MarketLeaseResultJSONBodyLease1 = int64
+
+// MarketLeaseResultJSONBody_Lease defines model for MarketLeaseResultJSONBody.Lease.
+type MarketLeaseResultJSONBody_Lease struct {
+	union json.RawMessage
+}
+
+// MarketLeasesJSONBody defines body for MarketLeases for application/json ContentType.
+type MarketLeasesJSONBody = map[string]any
+
+// MarketLeaveJSONBody defines body for MarketLeave for application/json ContentType.
+type MarketLeaveJSONBody = map[string]any
+
+// MarketModelJSONBody defines body for MarketModel for application/json ContentType.
+type MarketModelJSONBody struct {
+	Job string `json:"job"`
+}
+
+// MarketModel200JSONResponseBodyResultReward0 defines model for MarketModel200JSONResponseBody.Result.Reward.0.
+type MarketModel200JSONResponseBodyResultReward0 = int64
+
+// MarketModel200JSONResponseBodyResultReward1 defines model for MarketModel200JSONResponseBody.Result.Reward.1.
+type MarketModel200JSONResponseBodyResultReward1 = Bytes
+
+// MarketModel200JSONResponseBody_Result_Reward defines model for MarketModel200JSONResponseBody.Result.Reward.
+type MarketModel200JSONResponseBody_Result_Reward struct {
+	union json.RawMessage
+}
+
+// MarketModel200JSONResponseBodyResultSpent0 defines model for MarketModel200JSONResponseBody.Result.Spent.0.
+type MarketModel200JSONResponseBodyResultSpent0 = int64
+
+// MarketModel200JSONResponseBodyResultSpent1 defines model for MarketModel200JSONResponseBody.Result.Spent.1.
+type MarketModel200JSONResponseBodyResultSpent1 = Bytes
+
+// MarketModel200JSONResponseBody_Result_Spent defines model for MarketModel200JSONResponseBody.Result.Spent.
+type MarketModel200JSONResponseBody_Result_Spent struct {
+	union json.RawMessage
+}
+
+// MarketOfferJSONBody defines body for MarketOffer for application/json ContentType.
+type MarketOfferJSONBody struct {
+	EpsilonMax any `json:"epsilonMax,omitempty"`
+	Price      any `json:"price,omitempty"`
+	Product    any `json:"product"`
+	Purpose    any `json:"purpose,omitempty"`
+	RoundsMin  any `json:"roundsMin,omitempty"`
+	TurnBlocks any `json:"turnBlocks,omitempty"`
+	Withdraw   any `json:"withdraw,omitempty"`
+}
+
+// MarketOffersJSONBody defines body for MarketOffers for application/json ContentType.
+type MarketOffersJSONBody = map[string]any
+
+// MarketPostJSONBody defines body for MarketPost for application/json ContentType.
+type MarketPostJSONBody struct {
+	BaseFeeMax *int64                            `json:"baseFeeMax,omitempty"`
+	Batch      *int64                            `json:"batch,omitempty"`
+	Layers     *[]MarketPostJSONBody_Layers_Item `json:"layers,omitempty"`
+	LifeBlocks *int64                            `json:"lifeBlocks,omitempty"`
+	Name       *string                           `json:"name,omitempty"`
+	Queue      *bool                             `json:"queue,omitempty"`
+	Rate       *float64                          `json:"rate,omitempty"`
+	Reward     *int64                            `json:"reward,omitempty"`
+	Seed       *int64                            `json:"seed,omitempty"`
+	StepGas    *int64                            `json:"stepGas,omitempty"`
+	Steps      *int64                            `json:"steps,omitempty"`
+	Table      *string                           `json:"table,omitempty"`
+	Upload     *string                           `json:"upload,omitempty"`
+}
+
+// MarketPostJSONBodyLayers0 defines model for MarketPostJSONBody.Layers.0.
+type MarketPostJSONBodyLayers0 = string
+
+// MarketPostJSONBodyLayers1 defines model for MarketPostJSONBody.Layers.1.
+type MarketPostJSONBodyLayers1 = int64
+
+// MarketPostJSONBody_Layers_Item defines model for MarketPostJSONBody.layers.Item.
+type MarketPostJSONBody_Layers_Item struct {
+	union json.RawMessage
+}
+
+// MarketPost200JSONResponseBodyResultReward0 defines model for MarketPost200JSONResponseBody.Result.Reward.0.
+type MarketPost200JSONResponseBodyResultReward0 = int64
+
+// MarketPost200JSONResponseBodyResultReward1 defines model for MarketPost200JSONResponseBody.Result.Reward.1.
+type MarketPost200JSONResponseBodyResultReward1 = Bytes
+
+// MarketPost200JSONResponseBody_Result_Reward defines model for MarketPost200JSONResponseBody.Result.Reward.
+type MarketPost200JSONResponseBody_Result_Reward struct {
+	union json.RawMessage
+}
+
+// MarketPost200JSONResponseBodyResultSpent0 defines model for MarketPost200JSONResponseBody.Result.Spent.0.
+type MarketPost200JSONResponseBodyResultSpent0 = int64
+
+// MarketPost200JSONResponseBodyResultSpent1 defines model for MarketPost200JSONResponseBody.Result.Spent.1.
+type MarketPost200JSONResponseBodyResultSpent1 = Bytes
+
+// MarketPost200JSONResponseBody_Result_Spent defines model for MarketPost200JSONResponseBody.Result.Spent.
+type MarketPost200JSONResponseBody_Result_Spent struct {
+	union json.RawMessage
+}
+
+// MarketStandingJSONBody defines body for MarketStanding for application/json ContentType.
+type MarketStandingJSONBody = map[string]any
+
+// MarketUploadJSONBody defines body for MarketUpload for application/json ContentType.
+type MarketUploadJSONBody struct {
+	Offset int64  `json:"offset"`
+	Piece  Bytes  `json:"piece"`
+	Upload string `json:"upload"`
+}
+
+// PrivacyRevokeJSONBody defines body for PrivacyRevoke for application/json ContentType.
+type PrivacyRevokeJSONBody struct {
+	DataProduct *string `json:"dataProduct,omitempty"`
+	Subject     string  `json:"subject"`
+}
+
 // ReceiptsPardonJSONBody defines body for ReceiptsPardon for application/json ContentType.
 type ReceiptsPardonJSONBody struct {
 	Server string `json:"server"`
@@ -3116,6 +3830,15 @@ type TrainingUploadJSONBody struct {
 	Sha256  string `json:"sha256"`
 }
 
+// WalletTransferJSONBody defines body for WalletTransfer for application/json ContentType.
+type WalletTransferJSONBody struct {
+	Amount Amount `json:"amount"`
+	To     string `json:"to"`
+}
+
+// ChainAnyBlockJSONRequestBody defines body for ChainAnyBlock for application/json ContentType.
+type ChainAnyBlockJSONRequestBody ChainAnyBlockJSONBody
+
 // ChainBlockJSONRequestBody defines body for ChainBlock for application/json ContentType.
 type ChainBlockJSONRequestBody ChainBlockJSONBody
 
@@ -3155,6 +3878,57 @@ type InferenceModelJSONRequestBody = InferenceModelJSONBody
 // InferenceReadJSONRequestBody defines body for InferenceRead for application/json ContentType.
 type InferenceReadJSONRequestBody InferenceReadJSONBody
 
+// MarketCancelJSONRequestBody defines body for MarketCancel for application/json ContentType.
+type MarketCancelJSONRequestBody MarketCancelJSONBody
+
+// MarketCancelLeaseJSONRequestBody defines body for MarketCancelLease for application/json ContentType.
+type MarketCancelLeaseJSONRequestBody MarketCancelLeaseJSONBody
+
+// MarketEnrolJSONRequestBody defines body for MarketEnrol for application/json ContentType.
+type MarketEnrolJSONRequestBody MarketEnrolJSONBody
+
+// MarketJobsJSONRequestBody defines body for MarketJobs for application/json ContentType.
+type MarketJobsJSONRequestBody = MarketJobsJSONBody
+
+// MarketJoinJSONRequestBody defines body for MarketJoin for application/json ContentType.
+type MarketJoinJSONRequestBody = MarketJoinJSONBody
+
+// MarketLeaseJSONRequestBody defines body for MarketLease for application/json ContentType.
+type MarketLeaseJSONRequestBody MarketLeaseJSONBody
+
+// MarketLeaseFileJSONRequestBody defines body for MarketLeaseFile for application/json ContentType.
+type MarketLeaseFileJSONRequestBody MarketLeaseFileJSONBody
+
+// MarketLeaseResultJSONRequestBody defines body for MarketLeaseResult for application/json ContentType.
+type MarketLeaseResultJSONRequestBody MarketLeaseResultJSONBody
+
+// MarketLeasesJSONRequestBody defines body for MarketLeases for application/json ContentType.
+type MarketLeasesJSONRequestBody = MarketLeasesJSONBody
+
+// MarketLeaveJSONRequestBody defines body for MarketLeave for application/json ContentType.
+type MarketLeaveJSONRequestBody = MarketLeaveJSONBody
+
+// MarketModelJSONRequestBody defines body for MarketModel for application/json ContentType.
+type MarketModelJSONRequestBody MarketModelJSONBody
+
+// MarketOfferJSONRequestBody defines body for MarketOffer for application/json ContentType.
+type MarketOfferJSONRequestBody MarketOfferJSONBody
+
+// MarketOffersJSONRequestBody defines body for MarketOffers for application/json ContentType.
+type MarketOffersJSONRequestBody = MarketOffersJSONBody
+
+// MarketPostJSONRequestBody defines body for MarketPost for application/json ContentType.
+type MarketPostJSONRequestBody MarketPostJSONBody
+
+// MarketStandingJSONRequestBody defines body for MarketStanding for application/json ContentType.
+type MarketStandingJSONRequestBody = MarketStandingJSONBody
+
+// MarketUploadJSONRequestBody defines body for MarketUpload for application/json ContentType.
+type MarketUploadJSONRequestBody MarketUploadJSONBody
+
+// PrivacyRevokeJSONRequestBody defines body for PrivacyRevoke for application/json ContentType.
+type PrivacyRevokeJSONRequestBody PrivacyRevokeJSONBody
+
 // ReceiptsPardonJSONRequestBody defines body for ReceiptsPardon for application/json ContentType.
 type ReceiptsPardonJSONRequestBody ReceiptsPardonJSONBody
 
@@ -3184,6 +3958,9 @@ type TrainingSubmitJSONRequestBody TrainingSubmitJSONBody
 
 // TrainingUploadJSONRequestBody defines body for TrainingUpload for application/json ContentType.
 type TrainingUploadJSONRequestBody TrainingUploadJSONBody
+
+// WalletTransferJSONRequestBody defines body for WalletTransfer for application/json ContentType.
+type WalletTransferJSONRequestBody WalletTransferJSONBody
 
 // AsTransactionAction7Order0 returns the union data inside the Transaction_Action_7_Order as a TransactionAction7Order0
 func (t Transaction_Action_7_Order) AsTransactionAction7Order0() (TransactionAction7Order0, error) {
@@ -4991,6 +5768,318 @@ func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call20(v 
 	return err
 }
 
+// AsTransactionInputAction12Call21 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call21
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call21() (TransactionInputAction12Call21, error) {
+	var body TransactionInputAction12Call21
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call21 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call21
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call21(v TransactionInputAction12Call21) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call21 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call21
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call21(v TransactionInputAction12Call21) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call22 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call22
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call22() (TransactionInputAction12Call22, error) {
+	var body TransactionInputAction12Call22
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call22 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call22
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call22(v TransactionInputAction12Call22) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call22 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call22
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call22(v TransactionInputAction12Call22) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call23 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call23
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call23() (TransactionInputAction12Call23, error) {
+	var body TransactionInputAction12Call23
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call23 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call23
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call23(v TransactionInputAction12Call23) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call23 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call23
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call23(v TransactionInputAction12Call23) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call24 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call24
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call24() (TransactionInputAction12Call24, error) {
+	var body TransactionInputAction12Call24
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call24 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call24
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call24(v TransactionInputAction12Call24) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call24 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call24
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call24(v TransactionInputAction12Call24) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call25 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call25
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call25() (TransactionInputAction12Call25, error) {
+	var body TransactionInputAction12Call25
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call25 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call25
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call25(v TransactionInputAction12Call25) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call25 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call25
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call25(v TransactionInputAction12Call25) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call26 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call26
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call26() (TransactionInputAction12Call26, error) {
+	var body TransactionInputAction12Call26
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call26 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call26
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call26(v TransactionInputAction12Call26) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call26 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call26
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call26(v TransactionInputAction12Call26) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call27 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call27
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call27() (TransactionInputAction12Call27, error) {
+	var body TransactionInputAction12Call27
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call27 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call27
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call27(v TransactionInputAction12Call27) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call27 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call27
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call27(v TransactionInputAction12Call27) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call28 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call28
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call28() (TransactionInputAction12Call28, error) {
+	var body TransactionInputAction12Call28
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call28 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call28
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call28(v TransactionInputAction12Call28) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call28 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call28
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call28(v TransactionInputAction12Call28) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call29 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call29
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call29() (TransactionInputAction12Call29, error) {
+	var body TransactionInputAction12Call29
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call29 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call29
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call29(v TransactionInputAction12Call29) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call29 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call29
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call29(v TransactionInputAction12Call29) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call30 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call30
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call30() (TransactionInputAction12Call30, error) {
+	var body TransactionInputAction12Call30
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call30 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call30
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call30(v TransactionInputAction12Call30) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call30 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call30
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call30(v TransactionInputAction12Call30) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call31 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call31
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call31() (TransactionInputAction12Call31, error) {
+	var body TransactionInputAction12Call31
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call31 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call31
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call31(v TransactionInputAction12Call31) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call31 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call31
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call31(v TransactionInputAction12Call31) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsTransactionInputAction12Call32 returns the union data inside the TransactionInput_Action_12_Call as a TransactionInputAction12Call32
+func (t TransactionInput_Action_12_Call) AsTransactionInputAction12Call32() (TransactionInputAction12Call32, error) {
+	var body TransactionInputAction12Call32
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromTransactionInputAction12Call32 overwrites any union data inside the TransactionInput_Action_12_Call as the provided TransactionInputAction12Call32
+func (t *TransactionInput_Action_12_Call) FromTransactionInputAction12Call32(v TransactionInputAction12Call32) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeTransactionInputAction12Call32 performs a merge with any union data inside the TransactionInput_Action_12_Call, using the provided TransactionInputAction12Call32
+func (t *TransactionInput_Action_12_Call) MergeTransactionInputAction12Call32(v TransactionInputAction12Call32) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
 func (t TransactionInput_Action_12_Call) MarshalJSON() ([]byte, error) {
 	b, err := t.union.MarshalJSON()
 	return b, err
@@ -5349,6 +6438,924 @@ func (t *TransactionInput_Action) UnmarshalJSON(b []byte) error {
 	return err
 }
 
+// AsMarketCancel200JSONResponseBodyResultReward0 returns the union data inside the MarketCancel200JSONResponseBody_Result_Reward as a MarketCancel200JSONResponseBodyResultReward0
+func (t MarketCancel200JSONResponseBody_Result_Reward) AsMarketCancel200JSONResponseBodyResultReward0() (MarketCancel200JSONResponseBodyResultReward0, error) {
+	var body MarketCancel200JSONResponseBodyResultReward0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketCancel200JSONResponseBodyResultReward0 overwrites any union data inside the MarketCancel200JSONResponseBody_Result_Reward as the provided MarketCancel200JSONResponseBodyResultReward0
+func (t *MarketCancel200JSONResponseBody_Result_Reward) FromMarketCancel200JSONResponseBodyResultReward0(v MarketCancel200JSONResponseBodyResultReward0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketCancel200JSONResponseBodyResultReward0 performs a merge with any union data inside the MarketCancel200JSONResponseBody_Result_Reward, using the provided MarketCancel200JSONResponseBodyResultReward0
+func (t *MarketCancel200JSONResponseBody_Result_Reward) MergeMarketCancel200JSONResponseBodyResultReward0(v MarketCancel200JSONResponseBodyResultReward0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketCancel200JSONResponseBodyResultReward1 returns the union data inside the MarketCancel200JSONResponseBody_Result_Reward as a MarketCancel200JSONResponseBodyResultReward1
+func (t MarketCancel200JSONResponseBody_Result_Reward) AsMarketCancel200JSONResponseBodyResultReward1() (MarketCancel200JSONResponseBodyResultReward1, error) {
+	var body MarketCancel200JSONResponseBodyResultReward1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketCancel200JSONResponseBodyResultReward1 overwrites any union data inside the MarketCancel200JSONResponseBody_Result_Reward as the provided MarketCancel200JSONResponseBodyResultReward1
+func (t *MarketCancel200JSONResponseBody_Result_Reward) FromMarketCancel200JSONResponseBodyResultReward1(v MarketCancel200JSONResponseBodyResultReward1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketCancel200JSONResponseBodyResultReward1 performs a merge with any union data inside the MarketCancel200JSONResponseBody_Result_Reward, using the provided MarketCancel200JSONResponseBodyResultReward1
+func (t *MarketCancel200JSONResponseBody_Result_Reward) MergeMarketCancel200JSONResponseBodyResultReward1(v MarketCancel200JSONResponseBodyResultReward1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t MarketCancel200JSONResponseBody_Result_Reward) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketCancel200JSONResponseBody_Result_Reward) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketCancel200JSONResponseBodyResultSpent0 returns the union data inside the MarketCancel200JSONResponseBody_Result_Spent as a MarketCancel200JSONResponseBodyResultSpent0
+func (t MarketCancel200JSONResponseBody_Result_Spent) AsMarketCancel200JSONResponseBodyResultSpent0() (MarketCancel200JSONResponseBodyResultSpent0, error) {
+	var body MarketCancel200JSONResponseBodyResultSpent0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketCancel200JSONResponseBodyResultSpent0 overwrites any union data inside the MarketCancel200JSONResponseBody_Result_Spent as the provided MarketCancel200JSONResponseBodyResultSpent0
+func (t *MarketCancel200JSONResponseBody_Result_Spent) FromMarketCancel200JSONResponseBodyResultSpent0(v MarketCancel200JSONResponseBodyResultSpent0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketCancel200JSONResponseBodyResultSpent0 performs a merge with any union data inside the MarketCancel200JSONResponseBody_Result_Spent, using the provided MarketCancel200JSONResponseBodyResultSpent0
+func (t *MarketCancel200JSONResponseBody_Result_Spent) MergeMarketCancel200JSONResponseBodyResultSpent0(v MarketCancel200JSONResponseBodyResultSpent0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketCancel200JSONResponseBodyResultSpent1 returns the union data inside the MarketCancel200JSONResponseBody_Result_Spent as a MarketCancel200JSONResponseBodyResultSpent1
+func (t MarketCancel200JSONResponseBody_Result_Spent) AsMarketCancel200JSONResponseBodyResultSpent1() (MarketCancel200JSONResponseBodyResultSpent1, error) {
+	var body MarketCancel200JSONResponseBodyResultSpent1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketCancel200JSONResponseBodyResultSpent1 overwrites any union data inside the MarketCancel200JSONResponseBody_Result_Spent as the provided MarketCancel200JSONResponseBodyResultSpent1
+func (t *MarketCancel200JSONResponseBody_Result_Spent) FromMarketCancel200JSONResponseBodyResultSpent1(v MarketCancel200JSONResponseBodyResultSpent1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketCancel200JSONResponseBodyResultSpent1 performs a merge with any union data inside the MarketCancel200JSONResponseBody_Result_Spent, using the provided MarketCancel200JSONResponseBodyResultSpent1
+func (t *MarketCancel200JSONResponseBody_Result_Spent) MergeMarketCancel200JSONResponseBodyResultSpent1(v MarketCancel200JSONResponseBodyResultSpent1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t MarketCancel200JSONResponseBody_Result_Spent) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketCancel200JSONResponseBody_Result_Spent) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketCancelLeaseJSONBodyLease0 returns the union data inside the MarketCancelLeaseJSONBody_Lease as a MarketCancelLeaseJSONBodyLease0
+func (t MarketCancelLeaseJSONBody_Lease) AsMarketCancelLeaseJSONBodyLease0() (MarketCancelLeaseJSONBodyLease0, error) {
+	var body MarketCancelLeaseJSONBodyLease0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketCancelLeaseJSONBodyLease0 overwrites any union data inside the MarketCancelLeaseJSONBody_Lease as the provided MarketCancelLeaseJSONBodyLease0
+func (t *MarketCancelLeaseJSONBody_Lease) FromMarketCancelLeaseJSONBodyLease0(v MarketCancelLeaseJSONBodyLease0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketCancelLeaseJSONBodyLease0 performs a merge with any union data inside the MarketCancelLeaseJSONBody_Lease, using the provided MarketCancelLeaseJSONBodyLease0
+func (t *MarketCancelLeaseJSONBody_Lease) MergeMarketCancelLeaseJSONBodyLease0(v MarketCancelLeaseJSONBodyLease0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketCancelLeaseJSONBodyLease1 returns the union data inside the MarketCancelLeaseJSONBody_Lease as a MarketCancelLeaseJSONBodyLease1
+func (t MarketCancelLeaseJSONBody_Lease) AsMarketCancelLeaseJSONBodyLease1() (MarketCancelLeaseJSONBodyLease1, error) {
+	var body MarketCancelLeaseJSONBodyLease1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketCancelLeaseJSONBodyLease1 overwrites any union data inside the MarketCancelLeaseJSONBody_Lease as the provided MarketCancelLeaseJSONBodyLease1
+func (t *MarketCancelLeaseJSONBody_Lease) FromMarketCancelLeaseJSONBodyLease1(v MarketCancelLeaseJSONBodyLease1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketCancelLeaseJSONBodyLease1 performs a merge with any union data inside the MarketCancelLeaseJSONBody_Lease, using the provided MarketCancelLeaseJSONBodyLease1
+func (t *MarketCancelLeaseJSONBody_Lease) MergeMarketCancelLeaseJSONBodyLease1(v MarketCancelLeaseJSONBodyLease1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// UnmarshalText sets the union from the text of a path, query, header or cookie
+// parameter, which carries no JSON type.
+// Text that is exactly a JSON integer, with nothing around it, is taken as one; anything else is a string.
+func (t *MarketCancelLeaseJSONBody_Lease) UnmarshalText(text []byte) error {
+	var value any
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if len(bytes.TrimSpace(text)) == len(text) && json.Valid(text) && decoder.Decode(&value) == nil {
+		if number, ok := value.(json.Number); ok {
+			if _, err := number.Int64(); err == nil {
+				t.union = json.RawMessage(number.String())
+				return nil
+			}
+		}
+	}
+	b, err := runtime.JSONMarshal(string(text))
+	if err != nil {
+		return err
+	}
+	t.union = b
+	return nil
+}
+
+// Bind implements runtime.Binder, which binds exploded query parameters; see UnmarshalText.
+func (t *MarketCancelLeaseJSONBody_Lease) Bind(src string) error {
+	return t.UnmarshalText([]byte(src))
+}
+
+func (t MarketCancelLeaseJSONBody_Lease) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketCancelLeaseJSONBody_Lease) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketJobs200JSONResponseBodyResultJobsReward0 returns the union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Reward as a MarketJobs200JSONResponseBodyResultJobsReward0
+func (t MarketJobs200JSONResponseBody_Result_Jobs_Reward) AsMarketJobs200JSONResponseBodyResultJobsReward0() (MarketJobs200JSONResponseBodyResultJobsReward0, error) {
+	var body MarketJobs200JSONResponseBodyResultJobsReward0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketJobs200JSONResponseBodyResultJobsReward0 overwrites any union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Reward as the provided MarketJobs200JSONResponseBodyResultJobsReward0
+func (t *MarketJobs200JSONResponseBody_Result_Jobs_Reward) FromMarketJobs200JSONResponseBodyResultJobsReward0(v MarketJobs200JSONResponseBodyResultJobsReward0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketJobs200JSONResponseBodyResultJobsReward0 performs a merge with any union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Reward, using the provided MarketJobs200JSONResponseBodyResultJobsReward0
+func (t *MarketJobs200JSONResponseBody_Result_Jobs_Reward) MergeMarketJobs200JSONResponseBodyResultJobsReward0(v MarketJobs200JSONResponseBodyResultJobsReward0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketJobs200JSONResponseBodyResultJobsReward1 returns the union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Reward as a MarketJobs200JSONResponseBodyResultJobsReward1
+func (t MarketJobs200JSONResponseBody_Result_Jobs_Reward) AsMarketJobs200JSONResponseBodyResultJobsReward1() (MarketJobs200JSONResponseBodyResultJobsReward1, error) {
+	var body MarketJobs200JSONResponseBodyResultJobsReward1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketJobs200JSONResponseBodyResultJobsReward1 overwrites any union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Reward as the provided MarketJobs200JSONResponseBodyResultJobsReward1
+func (t *MarketJobs200JSONResponseBody_Result_Jobs_Reward) FromMarketJobs200JSONResponseBodyResultJobsReward1(v MarketJobs200JSONResponseBodyResultJobsReward1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketJobs200JSONResponseBodyResultJobsReward1 performs a merge with any union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Reward, using the provided MarketJobs200JSONResponseBodyResultJobsReward1
+func (t *MarketJobs200JSONResponseBody_Result_Jobs_Reward) MergeMarketJobs200JSONResponseBodyResultJobsReward1(v MarketJobs200JSONResponseBodyResultJobsReward1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t MarketJobs200JSONResponseBody_Result_Jobs_Reward) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketJobs200JSONResponseBody_Result_Jobs_Reward) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketJobs200JSONResponseBodyResultJobsSpent0 returns the union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Spent as a MarketJobs200JSONResponseBodyResultJobsSpent0
+func (t MarketJobs200JSONResponseBody_Result_Jobs_Spent) AsMarketJobs200JSONResponseBodyResultJobsSpent0() (MarketJobs200JSONResponseBodyResultJobsSpent0, error) {
+	var body MarketJobs200JSONResponseBodyResultJobsSpent0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketJobs200JSONResponseBodyResultJobsSpent0 overwrites any union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Spent as the provided MarketJobs200JSONResponseBodyResultJobsSpent0
+func (t *MarketJobs200JSONResponseBody_Result_Jobs_Spent) FromMarketJobs200JSONResponseBodyResultJobsSpent0(v MarketJobs200JSONResponseBodyResultJobsSpent0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketJobs200JSONResponseBodyResultJobsSpent0 performs a merge with any union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Spent, using the provided MarketJobs200JSONResponseBodyResultJobsSpent0
+func (t *MarketJobs200JSONResponseBody_Result_Jobs_Spent) MergeMarketJobs200JSONResponseBodyResultJobsSpent0(v MarketJobs200JSONResponseBodyResultJobsSpent0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketJobs200JSONResponseBodyResultJobsSpent1 returns the union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Spent as a MarketJobs200JSONResponseBodyResultJobsSpent1
+func (t MarketJobs200JSONResponseBody_Result_Jobs_Spent) AsMarketJobs200JSONResponseBodyResultJobsSpent1() (MarketJobs200JSONResponseBodyResultJobsSpent1, error) {
+	var body MarketJobs200JSONResponseBodyResultJobsSpent1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketJobs200JSONResponseBodyResultJobsSpent1 overwrites any union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Spent as the provided MarketJobs200JSONResponseBodyResultJobsSpent1
+func (t *MarketJobs200JSONResponseBody_Result_Jobs_Spent) FromMarketJobs200JSONResponseBodyResultJobsSpent1(v MarketJobs200JSONResponseBodyResultJobsSpent1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketJobs200JSONResponseBodyResultJobsSpent1 performs a merge with any union data inside the MarketJobs200JSONResponseBody_Result_Jobs_Spent, using the provided MarketJobs200JSONResponseBodyResultJobsSpent1
+func (t *MarketJobs200JSONResponseBody_Result_Jobs_Spent) MergeMarketJobs200JSONResponseBodyResultJobsSpent1(v MarketJobs200JSONResponseBodyResultJobsSpent1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t MarketJobs200JSONResponseBody_Result_Jobs_Spent) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketJobs200JSONResponseBody_Result_Jobs_Spent) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketLeaseJSONBodyTrainingModel0 returns the union data inside the MarketLeaseJSONBody_Training_Model as a MarketLeaseJSONBodyTrainingModel0
+func (t MarketLeaseJSONBody_Training_Model) AsMarketLeaseJSONBodyTrainingModel0() (MarketLeaseJSONBodyTrainingModel0, error) {
+	var body MarketLeaseJSONBodyTrainingModel0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketLeaseJSONBodyTrainingModel0 overwrites any union data inside the MarketLeaseJSONBody_Training_Model as the provided MarketLeaseJSONBodyTrainingModel0
+func (t *MarketLeaseJSONBody_Training_Model) FromMarketLeaseJSONBodyTrainingModel0(v MarketLeaseJSONBodyTrainingModel0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketLeaseJSONBodyTrainingModel0 performs a merge with any union data inside the MarketLeaseJSONBody_Training_Model, using the provided MarketLeaseJSONBodyTrainingModel0
+func (t *MarketLeaseJSONBody_Training_Model) MergeMarketLeaseJSONBodyTrainingModel0(v MarketLeaseJSONBodyTrainingModel0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketLeaseJSONBodyTrainingModel1 returns the union data inside the MarketLeaseJSONBody_Training_Model as a MarketLeaseJSONBodyTrainingModel1
+func (t MarketLeaseJSONBody_Training_Model) AsMarketLeaseJSONBodyTrainingModel1() (MarketLeaseJSONBodyTrainingModel1, error) {
+	var body MarketLeaseJSONBodyTrainingModel1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketLeaseJSONBodyTrainingModel1 overwrites any union data inside the MarketLeaseJSONBody_Training_Model as the provided MarketLeaseJSONBodyTrainingModel1
+func (t *MarketLeaseJSONBody_Training_Model) FromMarketLeaseJSONBodyTrainingModel1(v MarketLeaseJSONBodyTrainingModel1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketLeaseJSONBodyTrainingModel1 performs a merge with any union data inside the MarketLeaseJSONBody_Training_Model, using the provided MarketLeaseJSONBodyTrainingModel1
+func (t *MarketLeaseJSONBody_Training_Model) MergeMarketLeaseJSONBodyTrainingModel1(v MarketLeaseJSONBodyTrainingModel1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t MarketLeaseJSONBody_Training_Model) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketLeaseJSONBody_Training_Model) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketLeaseFileJSONBodyLease0 returns the union data inside the MarketLeaseFileJSONBody_Lease as a MarketLeaseFileJSONBodyLease0
+func (t MarketLeaseFileJSONBody_Lease) AsMarketLeaseFileJSONBodyLease0() (MarketLeaseFileJSONBodyLease0, error) {
+	var body MarketLeaseFileJSONBodyLease0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketLeaseFileJSONBodyLease0 overwrites any union data inside the MarketLeaseFileJSONBody_Lease as the provided MarketLeaseFileJSONBodyLease0
+func (t *MarketLeaseFileJSONBody_Lease) FromMarketLeaseFileJSONBodyLease0(v MarketLeaseFileJSONBodyLease0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketLeaseFileJSONBodyLease0 performs a merge with any union data inside the MarketLeaseFileJSONBody_Lease, using the provided MarketLeaseFileJSONBodyLease0
+func (t *MarketLeaseFileJSONBody_Lease) MergeMarketLeaseFileJSONBodyLease0(v MarketLeaseFileJSONBodyLease0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketLeaseFileJSONBodyLease1 returns the union data inside the MarketLeaseFileJSONBody_Lease as a MarketLeaseFileJSONBodyLease1
+func (t MarketLeaseFileJSONBody_Lease) AsMarketLeaseFileJSONBodyLease1() (MarketLeaseFileJSONBodyLease1, error) {
+	var body MarketLeaseFileJSONBodyLease1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketLeaseFileJSONBodyLease1 overwrites any union data inside the MarketLeaseFileJSONBody_Lease as the provided MarketLeaseFileJSONBodyLease1
+func (t *MarketLeaseFileJSONBody_Lease) FromMarketLeaseFileJSONBodyLease1(v MarketLeaseFileJSONBodyLease1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketLeaseFileJSONBodyLease1 performs a merge with any union data inside the MarketLeaseFileJSONBody_Lease, using the provided MarketLeaseFileJSONBodyLease1
+func (t *MarketLeaseFileJSONBody_Lease) MergeMarketLeaseFileJSONBodyLease1(v MarketLeaseFileJSONBodyLease1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// UnmarshalText sets the union from the text of a path, query, header or cookie
+// parameter, which carries no JSON type.
+// Text that is exactly a JSON integer, with nothing around it, is taken as one; anything else is a string.
+func (t *MarketLeaseFileJSONBody_Lease) UnmarshalText(text []byte) error {
+	var value any
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if len(bytes.TrimSpace(text)) == len(text) && json.Valid(text) && decoder.Decode(&value) == nil {
+		if number, ok := value.(json.Number); ok {
+			if _, err := number.Int64(); err == nil {
+				t.union = json.RawMessage(number.String())
+				return nil
+			}
+		}
+	}
+	b, err := runtime.JSONMarshal(string(text))
+	if err != nil {
+		return err
+	}
+	t.union = b
+	return nil
+}
+
+// Bind implements runtime.Binder, which binds exploded query parameters; see UnmarshalText.
+func (t *MarketLeaseFileJSONBody_Lease) Bind(src string) error {
+	return t.UnmarshalText([]byte(src))
+}
+
+func (t MarketLeaseFileJSONBody_Lease) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketLeaseFileJSONBody_Lease) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketLeaseResultJSONBodyLease0 returns the union data inside the MarketLeaseResultJSONBody_Lease as a MarketLeaseResultJSONBodyLease0
+func (t MarketLeaseResultJSONBody_Lease) AsMarketLeaseResultJSONBodyLease0() (MarketLeaseResultJSONBodyLease0, error) {
+	var body MarketLeaseResultJSONBodyLease0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketLeaseResultJSONBodyLease0 overwrites any union data inside the MarketLeaseResultJSONBody_Lease as the provided MarketLeaseResultJSONBodyLease0
+func (t *MarketLeaseResultJSONBody_Lease) FromMarketLeaseResultJSONBodyLease0(v MarketLeaseResultJSONBodyLease0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketLeaseResultJSONBodyLease0 performs a merge with any union data inside the MarketLeaseResultJSONBody_Lease, using the provided MarketLeaseResultJSONBodyLease0
+func (t *MarketLeaseResultJSONBody_Lease) MergeMarketLeaseResultJSONBodyLease0(v MarketLeaseResultJSONBodyLease0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketLeaseResultJSONBodyLease1 returns the union data inside the MarketLeaseResultJSONBody_Lease as a MarketLeaseResultJSONBodyLease1
+func (t MarketLeaseResultJSONBody_Lease) AsMarketLeaseResultJSONBodyLease1() (MarketLeaseResultJSONBodyLease1, error) {
+	var body MarketLeaseResultJSONBodyLease1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketLeaseResultJSONBodyLease1 overwrites any union data inside the MarketLeaseResultJSONBody_Lease as the provided MarketLeaseResultJSONBodyLease1
+func (t *MarketLeaseResultJSONBody_Lease) FromMarketLeaseResultJSONBodyLease1(v MarketLeaseResultJSONBodyLease1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketLeaseResultJSONBodyLease1 performs a merge with any union data inside the MarketLeaseResultJSONBody_Lease, using the provided MarketLeaseResultJSONBodyLease1
+func (t *MarketLeaseResultJSONBody_Lease) MergeMarketLeaseResultJSONBodyLease1(v MarketLeaseResultJSONBodyLease1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// UnmarshalText sets the union from the text of a path, query, header or cookie
+// parameter, which carries no JSON type.
+// Text that is exactly a JSON integer, with nothing around it, is taken as one; anything else is a string.
+func (t *MarketLeaseResultJSONBody_Lease) UnmarshalText(text []byte) error {
+	var value any
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if len(bytes.TrimSpace(text)) == len(text) && json.Valid(text) && decoder.Decode(&value) == nil {
+		if number, ok := value.(json.Number); ok {
+			if _, err := number.Int64(); err == nil {
+				t.union = json.RawMessage(number.String())
+				return nil
+			}
+		}
+	}
+	b, err := runtime.JSONMarshal(string(text))
+	if err != nil {
+		return err
+	}
+	t.union = b
+	return nil
+}
+
+// Bind implements runtime.Binder, which binds exploded query parameters; see UnmarshalText.
+func (t *MarketLeaseResultJSONBody_Lease) Bind(src string) error {
+	return t.UnmarshalText([]byte(src))
+}
+
+func (t MarketLeaseResultJSONBody_Lease) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketLeaseResultJSONBody_Lease) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketModel200JSONResponseBodyResultReward0 returns the union data inside the MarketModel200JSONResponseBody_Result_Reward as a MarketModel200JSONResponseBodyResultReward0
+func (t MarketModel200JSONResponseBody_Result_Reward) AsMarketModel200JSONResponseBodyResultReward0() (MarketModel200JSONResponseBodyResultReward0, error) {
+	var body MarketModel200JSONResponseBodyResultReward0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketModel200JSONResponseBodyResultReward0 overwrites any union data inside the MarketModel200JSONResponseBody_Result_Reward as the provided MarketModel200JSONResponseBodyResultReward0
+func (t *MarketModel200JSONResponseBody_Result_Reward) FromMarketModel200JSONResponseBodyResultReward0(v MarketModel200JSONResponseBodyResultReward0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketModel200JSONResponseBodyResultReward0 performs a merge with any union data inside the MarketModel200JSONResponseBody_Result_Reward, using the provided MarketModel200JSONResponseBodyResultReward0
+func (t *MarketModel200JSONResponseBody_Result_Reward) MergeMarketModel200JSONResponseBodyResultReward0(v MarketModel200JSONResponseBodyResultReward0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketModel200JSONResponseBodyResultReward1 returns the union data inside the MarketModel200JSONResponseBody_Result_Reward as a MarketModel200JSONResponseBodyResultReward1
+func (t MarketModel200JSONResponseBody_Result_Reward) AsMarketModel200JSONResponseBodyResultReward1() (MarketModel200JSONResponseBodyResultReward1, error) {
+	var body MarketModel200JSONResponseBodyResultReward1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketModel200JSONResponseBodyResultReward1 overwrites any union data inside the MarketModel200JSONResponseBody_Result_Reward as the provided MarketModel200JSONResponseBodyResultReward1
+func (t *MarketModel200JSONResponseBody_Result_Reward) FromMarketModel200JSONResponseBodyResultReward1(v MarketModel200JSONResponseBodyResultReward1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketModel200JSONResponseBodyResultReward1 performs a merge with any union data inside the MarketModel200JSONResponseBody_Result_Reward, using the provided MarketModel200JSONResponseBodyResultReward1
+func (t *MarketModel200JSONResponseBody_Result_Reward) MergeMarketModel200JSONResponseBodyResultReward1(v MarketModel200JSONResponseBodyResultReward1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t MarketModel200JSONResponseBody_Result_Reward) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketModel200JSONResponseBody_Result_Reward) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketModel200JSONResponseBodyResultSpent0 returns the union data inside the MarketModel200JSONResponseBody_Result_Spent as a MarketModel200JSONResponseBodyResultSpent0
+func (t MarketModel200JSONResponseBody_Result_Spent) AsMarketModel200JSONResponseBodyResultSpent0() (MarketModel200JSONResponseBodyResultSpent0, error) {
+	var body MarketModel200JSONResponseBodyResultSpent0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketModel200JSONResponseBodyResultSpent0 overwrites any union data inside the MarketModel200JSONResponseBody_Result_Spent as the provided MarketModel200JSONResponseBodyResultSpent0
+func (t *MarketModel200JSONResponseBody_Result_Spent) FromMarketModel200JSONResponseBodyResultSpent0(v MarketModel200JSONResponseBodyResultSpent0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketModel200JSONResponseBodyResultSpent0 performs a merge with any union data inside the MarketModel200JSONResponseBody_Result_Spent, using the provided MarketModel200JSONResponseBodyResultSpent0
+func (t *MarketModel200JSONResponseBody_Result_Spent) MergeMarketModel200JSONResponseBodyResultSpent0(v MarketModel200JSONResponseBodyResultSpent0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketModel200JSONResponseBodyResultSpent1 returns the union data inside the MarketModel200JSONResponseBody_Result_Spent as a MarketModel200JSONResponseBodyResultSpent1
+func (t MarketModel200JSONResponseBody_Result_Spent) AsMarketModel200JSONResponseBodyResultSpent1() (MarketModel200JSONResponseBodyResultSpent1, error) {
+	var body MarketModel200JSONResponseBodyResultSpent1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketModel200JSONResponseBodyResultSpent1 overwrites any union data inside the MarketModel200JSONResponseBody_Result_Spent as the provided MarketModel200JSONResponseBodyResultSpent1
+func (t *MarketModel200JSONResponseBody_Result_Spent) FromMarketModel200JSONResponseBodyResultSpent1(v MarketModel200JSONResponseBodyResultSpent1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketModel200JSONResponseBodyResultSpent1 performs a merge with any union data inside the MarketModel200JSONResponseBody_Result_Spent, using the provided MarketModel200JSONResponseBodyResultSpent1
+func (t *MarketModel200JSONResponseBody_Result_Spent) MergeMarketModel200JSONResponseBodyResultSpent1(v MarketModel200JSONResponseBodyResultSpent1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t MarketModel200JSONResponseBody_Result_Spent) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketModel200JSONResponseBody_Result_Spent) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketPostJSONBodyLayers0 returns the union data inside the MarketPostJSONBody_Layers_Item as a MarketPostJSONBodyLayers0
+func (t MarketPostJSONBody_Layers_Item) AsMarketPostJSONBodyLayers0() (MarketPostJSONBodyLayers0, error) {
+	var body MarketPostJSONBodyLayers0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketPostJSONBodyLayers0 overwrites any union data inside the MarketPostJSONBody_Layers_Item as the provided MarketPostJSONBodyLayers0
+func (t *MarketPostJSONBody_Layers_Item) FromMarketPostJSONBodyLayers0(v MarketPostJSONBodyLayers0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketPostJSONBodyLayers0 performs a merge with any union data inside the MarketPostJSONBody_Layers_Item, using the provided MarketPostJSONBodyLayers0
+func (t *MarketPostJSONBody_Layers_Item) MergeMarketPostJSONBodyLayers0(v MarketPostJSONBodyLayers0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketPostJSONBodyLayers1 returns the union data inside the MarketPostJSONBody_Layers_Item as a MarketPostJSONBodyLayers1
+func (t MarketPostJSONBody_Layers_Item) AsMarketPostJSONBodyLayers1() (MarketPostJSONBodyLayers1, error) {
+	var body MarketPostJSONBodyLayers1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketPostJSONBodyLayers1 overwrites any union data inside the MarketPostJSONBody_Layers_Item as the provided MarketPostJSONBodyLayers1
+func (t *MarketPostJSONBody_Layers_Item) FromMarketPostJSONBodyLayers1(v MarketPostJSONBodyLayers1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketPostJSONBodyLayers1 performs a merge with any union data inside the MarketPostJSONBody_Layers_Item, using the provided MarketPostJSONBodyLayers1
+func (t *MarketPostJSONBody_Layers_Item) MergeMarketPostJSONBodyLayers1(v MarketPostJSONBodyLayers1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// UnmarshalText sets the union from the text of a path, query, header or cookie
+// parameter, which carries no JSON type.
+// Text that is exactly a JSON integer, with nothing around it, is taken as one; anything else is a string.
+func (t *MarketPostJSONBody_Layers_Item) UnmarshalText(text []byte) error {
+	var value any
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if len(bytes.TrimSpace(text)) == len(text) && json.Valid(text) && decoder.Decode(&value) == nil {
+		if number, ok := value.(json.Number); ok {
+			if _, err := number.Int64(); err == nil {
+				t.union = json.RawMessage(number.String())
+				return nil
+			}
+		}
+	}
+	b, err := runtime.JSONMarshal(string(text))
+	if err != nil {
+		return err
+	}
+	t.union = b
+	return nil
+}
+
+// Bind implements runtime.Binder, which binds exploded query parameters; see UnmarshalText.
+func (t *MarketPostJSONBody_Layers_Item) Bind(src string) error {
+	return t.UnmarshalText([]byte(src))
+}
+
+func (t MarketPostJSONBody_Layers_Item) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketPostJSONBody_Layers_Item) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketPost200JSONResponseBodyResultReward0 returns the union data inside the MarketPost200JSONResponseBody_Result_Reward as a MarketPost200JSONResponseBodyResultReward0
+func (t MarketPost200JSONResponseBody_Result_Reward) AsMarketPost200JSONResponseBodyResultReward0() (MarketPost200JSONResponseBodyResultReward0, error) {
+	var body MarketPost200JSONResponseBodyResultReward0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketPost200JSONResponseBodyResultReward0 overwrites any union data inside the MarketPost200JSONResponseBody_Result_Reward as the provided MarketPost200JSONResponseBodyResultReward0
+func (t *MarketPost200JSONResponseBody_Result_Reward) FromMarketPost200JSONResponseBodyResultReward0(v MarketPost200JSONResponseBodyResultReward0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketPost200JSONResponseBodyResultReward0 performs a merge with any union data inside the MarketPost200JSONResponseBody_Result_Reward, using the provided MarketPost200JSONResponseBodyResultReward0
+func (t *MarketPost200JSONResponseBody_Result_Reward) MergeMarketPost200JSONResponseBodyResultReward0(v MarketPost200JSONResponseBodyResultReward0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketPost200JSONResponseBodyResultReward1 returns the union data inside the MarketPost200JSONResponseBody_Result_Reward as a MarketPost200JSONResponseBodyResultReward1
+func (t MarketPost200JSONResponseBody_Result_Reward) AsMarketPost200JSONResponseBodyResultReward1() (MarketPost200JSONResponseBodyResultReward1, error) {
+	var body MarketPost200JSONResponseBodyResultReward1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketPost200JSONResponseBodyResultReward1 overwrites any union data inside the MarketPost200JSONResponseBody_Result_Reward as the provided MarketPost200JSONResponseBodyResultReward1
+func (t *MarketPost200JSONResponseBody_Result_Reward) FromMarketPost200JSONResponseBodyResultReward1(v MarketPost200JSONResponseBodyResultReward1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketPost200JSONResponseBodyResultReward1 performs a merge with any union data inside the MarketPost200JSONResponseBody_Result_Reward, using the provided MarketPost200JSONResponseBodyResultReward1
+func (t *MarketPost200JSONResponseBody_Result_Reward) MergeMarketPost200JSONResponseBodyResultReward1(v MarketPost200JSONResponseBodyResultReward1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t MarketPost200JSONResponseBody_Result_Reward) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketPost200JSONResponseBody_Result_Reward) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketPost200JSONResponseBodyResultSpent0 returns the union data inside the MarketPost200JSONResponseBody_Result_Spent as a MarketPost200JSONResponseBodyResultSpent0
+func (t MarketPost200JSONResponseBody_Result_Spent) AsMarketPost200JSONResponseBodyResultSpent0() (MarketPost200JSONResponseBodyResultSpent0, error) {
+	var body MarketPost200JSONResponseBodyResultSpent0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketPost200JSONResponseBodyResultSpent0 overwrites any union data inside the MarketPost200JSONResponseBody_Result_Spent as the provided MarketPost200JSONResponseBodyResultSpent0
+func (t *MarketPost200JSONResponseBody_Result_Spent) FromMarketPost200JSONResponseBodyResultSpent0(v MarketPost200JSONResponseBodyResultSpent0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketPost200JSONResponseBodyResultSpent0 performs a merge with any union data inside the MarketPost200JSONResponseBody_Result_Spent, using the provided MarketPost200JSONResponseBodyResultSpent0
+func (t *MarketPost200JSONResponseBody_Result_Spent) MergeMarketPost200JSONResponseBodyResultSpent0(v MarketPost200JSONResponseBodyResultSpent0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketPost200JSONResponseBodyResultSpent1 returns the union data inside the MarketPost200JSONResponseBody_Result_Spent as a MarketPost200JSONResponseBodyResultSpent1
+func (t MarketPost200JSONResponseBody_Result_Spent) AsMarketPost200JSONResponseBodyResultSpent1() (MarketPost200JSONResponseBodyResultSpent1, error) {
+	var body MarketPost200JSONResponseBodyResultSpent1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketPost200JSONResponseBodyResultSpent1 overwrites any union data inside the MarketPost200JSONResponseBody_Result_Spent as the provided MarketPost200JSONResponseBodyResultSpent1
+func (t *MarketPost200JSONResponseBody_Result_Spent) FromMarketPost200JSONResponseBodyResultSpent1(v MarketPost200JSONResponseBodyResultSpent1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketPost200JSONResponseBodyResultSpent1 performs a merge with any union data inside the MarketPost200JSONResponseBody_Result_Spent, using the provided MarketPost200JSONResponseBodyResultSpent1
+func (t *MarketPost200JSONResponseBody_Result_Spent) MergeMarketPost200JSONResponseBodyResultSpent1(v MarketPost200JSONResponseBodyResultSpent1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t MarketPost200JSONResponseBody_Result_Spent) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketPost200JSONResponseBody_Result_Spent) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
 // AsServerReceipts returns the union data inside the ReceiptsStatus200JSONResponseBody_Result as a ServerReceipts
 func (t ReceiptsStatus200JSONResponseBody_Result) AsServerReceipts() (ServerReceipts, error) {
 	var body ServerReceipts
@@ -5505,14 +7512,28 @@ type ClientInterface interface {
 	// Corresponds with GET /readyz (the `Readiness` operationId).
 	Readiness(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ChainBlockWithBody A final block. Declined as `notFinal` or `pruned`.
+	// ChainAnyBlockWithBody A final block, whose transactions may be of types that later releases add.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/chain.anyBlock (the `ChainAnyBlock` operationId).
+	ChainAnyBlockWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ChainAnyBlock A final block, whose transactions may be of types that later releases add.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/chain.anyBlock (the `ChainAnyBlock` operationId).
+	ChainAnyBlock(ctx context.Context, body ChainAnyBlockJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ChainBlockWithBody A final block. Declined as `notFinal`, `pruned`, or `laterActions` if only `chain.anyBlock` can show it.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/operations/chain.block (the `ChainBlock` operationId).
 	ChainBlockWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ChainBlock A final block. Declined as `notFinal` or `pruned`.
+	// ChainBlock A final block. Declined as `notFinal`, `pruned`, or `laterActions` if only `chain.anyBlock` can show it.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -5687,6 +7708,244 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/inference.read (the `InferenceRead` operationId).
 	InferenceRead(ctx context.Context, body InferenceReadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// MarketCancelWithBody Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.cancel (the `MarketCancel` operationId).
+	MarketCancelWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketCancel Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.cancel (the `MarketCancel` operationId).
+	MarketCancel(ctx context.Context, body MarketCancelJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketCancelLeaseWithBody Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.cancelLease (the `MarketCancelLease` operationId).
+	MarketCancelLeaseWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketCancelLease Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.cancelLease (the `MarketCancelLease` operationId).
+	MarketCancelLease(ctx context.Context, body MarketCancelLeaseJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketEnrolWithBody Stores persons' consents and encrypted rows, all or none. Each private field holds at most 4 MiB.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.enrol (the `MarketEnrol` operationId).
+	MarketEnrolWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketEnrol Stores persons' consents and encrypted rows, all or none. Each private field holds at most 4 MiB.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.enrol (the `MarketEnrol` operationId).
+	MarketEnrol(ctx context.Context, body MarketEnrolJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketJobsWithBody The open and the ended jobs of the requester, oldest first.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.jobs (the `MarketJobs` operationId).
+	MarketJobsWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketJobs The open and the ended jobs of the requester, oldest first.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.jobs (the `MarketJobs` operationId).
+	MarketJobs(ctx context.Context, body MarketJobsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketJoinWithBody Undoes `market.leave`. A member that has left joins again once it has its stake back.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
+	MarketJoinWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketJoin Undoes `market.leave`. A member that has left joins again once it has its stake back.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
+	MarketJoin(ctx context.Context, body MarketJoinJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLeaseWithBody Leases a data product for a private training. It answers once the request is on the disk.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
+	MarketLeaseWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLease Leases a data product for a private training. It answers once the request is on the disk.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
+	MarketLease(ctx context.Context, body MarketLeaseJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLeaseFileWithBody Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.leaseFile (the `MarketLeaseFile` operationId).
+	MarketLeaseFileWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLeaseFile Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.leaseFile (the `MarketLeaseFile` operationId).
+	MarketLeaseFile(ctx context.Context, body MarketLeaseFileJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLeaseResultWithBody The files of a data lease's newest round, its terms and its proof. Declined as `unknownLease` or `noModel`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.leaseResult (the `MarketLeaseResult` operationId).
+	MarketLeaseResultWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLeaseResult The files of a data lease's newest round, its terms and its proof. Declined as `unknownLease` or `noModel`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.leaseResult (the `MarketLeaseResult` operationId).
+	MarketLeaseResult(ctx context.Context, body MarketLeaseResultJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLeasesWithBody The node's data leases, oldest first.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.leases (the `MarketLeases` operationId).
+	MarketLeasesWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLeases The node's data leases, oldest first.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.leases (the `MarketLeases` operationId).
+	MarketLeases(ctx context.Context, body MarketLeasesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLeaveWithBody Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.leave (the `MarketLeave` operationId).
+	MarketLeaveWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketLeave Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.leave (the `MarketLeave` operationId).
+	MarketLeave(ctx context.Context, body MarketLeaveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketModelWithBody The last state of an ended job, and its layers. It needs the owner's token.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.model (the `MarketModel` operationId).
+	MarketModelWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketModel The last state of an ended job, and its layers. It needs the owner's token.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.model (the `MarketModel` operationId).
+	MarketModel(ctx context.Context, body MarketModelJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketOfferWithBody Offers the enrolled persons of a data product, or withdraws it. A field that is left out keeps its value.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.offer (the `MarketOffer` operationId).
+	MarketOfferWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketOffer Offers the enrolled persons of a data product, or withdraws it. A field that is left out keeps its value.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.offer (the `MarketOffer` operationId).
+	MarketOffer(ctx context.Context, body MarketOfferJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketOffersWithBody The owner's data products.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.offers (the `MarketOffers` operationId).
+	MarketOffersWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketOffers The owner's data products.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.offers (the `MarketOffers` operationId).
+	MarketOffers(ctx context.Context, body MarketOffersJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketPostWithBody Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.post (the `MarketPost` operationId).
+	MarketPostWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketPost Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.post (the `MarketPost` operationId).
+	MarketPost(ctx context.Context, body MarketPostJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketStandingWithBody The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.standing (the `MarketStanding` operationId).
+	MarketStandingWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketStanding The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.standing (the `MarketStanding` operationId).
+	MarketStanding(ctx context.Context, body MarketStandingJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketUploadWithBody Takes the next piece of a table or a contract for `market.post`. `upload` is the SHA-256 of all pieces.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/market.upload (the `MarketUpload` operationId).
+	MarketUploadWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MarketUpload Takes the next piece of a table or a contract for `market.post`. `upload` is the SHA-256 of all pieces.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/market.upload (the `MarketUpload` operationId).
+	MarketUpload(ctx context.Context, body MarketUploadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PrivacyRevokeWithBody Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/privacy.revoke (the `PrivacyRevoke` operationId).
+	PrivacyRevokeWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PrivacyRevoke Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/privacy.revoke (the `PrivacyRevoke` operationId).
+	PrivacyRevoke(ctx context.Context, body PrivacyRevokeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ReceiptsPardonWithBody Forgets the reputation of a server, and its conviction. Declines with unknownServer.
 	//
 	// Takes any type of body and a specified content type.
@@ -5827,6 +8086,20 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/training.upload (the `TrainingUpload` operationId).
 	TrainingUpload(ctx context.Context, body TrainingUploadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// WalletTransferWithBody Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/wallet.transfer (the `WalletTransfer` operationId).
+	WalletTransferWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// WalletTransfer Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/wallet.transfer (the `WalletTransfer` operationId).
+	WalletTransfer(ctx context.Context, body WalletTransferJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// Peers All nodes of the roster, and which are connected
 	//
 	// Corresponds with GET /v1/peers (the `Peers` operationId).
@@ -5913,7 +8186,41 @@ func (c *Client) Readiness(ctx context.Context, reqEditors ...RequestEditorFn) (
 	return c.Client.Do(req)
 }
 
-// ChainBlockWithBody A final block. Declined as `notFinal` or `pruned`.
+// ChainAnyBlockWithBody A final block, whose transactions may be of types that later releases add.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/chain.anyBlock (the `ChainAnyBlock` operationId).
+func (c *Client) ChainAnyBlockWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewChainAnyBlockRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ChainAnyBlock A final block, whose transactions may be of types that later releases add.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/chain.anyBlock (the `ChainAnyBlock` operationId).
+func (c *Client) ChainAnyBlock(ctx context.Context, body ChainAnyBlockJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewChainAnyBlockRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ChainBlockWithBody A final block. Declined as `notFinal`, `pruned`, or `laterActions` if only `chain.anyBlock` can show it.
 //
 // Takes any type of body and a specified content type.
 //
@@ -5930,7 +8237,7 @@ func (c *Client) ChainBlockWithBody(ctx context.Context, contentType string, bod
 	return c.Client.Do(req)
 }
 
-// ChainBlock A final block. Declined as `notFinal` or `pruned`.
+// ChainBlock A final block. Declined as `notFinal`, `pruned`, or `laterActions` if only `chain.anyBlock` can show it.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -6355,6 +8662,584 @@ func (c *Client) InferenceRead(ctx context.Context, body InferenceReadJSONReques
 	return c.Client.Do(req)
 }
 
+// MarketCancelWithBody Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.cancel (the `MarketCancel` operationId).
+func (c *Client) MarketCancelWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketCancelRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketCancel Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.cancel (the `MarketCancel` operationId).
+func (c *Client) MarketCancel(ctx context.Context, body MarketCancelJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketCancelRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketCancelLeaseWithBody Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.cancelLease (the `MarketCancelLease` operationId).
+func (c *Client) MarketCancelLeaseWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketCancelLeaseRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketCancelLease Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.cancelLease (the `MarketCancelLease` operationId).
+func (c *Client) MarketCancelLease(ctx context.Context, body MarketCancelLeaseJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketCancelLeaseRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketEnrolWithBody Stores persons' consents and encrypted rows, all or none. Each private field holds at most 4 MiB.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.enrol (the `MarketEnrol` operationId).
+func (c *Client) MarketEnrolWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketEnrolRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketEnrol Stores persons' consents and encrypted rows, all or none. Each private field holds at most 4 MiB.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.enrol (the `MarketEnrol` operationId).
+func (c *Client) MarketEnrol(ctx context.Context, body MarketEnrolJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketEnrolRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketJobsWithBody The open and the ended jobs of the requester, oldest first.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.jobs (the `MarketJobs` operationId).
+func (c *Client) MarketJobsWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketJobsRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketJobs The open and the ended jobs of the requester, oldest first.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.jobs (the `MarketJobs` operationId).
+func (c *Client) MarketJobs(ctx context.Context, body MarketJobsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketJobsRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketJoinWithBody Undoes `market.leave`. A member that has left joins again once it has its stake back.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
+func (c *Client) MarketJoinWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketJoinRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketJoin Undoes `market.leave`. A member that has left joins again once it has its stake back.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
+func (c *Client) MarketJoin(ctx context.Context, body MarketJoinJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketJoinRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLeaseWithBody Leases a data product for a private training. It answers once the request is on the disk.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
+func (c *Client) MarketLeaseWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeaseRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLease Leases a data product for a private training. It answers once the request is on the disk.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
+func (c *Client) MarketLease(ctx context.Context, body MarketLeaseJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeaseRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLeaseFileWithBody Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.leaseFile (the `MarketLeaseFile` operationId).
+func (c *Client) MarketLeaseFileWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeaseFileRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLeaseFile Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.leaseFile (the `MarketLeaseFile` operationId).
+func (c *Client) MarketLeaseFile(ctx context.Context, body MarketLeaseFileJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeaseFileRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLeaseResultWithBody The files of a data lease's newest round, its terms and its proof. Declined as `unknownLease` or `noModel`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.leaseResult (the `MarketLeaseResult` operationId).
+func (c *Client) MarketLeaseResultWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeaseResultRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLeaseResult The files of a data lease's newest round, its terms and its proof. Declined as `unknownLease` or `noModel`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.leaseResult (the `MarketLeaseResult` operationId).
+func (c *Client) MarketLeaseResult(ctx context.Context, body MarketLeaseResultJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeaseResultRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLeasesWithBody The node's data leases, oldest first.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.leases (the `MarketLeases` operationId).
+func (c *Client) MarketLeasesWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeasesRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLeases The node's data leases, oldest first.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.leases (the `MarketLeases` operationId).
+func (c *Client) MarketLeases(ctx context.Context, body MarketLeasesJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeasesRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLeaveWithBody Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.leave (the `MarketLeave` operationId).
+func (c *Client) MarketLeaveWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeaveRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketLeave Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.leave (the `MarketLeave` operationId).
+func (c *Client) MarketLeave(ctx context.Context, body MarketLeaveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketLeaveRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketModelWithBody The last state of an ended job, and its layers. It needs the owner's token.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.model (the `MarketModel` operationId).
+func (c *Client) MarketModelWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketModelRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketModel The last state of an ended job, and its layers. It needs the owner's token.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.model (the `MarketModel` operationId).
+func (c *Client) MarketModel(ctx context.Context, body MarketModelJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketModelRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketOfferWithBody Offers the enrolled persons of a data product, or withdraws it. A field that is left out keeps its value.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.offer (the `MarketOffer` operationId).
+func (c *Client) MarketOfferWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketOfferRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketOffer Offers the enrolled persons of a data product, or withdraws it. A field that is left out keeps its value.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.offer (the `MarketOffer` operationId).
+func (c *Client) MarketOffer(ctx context.Context, body MarketOfferJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketOfferRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketOffersWithBody The owner's data products.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.offers (the `MarketOffers` operationId).
+func (c *Client) MarketOffersWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketOffersRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketOffers The owner's data products.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.offers (the `MarketOffers` operationId).
+func (c *Client) MarketOffers(ctx context.Context, body MarketOffersJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketOffersRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketPostWithBody Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.post (the `MarketPost` operationId).
+func (c *Client) MarketPostWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketPostRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketPost Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.post (the `MarketPost` operationId).
+func (c *Client) MarketPost(ctx context.Context, body MarketPostJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketPostRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketStandingWithBody The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.standing (the `MarketStanding` operationId).
+func (c *Client) MarketStandingWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketStandingRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketStanding The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.standing (the `MarketStanding` operationId).
+func (c *Client) MarketStanding(ctx context.Context, body MarketStandingJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketStandingRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketUploadWithBody Takes the next piece of a table or a contract for `market.post`. `upload` is the SHA-256 of all pieces.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/market.upload (the `MarketUpload` operationId).
+func (c *Client) MarketUploadWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketUploadRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MarketUpload Takes the next piece of a table or a contract for `market.post`. `upload` is the SHA-256 of all pieces.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/market.upload (the `MarketUpload` operationId).
+func (c *Client) MarketUpload(ctx context.Context, body MarketUploadJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMarketUploadRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PrivacyRevokeWithBody Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/privacy.revoke (the `PrivacyRevoke` operationId).
+func (c *Client) PrivacyRevokeWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPrivacyRevokeRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PrivacyRevoke Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/privacy.revoke (the `PrivacyRevoke` operationId).
+func (c *Client) PrivacyRevoke(ctx context.Context, body PrivacyRevokeJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPrivacyRevokeRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ReceiptsPardonWithBody Forgets the reputation of a server, and its conviction. Declines with unknownServer.
 //
 // Takes any type of body and a specified content type.
@@ -6695,6 +9580,40 @@ func (c *Client) TrainingUpload(ctx context.Context, body TrainingUploadJSONRequ
 	return c.Client.Do(req)
 }
 
+// WalletTransferWithBody Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/wallet.transfer (the `WalletTransfer` operationId).
+func (c *Client) WalletTransferWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewWalletTransferRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// WalletTransfer Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/wallet.transfer (the `WalletTransfer` operationId).
+func (c *Client) WalletTransfer(ctx context.Context, body WalletTransferJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewWalletTransferRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // Peers All nodes of the roster, and which are connected
 //
 // Corresponds with GET /v1/peers (the `Peers` operationId).
@@ -6874,6 +9793,46 @@ func NewReadinessRequest(server string) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	return req, nil
+}
+
+// NewChainAnyBlockRequest calls the generic ChainAnyBlock builder with application/json body
+func NewChainAnyBlockRequest(server string, body ChainAnyBlockJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewChainAnyBlockRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewChainAnyBlockRequestWithBody constructs an http.Request for the ChainAnyBlock method, with any body, and a specified content type
+func NewChainAnyBlockRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/chain.anyBlock"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -7398,6 +10357,686 @@ func NewInferenceReadRequestWithBody(server string, contentType string, body io.
 	return req, nil
 }
 
+// NewMarketCancelRequest calls the generic MarketCancel builder with application/json body
+func NewMarketCancelRequest(server string, body MarketCancelJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketCancelRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketCancelRequestWithBody constructs an http.Request for the MarketCancel method, with any body, and a specified content type
+func NewMarketCancelRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.cancel"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketCancelLeaseRequest calls the generic MarketCancelLease builder with application/json body
+func NewMarketCancelLeaseRequest(server string, body MarketCancelLeaseJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketCancelLeaseRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketCancelLeaseRequestWithBody constructs an http.Request for the MarketCancelLease method, with any body, and a specified content type
+func NewMarketCancelLeaseRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.cancelLease"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketEnrolRequest calls the generic MarketEnrol builder with application/json body
+func NewMarketEnrolRequest(server string, body MarketEnrolJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketEnrolRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketEnrolRequestWithBody constructs an http.Request for the MarketEnrol method, with any body, and a specified content type
+func NewMarketEnrolRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.enrol"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketJobsRequest calls the generic MarketJobs builder with application/json body
+func NewMarketJobsRequest(server string, body MarketJobsJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketJobsRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketJobsRequestWithBody constructs an http.Request for the MarketJobs method, with any body, and a specified content type
+func NewMarketJobsRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.jobs"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketJoinRequest calls the generic MarketJoin builder with application/json body
+func NewMarketJoinRequest(server string, body MarketJoinJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketJoinRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketJoinRequestWithBody constructs an http.Request for the MarketJoin method, with any body, and a specified content type
+func NewMarketJoinRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.join"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketLeaseRequest calls the generic MarketLease builder with application/json body
+func NewMarketLeaseRequest(server string, body MarketLeaseJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketLeaseRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketLeaseRequestWithBody constructs an http.Request for the MarketLease method, with any body, and a specified content type
+func NewMarketLeaseRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.lease"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketLeaseFileRequest calls the generic MarketLeaseFile builder with application/json body
+func NewMarketLeaseFileRequest(server string, body MarketLeaseFileJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketLeaseFileRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketLeaseFileRequestWithBody constructs an http.Request for the MarketLeaseFile method, with any body, and a specified content type
+func NewMarketLeaseFileRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.leaseFile"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketLeaseResultRequest calls the generic MarketLeaseResult builder with application/json body
+func NewMarketLeaseResultRequest(server string, body MarketLeaseResultJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketLeaseResultRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketLeaseResultRequestWithBody constructs an http.Request for the MarketLeaseResult method, with any body, and a specified content type
+func NewMarketLeaseResultRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.leaseResult"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketLeasesRequest calls the generic MarketLeases builder with application/json body
+func NewMarketLeasesRequest(server string, body MarketLeasesJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketLeasesRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketLeasesRequestWithBody constructs an http.Request for the MarketLeases method, with any body, and a specified content type
+func NewMarketLeasesRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.leases"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketLeaveRequest calls the generic MarketLeave builder with application/json body
+func NewMarketLeaveRequest(server string, body MarketLeaveJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketLeaveRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketLeaveRequestWithBody constructs an http.Request for the MarketLeave method, with any body, and a specified content type
+func NewMarketLeaveRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.leave"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketModelRequest calls the generic MarketModel builder with application/json body
+func NewMarketModelRequest(server string, body MarketModelJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketModelRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketModelRequestWithBody constructs an http.Request for the MarketModel method, with any body, and a specified content type
+func NewMarketModelRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.model"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketOfferRequest calls the generic MarketOffer builder with application/json body
+func NewMarketOfferRequest(server string, body MarketOfferJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketOfferRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketOfferRequestWithBody constructs an http.Request for the MarketOffer method, with any body, and a specified content type
+func NewMarketOfferRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.offer"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketOffersRequest calls the generic MarketOffers builder with application/json body
+func NewMarketOffersRequest(server string, body MarketOffersJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketOffersRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketOffersRequestWithBody constructs an http.Request for the MarketOffers method, with any body, and a specified content type
+func NewMarketOffersRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.offers"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketPostRequest calls the generic MarketPost builder with application/json body
+func NewMarketPostRequest(server string, body MarketPostJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketPostRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketPostRequestWithBody constructs an http.Request for the MarketPost method, with any body, and a specified content type
+func NewMarketPostRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.post"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketStandingRequest calls the generic MarketStanding builder with application/json body
+func NewMarketStandingRequest(server string, body MarketStandingJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketStandingRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketStandingRequestWithBody constructs an http.Request for the MarketStanding method, with any body, and a specified content type
+func NewMarketStandingRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.standing"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewMarketUploadRequest calls the generic MarketUpload builder with application/json body
+func NewMarketUploadRequest(server string, body MarketUploadJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMarketUploadRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewMarketUploadRequestWithBody constructs an http.Request for the MarketUpload method, with any body, and a specified content type
+func NewMarketUploadRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/market.upload"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewPrivacyRevokeRequest calls the generic PrivacyRevoke builder with application/json body
+func NewPrivacyRevokeRequest(server string, body PrivacyRevokeJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPrivacyRevokeRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewPrivacyRevokeRequestWithBody constructs an http.Request for the PrivacyRevoke method, with any body, and a specified content type
+func NewPrivacyRevokeRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/privacy.revoke"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewReceiptsPardonRequest calls the generic ReceiptsPardon builder with application/json body
 func NewReceiptsPardonRequest(server string, body ReceiptsPardonJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -7798,6 +11437,46 @@ func NewTrainingUploadRequestWithBody(server string, contentType string, body io
 	return req, nil
 }
 
+// NewWalletTransferRequest calls the generic WalletTransfer builder with application/json body
+func NewWalletTransferRequest(server string, body WalletTransferJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewWalletTransferRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewWalletTransferRequestWithBody constructs an http.Request for the WalletTransfer method, with any body, and a specified content type
+func NewWalletTransferRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/wallet.transfer"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewPeersRequest constructs an http.Request for the Peers method
 func NewPeersRequest(server string) (*http.Request, error) {
 	var err error
@@ -8005,14 +11684,28 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /readyz (the `Readiness` operationId).
 	ReadinessWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ReadinessResponse, error)
 
-	// ChainBlockWithBodyWithResponse A final block. Declined as `notFinal` or `pruned`.
+	// ChainAnyBlockWithBodyWithResponse A final block, whose transactions may be of types that later releases add.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/chain.anyBlock (the `ChainAnyBlock` operationId).
+	ChainAnyBlockWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChainAnyBlockResponse, error)
+
+	// ChainAnyBlockWithResponse A final block, whose transactions may be of types that later releases add.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/chain.anyBlock (the `ChainAnyBlock` operationId).
+	ChainAnyBlockWithResponse(ctx context.Context, body ChainAnyBlockJSONRequestBody, reqEditors ...RequestEditorFn) (*ChainAnyBlockResponse, error)
+
+	// ChainBlockWithBodyWithResponse A final block. Declined as `notFinal`, `pruned`, or `laterActions` if only `chain.anyBlock` can show it.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/operations/chain.block (the `ChainBlock` operationId).
 	ChainBlockWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChainBlockResponse, error)
 
-	// ChainBlockWithResponse A final block. Declined as `notFinal` or `pruned`.
+	// ChainBlockWithResponse A final block. Declined as `notFinal`, `pruned`, or `laterActions` if only `chain.anyBlock` can show it.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -8187,6 +11880,244 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/inference.read (the `InferenceRead` operationId).
 	InferenceReadWithResponse(ctx context.Context, body InferenceReadJSONRequestBody, reqEditors ...RequestEditorFn) (*InferenceReadResponse, error)
 
+	// MarketCancelWithBodyWithResponse Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.cancel (the `MarketCancel` operationId).
+	MarketCancelWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketCancelResponse, error)
+
+	// MarketCancelWithResponse Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.cancel (the `MarketCancel` operationId).
+	MarketCancelWithResponse(ctx context.Context, body MarketCancelJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketCancelResponse, error)
+
+	// MarketCancelLeaseWithBodyWithResponse Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.cancelLease (the `MarketCancelLease` operationId).
+	MarketCancelLeaseWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketCancelLeaseResponse, error)
+
+	// MarketCancelLeaseWithResponse Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.cancelLease (the `MarketCancelLease` operationId).
+	MarketCancelLeaseWithResponse(ctx context.Context, body MarketCancelLeaseJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketCancelLeaseResponse, error)
+
+	// MarketEnrolWithBodyWithResponse Stores persons' consents and encrypted rows, all or none. Each private field holds at most 4 MiB.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.enrol (the `MarketEnrol` operationId).
+	MarketEnrolWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketEnrolResponse, error)
+
+	// MarketEnrolWithResponse Stores persons' consents and encrypted rows, all or none. Each private field holds at most 4 MiB.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.enrol (the `MarketEnrol` operationId).
+	MarketEnrolWithResponse(ctx context.Context, body MarketEnrolJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketEnrolResponse, error)
+
+	// MarketJobsWithBodyWithResponse The open and the ended jobs of the requester, oldest first.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.jobs (the `MarketJobs` operationId).
+	MarketJobsWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketJobsResponse, error)
+
+	// MarketJobsWithResponse The open and the ended jobs of the requester, oldest first.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.jobs (the `MarketJobs` operationId).
+	MarketJobsWithResponse(ctx context.Context, body MarketJobsJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketJobsResponse, error)
+
+	// MarketJoinWithBodyWithResponse Undoes `market.leave`. A member that has left joins again once it has its stake back.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
+	MarketJoinWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketJoinResponse, error)
+
+	// MarketJoinWithResponse Undoes `market.leave`. A member that has left joins again once it has its stake back.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
+	MarketJoinWithResponse(ctx context.Context, body MarketJoinJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketJoinResponse, error)
+
+	// MarketLeaseWithBodyWithResponse Leases a data product for a private training. It answers once the request is on the disk.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
+	MarketLeaseWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeaseResponse, error)
+
+	// MarketLeaseWithResponse Leases a data product for a private training. It answers once the request is on the disk.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
+	MarketLeaseWithResponse(ctx context.Context, body MarketLeaseJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeaseResponse, error)
+
+	// MarketLeaseFileWithBodyWithResponse Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.leaseFile (the `MarketLeaseFile` operationId).
+	MarketLeaseFileWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeaseFileResponse, error)
+
+	// MarketLeaseFileWithResponse Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.leaseFile (the `MarketLeaseFile` operationId).
+	MarketLeaseFileWithResponse(ctx context.Context, body MarketLeaseFileJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeaseFileResponse, error)
+
+	// MarketLeaseResultWithBodyWithResponse The files of a data lease's newest round, its terms and its proof. Declined as `unknownLease` or `noModel`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.leaseResult (the `MarketLeaseResult` operationId).
+	MarketLeaseResultWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeaseResultResponse, error)
+
+	// MarketLeaseResultWithResponse The files of a data lease's newest round, its terms and its proof. Declined as `unknownLease` or `noModel`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.leaseResult (the `MarketLeaseResult` operationId).
+	MarketLeaseResultWithResponse(ctx context.Context, body MarketLeaseResultJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeaseResultResponse, error)
+
+	// MarketLeasesWithBodyWithResponse The node's data leases, oldest first.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.leases (the `MarketLeases` operationId).
+	MarketLeasesWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeasesResponse, error)
+
+	// MarketLeasesWithResponse The node's data leases, oldest first.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.leases (the `MarketLeases` operationId).
+	MarketLeasesWithResponse(ctx context.Context, body MarketLeasesJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeasesResponse, error)
+
+	// MarketLeaveWithBodyWithResponse Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.leave (the `MarketLeave` operationId).
+	MarketLeaveWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeaveResponse, error)
+
+	// MarketLeaveWithResponse Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.leave (the `MarketLeave` operationId).
+	MarketLeaveWithResponse(ctx context.Context, body MarketLeaveJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeaveResponse, error)
+
+	// MarketModelWithBodyWithResponse The last state of an ended job, and its layers. It needs the owner's token.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.model (the `MarketModel` operationId).
+	MarketModelWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketModelResponse, error)
+
+	// MarketModelWithResponse The last state of an ended job, and its layers. It needs the owner's token.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.model (the `MarketModel` operationId).
+	MarketModelWithResponse(ctx context.Context, body MarketModelJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketModelResponse, error)
+
+	// MarketOfferWithBodyWithResponse Offers the enrolled persons of a data product, or withdraws it. A field that is left out keeps its value.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.offer (the `MarketOffer` operationId).
+	MarketOfferWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketOfferResponse, error)
+
+	// MarketOfferWithResponse Offers the enrolled persons of a data product, or withdraws it. A field that is left out keeps its value.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.offer (the `MarketOffer` operationId).
+	MarketOfferWithResponse(ctx context.Context, body MarketOfferJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketOfferResponse, error)
+
+	// MarketOffersWithBodyWithResponse The owner's data products.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.offers (the `MarketOffers` operationId).
+	MarketOffersWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketOffersResponse, error)
+
+	// MarketOffersWithResponse The owner's data products.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.offers (the `MarketOffers` operationId).
+	MarketOffersWithResponse(ctx context.Context, body MarketOffersJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketOffersResponse, error)
+
+	// MarketPostWithBodyWithResponse Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.post (the `MarketPost` operationId).
+	MarketPostWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketPostResponse, error)
+
+	// MarketPostWithResponse Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.post (the `MarketPost` operationId).
+	MarketPostWithResponse(ctx context.Context, body MarketPostJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketPostResponse, error)
+
+	// MarketStandingWithBodyWithResponse The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.standing (the `MarketStanding` operationId).
+	MarketStandingWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketStandingResponse, error)
+
+	// MarketStandingWithResponse The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.standing (the `MarketStanding` operationId).
+	MarketStandingWithResponse(ctx context.Context, body MarketStandingJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketStandingResponse, error)
+
+	// MarketUploadWithBodyWithResponse Takes the next piece of a table or a contract for `market.post`. `upload` is the SHA-256 of all pieces.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.upload (the `MarketUpload` operationId).
+	MarketUploadWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketUploadResponse, error)
+
+	// MarketUploadWithResponse Takes the next piece of a table or a contract for `market.post`. `upload` is the SHA-256 of all pieces.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/market.upload (the `MarketUpload` operationId).
+	MarketUploadWithResponse(ctx context.Context, body MarketUploadJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketUploadResponse, error)
+
+	// PrivacyRevokeWithBodyWithResponse Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/privacy.revoke (the `PrivacyRevoke` operationId).
+	PrivacyRevokeWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PrivacyRevokeResponse, error)
+
+	// PrivacyRevokeWithResponse Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/privacy.revoke (the `PrivacyRevoke` operationId).
+	PrivacyRevokeWithResponse(ctx context.Context, body PrivacyRevokeJSONRequestBody, reqEditors ...RequestEditorFn) (*PrivacyRevokeResponse, error)
+
 	// ReceiptsPardonWithBodyWithResponse Forgets the reputation of a server, and its conviction. Declines with unknownServer.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -8326,6 +12257,20 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/operations/training.upload (the `TrainingUpload` operationId).
 	TrainingUploadWithResponse(ctx context.Context, body TrainingUploadJSONRequestBody, reqEditors ...RequestEditorFn) (*TrainingUploadResponse, error)
+
+	// WalletTransferWithBodyWithResponse Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/wallet.transfer (the `WalletTransfer` operationId).
+	WalletTransferWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*WalletTransferResponse, error)
+
+	// WalletTransferWithResponse Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/wallet.transfer (the `WalletTransfer` operationId).
+	WalletTransferWithResponse(ctx context.Context, body WalletTransferJSONRequestBody, reqEditors ...RequestEditorFn) (*WalletTransferResponse, error)
 
 	// PeersWithResponse All nodes of the roster, and which are connected
 	//
@@ -8514,6 +12459,57 @@ func (r ReadinessResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ReadinessResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ChainAnyBlockResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Block       AnyBlock     `json:"block"`
+			Certificate *Certificate `json:"certificate"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ChainAnyBlockResponse) GetJSON200() *struct {
+	Result struct {
+		Block       AnyBlock     `json:"block"`
+		Certificate *Certificate `json:"certificate"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r ChainAnyBlockResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ChainAnyBlockResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ChainAnyBlockResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ChainAnyBlockResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -9277,6 +13273,1131 @@ func (r InferenceReadResponse) ContentType() string {
 	return ""
 }
 
+type MarketCancelResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Accuracy     *float64                                       `json:"accuracy"`
+			Done         *int64                                         `json:"done"`
+			EndedAt      *int64                                         `json:"endedAt"`
+			IsCancelling bool                                           `json:"isCancelling"`
+			IsOpen       bool                                           `json:"isOpen"`
+			Job          string                                         `json:"job"`
+			Model        *string                                        `json:"model"`
+			Name         *string                                        `json:"name"`
+			Number       int64                                          `json:"number"`
+			Reason       *string                                        `json:"reason"`
+			Reward       *MarketCancel200JSONResponseBody_Result_Reward `json:"reward"`
+			Spent        *MarketCancel200JSONResponseBody_Result_Spent  `json:"spent"`
+			Status       string                                         `json:"status"`
+			Steps        *int64                                         `json:"steps"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketCancelResponse) GetJSON200() *struct {
+	Result struct {
+		Accuracy     *float64                                       `json:"accuracy"`
+		Done         *int64                                         `json:"done"`
+		EndedAt      *int64                                         `json:"endedAt"`
+		IsCancelling bool                                           `json:"isCancelling"`
+		IsOpen       bool                                           `json:"isOpen"`
+		Job          string                                         `json:"job"`
+		Model        *string                                        `json:"model"`
+		Name         *string                                        `json:"name"`
+		Number       int64                                          `json:"number"`
+		Reason       *string                                        `json:"reason"`
+		Reward       *MarketCancel200JSONResponseBody_Result_Reward `json:"reward"`
+		Spent        *MarketCancel200JSONResponseBody_Result_Spent  `json:"spent"`
+		Status       string                                         `json:"status"`
+		Steps        *int64                                         `json:"steps"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketCancelResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketCancelResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketCancelResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketCancelResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketCancelLeaseResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Done       int64   `json:"done"`
+			HasEnded   bool    `json:"hasEnded"`
+			Lease      string  `json:"lease"`
+			ModelRound *int64  `json:"modelRound"`
+			Price      Amount  `json:"price"`
+			Product    string  `json:"product"`
+			Reason     *string `json:"reason"`
+			Rounds     int64   `json:"rounds"`
+			Spent      Amount  `json:"spent"`
+			Status     any     `json:"status"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketCancelLeaseResponse) GetJSON200() *struct {
+	Result struct {
+		Done       int64   `json:"done"`
+		HasEnded   bool    `json:"hasEnded"`
+		Lease      string  `json:"lease"`
+		ModelRound *int64  `json:"modelRound"`
+		Price      Amount  `json:"price"`
+		Product    string  `json:"product"`
+		Reason     *string `json:"reason"`
+		Rounds     int64   `json:"rounds"`
+		Spent      Amount  `json:"spent"`
+		Status     any     `json:"status"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketCancelLeaseResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketCancelLeaseResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketCancelLeaseResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketCancelLeaseResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketEnrolResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			OtherBudgets any   `json:"otherBudgets"`
+			Persons      int64 `json:"persons"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketEnrolResponse) GetJSON200() *struct {
+	Result struct {
+		OtherBudgets any   `json:"otherBudgets"`
+		Persons      int64 `json:"persons"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketEnrolResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketEnrolResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketEnrolResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketEnrolResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketJobsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Jobs []struct {
+				Accuracy     *float64                                          `json:"accuracy"`
+				Done         *int64                                            `json:"done"`
+				EndedAt      *int64                                            `json:"endedAt"`
+				IsCancelling bool                                              `json:"isCancelling"`
+				IsOpen       bool                                              `json:"isOpen"`
+				Job          string                                            `json:"job"`
+				Model        *string                                           `json:"model"`
+				Name         *string                                           `json:"name"`
+				Number       int64                                             `json:"number"`
+				Reason       *string                                           `json:"reason"`
+				Reward       *MarketJobs200JSONResponseBody_Result_Jobs_Reward `json:"reward"`
+				Spent        *MarketJobs200JSONResponseBody_Result_Jobs_Spent  `json:"spent"`
+				Status       string                                            `json:"status"`
+				Steps        *int64                                            `json:"steps"`
+			} `json:"jobs"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketJobsResponse) GetJSON200() *struct {
+	Result struct {
+		Jobs []struct {
+			Accuracy     *float64                                          `json:"accuracy"`
+			Done         *int64                                            `json:"done"`
+			EndedAt      *int64                                            `json:"endedAt"`
+			IsCancelling bool                                              `json:"isCancelling"`
+			IsOpen       bool                                              `json:"isOpen"`
+			Job          string                                            `json:"job"`
+			Model        *string                                           `json:"model"`
+			Name         *string                                           `json:"name"`
+			Number       int64                                             `json:"number"`
+			Reason       *string                                           `json:"reason"`
+			Reward       *MarketJobs200JSONResponseBody_Result_Jobs_Reward `json:"reward"`
+			Spent        *MarketJobs200JSONResponseBody_Result_Jobs_Spent  `json:"spent"`
+			Status       string                                            `json:"status"`
+			Steps        *int64                                            `json:"steps"`
+		} `json:"jobs"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketJobsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketJobsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketJobsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketJobsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketJoinResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			IsLeaving bool `json:"isLeaving"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketJoinResponse) GetJSON200() *struct {
+	Result struct {
+		IsLeaving bool `json:"isLeaving"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketJoinResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketJoinResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketJoinResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketJoinResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketLeaseResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Done       int64   `json:"done"`
+			HasEnded   bool    `json:"hasEnded"`
+			Lease      string  `json:"lease"`
+			ModelRound *int64  `json:"modelRound"`
+			Price      Amount  `json:"price"`
+			Product    string  `json:"product"`
+			Reason     *string `json:"reason"`
+			Rounds     int64   `json:"rounds"`
+			Spent      Amount  `json:"spent"`
+			Status     any     `json:"status"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketLeaseResponse) GetJSON200() *struct {
+	Result struct {
+		Done       int64   `json:"done"`
+		HasEnded   bool    `json:"hasEnded"`
+		Lease      string  `json:"lease"`
+		ModelRound *int64  `json:"modelRound"`
+		Price      Amount  `json:"price"`
+		Product    string  `json:"product"`
+		Reason     *string `json:"reason"`
+		Rounds     int64   `json:"rounds"`
+		Spent      Amount  `json:"spent"`
+		Status     any     `json:"status"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketLeaseResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketLeaseResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketLeaseResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketLeaseResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketLeaseFileResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Bytes Bytes `json:"bytes"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketLeaseFileResponse) GetJSON200() *struct {
+	Result struct {
+		Bytes Bytes `json:"bytes"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketLeaseFileResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketLeaseFileResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketLeaseFileResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketLeaseFileResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketLeaseResultResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Artifact struct {
+				Sha256 string `json:"sha256"`
+				Size   int64  `json:"size"`
+			} `json:"artifact"`
+			Chain     string `json:"chain"`
+			Manifests struct {
+				Sha256 string `json:"sha256"`
+				Size   int64  `json:"size"`
+			} `json:"manifests"`
+			Model struct {
+				Sha256 string `json:"sha256"`
+				Size   int64  `json:"size"`
+			} `json:"model"`
+			Proved struct {
+				Certificate Certificate `json:"certificate"`
+				Header      Header      `json:"header"`
+				Key         string      `json:"key"`
+				Proof       struct {
+					Other *struct {
+						Path  Bytes `json:"path"`
+						Value Bytes `json:"value"`
+					} `json:"other"`
+					Siblings []*Bytes `json:"siblings"`
+				} `json:"proof"`
+				Value any `json:"value"`
+			} `json:"proved"`
+
+			// Terms All settings of the training.
+			Terms any `json:"terms"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketLeaseResultResponse) GetJSON200() *struct {
+	Result struct {
+		Artifact struct {
+			Sha256 string `json:"sha256"`
+			Size   int64  `json:"size"`
+		} `json:"artifact"`
+		Chain     string `json:"chain"`
+		Manifests struct {
+			Sha256 string `json:"sha256"`
+			Size   int64  `json:"size"`
+		} `json:"manifests"`
+		Model struct {
+			Sha256 string `json:"sha256"`
+			Size   int64  `json:"size"`
+		} `json:"model"`
+		Proved struct {
+			Certificate Certificate `json:"certificate"`
+			Header      Header      `json:"header"`
+			Key         string      `json:"key"`
+			Proof       struct {
+				Other *struct {
+					Path  Bytes `json:"path"`
+					Value Bytes `json:"value"`
+				} `json:"other"`
+				Siblings []*Bytes `json:"siblings"`
+			} `json:"proof"`
+			Value any `json:"value"`
+		} `json:"proved"`
+
+		// Terms All settings of the training.
+		Terms any `json:"terms"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketLeaseResultResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketLeaseResultResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketLeaseResultResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketLeaseResultResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketLeasesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Leases []struct {
+				Done       int64   `json:"done"`
+				HasEnded   bool    `json:"hasEnded"`
+				Lease      string  `json:"lease"`
+				ModelRound *int64  `json:"modelRound"`
+				Price      Amount  `json:"price"`
+				Product    string  `json:"product"`
+				Reason     *string `json:"reason"`
+				Rounds     int64   `json:"rounds"`
+				Spent      Amount  `json:"spent"`
+				Status     any     `json:"status"`
+			} `json:"leases"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketLeasesResponse) GetJSON200() *struct {
+	Result struct {
+		Leases []struct {
+			Done       int64   `json:"done"`
+			HasEnded   bool    `json:"hasEnded"`
+			Lease      string  `json:"lease"`
+			ModelRound *int64  `json:"modelRound"`
+			Price      Amount  `json:"price"`
+			Product    string  `json:"product"`
+			Reason     *string `json:"reason"`
+			Rounds     int64   `json:"rounds"`
+			Spent      Amount  `json:"spent"`
+			Status     any     `json:"status"`
+		} `json:"leases"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketLeasesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketLeasesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketLeasesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketLeasesResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketLeaveResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			IsLeaving bool `json:"isLeaving"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketLeaveResponse) GetJSON200() *struct {
+	Result struct {
+		IsLeaving bool `json:"isLeaving"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketLeaveResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketLeaveResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketLeaveResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketLeaveResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketModelResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Accuracy *float64 `json:"accuracy"`
+			Done     *int64   `json:"done"`
+			EndedAt  *int64   `json:"endedAt"`
+			Form     *struct {
+				Encoding *string  `json:"encoding"`
+				Inputs   int64    `json:"inputs"`
+				Layers   []string `json:"layers"`
+				Outputs  int64    `json:"outputs"`
+			} `json:"form"`
+			IsCancelling bool                                          `json:"isCancelling"`
+			IsOpen       bool                                          `json:"isOpen"`
+			Job          string                                        `json:"job"`
+			Model        *string                                       `json:"model"`
+			Name         *string                                       `json:"name"`
+			Number       int64                                         `json:"number"`
+			Reason       *string                                       `json:"reason"`
+			Reward       *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
+			Spent        *MarketModel200JSONResponseBody_Result_Spent  `json:"spent"`
+			State        Bytes                                         `json:"state"`
+			Status       string                                        `json:"status"`
+			Steps        *int64                                        `json:"steps"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketModelResponse) GetJSON200() *struct {
+	Result struct {
+		Accuracy *float64 `json:"accuracy"`
+		Done     *int64   `json:"done"`
+		EndedAt  *int64   `json:"endedAt"`
+		Form     *struct {
+			Encoding *string  `json:"encoding"`
+			Inputs   int64    `json:"inputs"`
+			Layers   []string `json:"layers"`
+			Outputs  int64    `json:"outputs"`
+		} `json:"form"`
+		IsCancelling bool                                          `json:"isCancelling"`
+		IsOpen       bool                                          `json:"isOpen"`
+		Job          string                                        `json:"job"`
+		Model        *string                                       `json:"model"`
+		Name         *string                                       `json:"name"`
+		Number       int64                                         `json:"number"`
+		Reason       *string                                       `json:"reason"`
+		Reward       *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
+		Spent        *MarketModel200JSONResponseBody_Result_Spent  `json:"spent"`
+		State        Bytes                                         `json:"state"`
+		Status       string                                        `json:"status"`
+		Steps        *int64                                        `json:"steps"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketModelResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketModelResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketModelResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketModelResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketOfferResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Product string `json:"product"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketOfferResponse) GetJSON200() *struct {
+	Result struct {
+		Product string `json:"product"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketOfferResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketOfferResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketOfferResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketOfferResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketOffersResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Account  string `json:"account"`
+			Products []struct {
+				EpsilonMax any              `json:"epsilonMax"`
+				Excluded   map[string]int64 `json:"excluded"`
+				Name       string           `json:"name"`
+				Persons    any              `json:"persons"`
+				Price      any              `json:"price"`
+				Product    string           `json:"product"`
+				Refusal    *string          `json:"refusal"`
+				RoundsMin  any              `json:"roundsMin"`
+				Status     any              `json:"status"`
+				TurnBlocks any              `json:"turnBlocks"`
+			} `json:"products"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketOffersResponse) GetJSON200() *struct {
+	Result struct {
+		Account  string `json:"account"`
+		Products []struct {
+			EpsilonMax any              `json:"epsilonMax"`
+			Excluded   map[string]int64 `json:"excluded"`
+			Name       string           `json:"name"`
+			Persons    any              `json:"persons"`
+			Price      any              `json:"price"`
+			Product    string           `json:"product"`
+			Refusal    *string          `json:"refusal"`
+			RoundsMin  any              `json:"roundsMin"`
+			Status     any              `json:"status"`
+			TurnBlocks any              `json:"turnBlocks"`
+		} `json:"products"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketOffersResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketOffersResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketOffersResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketOffersResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketPostResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Accuracy     *float64 `json:"accuracy"`
+			Done         *int64   `json:"done"`
+			EndedAt      *int64   `json:"endedAt"`
+			IsCancelling bool     `json:"isCancelling"`
+			IsNew        bool     `json:"isNew"`
+			IsOpen       bool     `json:"isOpen"`
+			Job          string   `json:"job"`
+			Model        *string  `json:"model"`
+			Name         *string  `json:"name"`
+			Number       int64    `json:"number"`
+			Quote        *struct {
+				Batches int64     `json:"batches"`
+				Burned  Amount    `json:"burned"`
+				Escrow  Amount    `json:"escrow"`
+				Layers  *[]string `json:"layers"`
+				StepGas int64     `json:"stepGas"`
+			} `json:"quote"`
+			Reason *string                                      `json:"reason"`
+			Reward *MarketPost200JSONResponseBody_Result_Reward `json:"reward"`
+			Spent  *MarketPost200JSONResponseBody_Result_Spent  `json:"spent"`
+			Status string                                       `json:"status"`
+			Steps  *int64                                       `json:"steps"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketPostResponse) GetJSON200() *struct {
+	Result struct {
+		Accuracy     *float64 `json:"accuracy"`
+		Done         *int64   `json:"done"`
+		EndedAt      *int64   `json:"endedAt"`
+		IsCancelling bool     `json:"isCancelling"`
+		IsNew        bool     `json:"isNew"`
+		IsOpen       bool     `json:"isOpen"`
+		Job          string   `json:"job"`
+		Model        *string  `json:"model"`
+		Name         *string  `json:"name"`
+		Number       int64    `json:"number"`
+		Quote        *struct {
+			Batches int64     `json:"batches"`
+			Burned  Amount    `json:"burned"`
+			Escrow  Amount    `json:"escrow"`
+			Layers  *[]string `json:"layers"`
+			StepGas int64     `json:"stepGas"`
+		} `json:"quote"`
+		Reason *string                                      `json:"reason"`
+		Reward *MarketPost200JSONResponseBody_Result_Reward `json:"reward"`
+		Spent  *MarketPost200JSONResponseBody_Result_Spent  `json:"spent"`
+		Status string                                       `json:"status"`
+		Steps  *int64                                       `json:"steps"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketPostResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketPostResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketPostResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketPostResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketStandingResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Account    string `json:"account"`
+			Balance    Amount `json:"balance"`
+			FreeAt     *int64 `json:"freeAt"`
+			IsLeaving  bool   `json:"isLeaving"`
+			PaidLeases int64  `json:"paidLeases"`
+			Stake      Amount `json:"stake"`
+			Standing   string `json:"standing"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketStandingResponse) GetJSON200() *struct {
+	Result struct {
+		Account    string `json:"account"`
+		Balance    Amount `json:"balance"`
+		FreeAt     *int64 `json:"freeAt"`
+		IsLeaving  bool   `json:"isLeaving"`
+		PaidLeases int64  `json:"paidLeases"`
+		Stake      Amount `json:"stake"`
+		Standing   string `json:"standing"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketStandingResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketStandingResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketStandingResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketStandingResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type MarketUploadResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Bytes int64 `json:"bytes"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MarketUploadResponse) GetJSON200() *struct {
+	Result struct {
+		Bytes int64 `json:"bytes"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r MarketUploadResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MarketUploadResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MarketUploadResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MarketUploadResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type PrivacyRevokeResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result []struct {
+			DataProduct string `json:"dataProduct"`
+			IsNew       any    `json:"isNew"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PrivacyRevokeResponse) GetJSON200() *struct {
+	Result []struct {
+		DataProduct string `json:"dataProduct"`
+		IsNew       any    `json:"isNew"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r PrivacyRevokeResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PrivacyRevokeResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PrivacyRevokeResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PrivacyRevokeResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type ReceiptsPardonResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -9775,6 +14896,55 @@ func (r TrainingUploadResponse) ContentType() string {
 	return ""
 }
 
+type WalletTransferResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Height int64 `json:"height"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r WalletTransferResponse) GetJSON200() *struct {
+	Result struct {
+		Height int64 `json:"height"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r WalletTransferResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r WalletTransferResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r WalletTransferResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r WalletTransferResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type PeersResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -10032,7 +15202,33 @@ func (c *ClientWithResponses) ReadinessWithResponse(ctx context.Context, reqEdit
 	return ParseReadinessResponse(rsp)
 }
 
-// ChainBlockWithBodyWithResponse A final block. Declined as `notFinal` or `pruned`.
+// ChainAnyBlockWithBodyWithResponse A final block, whose transactions may be of types that later releases add.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/chain.anyBlock (the `ChainAnyBlock` operationId).
+func (c *ClientWithResponses) ChainAnyBlockWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChainAnyBlockResponse, error) {
+	rsp, err := c.ChainAnyBlockWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseChainAnyBlockResponse(rsp)
+}
+
+// ChainAnyBlockWithResponse A final block, whose transactions may be of types that later releases add.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/chain.anyBlock (the `ChainAnyBlock` operationId).
+func (c *ClientWithResponses) ChainAnyBlockWithResponse(ctx context.Context, body ChainAnyBlockJSONRequestBody, reqEditors ...RequestEditorFn) (*ChainAnyBlockResponse, error) {
+	rsp, err := c.ChainAnyBlock(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseChainAnyBlockResponse(rsp)
+}
+
+// ChainBlockWithBodyWithResponse A final block. Declined as `notFinal`, `pruned`, or `laterActions` if only `chain.anyBlock` can show it.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -10045,7 +15241,7 @@ func (c *ClientWithResponses) ChainBlockWithBodyWithResponse(ctx context.Context
 	return ParseChainBlockResponse(rsp)
 }
 
-// ChainBlockWithResponse A final block. Declined as `notFinal` or `pruned`.
+// ChainBlockWithResponse A final block. Declined as `notFinal`, `pruned`, or `laterActions` if only `chain.anyBlock` can show it.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -10370,6 +15566,448 @@ func (c *ClientWithResponses) InferenceReadWithResponse(ctx context.Context, bod
 	return ParseInferenceReadResponse(rsp)
 }
 
+// MarketCancelWithBodyWithResponse Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.cancel (the `MarketCancel` operationId).
+func (c *ClientWithResponses) MarketCancelWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketCancelResponse, error) {
+	rsp, err := c.MarketCancelWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketCancelResponse(rsp)
+}
+
+// MarketCancelWithResponse Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.cancel (the `MarketCancel` operationId).
+func (c *ClientWithResponses) MarketCancelWithResponse(ctx context.Context, body MarketCancelJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketCancelResponse, error) {
+	rsp, err := c.MarketCancel(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketCancelResponse(rsp)
+}
+
+// MarketCancelLeaseWithBodyWithResponse Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.cancelLease (the `MarketCancelLease` operationId).
+func (c *ClientWithResponses) MarketCancelLeaseWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketCancelLeaseResponse, error) {
+	rsp, err := c.MarketCancelLeaseWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketCancelLeaseResponse(rsp)
+}
+
+// MarketCancelLeaseWithResponse Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.cancelLease (the `MarketCancelLease` operationId).
+func (c *ClientWithResponses) MarketCancelLeaseWithResponse(ctx context.Context, body MarketCancelLeaseJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketCancelLeaseResponse, error) {
+	rsp, err := c.MarketCancelLease(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketCancelLeaseResponse(rsp)
+}
+
+// MarketEnrolWithBodyWithResponse Stores persons' consents and encrypted rows, all or none. Each private field holds at most 4 MiB.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.enrol (the `MarketEnrol` operationId).
+func (c *ClientWithResponses) MarketEnrolWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketEnrolResponse, error) {
+	rsp, err := c.MarketEnrolWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketEnrolResponse(rsp)
+}
+
+// MarketEnrolWithResponse Stores persons' consents and encrypted rows, all or none. Each private field holds at most 4 MiB.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.enrol (the `MarketEnrol` operationId).
+func (c *ClientWithResponses) MarketEnrolWithResponse(ctx context.Context, body MarketEnrolJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketEnrolResponse, error) {
+	rsp, err := c.MarketEnrol(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketEnrolResponse(rsp)
+}
+
+// MarketJobsWithBodyWithResponse The open and the ended jobs of the requester, oldest first.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.jobs (the `MarketJobs` operationId).
+func (c *ClientWithResponses) MarketJobsWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketJobsResponse, error) {
+	rsp, err := c.MarketJobsWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketJobsResponse(rsp)
+}
+
+// MarketJobsWithResponse The open and the ended jobs of the requester, oldest first.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.jobs (the `MarketJobs` operationId).
+func (c *ClientWithResponses) MarketJobsWithResponse(ctx context.Context, body MarketJobsJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketJobsResponse, error) {
+	rsp, err := c.MarketJobs(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketJobsResponse(rsp)
+}
+
+// MarketJoinWithBodyWithResponse Undoes `market.leave`. A member that has left joins again once it has its stake back.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
+func (c *ClientWithResponses) MarketJoinWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketJoinResponse, error) {
+	rsp, err := c.MarketJoinWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketJoinResponse(rsp)
+}
+
+// MarketJoinWithResponse Undoes `market.leave`. A member that has left joins again once it has its stake back.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
+func (c *ClientWithResponses) MarketJoinWithResponse(ctx context.Context, body MarketJoinJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketJoinResponse, error) {
+	rsp, err := c.MarketJoin(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketJoinResponse(rsp)
+}
+
+// MarketLeaseWithBodyWithResponse Leases a data product for a private training. It answers once the request is on the disk.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
+func (c *ClientWithResponses) MarketLeaseWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeaseResponse, error) {
+	rsp, err := c.MarketLeaseWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeaseResponse(rsp)
+}
+
+// MarketLeaseWithResponse Leases a data product for a private training. It answers once the request is on the disk.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
+func (c *ClientWithResponses) MarketLeaseWithResponse(ctx context.Context, body MarketLeaseJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeaseResponse, error) {
+	rsp, err := c.MarketLease(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeaseResponse(rsp)
+}
+
+// MarketLeaseFileWithBodyWithResponse Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.leaseFile (the `MarketLeaseFile` operationId).
+func (c *ClientWithResponses) MarketLeaseFileWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeaseFileResponse, error) {
+	rsp, err := c.MarketLeaseFileWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeaseFileResponse(rsp)
+}
+
+// MarketLeaseFileWithResponse Up to 4 MiB of a file of `market.leaseResult`. Declined as `unknownFile` once a later round has replaced it.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.leaseFile (the `MarketLeaseFile` operationId).
+func (c *ClientWithResponses) MarketLeaseFileWithResponse(ctx context.Context, body MarketLeaseFileJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeaseFileResponse, error) {
+	rsp, err := c.MarketLeaseFile(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeaseFileResponse(rsp)
+}
+
+// MarketLeaseResultWithBodyWithResponse The files of a data lease's newest round, its terms and its proof. Declined as `unknownLease` or `noModel`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.leaseResult (the `MarketLeaseResult` operationId).
+func (c *ClientWithResponses) MarketLeaseResultWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeaseResultResponse, error) {
+	rsp, err := c.MarketLeaseResultWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeaseResultResponse(rsp)
+}
+
+// MarketLeaseResultWithResponse The files of a data lease's newest round, its terms and its proof. Declined as `unknownLease` or `noModel`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.leaseResult (the `MarketLeaseResult` operationId).
+func (c *ClientWithResponses) MarketLeaseResultWithResponse(ctx context.Context, body MarketLeaseResultJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeaseResultResponse, error) {
+	rsp, err := c.MarketLeaseResult(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeaseResultResponse(rsp)
+}
+
+// MarketLeasesWithBodyWithResponse The node's data leases, oldest first.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.leases (the `MarketLeases` operationId).
+func (c *ClientWithResponses) MarketLeasesWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeasesResponse, error) {
+	rsp, err := c.MarketLeasesWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeasesResponse(rsp)
+}
+
+// MarketLeasesWithResponse The node's data leases, oldest first.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.leases (the `MarketLeases` operationId).
+func (c *ClientWithResponses) MarketLeasesWithResponse(ctx context.Context, body MarketLeasesJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeasesResponse, error) {
+	rsp, err := c.MarketLeases(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeasesResponse(rsp)
+}
+
+// MarketLeaveWithBodyWithResponse Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.leave (the `MarketLeave` operationId).
+func (c *ClientWithResponses) MarketLeaveWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeaveResponse, error) {
+	rsp, err := c.MarketLeaveWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeaveResponse(rsp)
+}
+
+// MarketLeaveWithResponse Makes the member leave, finish its duties and withdraw its stake. It stays out after a restart too.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.leave (the `MarketLeave` operationId).
+func (c *ClientWithResponses) MarketLeaveWithResponse(ctx context.Context, body MarketLeaveJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketLeaveResponse, error) {
+	rsp, err := c.MarketLeave(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketLeaveResponse(rsp)
+}
+
+// MarketModelWithBodyWithResponse The last state of an ended job, and its layers. It needs the owner's token.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.model (the `MarketModel` operationId).
+func (c *ClientWithResponses) MarketModelWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketModelResponse, error) {
+	rsp, err := c.MarketModelWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketModelResponse(rsp)
+}
+
+// MarketModelWithResponse The last state of an ended job, and its layers. It needs the owner's token.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.model (the `MarketModel` operationId).
+func (c *ClientWithResponses) MarketModelWithResponse(ctx context.Context, body MarketModelJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketModelResponse, error) {
+	rsp, err := c.MarketModel(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketModelResponse(rsp)
+}
+
+// MarketOfferWithBodyWithResponse Offers the enrolled persons of a data product, or withdraws it. A field that is left out keeps its value.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.offer (the `MarketOffer` operationId).
+func (c *ClientWithResponses) MarketOfferWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketOfferResponse, error) {
+	rsp, err := c.MarketOfferWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketOfferResponse(rsp)
+}
+
+// MarketOfferWithResponse Offers the enrolled persons of a data product, or withdraws it. A field that is left out keeps its value.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.offer (the `MarketOffer` operationId).
+func (c *ClientWithResponses) MarketOfferWithResponse(ctx context.Context, body MarketOfferJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketOfferResponse, error) {
+	rsp, err := c.MarketOffer(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketOfferResponse(rsp)
+}
+
+// MarketOffersWithBodyWithResponse The owner's data products.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.offers (the `MarketOffers` operationId).
+func (c *ClientWithResponses) MarketOffersWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketOffersResponse, error) {
+	rsp, err := c.MarketOffersWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketOffersResponse(rsp)
+}
+
+// MarketOffersWithResponse The owner's data products.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.offers (the `MarketOffers` operationId).
+func (c *ClientWithResponses) MarketOffersWithResponse(ctx context.Context, body MarketOffersJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketOffersResponse, error) {
+	rsp, err := c.MarketOffers(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketOffersResponse(rsp)
+}
+
+// MarketPostWithBodyWithResponse Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.post (the `MarketPost` operationId).
+func (c *ClientWithResponses) MarketPostWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketPostResponse, error) {
+	rsp, err := c.MarketPostWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketPostResponse(rsp)
+}
+
+// MarketPostWithResponse Posts a job on an `upload`, or on a `table` of `requesters.tables`. A repetition returns the same job.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.post (the `MarketPost` operationId).
+func (c *ClientWithResponses) MarketPostWithResponse(ctx context.Context, body MarketPostJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketPostResponse, error) {
+	rsp, err := c.MarketPost(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketPostResponse(rsp)
+}
+
+// MarketStandingWithBodyWithResponse The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.standing (the `MarketStanding` operationId).
+func (c *ClientWithResponses) MarketStandingWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketStandingResponse, error) {
+	rsp, err := c.MarketStandingWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketStandingResponse(rsp)
+}
+
+// MarketStandingWithResponse The party's balance and membership by its newest proofs. Its `standing` is `none` until it has joined.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.standing (the `MarketStanding` operationId).
+func (c *ClientWithResponses) MarketStandingWithResponse(ctx context.Context, body MarketStandingJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketStandingResponse, error) {
+	rsp, err := c.MarketStanding(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketStandingResponse(rsp)
+}
+
+// MarketUploadWithBodyWithResponse Takes the next piece of a table or a contract for `market.post`. `upload` is the SHA-256 of all pieces.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.upload (the `MarketUpload` operationId).
+func (c *ClientWithResponses) MarketUploadWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketUploadResponse, error) {
+	rsp, err := c.MarketUploadWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketUploadResponse(rsp)
+}
+
+// MarketUploadWithResponse Takes the next piece of a table or a contract for `market.post`. `upload` is the SHA-256 of all pieces.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/market.upload (the `MarketUpload` operationId).
+func (c *ClientWithResponses) MarketUploadWithResponse(ctx context.Context, body MarketUploadJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketUploadResponse, error) {
+	rsp, err := c.MarketUpload(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMarketUploadResponse(rsp)
+}
+
+// PrivacyRevokeWithBodyWithResponse Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/privacy.revoke (the `PrivacyRevoke` operationId).
+func (c *ClientWithResponses) PrivacyRevokeWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PrivacyRevokeResponse, error) {
+	rsp, err := c.PrivacyRevokeWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePrivacyRevokeResponse(rsp)
+}
+
+// PrivacyRevokeWithResponse Revokes a person's consents, and answers when that is on disk. The list is empty for an unknown person.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/privacy.revoke (the `PrivacyRevoke` operationId).
+func (c *ClientWithResponses) PrivacyRevokeWithResponse(ctx context.Context, body PrivacyRevokeJSONRequestBody, reqEditors ...RequestEditorFn) (*PrivacyRevokeResponse, error) {
+	rsp, err := c.PrivacyRevoke(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePrivacyRevokeResponse(rsp)
+}
+
 // ReceiptsPardonWithBodyWithResponse Forgets the reputation of a server, and its conviction. Declines with unknownServer.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -10630,6 +16268,32 @@ func (c *ClientWithResponses) TrainingUploadWithResponse(ctx context.Context, bo
 	return ParseTrainingUploadResponse(rsp)
 }
 
+// WalletTransferWithBodyWithResponse Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/wallet.transfer (the `WalletTransfer` operationId).
+func (c *ClientWithResponses) WalletTransferWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*WalletTransferResponse, error) {
+	rsp, err := c.WalletTransferWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseWalletTransferResponse(rsp)
+}
+
+// WalletTransferWithResponse Sends tokens from the party's account, and answers when that is final. Declined as `unknownName`, `busy`, `outcomeUnknown`, or with the ledger's reason.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/wallet.transfer (the `WalletTransfer` operationId).
+func (c *ClientWithResponses) WalletTransferWithResponse(ctx context.Context, body WalletTransferJSONRequestBody, reqEditors ...RequestEditorFn) (*WalletTransferResponse, error) {
+	rsp, err := c.WalletTransfer(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseWalletTransferResponse(rsp)
+}
+
 // PeersWithResponse All nodes of the roster, and which are connected
 //
 // Returns a wrapper object for the known response body format(s).
@@ -10779,6 +16443,37 @@ func ParseReadinessResponse(rsp *http.Response) (*ReadinessResponse, error) {
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Health
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseChainAnyBlockResponse parses an HTTP response from a ChainAnyBlockWithResponse call
+func ParseChainAnyBlockResponse(rsp *http.Response) (*ChainAnyBlockResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ChainAnyBlockResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Block       AnyBlock     `json:"block"`
+				Certificate *Certificate `json:"certificate"`
+			} `json:"result"`
+		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
@@ -11239,6 +16934,662 @@ func ParseInferenceReadResponse(rsp *http.Response) (*InferenceReadResponse, err
 	return response, nil
 }
 
+// ParseMarketCancelResponse parses an HTTP response from a MarketCancelWithResponse call
+func ParseMarketCancelResponse(rsp *http.Response) (*MarketCancelResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketCancelResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Accuracy     *float64                                       `json:"accuracy"`
+				Done         *int64                                         `json:"done"`
+				EndedAt      *int64                                         `json:"endedAt"`
+				IsCancelling bool                                           `json:"isCancelling"`
+				IsOpen       bool                                           `json:"isOpen"`
+				Job          string                                         `json:"job"`
+				Model        *string                                        `json:"model"`
+				Name         *string                                        `json:"name"`
+				Number       int64                                          `json:"number"`
+				Reason       *string                                        `json:"reason"`
+				Reward       *MarketCancel200JSONResponseBody_Result_Reward `json:"reward"`
+				Spent        *MarketCancel200JSONResponseBody_Result_Spent  `json:"spent"`
+				Status       string                                         `json:"status"`
+				Steps        *int64                                         `json:"steps"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketCancelLeaseResponse parses an HTTP response from a MarketCancelLeaseWithResponse call
+func ParseMarketCancelLeaseResponse(rsp *http.Response) (*MarketCancelLeaseResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketCancelLeaseResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Done       int64   `json:"done"`
+				HasEnded   bool    `json:"hasEnded"`
+				Lease      string  `json:"lease"`
+				ModelRound *int64  `json:"modelRound"`
+				Price      Amount  `json:"price"`
+				Product    string  `json:"product"`
+				Reason     *string `json:"reason"`
+				Rounds     int64   `json:"rounds"`
+				Spent      Amount  `json:"spent"`
+				Status     any     `json:"status"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketEnrolResponse parses an HTTP response from a MarketEnrolWithResponse call
+func ParseMarketEnrolResponse(rsp *http.Response) (*MarketEnrolResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketEnrolResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				OtherBudgets any   `json:"otherBudgets"`
+				Persons      int64 `json:"persons"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketJobsResponse parses an HTTP response from a MarketJobsWithResponse call
+func ParseMarketJobsResponse(rsp *http.Response) (*MarketJobsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketJobsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Jobs []struct {
+					Accuracy     *float64                                          `json:"accuracy"`
+					Done         *int64                                            `json:"done"`
+					EndedAt      *int64                                            `json:"endedAt"`
+					IsCancelling bool                                              `json:"isCancelling"`
+					IsOpen       bool                                              `json:"isOpen"`
+					Job          string                                            `json:"job"`
+					Model        *string                                           `json:"model"`
+					Name         *string                                           `json:"name"`
+					Number       int64                                             `json:"number"`
+					Reason       *string                                           `json:"reason"`
+					Reward       *MarketJobs200JSONResponseBody_Result_Jobs_Reward `json:"reward"`
+					Spent        *MarketJobs200JSONResponseBody_Result_Jobs_Spent  `json:"spent"`
+					Status       string                                            `json:"status"`
+					Steps        *int64                                            `json:"steps"`
+				} `json:"jobs"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketJoinResponse parses an HTTP response from a MarketJoinWithResponse call
+func ParseMarketJoinResponse(rsp *http.Response) (*MarketJoinResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketJoinResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				IsLeaving bool `json:"isLeaving"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketLeaseResponse parses an HTTP response from a MarketLeaseWithResponse call
+func ParseMarketLeaseResponse(rsp *http.Response) (*MarketLeaseResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketLeaseResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Done       int64   `json:"done"`
+				HasEnded   bool    `json:"hasEnded"`
+				Lease      string  `json:"lease"`
+				ModelRound *int64  `json:"modelRound"`
+				Price      Amount  `json:"price"`
+				Product    string  `json:"product"`
+				Reason     *string `json:"reason"`
+				Rounds     int64   `json:"rounds"`
+				Spent      Amount  `json:"spent"`
+				Status     any     `json:"status"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketLeaseFileResponse parses an HTTP response from a MarketLeaseFileWithResponse call
+func ParseMarketLeaseFileResponse(rsp *http.Response) (*MarketLeaseFileResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketLeaseFileResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Bytes Bytes `json:"bytes"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketLeaseResultResponse parses an HTTP response from a MarketLeaseResultWithResponse call
+func ParseMarketLeaseResultResponse(rsp *http.Response) (*MarketLeaseResultResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketLeaseResultResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Artifact struct {
+					Sha256 string `json:"sha256"`
+					Size   int64  `json:"size"`
+				} `json:"artifact"`
+				Chain     string `json:"chain"`
+				Manifests struct {
+					Sha256 string `json:"sha256"`
+					Size   int64  `json:"size"`
+				} `json:"manifests"`
+				Model struct {
+					Sha256 string `json:"sha256"`
+					Size   int64  `json:"size"`
+				} `json:"model"`
+				Proved struct {
+					Certificate Certificate `json:"certificate"`
+					Header      Header      `json:"header"`
+					Key         string      `json:"key"`
+					Proof       struct {
+						Other *struct {
+							Path  Bytes `json:"path"`
+							Value Bytes `json:"value"`
+						} `json:"other"`
+						Siblings []*Bytes `json:"siblings"`
+					} `json:"proof"`
+					Value any `json:"value"`
+				} `json:"proved"`
+
+				// Terms All settings of the training.
+				Terms any `json:"terms"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketLeasesResponse parses an HTTP response from a MarketLeasesWithResponse call
+func ParseMarketLeasesResponse(rsp *http.Response) (*MarketLeasesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketLeasesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Leases []struct {
+					Done       int64   `json:"done"`
+					HasEnded   bool    `json:"hasEnded"`
+					Lease      string  `json:"lease"`
+					ModelRound *int64  `json:"modelRound"`
+					Price      Amount  `json:"price"`
+					Product    string  `json:"product"`
+					Reason     *string `json:"reason"`
+					Rounds     int64   `json:"rounds"`
+					Spent      Amount  `json:"spent"`
+					Status     any     `json:"status"`
+				} `json:"leases"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketLeaveResponse parses an HTTP response from a MarketLeaveWithResponse call
+func ParseMarketLeaveResponse(rsp *http.Response) (*MarketLeaveResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketLeaveResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				IsLeaving bool `json:"isLeaving"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketModelResponse parses an HTTP response from a MarketModelWithResponse call
+func ParseMarketModelResponse(rsp *http.Response) (*MarketModelResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketModelResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Accuracy *float64 `json:"accuracy"`
+				Done     *int64   `json:"done"`
+				EndedAt  *int64   `json:"endedAt"`
+				Form     *struct {
+					Encoding *string  `json:"encoding"`
+					Inputs   int64    `json:"inputs"`
+					Layers   []string `json:"layers"`
+					Outputs  int64    `json:"outputs"`
+				} `json:"form"`
+				IsCancelling bool                                          `json:"isCancelling"`
+				IsOpen       bool                                          `json:"isOpen"`
+				Job          string                                        `json:"job"`
+				Model        *string                                       `json:"model"`
+				Name         *string                                       `json:"name"`
+				Number       int64                                         `json:"number"`
+				Reason       *string                                       `json:"reason"`
+				Reward       *MarketModel200JSONResponseBody_Result_Reward `json:"reward"`
+				Spent        *MarketModel200JSONResponseBody_Result_Spent  `json:"spent"`
+				State        Bytes                                         `json:"state"`
+				Status       string                                        `json:"status"`
+				Steps        *int64                                        `json:"steps"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketOfferResponse parses an HTTP response from a MarketOfferWithResponse call
+func ParseMarketOfferResponse(rsp *http.Response) (*MarketOfferResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketOfferResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Product string `json:"product"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketOffersResponse parses an HTTP response from a MarketOffersWithResponse call
+func ParseMarketOffersResponse(rsp *http.Response) (*MarketOffersResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketOffersResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Account  string `json:"account"`
+				Products []struct {
+					EpsilonMax any              `json:"epsilonMax"`
+					Excluded   map[string]int64 `json:"excluded"`
+					Name       string           `json:"name"`
+					Persons    any              `json:"persons"`
+					Price      any              `json:"price"`
+					Product    string           `json:"product"`
+					Refusal    *string          `json:"refusal"`
+					RoundsMin  any              `json:"roundsMin"`
+					Status     any              `json:"status"`
+					TurnBlocks any              `json:"turnBlocks"`
+				} `json:"products"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketPostResponse parses an HTTP response from a MarketPostWithResponse call
+func ParseMarketPostResponse(rsp *http.Response) (*MarketPostResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketPostResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Accuracy     *float64 `json:"accuracy"`
+				Done         *int64   `json:"done"`
+				EndedAt      *int64   `json:"endedAt"`
+				IsCancelling bool     `json:"isCancelling"`
+				IsNew        bool     `json:"isNew"`
+				IsOpen       bool     `json:"isOpen"`
+				Job          string   `json:"job"`
+				Model        *string  `json:"model"`
+				Name         *string  `json:"name"`
+				Number       int64    `json:"number"`
+				Quote        *struct {
+					Batches int64     `json:"batches"`
+					Burned  Amount    `json:"burned"`
+					Escrow  Amount    `json:"escrow"`
+					Layers  *[]string `json:"layers"`
+					StepGas int64     `json:"stepGas"`
+				} `json:"quote"`
+				Reason *string                                      `json:"reason"`
+				Reward *MarketPost200JSONResponseBody_Result_Reward `json:"reward"`
+				Spent  *MarketPost200JSONResponseBody_Result_Spent  `json:"spent"`
+				Status string                                       `json:"status"`
+				Steps  *int64                                       `json:"steps"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketStandingResponse parses an HTTP response from a MarketStandingWithResponse call
+func ParseMarketStandingResponse(rsp *http.Response) (*MarketStandingResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketStandingResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Account    string `json:"account"`
+				Balance    Amount `json:"balance"`
+				FreeAt     *int64 `json:"freeAt"`
+				IsLeaving  bool   `json:"isLeaving"`
+				PaidLeases int64  `json:"paidLeases"`
+				Stake      Amount `json:"stake"`
+				Standing   string `json:"standing"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMarketUploadResponse parses an HTTP response from a MarketUploadWithResponse call
+func ParseMarketUploadResponse(rsp *http.Response) (*MarketUploadResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MarketUploadResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Bytes int64 `json:"bytes"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParsePrivacyRevokeResponse parses an HTTP response from a PrivacyRevokeWithResponse call
+func ParsePrivacyRevokeResponse(rsp *http.Response) (*PrivacyRevokeResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PrivacyRevokeResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result []struct {
+				DataProduct string `json:"dataProduct"`
+				IsNew       any    `json:"isNew"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseReceiptsPardonResponse parses an HTTP response from a ReceiptsPardonWithResponse call
 func ParseReceiptsPardonResponse(rsp *http.Response) (*ReceiptsPardonResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -11531,6 +17882,36 @@ func ParseTrainingUploadResponse(rsp *http.Response) (*TrainingUploadResponse, e
 		var dest struct {
 			Result struct {
 				Received int64 `json:"received"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseWalletTransferResponse parses an HTTP response from a WalletTransferWithResponse call
+func ParseWalletTransferResponse(rsp *http.Response) (*WalletTransferResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &WalletTransferResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Height int64 `json:"height"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {

@@ -5,7 +5,7 @@ import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
 import { addModuleVerbs, extendChain, reading, sending, type Verb } from '../../../chain/cli/commands.ts';
 import type { EstimateFlags } from './estimate.ts';
-import { joiningVerbs } from './joining/commands.ts';
+import { joiningVerbs } from './joining/verbs.ts';
 import { extendVerify, leaseVerbs } from './leasing/verbs.ts';
 import type { MarketFlags } from './market-scenario.ts';
 import { offerVerbs } from './offering/verbs.ts';

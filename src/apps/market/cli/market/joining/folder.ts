@@ -24,7 +24,7 @@ import { readFile, replaceFile as replaceChainFile } from '../../../../chain/cli
 import { nodeWordsIn, type OpenGenesis } from '../../../../chain/cli/gateway.ts';
 import { foundersOf } from '../../../../chain/cli/open-genesis.ts';
 import { derivedSecret, makeWallet, readWallet, walletWith, type Wallet } from '../../../../chain/cli/wallets.ts';
-import { joiningRoles } from './commands.ts';
+import { joiningRoles } from './verbs.ts';
 
 const otherFolder = 'name a new folder with --net';
 

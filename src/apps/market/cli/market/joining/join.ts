@@ -17,12 +17,12 @@ import { countOf, decimal, folderOf, walletFileOf } from '../../../../chain/cli/
 import { asOpenGenesis, enter } from '../../../../chain/cli/gateway.ts';
 import { ChainFailed, closeConnections, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { walletOf } from '../../../../chain/cli/wallets.ts';
-import type { JoinCall } from './commands.ts';
 import { fillFolder, inspectFolder, writeSettings, type Contents } from './folder.ts';
 import { progressWatcher, tell, watchMember, type Watching } from './progress.ts';
 import { strangersScenario } from './scenario.ts';
 import { settingsOf, type Settings } from './settings.ts';
 import { checkMember, isBonded, readChain, takesOffers, updateMember, waitForTokens } from './staking.ts';
+import type { JoinCall } from './verbs.ts';
 
 /** A member begins with the fees of this many transactions, and the deposits of this many disputes. */
 const reserve = { transactions: 600, disputes: 2 };

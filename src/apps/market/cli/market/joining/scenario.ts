@@ -11,7 +11,7 @@ import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import type { Call } from '../../../../chain/cli/flags.ts';
 import type { OpenGenesis } from '../../../../chain/cli/gateway.ts';
 import { firstCheckpointOf, planIn } from '../../../../chain/cli/init.ts';
-import { joiningRoles } from './commands.ts';
+import { joiningRoles } from './verbs.ts';
 
 /** Other roles may read data sets or models by default. */
 const founderRoles: ReadonlySet<string> = new Set(['validator', 'light-client', ...joiningRoles]);

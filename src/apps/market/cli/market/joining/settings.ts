@@ -7,7 +7,7 @@ import { countOf } from '../../../../chain/cli/flags.ts';
 import { textsAt } from '../../../../chain/cli/gateway.ts';
 import type { OpenNetwork } from '../../../../chain/cli/open-genesis.ts';
 import { installedBy } from '../offering/installing.ts';
-import type { JoinCall } from './commands.ts';
+import type { JoinCall } from './verbs.ts';
 
 export interface Settings {
   /** For node.yaml. */

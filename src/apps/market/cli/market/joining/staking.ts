@@ -11,9 +11,9 @@ import { decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed } from '../../../../chain/cli/outcomes.ts';
 import { readerOf, type Reader } from '../../../../chain/cli/reader.ts';
 import { persisting, send } from '../../../../chain/cli/sending.ts';
-import type { JoinCall } from './commands.ts';
 import { pollMs, tell } from './progress.ts';
 import type { Settings } from './settings.ts';
+import type { JoinCall } from './verbs.ts';
 
 /** Reads with any validator that answers within `patienceMs`. */
 export async function readChain<Result extends object>(
