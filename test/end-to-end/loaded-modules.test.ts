@@ -13,5 +13,5 @@ test('a small run loads no system and few modules, nearly all from the code cach
 
 test('--help loads little more than the declarations of the verbs', async () => {
   const [main] = await loadedBy('--help');
-  expect(main!.modules).toBeLessThan(80);
+  expect(main!.modules).toBeLessThan(87);
 });

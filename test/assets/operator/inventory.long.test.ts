@@ -12,7 +12,15 @@ const scenarios = systemCases.flatMap(({ storingScenarios = {} }) => Object.entr
 /**
  * Entries that no scenario here writes: only live hosts and commands do. The test of the runbook finds `personal-rows`.
  */
-const ofOwners = ['orrery/provenance', 'orrery/best-model', 'orrery/training', 'personal-rows'];
+const ofOwners = [
+  'orrery/provenance',
+  'orrery/best-model',
+  'orrery/training',
+  'personal-rows',
+  'chain/given-account',
+  'chain/first-order',
+  'member/leaving',
+];
 
 test('the inventory lists every record and vault entry that the roles write, and no entry that none writes', async () => {
   const inventory = await readInventory();

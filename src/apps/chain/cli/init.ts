@@ -219,7 +219,8 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
     replaceFile(scenarioPath, text, { flush: true });
     const steadiness = steadinessOf(loaded);
     if (steadiness !== undefined) call.terminal.words(steadiness.note);
-    if (plan.market !== undefined && plan.market.rules !== 2) call.terminal.words(firstRulesNote);
+    const market = loaded.scenario.sections['ledger']?.['market'] as ValueMap | undefined;
+    if (market !== undefined && market['rules'] !== 2) call.terminal.words(firstRulesNote);
   }
   const [ledger, { sections }] = [ledgerWords(loaded, plan), loaded.scenario];
   const open = ledger['open'] === true && { network: openNetworkOf(ledger, sections, identities.publicKeys) };

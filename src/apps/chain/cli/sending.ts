@@ -5,6 +5,7 @@
  * be repeated. A party's node signs for the same account. If it takes the nonce, the command signs with the next one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { headerDigest, type Header } from '../../../protocols/chain/ledger/blocks.ts';
 import { accountKey, parametersKey } from '../../../protocols/chain/ledger/entries.ts';
 import {
@@ -96,9 +97,11 @@ async function usedBy({ from, nonce }: Transaction, head: Header, reader: Reader
   return undefined;
 }
 
+const callTypeOf = (action: ValueMap): Value | undefined => (action['call'] as ValueMap | undefined)?.['type'];
+
 /** Any other winner may be the user's own replacement of the transaction, which must then not be sent again. */
 const isOfNode = ({ action }: Transaction, own: Transaction): boolean =>
-  'call' in action && !('call' in own.action && own.action.call.type === action.call.type);
+  'call' in action && callTypeOf(action) !== callTypeOf(own.action);
 
 /** A height at which the transaction is final; undefined while its nonce is unused. */
 async function finalBy(transaction: Transaction, reader: Reader): Promise<number | undefined> {

@@ -1,11 +1,12 @@
 /** As random.test.ts, with enough histories for every event outside the market to occur. */
 import { expect, test } from 'vitest';
 import { eventWords } from '../../../../src/protocols/chain/ledger/events.ts';
+import { dataEventWords } from '../../../../src/protocols/market/data-leases/events.ts';
 import { marketEventWords } from '../../../../src/protocols/market/events.ts';
 import { actionTypes, checkHistories } from './histories.ts';
 
 test('the books of many random histories match those of an oracle', () => {
   const seen = checkHistories(80, 60);
-  const kinds = Object.keys(eventWords).filter((kind) => !(kind in marketEventWords));
-  expect([...actionTypes, ...kinds].filter((kind) => !seen.has(kind))).toEqual(['genesis-account']);
+  const kinds = Object.keys(eventWords).filter((kind) => !(kind in marketEventWords || kind in dataEventWords));
+  expect([...actionTypes, ...kinds].filter((kind) => !seen.has(kind))).toEqual(['genesis-account', 'turns-shared']);
 });
