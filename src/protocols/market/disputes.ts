@@ -10,6 +10,7 @@ import { concatBytes } from '../../kernel/bytes.ts';
 import { checkedScale, type Unsigned } from '../../kernel/integers.ts';
 import { least, minus, shareOf } from '../chain/ledger/amounts.ts';
 import { digestOf } from '../chain/ledger/blocks.ts';
+import { accountKey } from '../chain/ledger/entries.ts';
 import type { Digest } from '../chain/simplex/votes.ts';
 import type { Books, Handler } from './books.ts';
 import { partBytes, type Calls } from './calls.ts';
@@ -54,18 +55,25 @@ function withRightUsed(books: Books, job: Leased, from: string, isDelivery: bool
     : withLease(job, { review: [...review, used] });
 }
 
+/** A dissenter is fined unless it wins, so no deposit may keep it out. It keeps half of its balance for its moves. */
+function depositOf({ draft, parameters }: Books, { lease }: Leased, from: string): Unsigned {
+  const due = depositFor(lease.pay, parameters);
+  const isDissenter = lease.seats.some(({ account, dissents }) => account === from && dissents === true);
+  return isDissenter ? least(due, shareOf(draft.need(accountKey(from)).balance, 1, 2)) : due;
+}
+
 export const dispute: Handler<'dispute'> = (books, from, call) => {
-  const { draft, parameters } = books;
+  const { draft } = books;
   const revealed = leasedIn(books, call, 'revealed', 'resolved');
   if (typeof revealed === 'string') return revealed;
   const whole = rangeOf(books, revealed, call.about);
   if (whole === undefined) return 'unknownSegment';
   const job = withRightUsed(books, revealed, from, call.about === 'delivery');
   if (typeof job === 'string') return job;
-  const { worker, seats, pay, number } = job.lease;
+  const { worker, seats, number } = job.lease;
   const [subject, deposit] = [
     typeof call.about === 'number' ? ('segment' as const) : call.about,
-    depositFor(pay, parameters),
+    depositOf(books, job, from),
   ];
   const confirmers =
     subject === 'segment' ? seats.filter(({ finding }) => finding === 'sound').map(({ account }) => account) : [];

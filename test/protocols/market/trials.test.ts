@@ -102,6 +102,14 @@ test.each([0, always])('with plantRateBps %i, fraud is refuted and its finders s
   expect(trial.end()).toEqual(['refuted', -8_000, 1_000, 1_000]);
 });
 
+test('an auditor with the true root convicts, though it lacks the deposit', () => {
+  const trial = new Trial(0, fraud, { depositMin: 1_000_000 });
+  trial.revealed(fraud, trial.id);
+  expect(trial.refuses('sponsor', { type: 'dispute', ...trial.of, about: 'lease' })).toBe('insufficientFunds');
+  trial.disputed('ben', fraud);
+  expect(trial.end()).toEqual(['refuted', -8_000, 1_000, 1_000]);
+});
+
 test('a worker cannot have auditors fined by showing the truth as its plant', () => {
   const trial = new Trial(always, fraud, { segments: 1 });
   const shown = trial.show(truth, null);

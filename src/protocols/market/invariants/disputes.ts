@@ -38,15 +38,23 @@ export const challengersHaveStanding = always(
   },
 );
 
-export const depositsFollowPay = always('a deposit is its share of the pay, in tokens', (): ById<Unsigned> => ({}), {
+/** `bonded` are the auditors that have unsealed a root. They risk a fine, and may deposit less. */
+type Priced = { pay: Unsigned; bonded: string[] };
+
+export const depositsFollowPay = always('a deposit is its share of the pay, in tokens', (): ById<Priced> => ({}), {
   'lease-begun'({ job, pay }, pays) {
-    pays[job] = pay;
+    pays[job] = { pay, bonded: [] };
+  },
+  'finding-unsealed'({ job, auditor, root }, pays) {
+    if (root !== null) pays[job]?.bonded.push(auditor);
   },
   'dispute-opened'(dispute, pays, { parameters }) {
-    const pay = pays[dispute.job];
-    if (pay === undefined || parameters === null) return undefined;
+    const priced = pays[dispute.job];
+    if (priced === undefined || parameters === null) return undefined;
+    const { pay, bonded } = priced;
     const [share, least] = [(big(pay) * BigInt(parameters.depositBps)) / 10_000n, BigInt(parameters.depositMin)];
     const [due, given] = [share > least ? share : least, big(dispute.deposit)];
+    if (given < due && bonded.includes(dispute.challenger)) return true;
     return given === due || `${leaseWords(dispute)} pays ${big(pay)}, so a deposit is ${due}, but it was ${given}`;
   },
   'lease-ended': ({ job }, pays) => void take(pays, job),
