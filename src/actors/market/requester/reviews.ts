@@ -78,7 +78,7 @@ function demandOf(at: At): Wish | undefined {
 
 /**
  * It approves only a result that is on its disk. A step keeps the size of the state, so a result of another size is
- * false.
+ * false. It repeats a lease that an auditor has denied, since that auditor may fail to dispute.
  */
 export function reviewOf(at: At): Wish | undefined {
   const {
@@ -96,7 +96,8 @@ export function reviewOf(at: At): Wish | undefined {
   if (response === 'ignore') return undefined;
   const [result, before] = [fetchedState(at, digest!, [node]), stateOf(at, artifact)];
   const isOdd = result !== undefined && before !== undefined && result.bytes !== before.bytes;
-  if (!review.includes('disputed') && (response !== 'confirm' || isOdd)) {
+  const isDenied = lease!.seats.some(({ dissents }) => dissents === true);
+  if (!review.includes('disputed') && (response !== 'confirm' || isOdd || isDenied)) {
     const isSound = response === 'dispute' && before !== undefined ? false : isTrueResult(at);
     if (isSound === undefined) return undefined;
     if (!isSound) {

@@ -1,0 +1,28 @@
+/** A requester's review of a result that is on its disk. */
+import { expect, test } from 'vitest';
+import { bundleLabel } from '../../../src/actors/market/party/exchange.ts';
+import { stateLabel } from '../../../src/actors/market/party/folders.ts';
+import { reviewOf } from '../../../src/actors/market/requester/reviews.ts';
+
+const blobOf = (blob: string) => ({ blob, bytes: 8 });
+
+test.each([
+  ['false', true, 'dispute'],
+  ['true', true, 'approve'],
+  ['false', false, 'approve'],
+])('a %s result, denied by an auditor: %s, gets the call %s', (result, dissents, type) => {
+  const held = {
+    ...Object.fromEntries(['first', result].map((name) => [stateLabel(name), blobOf(name)])),
+    [bundleLabel]: blobOf('bundle'),
+    rechecks: false,
+    repetition: { checkpoints: [blobOf('first'), blobOf('true')] },
+  };
+  const items = Object.fromEntries(
+    Object.entries(held).map(([label, value], record) => [label, { value, era: 1, record, isSaved: true }]),
+  );
+  const state = { player: { strategy: 'honest' }, parameters: {}, folders: { job: { items, asking: {} } } };
+  const own = { state, set: (changes: object) => void Object.assign(state, changes) };
+  const lease = { number: 1, review: [], artifact: 'first', result, seats: [{ dissents }] };
+  const at = { step: { observe: () => undefined }, own, job: { id: 'job', terms: {}, lease } };
+  expect(JSON.stringify(reviewOf(at as never))).toContain(type);
+});
