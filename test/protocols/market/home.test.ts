@@ -165,7 +165,8 @@ describe('a round', () => {
     ['unknownModel', { model: 'constructor' }],
     ['modelNotPrivate', { model: { layers: ['dense 2', 'batchnorm'] } }],
     ['tooMuchWork', { model: { layers: ['dense 3000', 'dense 3000', 'dense 2'] } }],
-    ['epsilonTooLow', { epsilon: 0.001, localEpochs: 100 }],
+    ['tooMuchWork', { samplingRate: 0.001 }],
+    ['epsilonTooLow', { epsilon: 0.001, localEpochs: 90 }],
   ])('is not planned: %s', (reason, changes) => {
     expect(() => new Clinic().enrol().train(changes)).toThrow(reason);
   });
@@ -185,6 +186,8 @@ describe('a round', () => {
     const trainBy = (call: ProgramCall, changes = {}) =>
       withProgram(call, () => new Clinic().enrol(changes).train({ model: 'trainer' }));
     expect(JSON.stringify(trainBy(sound))).not.toContain('0.731');
+    expect(JSON.stringify(trainBy(sound).artifact)).toContain('a crafted model');
+    expect(JSON.stringify(new Clinic().enrol().train({}).artifact)).not.toContain('a crafted model');
     expect(() => trainBy(sound, numbers)).toThrow('severalRows');
     expect(() => trainBy(() => ({ head: {}, body: new Uint8Array(0) }))).toThrow('modelNotPrivate');
     const telling: ProgramCall = (request) =>

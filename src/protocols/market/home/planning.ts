@@ -49,6 +49,8 @@ export type Plan = {
 const parametersMax = 16_000_000;
 /** What the search for the noise costs, about. */
 const planningOperations = 100_000_000;
+/** Allowances, in operations, for drawing one person in one step, and for a step itself. */
+const overhead = { draw: 100, step: 10_000_000, trainerStep: 100_000_000 };
 
 /** The requester learns the word before the colon. The details stay in the owner's log. */
 function refuse(reason: OwnerReason, details: string = ''): never {
@@ -93,6 +95,12 @@ function checkStart(file: Uint8Array, model: Model, { columns, outputs }: Encodi
   refuse('unfitWeights', 'they were trained on other columns or classes');
 }
 
+/** A late round spends budget without pay, so many small steps must count against the owner's limit. */
+function overheadOf({ training, stock }: Planning, model: Model): number {
+  const ofStep = model.name === 'process' ? overhead.trainerStep : overhead.step;
+  return stepsOfRound(training) * (overhead.draw * stock.shape.persons + ofStep);
+}
+
 function planOf(planning: Planning, context: TaskContext): Plan {
   const { training, start, stock, options } = planning;
   const text = new TextDecoder().decode(context.read(stock.cohort.encoding));
@@ -101,8 +109,9 @@ function planOf(planning: Planning, context: TaskContext): Plan {
   const unfit = whyNotPrivate(model);
   if (unfit !== undefined) refuse('modelNotPrivate', unfit);
   const work = workOfDpSgd(model, stock.shape.rows, training.samplingRate, stepsOfRound(training));
-  if (parameterCount(model) > parametersMax || work > 1e9 * options.roundGflopMax) {
-    refuse('tooMuchWork', `${parameterCount(model)} parameters, and ${work} operations a round`);
+  const operations = work + overheadOf(planning, model);
+  if (parameterCount(model) > parametersMax || operations > 1e9 * options.roundGflopMax) {
+    refuse('tooMuchWork', `${parameterCount(model)} parameters, and ${operations} operations a round`);
   }
   if (start !== null) checkStart(context.read(start), model, encoding);
   const first =

@@ -72,9 +72,11 @@ function checkedWeights(input: RoundInput, context: TaskContext): Float32Array {
 function artifactOf({ lease, round, plan, isSimulated, atUs }: RoundInput, model: BlobRef): Artifact {
   const finished = { job: lease, modelDigest: model.blob, round, isSimulated, atUs };
   const artifact = artifactUnder(plan.terms, plan.model.name, finished, []);
+  // A trainer may still fail on a row, where the other models skip it.
+  const isNeeded = (words: string): boolean => words !== noRefusalAssumption || plan.model.name === 'process';
   const guarantees = artifact.guarantees.map((guarantee) => ({
     ...guarantee,
-    assumes: [...guarantee.assumes.filter((words) => words !== noRefusalAssumption), ...leaseAssumptions],
+    assumes: [...guarantee.assumes.filter(isNeeded), ...leaseAssumptions],
   }));
   return withHash({ ...artifact, guarantees });
 }
