@@ -41,6 +41,14 @@ it('refuses a genesis that was changed, or that names code or other roles', asyn
   expect(await tryJoin('test/compatibility/stored/chain/genesis.json')).toEqual(refusal('admits no strangers'));
 });
 
+it("warns of a renewed genesis that changes a founder's key", async () => {
+  const [text, folder, file] = [readFileSync(stored, 'utf8'), temporaryFolder(), join(temporaryFolder(), 'new.json')];
+  writeFileSync(join(folder, 'genesis.json'), text);
+  writeFileSync(file, text.replace(/(?<="id": "auditor-02",\s+"publicKey": ")\w+/u, 'a'.repeat(64)));
+  expect((await tryJoin(file, ['--stake', '1'], folder)).words).toContain('changes the key of auditor-02.');
+  expect((await tryJoin(stored, ['--stake', '1'], folder)).words).not.toContain('changes the key');
+});
+
 it.each([
   [['--stake', '999'], 'from 1000'],
   [['--as', 'requester', '--stake', '5000'], 'stakes nothing'],

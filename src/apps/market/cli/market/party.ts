@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperationDefinitions } from '../../../../actors/define.ts';
 import { parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
-import { printable } from '../../../../kernel/plain-words.ts';
+import { printable, shellWord } from '../../../../kernel/plain-words.ts';
 import { ControlClient, type ResultOf } from '../../../../live/client/control-client.ts';
 import { Declined, NoAnswer, NodeApiError, Refused, Unauthorized } from '../../../../live/client/errors.ts';
 import type { ControlledPlace } from '../../../../live/service/control-addresses.ts';
@@ -51,12 +51,19 @@ export function partyOf<Operations extends OperationDefinitions>(
   return new PartyNode(call, partyPlaceOf(call, [role]), operations);
 }
 
+/** For a hint: the command that fetches the model of `job` from the requester that `call` names. */
+export function modelCommandOf({ flags: { net, party } }: Call, job: string): string {
+  const words = [job, ...(net === undefined ? [] : ['--net', net]), ...(party === undefined ? [] : ['--party', party])];
+  return `\`orrery market model ${words.map(shellWord).join(' ')}\``;
+}
+
 export class PartyNode<Operations extends OperationDefinitions> {
   readonly place: PartyPlace;
   /** For messages. */
   readonly name: string;
   readonly #call: Call;
   readonly #client: ControlClient<Operations>;
+  #isIdentified = false;
 
   constructor(call: Call, place: PartyPlace, operations: Operations) {
     const tokenFile = call.flags.tokenFile ?? place.tokenFile;
@@ -82,6 +89,7 @@ export class PartyNode<Operations extends OperationDefinitions> {
     const untilMs = terminal.nowMs() + startingMsMax;
     for (;;) {
       try {
+        if (!this.#isIdentified) await this.#identify();
         return await this.#client.call(name, input, { signal: terminal.interrupted });
       } catch (error) {
         if (!(error instanceof NodeApiError)) throw error;
@@ -91,8 +99,18 @@ export class PartyNode<Operations extends OperationDefinitions> {
     }
   }
 
+  /** The nodes of several machines have the same token and the same addresses on loopback. */
+  async #identify(): Promise<void> {
+    const { node } = await this.#client.status({ signal: this.#call.terminal.interrupted });
+    if (node !== this.place.node) {
+      const words = `${this.name} does not run here, for ${printable(node)} answers there`;
+      throw new ChainFailed('unavailable', 'otherNode', `${words}: repeat the command where it runs`);
+    }
+    this.#isIdentified = true;
+  }
+
   #failureOf(name: string, error: NodeApiError, advice: Advice): Error {
-    const kind = error.mayHaveBeenDone ? 'pending' : 'unavailable';
+    const kind = this.#isIdentified && error.mayHaveBeenDone ? 'pending' : 'unavailable';
     if (error instanceof NoAnswer) {
       const how = 'start it with `orrery chain start`, or repeat its `orrery market join`';
       return new ChainFailed(kind, 'unreachable', `${this.name} does not answer (${error.reason}): ${how}`);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { trainingWork } from '../../../../../src/actors/learning/training-work.ts';
 import { completedId } from '../../../../../src/apps/chain/cli/job-view.ts';
-import type { ControlledNode } from '../../../../../src/live/node/control/answers.ts';
+import type { ControlledNode, NodeStatus } from '../../../../../src/live/node/control/answers.ts';
 import { serveControl } from '../../../../../src/live/node/control/control-server.ts';
 import { dataLeaseIdOf } from '../../../../../src/protocols/market/data-leases/entries.ts';
 import { leaseOperations } from '../../../../../src/protocols/market/data-leases/operations.ts';
@@ -40,13 +40,29 @@ const oldLease = {
   modelRound: 2,
 };
 
+const status: NodeStatus = {
+  node: 'requester-00',
+  role: 'requester',
+  scenario: 'chain',
+  run: 'run',
+  phase: 'living',
+  life: 0,
+  states: [],
+  round: null,
+  peersConnected: 1,
+  mailbox: 0,
+  lastStep: null,
+  addresses: [],
+  reachable: null,
+};
+
 async function serveRequester({ served, deploy }: Awaited<ReturnType<typeof serve>>, jobs: readonly JobSummary[]) {
   const operations = {
     definitions: { ...requesterOperations, ...leaseOperations },
     operate: async (name: string) => ({ result: name === 'market.jobs' ? { jobs } : { leases: [oldLease] } }),
   };
   const token = readFileSync(served.file('token'), 'utf8');
-  const server = await serveControl({} as ControlledNode, {
+  const server = await serveControl({ status: () => status } as ControlledNode, {
     host: '127.0.0.1',
     port: 0,
     token,
@@ -55,6 +71,7 @@ async function serveRequester({ served, deploy }: Awaited<ReturnType<typeof serv
   });
   onTestFinished(() => server.close());
   deploy('requester-00', server.address);
+  return server.address;
 }
 
 it('shows every kind of job with the same fields in every command', async () => {
@@ -106,6 +123,13 @@ it("does not deny a job that is in rounds, or is another requester's", async () 
       expect(await all.run('market', verb, id, '--json')).toMatchObject({ exitCode: 20, json: { reason } });
     }
   }
+});
+
+it("refuses another node at a party's address", async () => {
+  const all = await threeKinds();
+  all.deploy('requester-01', await serveRequester(all, []));
+  const said = await all.run('market', 'cancel', all.ids.work, '--party', 'requester-01', '--json');
+  expect(said).toMatchObject({ exitCode: 22, json: { reason: 'otherNode' } });
 });
 
 it('says what the market lacks for a job', async () => {

@@ -21,7 +21,7 @@ import { yamlText } from '../../../../../scenario/yaml-text.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { keepSecretsOutOfGit } from '../../../../../terminal/deployment-folder.ts';
 import { readFile, replaceFile as replaceChainFile } from '../../../../chain/cli/files.ts';
-import { nodeWordsIn, type OpenGenesis } from '../../../../chain/cli/gateway.ts';
+import { asOpenGenesis, nodeWordsIn, type OpenGenesis } from '../../../../chain/cli/gateway.ts';
 import { foundersOf } from '../../../../chain/cli/open-genesis.ts';
 import { derivedSecret, makeWallet, readWallet, walletWith, type Wallet } from '../../../../chain/cli/wallets.ts';
 import { joiningRoles } from './verbs.ts';
@@ -56,6 +56,17 @@ export async function inspectFolder(folder: string, chain: string): Promise<{ id
   const other = names.find((name) => !harmless.has(name) && !isDraft(name));
   if (other === undefined) return { before: {} };
   throw new CommandRefused(`${folder} holds something else (${other}): ${otherFolder}`);
+}
+
+/** The founders whom the folder knows by another key. A chain's digest does not cover the keys of nodes. */
+export async function foundersWithNewKeys(folder: string, { network }: OpenGenesis): Promise<NodeId[]> {
+  const file = join(folder, 'genesis.json');
+  if (!existsSync(file)) return [];
+  const { founders } = asOpenGenesis(await readFile('checkpoint', file), file).network;
+  const known = new Map(founders.map(({ id, publicKey }) => [id, publicKey]));
+  return network.founders
+    .filter(({ id, publicKey }) => known.has(id) && known.get(id) !== publicKey)
+    .map(({ id }) => id);
 }
 
 export interface Contents {
@@ -94,10 +105,13 @@ export async function fillFolder(folder: string, contents: Contents): Promise<{ 
   const { role, genesis, scenarioText } = contents;
   const data = join(folder, 'data');
   keepSecretsOutOfGit(folder);
-  await replaceChainFile('checkpoint', join(folder, 'genesis.json'), genesis);
+  const genesisFile = join(folder, 'genesis.json');
+  // The genesis marks a new folder as a stranger's, so it comes before `data`.
+  if (!existsSync(genesisFile)) await replaceChainFile('checkpoint', genesisFile, genesis);
   orRefuse('make', data, () => mkdirSync(data, { recursive: true, mode: 0o700 }));
   const unlock = lockFolder(data);
   try {
+    await replaceChainFile('checkpoint', genesisFile, genesis);
     const { id, secret } = identityAt(data) ?? newStrangerKey(role);
     openIdentity(data, { secret }, false);
     const { account } = shareWallet(folder, derivedSecret(id, secret, 'account'), contents);

@@ -17,7 +17,7 @@ import { countOf, decimal, folderOf, walletFileOf } from '../../../../chain/cli/
 import { asOpenGenesis, enter } from '../../../../chain/cli/gateway.ts';
 import { ChainFailed, closeConnections, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { walletOf } from '../../../../chain/cli/wallets.ts';
-import { fillFolder, inspectFolder, writeSettings, type Contents } from './folder.ts';
+import { fillFolder, foundersWithNewKeys, inspectFolder, writeSettings, type Contents } from './folder.ts';
 import { progressWatcher, tell, watchMember, type Watching } from './progress.ts';
 import { strangersScenario } from './scenario.ts';
 import { settingsOf, type Settings } from './settings.ts';
@@ -43,6 +43,11 @@ async function planOf(call: JoinCall, given: string | undefined, address: string
   }
   const genesis = asOpenGenesis(await readFile('checkpoint', file), file);
   const { id, before } = await inspectFolder(folder, genesis.chain);
+  const changed = await foundersWithNewKeys(folder, genesis);
+  if (changed.length > 0) {
+    const advice = "Unless the chain's founder confirms that, stop, and join with the earlier file";
+    call.terminal.words(`Warning: ${file} changes the key of ${changed.join(', ')}. ${advice}.`);
+  }
   const role = parseNodeId(id ?? '')?.role ?? flags.as ?? 'provider';
   if (role !== (flags.as ?? role)) {
     throw new CommandRefused(`the node of ${folder} has the role ${role}: name a new folder with --net`);

@@ -14,6 +14,7 @@ import { readerOf } from '../../../../chain/cli/reader.ts';
 import { readState } from '../../../../chain/cli/state.ts';
 import { readBytes } from '../../../../learning/cli/privacy/document-files.ts';
 import { numberOf } from '../../../../learning/cli/privacy/flag-values.ts';
+import { modelCommandOf } from '../party.ts';
 import { awaitLease, leaseFailed, leasingNodeOf, reasonWords, shortId, shownLease, timeoutMsOf } from './reports.ts';
 
 const wholeFlags = ['hidden', 'seed', 'rounds', 'localEpochs'] as const;
@@ -86,6 +87,13 @@ function adviceFor({ name, price, roundsMin, epsilonMaxMilli }: Product, rounds:
   };
 }
 
+/** A second lease would pay again, and spend the persons' budgets again. */
+function warnOfRepeating(error: unknown): never {
+  if (!(error instanceof ChainFailed && error.kind === 'pending')) throw error;
+  const warning = 'The lease may have been made: see `orrery market jobs` before you lease again';
+  throw new ChainFailed(error.kind, error.reason, `${error.message}. ${warning}`, error.facts);
+}
+
 export async function lease(call: Call<LeaseFlags>, written: string): Promise<Shown> {
   const { flags, terminal } = call;
   const training = trainingOf(flags);
@@ -97,10 +105,11 @@ export async function lease(call: Call<LeaseFlags>, written: string): Promise<Sh
   const product = await productNamed(call, written);
 
   const input = { product: product.id, training, priceMax: priceMax ?? product.price, ...start };
-  const sent = await node.ask('market.lease', input, adviceFor(product, training.rounds ?? trainingDefaults.rounds));
+  const advice = adviceFor(product, training.rounds ?? trainingDefaults.rounds);
+  const sent = await node.ask('market.lease', input, advice).catch(warnOfRepeating);
   terminal.words(`Lease ${shortId(sent.lease)} waits for the owner of ${product.name}, for ${product.purpose}.`);
   const report = await awaitLease(call, sent, ({ status }) => status !== 'sending' && status !== 'requested');
   if (report.hasEnded && report.done === 0) throw leaseFailed(report, 'no round was paid in full');
   const { json, lines } = shownLease(report);
-  return { json, lines: [...lines, `\`orrery market model ${shortId(report.lease)}\` waits for its model.`] };
+  return { json, lines: [...lines, `${modelCommandOf(call, shortId(report.lease))} waits for its model.`] };
 }

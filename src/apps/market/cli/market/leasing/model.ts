@@ -1,5 +1,5 @@
 /** `orrery market model` for a data lease: a folder with the model and all that its verification needs. */
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { concatBytes, toHex } from '../../../../../kernel/bytes.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';
@@ -66,7 +66,13 @@ export async function leaseModel(call: Call<LeaseModelFlags>, first: LeaseReport
   ];
   refuseExisting(folder);
   replaceFolder(folder, files);
-  if (checkpoint !== undefined) await followLinks(join(folder, leaseFiles.artifact), { checkpoint });
+  try {
+    if (checkpoint !== undefined) await followLinks(join(folder, leaseFiles.artifact), { checkpoint });
+  } catch (error) {
+    // The folder is new, and the requester keeps its files.
+    rmSync(folder, { recursive: true, force: true });
+    throw error;
+  }
 
   const { json, lines } = shownLease(report);
   const file = join(folder, leaseFiles.model);

@@ -8,7 +8,7 @@ import { ownerReasons } from '../../../../../protocols/market/home/reasons.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
-import { partyOf, type PartyNode } from '../party.ts';
+import { modelCommandOf, partyOf, type PartyNode } from '../party.ts';
 
 export type LeasingNode = PartyNode<typeof leaseOperations>;
 
@@ -89,7 +89,7 @@ export async function awaitLease(
   while (!isAwaited(report)) {
     if (terminal.nowMs() >= untilMs || terminal.interrupted.aborted) {
       const state = `lease ${report.lease} is still ${statusWords(report)}, after ${counted(report.done, 'round')}`;
-      const advice = `it goes on without this command, and \`orrery market model ${shortId(report.lease)}\` waits for it`;
+      const advice = `it goes on without this command, and ${modelCommandOf(call, shortId(report.lease))} waits for it`;
       throw new ChainFailed('pending', 'timeout', `${state}: ${advice}${trouble}`, { lease: report.lease });
     }
     await sleep(pauseMs);

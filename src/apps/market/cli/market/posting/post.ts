@@ -16,6 +16,7 @@ import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { digestOf } from '../../vm/files.ts';
+import { modelCommandOf } from '../party.ts';
 import { readMaterial, type MaterialFlags } from './material.ts';
 import { jobJson, Requester, standingWords, titleOf } from './requester.ts';
 
@@ -133,7 +134,7 @@ export async function post(call: Call<PostFlags>, file: string): Promise<Shown> 
         ...(quote === null ? [] : quoteRows(job, quote)),
       ]),
       ...(isNew ? [] : ['This job was posted before, and is not paid again. A new --name posts it once more.']),
-      `Keep the requester running. \`orrery market model ${titleOf(job)}\` waits for the model.`,
+      `Keep the requester running. ${modelCommandOf(call, titleOf(job))} waits for the model.`,
     ],
   };
 }
