@@ -11,7 +11,7 @@ import type { Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import type { BackupFlags } from '../recovery-commands.ts';
 import { configuredNodes, refusingFiles, withoutRule, type ConfiguredNode } from './configured-nodes.ts';
-import { asFilesOfNode, namesOf, readFolderFiles, type FolderFiles } from './folder-files.ts';
+import { asFilesOfNode, folderFilesIn, namesOf, readFolderFiles, type FolderFiles } from './folder-files.ts';
 
 function whyLeftOut({ rule, role, data }: ConfiguredNode): string | undefined {
   if (rule === undefined) return withoutRule(role);
@@ -52,9 +52,7 @@ export async function backup(
   if (nodes.length === 0) throw new CommandRefused('there is no node to back up');
   const ofFolder = places.length === 1 && flags.node === undefined ? readFolderFiles(places[0]!, nodes) : [];
   await refusingFiles(() => writeBackup(out, copiesOf(nodes, ofFolder)));
-  if (ofFolder.length > 0) {
-    terminal.words(`The backup also holds ${counted(ofFolder.length, 'file')} of ${places[0]}: ${namesOf(ofFolder)}.`);
-  } else if (nodes.some(({ rule }) => rule?.folderFiles !== undefined)) {
+  if (ofFolder.length === 0 && nodes.some(({ rule }) => rule?.folderFiles !== undefined)) {
     terminal.words("The backup lacks the secrets of the network's folder. For those, name only that folder.");
   }
   return showBackup(out, json, terminal);
@@ -74,6 +72,10 @@ function showBackup(folder: string, json: boolean, terminal: Terminal): number {
   terminal.words(
     `${folder} is intact: ${counted(nodes.length, 'node')}, ${Math.round(ageMs / 1_000)} s old. It holds their secret keys.`,
   );
+  const ofFolder = folderFilesIn(folder, nodes);
+  if (ofFolder.length > 0) {
+    terminal.words(`It also holds ${counted(ofFolder.length, 'file')} of the network's folder: ${namesOf(ofFolder)}.`);
+  }
   terminal.words(
     nodes.every(({ isEncrypted }) => isEncrypted)
       ? 'It is encrypted, and cannot be restored without its passphrase.'

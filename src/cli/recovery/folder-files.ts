@@ -59,19 +59,36 @@ function isEmpty(folder: string): boolean {
   return statSync(folder).isDirectory() && readdirSync(folder).every((name) => name === gitIgnoreName || isDraft(name));
 }
 
-/** Writes the files that the folder lacks, if it is empty or of the same network. Returns them. */
-export function restoreFolderFiles(folder: string, files: FolderFiles): FolderFiles {
+type Missing = Readonly<Record<'beforeChecks' | 'afterChecks' | 'leftOut', FolderFiles>>;
+
+const isKey = (path: string): boolean => /\.(?:wallet|pem)$/u.test(path);
+
+/**
+ * The files that the folder lacks, by when a restore writes them. Its checks need the configuration. Keys may have been
+ * removed on purpose, so a refused restore writes them only into an empty folder. Another network's folder gets none.
+ */
+export function missingFolderFiles(folder: string, files: FolderFiles): Missing {
+  const none: Missing = { beforeChecks: [], afterChecks: [], leftOut: [] };
   const [first] = files;
-  if (first === undefined) return [];
-  const mark = join(folder, first.path);
-  const isSame = existsSync(mark) && equalBytes(bytesOf(mark), first.bytes);
-  if (!isSame && !orRefuse('read', folder, () => isEmpty(folder))) return [];
+  if (first === undefined) return none;
+  if (orRefuse('read', folder, () => isEmpty(folder))) return { ...none, beforeChecks: files };
   const missing = files.filter(({ path }) => !existsSync(join(folder, path)));
+  const mark = join(folder, first.path);
+  if (!existsSync(mark) || !equalBytes(bytesOf(mark), first.bytes)) return { ...none, leftOut: missing };
+  return {
+    ...none,
+    beforeChecks: missing.filter(({ path }) => !isKey(path)),
+    afterChecks: missing.filter(({ path }) => isKey(path)),
+  };
+}
+
+export function restoreFolderFiles(folder: string, missing: FolderFiles, tell: (words: string) => void): void {
+  if (missing.length === 0) return;
   keepSecretsOutOfGit(folder);
   for (const { path, bytes } of missing) {
     const file = join(folder, path);
     orRefuse('write', file, () => mkdirSync(dirname(file), { recursive: true, mode: 0o700 }));
     createFile(file, bytes, { mode: 0o600, flush: true });
   }
-  return missing;
+  tell(`The missing files of ${folder} are restored: ${namesOf(missing)}.`);
 }

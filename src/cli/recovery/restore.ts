@@ -22,7 +22,7 @@ import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
 import type { RestoreFlags } from '../recovery-commands.ts';
 import { configuredNodes, refusingFiles, withoutRule, type ConfiguredNode } from './configured-nodes.ts';
-import { folderFilesIn, namesOf, restoreFolderFiles } from './folder-files.ts';
+import { folderFilesIn, missingFolderFiles, namesOf, restoreFolderFiles, type FolderFiles } from './folder-files.ts';
 
 type Chosen = ConfiguredNode & { readonly backedUp: BackedUpNode };
 
@@ -76,6 +76,17 @@ function checkRewind(configured: readonly ConfiguredNode[], chosen: readonly Cho
 const livesAt = ({ lives, takenAtMs }: BackedUpNode, nowMs: number): number =>
   lives + 1 + Math.ceil((nowMs - takenAtMs) / 1_000);
 
+/** Writes what the checks need of a network's folder, and returns the files that wait for them. */
+function prepareFolder(place: string, files: FolderFiles, tell: (words: string) => void): FolderFiles {
+  const { beforeChecks, afterChecks, leftOut } = missingFolderFiles(place, files);
+  if (leftOut.length > 0) {
+    const why = `${place} does not have the backup's ${files[0]!.path}`;
+    tell(`${why}, so files are left out: ${namesOf(leftOut)}. Restore into an empty folder to get them.`);
+  }
+  restoreFolderFiles(place, beforeChecks, tell);
+  return afterChecks;
+}
+
 export async function restore(
   folder: string,
   places: readonly string[],
@@ -88,10 +99,8 @@ export async function restore(
     throw new CommandRefused(`${folder} is no backup (${described.words}). ${order}`);
   }
   if (described.kind === 'refused') throw new CommandRefused(described.words);
-  if (places.length === 1 && flags.node === undefined) {
-    const written = restoreFolderFiles(places[0]!, folderFilesIn(folder, described.nodes));
-    if (written.length > 0) terminal.words(`The missing files of ${places[0]} are restored: ${namesOf(written)}.`);
-  }
+  const isWhole = places.length === 1 && flags.node === undefined;
+  const keys = isWhole ? prepareFolder(places[0]!, folderFilesIn(folder, described.nodes), terminal.words) : [];
   const configured = await configuredNodes(places, flags.node, terminal.environment);
   const chosen = configured.flatMap((node): Chosen[] => {
     const backedUp = described.nodes.find((one) => one.node === node.node);
@@ -113,6 +122,7 @@ export async function restore(
         unlocks.push(lockEmptyFolder(data));
         if (existsSync(join(data, identityFileName))) openIdentity(data, { publicKey: fromHex(publicKey) }, true);
       }
+      if (isWhole) restoreFolderFiles(places[0]!, keys, terminal.words);
       for (const { data } of chosen) beginRestore(data);
       for (const { data, rule, publicKey, backedUp } of chosen) {
         const copy = readBackedUp(folder, backedUp);

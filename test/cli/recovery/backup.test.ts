@@ -173,6 +173,27 @@ describe('restore refuses', () => {
     });
   });
 
+  it('to bring back wallets before its checks pass, or beside another genesis', async () => {
+    const network = new DeployedChain();
+    const run = (...words: readonly string[]) => orreryHere(words, { folder: network.folder });
+    await network.chain('init');
+    await network.deploy();
+    const [data, wallets] = [network.dataOf('validator-00'), network.file('wallets')];
+    openNodeFolder(data).close();
+    await run('backup', '.', '--out', 'monday');
+    expect((await run('backup', '--verify', 'monday')).stderr).toContain('wallets');
+    rmSync(wallets, { recursive: true });
+    rmSync(network.file('keys', 'validator-00.pem'));
+    expect(await run('restore', 'monday', '.')).toEqual(refusal('is not empty'));
+    expect(existsSync(wallets)).toBe(false);
+    rmSync(data, { recursive: true });
+    expect(await run('restore', 'monday', '.')).toMatchObject({ exitCode: 0 });
+    expect(existsSync(wallets)).toBe(true);
+    for (const lost of [data, wallets]) rmSync(lost, { recursive: true });
+    writeFileSync(network.file('genesis.json'), '\n', { flag: 'a' });
+    expect((await run('restore', 'monday', '.')).stderr).toContain('files are left out: wallets.');
+  });
+
   it('swapped arguments, and a node without its configuration until it is deployed again', async () => {
     const network = new DeployedChain();
     const run = (...words: readonly string[]) => orreryHere(words, { folder: network.folder });
