@@ -270,6 +270,7 @@ describe('outside software', () => {
     const { stdout } = runWith(allWell, { ...others, ...says, id: 'echo 0' }, '--all');
     expect(stdout.match(/^(?:apt-get (?!update)|dpkg-deb|micromamba).*$/gmu)).toEqual([
       'apt-get install -y -qq --no-install-recommends tinyproxy-bin',
+      expect.stringMatching(/^micromamba create .* -c conda-forge go-nocgo/u),
       'apt-get download -qq prometheus',
       expect.stringMatching(/^dpkg-deb --extract /u),
       expect.stringMatching(/^micromamba create .* -c conda-forge kubernetes-server.* docker-compose$/u),
