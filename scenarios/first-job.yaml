@@ -26,7 +26,7 @@ operate:
   - { node: provider-01, name: wallet.transfer, input: { to: auditor-00, amount: 60 }, expect: answered }
 faults:
   - { id: death, at: { observe: training-begun }, kill: { id: provider-00 } }
-  - { id: stranger, at: { observe: lease-begun }, join: provider-01, roster: true }
+  - { id: stranger, at: { observe: lease-begun }, join: { id: provider-01 }, roster: true }
 chaos:
   until: 28s
   strikes: 2..8

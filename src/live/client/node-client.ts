@@ -7,6 +7,11 @@ import * as Schema from 'effect/Schema';
 import { chainOperations } from '../../protocols/chain/operations.ts';
 import { inferenceOperations } from '../../protocols/inference/operations.ts';
 import { clientReceiptOperations } from '../../protocols/inference/receipts/operations.ts';
+import { leaseOperations } from '../../protocols/market/data-leases/operations.ts';
+import { memberOperations, walletOperations } from '../../protocols/market/exchange/party-operations.ts';
+import { ownerOperations } from '../../protocols/market/home/operations.ts';
+import { requesterOperations } from '../../protocols/market/posting/operations.ts';
+import { revocationOperations } from '../../protocols/personal-data/revocation.ts';
 import { workFields } from '../node/control/answers.ts';
 import { rosterOperations } from '../node/control/roster-operations.ts';
 import { trainingOperations, type ListedTraining } from '../node/control/training-operations.ts';
@@ -37,6 +42,12 @@ export const shippedOperations = {
   ...clientReceiptOperations,
   ...rosterOperations,
   ...trainingOperations,
+  ...revocationOperations,
+  ...leaseOperations,
+  ...requesterOperations,
+  ...walletOperations,
+  ...memberOperations,
+  ...ownerOperations,
 };
 
 const trainingSchema = Schema.Struct({ ...workFields, accuracy: Schema.NullOr(Schema.Finite) });
