@@ -299,6 +299,7 @@ export const worker = defineRole({
   tasks: workerTasks,
   acts: [...workerActs, revokeSubject],
   operations: revocationOperations,
+  hasOwnToken: true,
   needsVault: (config) => isPrivate(config) || isAtSites((config['training'] ?? {}) as ValueMap),
   whyUnwilling: whySiteDeclines,
   sensesDevice: (config) => trainingOptionsOf(config).selection?.devices !== undefined,

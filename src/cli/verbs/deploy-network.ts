@@ -34,12 +34,15 @@ import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
 import { networkTarget } from './network-targets.ts';
 import { signedDeployment } from './signed-deployment.ts';
 
+const isOperated = ({ operations, hasOwnToken }: RoleDefinition): boolean =>
+  operations !== undefined && hasOwnToken !== true;
+
 /**
  * A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of
  * node.
  */
 function dutiesOf({ systems, own }: Registry): RoleDuties[] {
-  const isReplaced = ({ name, operations }: RoleDefinition): boolean => own.has(name) && operations !== undefined;
+  const isReplaced = (role: RoleDefinition): boolean => own.has(role.name) && isOperated(role);
   return systems.flatMap(({ duties, roles }) => (roles.some(isReplaced) ? [] : (duties ?? [])));
 }
 
@@ -71,7 +74,7 @@ export async function deployNetwork(
     nodes: signed?.ownNodes ?? scenario.nodes,
     duties,
     signed,
-    operated: [...registry.roles.values()].filter(({ operations }) => operations !== undefined).map(({ name }) => name),
+    operated: [...registry.roles.values()].filter(isOperated).map(({ name }) => name),
     scenarioText: withDrawsNamed(await textOf(file!), registry),
     overrides: [...flags.set, ...codeOverrides(loaded, file!, flags.target)],
     folder: flags.out,

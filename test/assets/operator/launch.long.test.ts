@@ -129,6 +129,10 @@ test('the commands of the runbook work on a deployed training', async () => {
   for (const id of ['worker-00', 'worker-01']) {
     await project.output(`privacy enrol clinic.yaml ${dataOf(id)} --consent consents.jsonl --rows rows.csv`);
   }
+  const settings = 'net/127.0.0.1/worker-01/node.yaml';
+  expect(project.read(settings)).not.toMatch(/^tokenFile/mu);
+  writeFileSync(project.path('own.token'), 'the-token-of-this-worker', { mode: 0o600 });
+  project.write(settings, `${project.read(settings)}\ntokenFile: ${project.path('own.token')}\n`);
   const ids = globSync('*/node.yaml', { cwd: project.path('net/127.0.0.1') }).map(dirname);
   await release();
   const nodes = ids.map((id) => new NodeProcess(project.path(`net/127.0.0.1/${id}`), 'node', ['--start', 'stay']));
