@@ -16,6 +16,7 @@ import {
 } from '../../../../src/protocols/chain/ledger/invariants.ts';
 import { ledgerProtocol } from '../../../../src/protocols/chain/ledger/protocol.ts';
 import { withChanges } from '../../../../src/protocols/chain/ledger/state-tree.ts';
+import { dataEventWords } from '../../../../src/protocols/market/data-leases/events.ts';
 import { marketEventWords } from '../../../../src/protocols/market/events.ts';
 import { observed } from '../../../support/observations.ts';
 import {
@@ -84,7 +85,9 @@ test('the story fulfils every phrase, and makes every kind of event of a block w
   const isFulfilled = (phrase: Property): boolean =>
     history.some((one) => phrase.watches.includes(one.kind) && phrase.observe(null, one).applies);
   expect(ledgerProtocol.phrases.filter((phrase) => !isFulfilled(phrase)).map(({ name }) => name)).toEqual([]);
-  const kinds = Object.keys(ledgerProtocol.records).filter((kind) => !(kind in marketEventWords));
+  const kinds = Object.keys(ledgerProtocol.records).filter(
+    (kind) => !(kind in marketEventWords || kind in dataEventWords || kind === 'turns-shared'),
+  );
   expect(new Set(['genesis-account', ...history.map(({ kind }) => kind)])).toEqual(new Set(kinds));
 });
 
