@@ -27,6 +27,7 @@ export const cases: SystemCases = {
     'scenarios/marketplace.yaml': [],
   },
   rolesWithoutMessages: ['marketplace'],
+  rolesWithoutSoak: ['owner'], // It is idle until its user enrols persons.
   cuts: [
     {
       name: 'data lease',
