@@ -11,11 +11,11 @@ export const cases: SystemCases = {
     chainTraining: `dataset label ignore categories decimal missing predict targets features testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate seed
       rounds localEpochs batch momentum roundTimeout reward deadlineBlocks watchers`,
-    ledger: `signatures validators stake stakes leaders turns balance balances supply council minimumFee feeBurnBps
-      feeTreasuryBps blockReward epochBlocks unbondingBlocks stakePerPower minimumStake setSizeMax setSizeMin
-      doubleVoteSlashBps downtimeSlashBps downtimeWindowTurns downtimeMissesMax jailBlocks proposalThreshold
-      proposalDeposit votingBlocks quorumBps lateQuorumBlocks timelockBlocks reputationPeriodBlocks reputationDecay
-      reputationTier market keys`,
+    ledger: `open signatures validators stake stakes leaders turns balance balances supply council minimumFee
+      feeBurnBps feeTreasuryBps blockReward epochBlocks unbondingBlocks stakePerPower minimumStake setSizeMax
+      setSizeMin doubleVoteSlashBps downtimeSlashBps downtimeWindowTurns downtimeMissesMax jailBlocks
+      proposalThreshold proposalDeposit votingBlocks quorumBps lateQuorumBlocks timelockBlocks
+      reputationPeriodBlocks reputationDecay reputationTier market keys`,
     lightClients: 'witnesses transfers script',
     simplex: 'delta emptyBlockAfter steadyBlocks',
   },
