@@ -39,7 +39,7 @@ function hasUndeclared(ast: AST, value: unknown): boolean {
   const fields = ast.propertySignatures;
   return (
     Object.keys(value).some((key) => !fields.some(({ name }) => name === key)) ||
-    fields.some(({ name, type }) => hasUndeclared(type, Reflect.get(value, name)))
+    fields.some(({ name, type }) => name in value && hasUndeclared(type, Reflect.get(value, name)))
   );
 }
 
