@@ -32,7 +32,7 @@ test('the scenario of the manual runs a project, with a variance of hundreds and
     .trim()
     .split('\n')
     .map((line) => line.split(','));
-  const column = rows[0]!.findIndex((name) => name.includes('calls'));
+  const column = rows[0]!.indexOf('metrics.calls');
   expect(
     rows
       .slice(1)
