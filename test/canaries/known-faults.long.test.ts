@@ -45,9 +45,7 @@ test.each(Object.entries(knownFaults))('%s is found and shrunk as "%s"', async (
     expect(sizeOf(shrunk.scenario, ...names), names.join()).toBeLessThan(sizeOf(scenario, ...names));
   }
   expect(sizeOf(shrunk.scenario, 'blocks')).toBeLessThanOrEqual(Math.ceil(findings[0]!.at / blockUs));
-  // In so short a run, the faulty move may be the only one to which the property applies.
-  const sound = await endOf(mended(shrunk.scenario), registry);
-  expect(sound.findings.filter((one) => one.class !== 'vacuous' || one.property !== property)).toEqual([]);
+  expect((await endOf(mended(shrunk.scenario), registry)).findings).toEqual([]);
 });
 
 test('the sound system passes the same hunt, in which each of the thirty properties applies', async () => {

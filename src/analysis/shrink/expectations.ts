@@ -34,7 +34,8 @@ async function failingLines({ scenario, registry, shape, trials }: Smallest): Pr
   if (!isInvariant || shape.class === 'vacuous' || stated.some(({ kind }) => kind === 'breaks')) return stated;
   const expect = [{ kind: 'always', phrase: shape.property } as const];
   const calm = await trials.findingsOf(calmed({ ...scenario, expect }));
-  return calm.some((one) => one.class === 'vacuous' && one.property === shape.property) ? [] : expect;
+  // If the property fails without faults too, the wrong step may be the only one that exercises it.
+  return calm.some((one) => one.property === shape.property) ? [] : expect;
 }
 
 /** A `sometimes` that holds without faults: a stated one, or else the first observation, or else any phrase. */
