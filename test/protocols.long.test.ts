@@ -19,7 +19,8 @@ const networks = systemCases.flatMap(({ system, cuts = [] }) =>
 
 test.each(networks)('a role with the protocols of $name starts among its nodes', async ({ name, words, spoken }) => {
   const visitor = role('visitor', { protocol: [visits, ...spoken], start: (node) => node.observe('arrived') });
-  const scenario = { ...words, name, expect: [{ sometimes: 'arrived' }], limits: { virtualTime: '100ms' } };
+  const { operate: _later, ...network } = words;
+  const scenario = { ...network, name, expect: [{ sometimes: 'arrived' }], limits: { virtualTime: '100ms' } };
   const { findings, sometimes } = await runScenario(scenario, { roles: [visitor], set: { 'nodes.visitor': 1 } });
   expect([findings.filter((finding) => finding.class === 'crash'), sometimes['arrived']]).toEqual([[], 1]);
 });
