@@ -39,7 +39,7 @@ const movedWords = ({ value, from }: Move): string =>
 
 export function toldOf(step: FullStep, moves: readonly Move[], telling: Telling): Told {
   const { disputed, watches } = telling;
-  const { input, from, saves, sent, isRestart } = step;
+  const { saves, sent, isRestart } = step;
   const verbs = Array.from(
     Map.groupBy(moves.filter(isMajor), ({ verb }) => verb),
     ([verb, alike]) => `${verb.toUpperCase()} ${fewOf(alike.map(movedWords))}`,
@@ -64,10 +64,13 @@ export function toldOf(step: FullStep, moves: readonly Move[], telling: Telling)
     ...observed.filter((one) => !isNews(one)).map((one) => observedWords(one, disputed)),
     ...(sent.length > 0 ? [`sends ${fewOf(sent.map(({ kind }) => kind))}`] : []),
   ];
+  return { words: inputWordsOf(step, disputed), effects };
+}
+
+function inputWordsOf({ input, from, isSealed, words }: FullStep, disputed: Disputed): string {
   // All timers of a handler role belong to its state `running`.
-  const words =
-    from === null ? step.words.replace(/ of [\w-]+\.running$/u, '') : `${saidWords(input, disputed)} from ${from}`;
-  return { words, effects };
+  if (from === null) return words.replace(/ of [\w-]+\.running$/u, '');
+  return `${saidWords(input, disputed)} from ${from}${isSealed ? ', sealed' : ''}`;
 }
 
 /** A step before the window of full steps, from what the causal slice knows of it. */

@@ -24,6 +24,8 @@ export interface FullStep {
   readonly input: Said;
   /** The sender of a message; otherwise null. */
   readonly from: NodeId | null;
+  /** Whether the message came sealed in a session of the vault. */
+  readonly isSealed: boolean;
   /** An input other than a message, as text. */
   readonly words: string;
   /** Whether it reads the disk after a restart. Its changes are then those since the end of the life before. */
@@ -102,6 +104,7 @@ export class StepWatch {
       input: inputOf(event),
       from,
       words,
+      isSealed: 'session' in event,
       isRestart,
       changes: [],
       saves,
