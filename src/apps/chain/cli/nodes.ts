@@ -89,7 +89,8 @@ class ControlledValidator {
 
   #failureOf(name: Name, error: NodeApiError): Error {
     if (error instanceof NoAnswer) {
-      return new ChainFailed('unavailable', 'unreachable', `${this.name} does not answer: ${error.reason}`);
+      const advice = error.reason === 'ECONNREFUSED' ? '. It is down or still starting: try again once it runs' : '';
+      return new ChainFailed('unavailable', 'unreachable', `${this.name} does not answer: ${error.reason}${advice}`);
     }
     if (error instanceof Unauthorized) {
       return new CommandRefused(`${this.name} refused: ${error.words}. Give the token's file with --token-file`);

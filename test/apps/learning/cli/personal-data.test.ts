@@ -92,6 +92,14 @@ test.each([
   expect(existsSync(project.path('nodes/worker-00/vault'))).toBe(false);
 });
 
+test.each([
+  ['2021-01-01', 'warning: these consents ended at 2021-01-01T00:00:00Z, so they allow no training.'],
+  ['2999-01-01', ''],
+])('a consent until %s is written with the words "%s"', async (until, words) => {
+  const ended = await new PrivateProject().orrery(`privacy consent ada --from 2020-01-01 --until ${until}`);
+  expect([ended.exitCode, ended.stderr.trim()]).toEqual([0, words]);
+});
+
 test('enrolling refuses other folders, other workers, dealt rows and rows of another layout', async () => {
   const project = await enrolled();
   expect(await project.refusal(enrolRows.replace('nodes/worker-00', 'nodes'))).toContain(

@@ -19,6 +19,7 @@ export function consent(subjects: readonly string[], flags: ConsentFlags, { term
   if (until <= from) {
     throw new CommandRefused(`the consent would end at ${until}, and begins at ${from}: give a later --until`);
   }
+  if (until <= now()) terminal.words(`warning: these consents ended at ${until}, so they allow no training.`);
   const terms = {
     dataProduct: nameOf('--data-product', flags.dataProduct),
     purpose: nameOf('--purpose', flags.purpose),
