@@ -42,12 +42,20 @@ boundaries:
         category: denial of service
         threat: Strangers with many keys take a node's places and time, or fill Kademlia's tables.
         control: Strangers have places, dials, memory and a rate apart from the roster. Kademlia routes only through the roster, and stores no values.
-        remaining: Strangers can starve each other and fill the link of a relay. Their buffers can add up to gigabytes. A node that sends to a stranger dials the addresses that it announces, private ones too.
+        remaining: Strangers can starve each other and fill the link of a relay.
         tests:
           test/live/node/open/strangers.test.ts:
             - lets a crowd from one network displace only its own
             - hears the roster's nodes after strangers have used up their work
             - answers Kademlia's FIND_NODE, and no request about values
+          test/live/node/open/memory.test.ts: ['evicts only the stranger that holds too much in %s']
+      - id: link-open-address
+        category: spoofing
+        threat: A stranger announces an address of a node's machine or private network, so that the node connects to it.
+        control: Such an address is dialed only if the stranger was met in its range. Names are resolved before they are judged.
+        remaining: A stranger can name any public address, and any of its own range. A proxy resolves names unchecked.
+        tests:
+          test/live/node/open/announced.test.ts: ['opens sockets only where a stranger was met, or to public addresses']
       - id: link-invitation
         category: spoofing
         threat: Somebody joins with a used, expired or withdrawn invitation, or returns after a removal.

@@ -38,6 +38,9 @@ export const limits = {
    * wait.
    */
   blobBytesComingMax: 512 * 1024 * 1024,
+  /** The same for all strangers of an open network that the node has sent to, and for all others. */
+  blobBytesOfAddressedMax: 256 * 1024 * 1024,
+  blobBytesOfStrangersMax: 128 * 1024 * 1024,
   /** Inputs that wait for a busy or paused node; further ones are counted and dropped. */
   mailboxInputsMax: 10_000,
   /** Timers that one node may have armed at one time. */

@@ -117,7 +117,8 @@ export async function loadNodeOf(
   const data = await readSupplies(loaded, id, { file, dataFolders, summaryPath, site: configuration.site });
   if (data.kind === 'refused') problems.push(...data.problems);
   problems.push(...startProblems(configuration, loaded));
-  const open = openingOf(loaded);
+  const opening = openingOf(loaded);
+  const open = opening && { ...opening, dialsAnywhere: configuration.dialStrangers === 'anywhere' };
   const transportOptions = { ...transportOptionsOf(configuration, problems), ...(open && { open }) };
   if (read.kind === 'refused' || data.kind === 'refused' || problems.length > 0) return refused(...problems);
   const self = selfAmong(read, configuration, loaded);

@@ -42,6 +42,7 @@ export interface NodeConfiguration {
   readonly announce: readonly string[];
   readonly bootstrap: readonly string[];
   readonly relay: 'serve' | 'use' | 'off';
+  readonly dialStrangers?: 'anywhere';
   /** A SOCKS5 proxy without credentials, or the file with the address of one. */
   readonly proxy?: Proxy;
   readonly proxyFile?: string;
@@ -166,6 +167,7 @@ function configurationOf(words: NodeWords, hostname: string, report: Report): No
     announce: words.announce ?? [],
     bootstrap: words.bootstrap ?? [],
     relay: words.relay ?? 'off',
+    ...(words.dialStrangers === 'anywhere' && { dialStrangers: words.dialStrangers }),
     ...proxySettingsOf(words, report),
     networkKey: words.networkKey,
     journal: words.journal ?? 'write',

@@ -40,6 +40,12 @@ export const nodeKeys = {
     about: '"serve" to relay for other nodes, "use" to be reached through a relay, or "off"',
     default: 'off',
   },
+  dialStrangers: {
+    form: 'text',
+    about:
+      'which private addresses of strangers to dial: "near" for those of a range where they were met, or "anywhere"',
+    default: 'near',
+  },
   proxy: {
     form: 'text',
     about: 'the SOCKS5 proxy for all connections to peers, such as socks5://127.0.0.1:9050',

@@ -47,6 +47,7 @@ const fields = {
   announce: optional(Schema.Array(Address)),
   bootstrap: optional(Schema.Array(Address)),
   relay: optional(Schema.Literals(['serve', 'use', 'off'])),
+  dialStrangers: optional(Schema.Literals(['near', 'anywhere'])),
   proxy: optional(FilledText),
   proxyFile: optional(FilledText),
   networkKey: optional(FilledText),

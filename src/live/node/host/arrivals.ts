@@ -41,8 +41,8 @@ export class Arrivals {
   readonly #underWay = new Set<Value>();
   readonly #budget = new BlobBudget(limits.blobBytesComingMax);
   /** Strangers can hold up neither the roster's blobs nor those of strangers to which this node has turned itself. */
-  readonly #addressedBudget = new BlobBudget(limits.blobBytesComingMax);
-  readonly #strangersBudget = new BlobBudget(limits.blobBytesComingMax);
+  readonly #addressedBudget = new BlobBudget(limits.blobBytesOfAddressedMax);
+  readonly #strangersBudget = new BlobBudget(limits.blobBytesOfStrangersMax);
   /** A large message holds its room while its blobs wait for theirs, so the two cannot share a budget. */
   readonly #messageBudget = new BlobBudget(2 * limits.messageBytesMax);
 
@@ -88,7 +88,7 @@ export class Arrivals {
   async withRoom(peer: NodeId, bytes: number, gone: AbortSignal, receive: () => Promise<void>): Promise<boolean> {
     const { protocols } = this.#parts.hosted.role;
     const hasLargeKinds = protocols.some(({ messages }) => messages.some(({ large }) => large === true));
-    if (!hasLargeKinds || bytes > limits.messageBytesMax) return false;
+    if (!hasLargeKinds || isStrangerId(peer) || bytes > limits.messageBytesMax) return false;
     if (!(await this.#messageBudget.enter(peer, bytes, gone))) return false;
     await receive().finally(() => this.#messageBudget.leave(peer, bytes));
     return true;
@@ -109,10 +109,11 @@ export class Arrivals {
     const { from, message } = frame;
     const refused = { ...frame, kind: message.kind };
     const missing = this.#missingIn(message);
-    if (!this.#isHonest(message, missing)) return this.#blame(refused, 'tooLarge', gone);
-    // A large model takes the whole share of its sender, so two are fetched at a time.
-    const bytes = Math.min(blobBytesIn(missing), limits.blobBytesComingMax / 2);
     const budget = this.#budgetOf(from);
+    const fits = !isStrangerId(from) || blobBytesIn(missing) <= budget.shareBytesMax;
+    if (!fits || !this.#isHonest(message, missing)) return this.#blame(refused, 'tooLarge', gone);
+    // A large model takes the whole share of its sender, so two are fetched at a time.
+    const bytes = Math.min(blobBytesIn(missing), budget.shareBytesMax);
     if (!(await budget.enter(from, bytes, gone))) return this.#refuse(refused, 'missingBlob');
     try {
       // Where the sender has gone or no longer has them, the frame counts as lost.

@@ -33,6 +33,11 @@ export class BlobBudget {
     this.#bytesMax = bytesMax;
   }
 
+  /** The most that one peer gets. */
+  get shareBytesMax(): number {
+    return this.#bytesMax / 2;
+  }
+
   /**
    * Resolves to true when the bytes (at most half of the budget) are reserved; the caller must then call `leave`.
    * Resolves to false when the peer is `gone` before that.
@@ -101,7 +106,7 @@ export class BlobBudget {
       if (seen.has(claim.peer)) continue; // The claims of one peer are served in order.
       seen.add(claim.peer);
       const { bytes, turn } = this.#shareOf(claim.peer);
-      if (bytes + claim.bytes > this.#bytesMax / 2) continue;
+      if (bytes + claim.bytes > this.shareBytesMax) continue;
       if (next === undefined || turn < this.#shareOf(next.peer).turn) next = claim;
     }
     return next;

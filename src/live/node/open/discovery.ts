@@ -13,14 +13,16 @@ import type { Link } from '../transport/link.ts';
 import { ask } from '../transport/questions.ts';
 import type { KnownPeer } from '../transport/roster.ts';
 import { addressBookOf, writeAddressBook } from './address-book.ts';
+import { rangesThrough } from './announced.ts';
 import { holdersCount, streamNameIn } from './kademlia.ts';
 import type { OpenOptions } from './options.ts';
 import { isVisitor } from './stranger-keys.ts';
-import type { Strangers, StrangersParts } from './strangers.ts';
+import { rangesOfPeerAt, type Strangers, type StrangersParts } from './strangers.ts';
 
 export interface DiscoveryParts extends StrangersParts {
   readonly self: NodeId;
   readonly open: OpenOptions;
+  readonly bootstrap: readonly string[];
   /** Those to the nodes of the roster. */
   readonly links: ReadonlyMap<NodeId, Link>;
 }
@@ -49,7 +51,10 @@ export class Discovery {
     this.#members = new Map(Array.from(parts.roster.peers(), (peer) => [peer.id, peer]));
   }
 
-  /** Answers with pairs of key and record: that of the named node, or for null those of some nodes of the roster. */
+  /**
+   * Answers for the named node, or for null for some nodes of the roster, with its key, its record, and the ranges in
+   * which this node has met it.
+   */
   async reply(wanted: Value | undefined): Promise<Value> {
     const { self, node, directory, links } = this.#parts;
     const isUp = ({ id }: KnownPeer): number => Number(links.get(id)!.isUp);
@@ -59,9 +64,12 @@ export class Discovery {
         : [...this.#members.values()].sort((a, b) => isUp(b) - isUp(a));
     const records = peers.flatMap(({ peerId, publicKey }) => {
       const record = directory.recordOf(peerId);
-      return record === undefined ? [] : [[publicKey, record]];
+      const metIn = [...(this.#strangers.linkOf(peerId)?.metIn ?? [])];
+      return record === undefined ? [] : [[publicKey, record, metIn]];
     });
-    if (wanted === null || wanted === self) records.unshift([node.peerId.publicKey!.raw, await directory.ownRecord()]);
+    if (wanted === null || wanted === self) {
+      records.unshift([node.peerId.publicKey!.raw, await directory.ownRecord(), ['loopback']]);
+    }
     return records.slice(0, recordsOfAnswerMax);
   }
 
@@ -69,11 +77,12 @@ export class Discovery {
     const { open, limits, directory } = this.#parts;
     const patience = AbortSignal.timeout(limits.questionTimeoutMs);
     const answer = await ask(connection, streamNameIn(open, 'records'), wanted, patience);
-    for (const pair of Array.isArray(answer) ? answer.slice(0, recordsOfAnswerMax) : []) {
-      const [key, record]: readonly Value[] = Array.isArray(pair) ? pair : [];
+    for (const entry of Array.isArray(answer) ? answer.slice(0, recordsOfAnswerMax) : []) {
+      const [key, record, told]: readonly Value[] = Array.isArray(entry) ? entry : [];
       if (!(key instanceof Uint8Array && key.length === publicKeyBytes && record instanceof Uint8Array)) continue;
       const peerId = peerIdFromPublicKey(publicKeyFromRaw(key));
-      if (this.#strangers.idOf(peerId) === wanted) this.#strangers.linkFor(peerId);
+      const link = this.#strangers.idOf(peerId) === wanted ? this.#strangers.linkFor(peerId) : undefined;
+      for (const range of rangesThrough(rangesOfPeerAt(connection.remoteAddr.toString()), told)) link?.metIn.add(range);
       await directory.learn(record, peerId);
     }
   }

@@ -1,12 +1,15 @@
 /** The part of a transport that only an open network needs, and that is loaded only there. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, PeerId } from '@libp2p/interface';
-import { multiaddr } from '@multiformats/multiaddr';
+import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import type { Frame } from '../../../host/frames.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { bytesOfFrames } from '../transport/outgoing-frames.ts';
 import { answer, streamNameOfQuestion, type Reply } from '../transport/questions.ts';
+import { mayDialAnnounced, socketOf } from './announced.ts';
 import { Discovery, OtherNetwork, type DiscoveryParts } from './discovery.ts';
 import { streamNameIn } from './kademlia.ts';
+import { MemoryBudget, type Holder } from './memory-budget.ts';
 import { answerCall, callBytesMax, callQuestion, callTimeoutMs } from './public-calls.ts';
 import { isVisitor } from './stranger-keys.ts';
 import { Strangers } from './strangers.ts';
@@ -22,11 +25,38 @@ export class OpenNetwork {
   readonly #discovery: Discovery;
   /** The frames to strangers whose keys are being looked up. */
   readonly #waiting = new Map<NodeId, Frame[]>();
+  readonly #memory: MemoryBudget;
+  /** The hosts and ports that the node's owner has named. */
+  readonly #chosen: Set<string>;
 
   constructor(parts: DiscoveryParts) {
     this.#parts = parts;
-    this.strangers = new Strangers(parts.open.roles, parts);
+    this.#chosen = new Set(parts.bootstrap.map(socketOf));
+    this.#memory = new MemoryBudget(parts.limits.bufferBytesOfStrangersMax, () => this.#holders());
+    this.strangers = new Strangers(parts.open.roles, parts, this.#memory.grew);
     this.#discovery = new Discovery(parts, this.strangers);
+  }
+
+  #holders(): Holder[] {
+    const lookUps = Array.from(this.#waiting.values(), (frames) => ({
+      heldBytes: bytesOfFrames(frames),
+      shed: () => frames.splice(0).forEach((frame) => this.#parts.events.refused(frame, 'queueFull')),
+    }));
+    return [...this.strangers.holders, ...lookUps];
+  }
+
+  /**
+   * Every dial passes here, also one of libp2p's own. An address without a peer id is the owner's. The roster's nodes are
+   * trusted with their addresses, which a stranger's may name as its relay.
+   */
+  mayDial(address: Multiaddr): boolean {
+    const { open, roster, directory, hasProxy } = this.#parts;
+    const text = address.toString();
+    const peer = /\/p2p\/([^/]+)$/u.exec(text)?.[1];
+    if (open.dialsAnywhere === true || peer === undefined || roster.nodeOf(peer) !== undefined) return true;
+    if (mayDialAnnounced(text, this.strangers.linkOf(peer)?.metIn ?? new Set(), hasProxy)) return true;
+    const ofRoster = [...roster.peers()].flatMap((one) => [...one.addresses, ...directory.addressesOf(one.peerId)]);
+    return this.#chosen.has(socketOf(text)) || ofRoster.some((one) => socketOf(one.toString()) === socketOf(text));
   }
 
   /** Call it before the libp2p node starts. */
@@ -56,7 +86,7 @@ export class OpenNetwork {
   /** Resolves when a request of the peer may be answered. */
   async pace(peer: PeerId): Promise<void> {
     const { roster, links } = this.#parts;
-    const link = links.get(roster.nodeOf(peer) ?? '') ?? this.strangers.links.get(roster.strangerOf(peer) ?? '');
+    const link = links.get(roster.nodeOf(peer) ?? '') ?? this.strangers.linkOf(peer);
     await link?.pace();
   }
 
@@ -91,6 +121,7 @@ export class OpenNetwork {
    * `AggregateError`.
    */
   async enter(addresses: readonly string[], signal: AbortSignal): Promise<void> {
+    for (const address of addresses) this.#chosen.add(socketOf(address));
     const given = addresses.map(async (address) => this.#parts.node.dial(multiaddr(address), { signal }));
     const remembered = this.#discovery.located().map(async (link) => {
       await link.connect();
@@ -114,6 +145,7 @@ export class OpenNetwork {
   send(frame: Frame): void {
     const { events, limits } = this.#parts;
     const [waiting, link] = [this.#waiting.get(frame.to), this.strangers.links.get(frame.to)];
+    if (link === undefined || waiting !== undefined) this.#memory.grew(frame.bytes.length);
     if (waiting !== undefined) {
       if (waiting.length < limits.strangerQueueFramesMax) waiting.push(frame);
       else events.refused(frame, 'queueFull');

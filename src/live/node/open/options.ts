@@ -14,6 +14,8 @@ export interface OpenOptions extends NetworkOpening {
   /** The node's folder, where the addresses of the roster's nodes are remembered. */
   readonly folder?: string | undefined;
   readonly operations?: PublicOperations | undefined;
+  /** Whether it dials every address that a stranger announces (announced.ts). */
+  readonly dialsAnywhere?: boolean;
 }
 
 export interface OpenLimits {
@@ -23,12 +25,15 @@ export interface OpenLimits {
   readonly workOfStrangers: Rate;
   /** Maximum number of frames that wait for one stranger. */
   readonly strangerQueueFramesMax: number;
+  /** What all strangers together may hold in streams and queues. Beyond it, those that hold most lose their places. */
+  readonly bufferBytesOfStrangersMax: number;
 }
 
 export const openLimits: OpenLimits = {
   strangersMax: 256,
   workOfStrangers: { perSecond: 2_000, burst: 4_000 },
   strangerQueueFramesMax: 1_024,
+  bufferBytesOfStrangersMax: 128 * 1_024 * 1_024,
 };
 
 export const workOf = { frame: 1, request: 4, change: 64, byte: 1 / 2_048 } as const;

@@ -2,25 +2,40 @@
 import type { Connection, PeerId, Stream } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
 import { Guard } from '../../../host/guard.ts';
+import type { AddressRange } from '../../../kernel/address-ranges.ts';
 import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import { Link, type LinkParts } from '../transport/link.ts';
 import type { KnownPeer } from '../transport/roster.ts';
 import type { TransportEvents } from '../transport/transport.ts';
+import { Buffers } from './buffers.ts';
 import { workOf } from './options.ts';
 import { isVisitor } from './stranger-keys.ts';
 
 /** Resolves when so much work of a stranger has its turn. Rejects if too much is waiting. */
 export type Charge = (work: number) => Promise<void>;
 
+/** What all strangers share. */
+export interface Budgets {
+  readonly charge: Charge;
+  /** As `MemoryBudget.grew`. */
+  readonly grew: (bytes: number) => void;
+}
+
 const namedBlobsMax = 1_024;
 
-function eventsOf(peer: KnownPeer, events: TransportEvents, charge: Charge, overloaded: () => void): TransportEvents {
+function eventsOf(
+  peer: KnownPeer,
+  events: TransportEvents,
+  charge: Charge,
+  life: AbortSignal,
+  overloaded: () => void,
+): TransportEvents {
   const isHeard = !isVisitor(peer.id);
   /** The sessions that have lost a frame. Each ends there, so that no later frame passes the gap. */
   const gapped = new WeakSet<AbortSignal>();
   return {
     async arrived(frame, gone) {
-      if (gapped.has(gone)) return;
+      if (gapped.has(gone) || life.aborted) return;
       try {
         await charge(workOf.frame + frame.bytes.length * workOf.byte);
       } catch {
@@ -41,6 +56,9 @@ export class StrangerLink extends Link {
   readonly peer: KnownPeer;
   /** A guard for this stranger alone, so that strangers fill no table of the roster's. */
   readonly guard: Guard;
+  readonly buffers: Buffers;
+  /** The ranges of addresses in which this node or a holder has met it. */
+  readonly metIn = new Set<AddressRange>();
   /** The /24 or /48 of its last connection. */
   network = '';
   /** When it last connected, or was looked up. */
@@ -48,11 +66,11 @@ export class StrangerLink extends Link {
   /** Whether this node has sent it a frame. */
   isAddressed = false;
   readonly #life: AbortController;
-  readonly #charge: Charge;
+  readonly #budgets: Budgets;
   /** The least recent comes first. */
   readonly #namedBlobs = new Set<string>();
 
-  constructor(id: string, peerId: PeerId, parts: LinkParts, charge: Charge) {
+  constructor(id: string, peerId: PeerId, parts: LinkParts, budgets: Budgets) {
     const peer = { id, peerId, publicKey: peerId.publicKey!.raw, addresses: [], rank: 0 };
     const limits = { ...parts.limits, sendQueueFramesMax: parts.limits.strangerQueueFramesMax };
     const guard = new Guard(limits, 1, parts.now);
@@ -62,18 +80,20 @@ export class StrangerLink extends Link {
       limits,
       guard,
       over: life.signal,
-      events: eventsOf(peer, parts.events, charge, () => this.disconnect('reset')),
+      events: eventsOf(peer, parts.events, budgets.charge, life.signal, () => this.disconnect('reset')),
       mayTalk: () => !parts.stillness.isStill && !guard.isGreylisted(id),
     });
     this.peer = peer;
     this.guard = guard;
     this.#life = life;
-    this.#charge = charge;
+    this.buffers = new Buffers(budgets.grew);
+    this.#budgets = budgets;
   }
 
   override send(frame: Frame): void {
     this.isAddressed = true;
     if (frame.isData !== true) forEachBlobRef(frame.message, (ref) => this.#name(ref));
+    this.#budgets.grew(frame.bytes.length);
     super.send(frame);
   }
 
@@ -95,7 +115,7 @@ export class StrangerLink extends Link {
 
   override async pace(): Promise<void> {
     await super.pace();
-    await this.#charge(workOf.request);
+    await this.#budgets.charge(workOf.request);
   }
 
   /** Ends its connection and its dials for good. */

@@ -1,15 +1,22 @@
 /** The strangers that a node knows at present. They have places, dials and a rate apart from those of the roster. */
+import { lookup } from 'node:dns/promises';
+import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Libp2p, PeerId } from '@libp2p/interface';
+import type { Multiaddr } from '@multiformats/multiaddr';
+import type { AddressRange } from '../../../kernel/address-ranges.ts';
 import { addressPrefixOf } from '../../../kernel/admission.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { mostCrowded, networkOf } from '../../../kernel/crowding.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { TokenBucket } from '../../../kernel/token-bucket.ts';
+import { hostOf } from '../transport/connection-gater.ts';
 import type { OwnServices } from '../transport/libp2p-node.ts';
 import type { LinkParts } from '../transport/link.ts';
 import type { Roster } from '../transport/roster.ts';
 import { Turns } from '../transport/turns.ts';
+import { rangesMetAt, withoutNames } from './announced.ts';
+import type { Holder } from './memory-budget.ts';
 import { markOf, strangerWithKey, visitorRole } from './stranger-keys.ts';
 import { StrangerLink, type Charge } from './stranger-link.ts';
 
@@ -20,15 +27,32 @@ export interface StrangersParts extends LinkParts {
   readonly forgotten: (id: NodeId) => void;
 }
 
+export function rangesOfPeerAt(remote: string): AddressRange[] {
+  try {
+    const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+    return rangesMetAt(
+      remote,
+      interfaces.map(({ address }) => address),
+    );
+  } catch {
+    return rangesMetAt(remote, []); // A sandbox may hide the interfaces.
+  }
+}
+
+const resolve = (addresses: readonly Multiaddr[]): Promise<Multiaddr[]> =>
+  withoutNames(addresses, (name) => lookup(name, { all: true }));
+
 export class Strangers {
   /** The oldest comes first. */
   readonly links = new Map<NodeId, StrangerLink>();
   readonly #parts: StrangersParts;
   readonly #roles: readonly string[];
   readonly #work: TokenBucket;
+  readonly #grew: (bytes: number) => void;
 
-  constructor(roles: readonly string[], parts: StrangersParts) {
-    this.#parts = { ...parts, turns: new Turns(parts.limits.dialsMax) };
+  constructor(roles: readonly string[], parts: StrangersParts, grew: (bytes: number) => void) {
+    this.#parts = { ...parts, turns: new Turns(parts.limits.dialsMax), ...(!parts.hasProxy && { resolve }) };
+    this.#grew = grew;
     this.#roles = [visitorRole, ...roles];
     this.#work = new TokenBucket(parts.limits.workOfStrangers, parts.now);
     const areDistinct = new Set(this.#roles.map(markOf)).size === this.#roles.length;
@@ -50,11 +74,23 @@ export class Strangers {
   }
 
   /** Decides about a connection that has proved a key outside the roster. */
-  admits(peerId: PeerId, host: string | undefined): boolean {
+  admits(peerId: PeerId, remote: string): boolean {
     const link = this.linkFor(peerId);
     if (link === undefined) return false;
-    link.network = networkOf(addressPrefixOf(host ?? ''));
+    link.network = networkOf(addressPrefixOf(hostOf(remote) ?? ''));
+    for (const range of rangesOfPeerAt(remote)) link.metIn.add(range);
     return link.guard.prove(link.peer.id, undefined) === undefined;
+  }
+
+  linkOf(peerId: PeerId | string): StrangerLink | undefined {
+    return this.links.get(this.#parts.roster.strangerOf(peerId) ?? '');
+  }
+
+  get holders(): Holder[] {
+    return Array.from(this.links.values(), (link) => ({
+      heldBytes: link.buffers.bytes + link.frameBytes,
+      shed: () => this.#forget(link),
+    }));
   }
 
   /** Gives the stranger a place, unless it has one. */
@@ -65,7 +101,7 @@ export class Strangers {
     let link = this.links.get(id);
     if (link === undefined) {
       if (this.links.size >= limits.strangersMax) this.#forget(this.#leastNeeded());
-      link = new StrangerLink(id, peerId, this.#parts, this.charge);
+      link = new StrangerLink(id, peerId, this.#parts, { charge: this.charge, grew: this.#grew });
       this.links.set(id, link);
       roster.addStranger(link.peer);
     }

@@ -19,7 +19,9 @@ export interface GaterParts {
   readonly mayTalk: MayTalk;
   readonly stillness: Stillness;
   /** Decides about a key outside the roster. */
-  readonly admits?: (peer: PeerId, host: string | undefined) => boolean;
+  readonly admits?: (peer: PeerId, remote: string) => boolean;
+  /** Decides about each address of a dial. */
+  readonly mayDial?: (address: Multiaddr) => boolean;
 }
 
 /** Another connection to the same peer came first, or a partition separates the peer. */
@@ -42,15 +44,16 @@ function hasStrangeRelay(address: Multiaddr, roster: Roster): boolean {
   return [...relays].some(([, relay]) => roster.nodeOf(relay!) === undefined);
 }
 
-export function connectionGaterOf({ roster, events, guard, mayTalk, stillness, admits }: GaterParts): Gater {
+export function connectionGaterOf(parts: GaterParts): Gater {
+  const { roster, events, guard, mayTalk, stillness, admits, mayDial } = parts;
   const dialed = new Set<string>();
   const handshakes = new Handshakes(guard, events);
   return {
-    denyDialMultiaddr: (address) => hasStrangeRelay(address, roster),
+    denyDialMultiaddr: (address) => hasStrangeRelay(address, roster) || mayDial?.(address) === false,
     denyOutboundEncryptedConnection: (peerId, connection) => {
       stillness.watch(connection);
       const node = roster.nodeOf(peerId);
-      if (node === undefined && admits?.(peerId, hostOf(connection.remoteAddr.toString())) === true) {
+      if (node === undefined && admits?.(peerId, connection.remoteAddr.toString()) === true) {
         claim(dialed, peerId, connection);
         return false;
       }
@@ -73,7 +76,7 @@ export function connectionGaterOf({ roster, events, guard, mayTalk, stillness, a
       // A guest's handshake counts as failed, so the budgets for strangers bound those of guests too.
       const guest = roster.guestOf(peerId);
       if (guest !== undefined && guard.prove(`guest ${guest.id}`, undefined) === undefined) return false;
-      if (node === undefined && admits?.(peerId, hostOf(connection.remoteAddr.toString())) === true) return false;
+      if (node === undefined && admits?.(peerId, connection.remoteAddr.toString()) === true) return false;
       if (node !== undefined && !mayTalk(node)) return true;
       if (refusal !== undefined) events.turnedAway(refusal, node);
       return refusal !== undefined;

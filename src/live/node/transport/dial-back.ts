@@ -46,7 +46,8 @@ export async function dialBack(parts: DialParts, { peerId, addresses, rank }: Kn
   if (known().length === 0) return false;
   await turns.begin(rank);
   try {
-    await dialAgain(node, peerId, known(), AbortSignal.any([over, AbortSignal.timeout(limits.dialTimeoutMs)]));
+    const direct = (await parts.resolve?.(known())) ?? known();
+    await dialAgain(node, peerId, direct, AbortSignal.any([over, AbortSignal.timeout(limits.dialTimeoutMs)]));
     return true;
   } catch {
     return false;

@@ -23,6 +23,8 @@ export interface DialParts {
   readonly limits: TransportLimits;
   readonly mayTalk: MayTalk;
   readonly hasProxy: boolean;
+  /** Turns the known addresses of the peer into those that are dialed. */
+  readonly resolve?: (addresses: readonly Multiaddr[]) => Promise<Multiaddr[]>;
   /** Limits the number of concurrent dials of this node. */
   readonly turns: Turns;
   /** Aborts when this node has ended. */
@@ -54,7 +56,8 @@ export async function dial(parts: DialParts, peer: KnownPeer, isHere: () => bool
     for (let retries = 0; !signal.aborted; retries += 1) {
       if (isHere()) return undefined;
       if (mayTalk(peer.id)) {
-        const addresses = await addressesOf(parts, peer);
+        const known = await addressesOf(parts, peer);
+        const addresses = (await parts.resolve?.(known)) ?? known;
         let hasAnswered = false;
         try {
           if (addresses.length > 0) return await attempt(parts, peer, addresses, signal, () => (hasAnswered = true));

@@ -12,6 +12,11 @@ const headBytes = 4;
 /** Bytes that may wait for the reader before the stream is paused. */
 const readAheadBytes = 256 * 1_024;
 
+/** For each stream that `piecesOf` reads, the bytes that it has taken and not yet passed on. */
+const readAhead = new WeakMap<Stream, number>();
+
+export const readAheadOf = (stream: Stream): number => readAhead.get(stream) ?? 0;
+
 /** Joins byte arrays, each with its length before it. */
 export function joinPieces(pieces: readonly Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + headBytes + piece.length, 0));
@@ -48,6 +53,7 @@ async function* chunksOf(stream: Stream): AsyncGenerator<Uint8Array, void> {
     const chunk = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
     chunks.push(chunk);
     waitingBytes += chunk.length;
+    readAhead.set(stream, readAheadOf(stream) + chunk.length);
     if (waitingBytes >= readAheadBytes && stream.readStatus === 'readable') stream.pause();
     wake();
   };
@@ -71,6 +77,7 @@ async function* chunksOf(stream: Stream): AsyncGenerator<Uint8Array, void> {
       }
     }
   } finally {
+    readAhead.delete(stream);
     stream.removeEventListener('message', take);
     stream.removeEventListener('end', wakeUp);
     stream.removeEventListener('close', wakeUp);
@@ -112,6 +119,7 @@ export async function* piecesOf(stream: Stream, lengthMax: number): AsyncGenerat
       if (length > lengthMax) throw new PieceTooLong(length, lengthMax);
       awaitedBytes += length;
       if (bytes.length - offset < awaitedBytes) break;
+      readAhead.set(stream, readAheadOf(stream) - awaitedBytes);
       yield bytes.subarray(offset + headBytes, offset + awaitedBytes);
       offset += awaitedBytes;
     }

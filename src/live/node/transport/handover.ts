@@ -22,6 +22,10 @@ export class Handover {
     this.#parts = parts;
   }
 
+  get waitingBytes(): number {
+    return this.#waitingBytes;
+  }
+
   /** Resolves when the next frame may be read. */
   async take(frame: ArrivedFrame): Promise<void> {
     if (this.#waitingBytes > 0 && this.#parts.isUrgent(frame)) return this.#hand(frame);

@@ -22,6 +22,7 @@ import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { assert } from '../../../kernel/assert.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import { isOnionAddress } from '../address-form.ts';
+import type { Buffers } from '../open/buffers.ts';
 import type { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import type { Gater } from './connection-gater.ts';
 import { HolePunching, type HolePunchingComponents } from './hole-punching.ts';
@@ -84,7 +85,7 @@ function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
  * Yamux whose connections can be aborted at any time. Its own `abort` sends a goodbye over a connection that
  * may be closed already, and throws; libp2p does not catch that error, and the socket stays open.
  */
-function patientYamux(circuitsMax: number, { streamOpened, isStranger }: NodeParts): StreamMuxerFactory {
+function patientYamux(circuitsMax: number, { streamOpened, buffersOf }: NodeParts): StreamMuxerFactory {
   const streamOptions = { maxStreamWindowSize: streamWindowBytesMax, maxReadBufferLength: streamBufferBytesMax };
   // 1,000 is yamux's own limit for the streams that this end opens.
   const inner = yamux({
@@ -96,10 +97,12 @@ function patientYamux(circuitsMax: number, { streamOpened, isStranger }: NodePar
   return {
     protocol: inner.protocol,
     createStreamMuxer: (stream) => {
-      const muxer = (isStranger?.(peersOfStreams.get(stream)!) === true ? narrow : inner).createStreamMuxer(stream);
+      const buffers = buffersOf?.(peersOfStreams.get(stream)!);
+      const muxer = (buffers === undefined ? inner : narrow).createStreamMuxer(stream);
       batchWindowUpdates(muxer);
       catchWindowUpdates(muxer);
       onRemoteStream(muxer, () => streamOpened(peersOfStreams.get(stream)!));
+      buffers?.watch(stream, muxer);
       const abort = muxer.abort.bind(muxer);
       muxer.abort = (error) => {
         try {
@@ -149,7 +152,8 @@ function onRemoteStream(muxer: object, opened: () => void): void {
 
 export interface NodeParts {
   readonly streamOpened: (peer: PeerId) => void;
-  readonly isStranger?: (peer: PeerId) => boolean;
+  /** Undefined unless the peer is a stranger. */
+  readonly buffersOf?: (peer: PeerId) => Buffers | undefined;
   /** Those of an open network. */
   readonly services?: Libp2pOptions['services'];
   readonly key: PrivateKey;

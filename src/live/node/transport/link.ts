@@ -18,6 +18,7 @@ import { dialBack } from './dial-back.ts';
 import { dial, DialFailed, type DialParts } from './dial.ts';
 import type { HolePunching } from './hole-punching.ts';
 import type { SpokenProtocol } from './options.ts';
+import { bytesOfFrames } from './outgoing-frames.ts';
 import type { KnownPeer } from './roster.ts';
 import { Session } from './session.ts';
 import type { Stillness } from './stillness.ts';
@@ -77,6 +78,11 @@ export class Link {
   /** The current connection; undefined while there is none. */
   get connection(): Connection | undefined {
     return this.isUp ? this.#session!.connection : undefined;
+  }
+
+  /** Bytes of the frames that wait to be sent or handled. */
+  get frameBytes(): number {
+    return bytesOfFrames(this.#waiting) + (this.#session?.frameBytes ?? 0);
   }
 
   send(frame: Frame): void {

@@ -14,6 +14,9 @@ import { NotSpoken } from './versions.ts';
 /** Approximate size of one write; libp2p encrypts up to this much at once. */
 const batchBytes = 65_000;
 
+export const bytesOfFrames = (frames: readonly Frame[]): number =>
+  frames.reduce((sum, { bytes }) => sum + bytes.length, 0);
+
 export interface OutgoingFramesParts {
   open(): Promise<Stream>;
   /** The stream could not be opened, or broke. */
@@ -52,6 +55,10 @@ export class OutgoingFrames {
   /** Number of frames that wait here. */
   get length(): number {
     return this.#queue.length;
+  }
+
+  get bytes(): number {
+    return bytesOfFrames(this.#queue);
   }
 
   /** Bytes of the large messages among them. */

@@ -57,7 +57,7 @@ export class Roster {
   }
 
   /** A node outside the roster that has a place at this one (open/strangers.ts). */
-  strangerOf(peerId: PeerId): NodeId | undefined {
+  strangerOf(peerId: PeerId | string): NodeId | undefined {
     return this.#strangers.get(peerId.toString());
   }
 

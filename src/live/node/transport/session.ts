@@ -51,6 +51,8 @@ export class Session {
   readonly #outgoing = new Map<string, OutgoingFrames>();
   /** For each protocol, a promise that resolves when its last incoming stream has been read. */
   readonly #incoming = new Map<string, Promise<void>>();
+  /** For each protocol, that of the stream that is being read. */
+  readonly #handovers = new Map<string, Handover>();
   /**
    * Resolves to true when the session becomes the current one, or to false if it ends first; its frames are then lost.
    */
@@ -87,6 +89,14 @@ export class Session {
   /** Bytes of the large messages among them. */
   get waitingBytes(): number {
     return bulkBytesOf([...this.#outgoing.values()]);
+  }
+
+  /** Bytes of all frames that wait to be sent or handled. */
+  get frameBytes(): number {
+    let sum = 0;
+    for (const { bytes } of this.#outgoing.values()) sum += bytes;
+    for (const { waitingBytes } of this.#handovers.values()) sum += waitingBytes;
+    return sum;
   }
 
   /** From now on frames are passed on; everything of the earlier session has been handled. */
@@ -237,6 +247,7 @@ export class Session {
       arrived: (frame) => (this.#isShunned ? Promise.resolve() : events.arrived(frame, signal)),
       isUrgent: (frame) => events.isUrgent?.(frame) === true,
     });
+    this.#handovers.set(protocol, handover);
     const pieces = piecesOf(stream, envelopeBytesMax);
     const take = async (envelope: Uint8Array, bytes?: Uint8Array): Promise<void> => {
       const frame = decodeEnvelope(envelope);

@@ -1,6 +1,7 @@
 /** Starts the transport of one live node, over libp2p. */
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys';
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
+import type { Multiaddr } from '@multiformats/multiaddr';
 import type { Frame } from '../../../host/frames.ts';
 import { Guard } from '../../../host/guard.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
@@ -67,7 +68,8 @@ class Libp2pTransport implements Transport {
       progressed: (connection) => this.#linkOf(connection)?.progressed(connection),
     });
     const forgotten = (id: NodeId): void => this.#blobs.forget(id);
-    this.open = Open && new Open({ ...parts, self, open: options.open!, links: this.#links, forgotten });
+    const { open, bootstrap = [] } = options;
+    this.open = Open && new Open({ ...parts, self, open: open!, bootstrap, links: this.#links, forgotten });
     const reached = (connection: Connection): void => this.open?.bootstrapped(connection);
     this.#bootstraps = new Bootstraps({ node, directory, limits, reached, log: parts.log });
   }
@@ -278,9 +280,10 @@ export async function startTransport(options: TransportOptions): Promise<Started
   const key = await generateKeyPairFromSeed('Ed25519', options.secret);
   const stillness = new Stillness();
   const guard = guardOf(options, limits, now);
-  const admits = (peer: PeerId, host?: string): boolean => transport.open?.strangers.admits(peer, host) === true;
+  const admits = (peer: PeerId, remote: string): boolean => transport.open?.strangers.admits(peer, remote) === true;
+  const mayDial = (address: Multiaddr): boolean => transport.open?.mayDial(address) !== false;
   const pace = async (peer: PeerId): Promise<void> => transport.open?.pace(peer);
-  const gater = connectionGaterOf({ roster, events, guard, mayTalk, stillness, admits });
+  const gater = connectionGaterOf({ roster, events, guard, mayTalk, stillness, admits, mayDial });
   const directory: Directory = new Directory({
     key,
     roster,
@@ -304,7 +307,7 @@ export async function startTransport(options: TransportOptions): Promise<Started
     proxy,
     over,
     streamOpened: (peer) => transport.streamOpened(peer),
-    isStranger: (peer) => roster.strangerOf(peer) !== undefined,
+    buffersOf: (peer) => transport.open?.strangers.linkOf(peer)?.buffers,
     services: open && openCode?.kademliaServices({ opening: open, roster, isServer: !isStrangerId(id), pace }),
   });
   const protocols = new Map(options.protocols.map((protocol) => [protocol.name, protocol]));

@@ -1,4 +1,5 @@
 /** What others can make a live node keep: on its disk, and in its memory. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { aggregator } from '../../../../src/actors/learning/aggregator.ts';
 import { Vocabulary } from '../../../../src/host/frames.ts';
@@ -13,6 +14,7 @@ import { NodeJournal } from '../../../../src/live/node/host/node-journal.ts';
 import type { Transport } from '../../../../src/live/node/transport/transport.ts';
 import { packedSumBytesMax } from '../../../../src/ml/merging/packed-sums.ts';
 import { parameterCount } from '../../../../src/ml/models/models.ts';
+import { keyOf } from '../open/open-nodes.ts';
 
 const life = { entry: 'life', node: 'worker-00', role: 'worker', incarnation: 0, configuration: '', code: '' } as const;
 
@@ -45,6 +47,7 @@ function connectionGaterOf(blobsOf: HostedNode['blobsOf'], fetch: Transport['fet
       id: 'worker-00',
       refusalOf: () => 'missingBlob',
       isSealed: () => false,
+      role: { kindsOfStrangers: ['UpdatesGiven'], protocols: [{ messages: [{ large: true }] }] },
       blobsOf,
     } as unknown as HostedNode,
     hasBlob: ({ blob }) => stored.has(blob),
@@ -63,7 +66,7 @@ function connectionGaterOf(blobsOf: HostedNode['blobsOf'], fetch: Transport['fet
       { from, incarnation: 0, protocol: 'training', key: '', occurrence: 0, cause: 0, bytes: encode(message) },
       stays,
     );
-  return { hear, fetched, stored, received, rejected: journal.counters.rejected };
+  return { arrivals, hear, fetched, stored, received, rejected: journal.counters.rejected };
 }
 
 const stays = new AbortController().signal;
@@ -78,6 +81,28 @@ test('nothing is fetched for a message whose blobs together are larger than one 
   await hear('worker-01', { kind: 'UpdatesGiven', blobs: [one, other, blobOf(-limits.blobBytesMax, 'c')] });
   expect(fetched).toEqual([]);
   expect(rejected).toEqual(new Map([['tooLarge', 2]]));
+});
+
+test('strangers together name at most 128 MiB at once, and hold up no node of the roster', async () => {
+  const mebibyte = 1_048_576;
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const { arrivals, hear, fetched, rejected } = connectionGaterOf(
+    () => anything,
+    () => promise,
+  );
+  const naming = (from: NodeId, bytes: number, digit: string): Promise<void> =>
+    hear(from, { kind: 'UpdatesGiven', blobs: [blobOf(bytes, digit)] });
+  await naming(keyOf().id, 64 * mebibyte + 1, '0');
+  expect(rejected).toEqual(new Map([['tooLarge', 1]]));
+  const heard = ['1', '2', '3'].map((digit) => naming(keyOf().id, 64 * mebibyte, digit));
+  heard.push(naming('worker-01', 256 * mebibyte, '4'));
+  await nextTurn();
+  expect(fetched.map(({ blob }) => blob[0])).toEqual(['1', '2', '4']);
+  resolve();
+  await Promise.all(heard);
+  expect(fetched).toHaveLength(4);
+  const isRoomFor = (peer: NodeId): Promise<boolean> => arrivals.withRoom(peer, mebibyte, stays, async () => {});
+  expect([await isRoomFor(keyOf().id), await isRoomFor('worker-01')]).toEqual([false, true]);
 });
 
 test('a metered link counts the frame and the blobs that came, and none that a peer only names', async () => {
