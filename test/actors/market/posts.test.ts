@@ -151,15 +151,16 @@ test('a requester that is restored from an older backup finds its job by the rep
   ]);
 });
 
+const [state, result, ...batches] = [1, 2_025, 3, 5].map((value) => encodeTensors([scalar(value)]));
+const bytes = packContract({ code: assembled('pop\nmul\n'), state: state!, batches: [...batches, batches[0]!] });
+const upload = stateDigest(bytes);
+const piece = (offset: number, end?: number) => ({
+  name: 'market.upload',
+  input: { upload, offset, piece: { $bytes: toHex(bytes.slice(offset, end)) } },
+});
+const posted = { name: 'market.post', input: { name: 'fruit', upload, steps: 6 } };
+
 test("an uploaded contract gives its result, after the scenario's own job", async () => {
-  const [state, result, ...batches] = [1, 2_025, 3, 5].map((value) => encodeTensors([scalar(value)]));
-  const bytes = packContract({ code: assembled('pop\nmul\n'), state: state!, batches: [...batches, batches[0]!] });
-  const upload = stateDigest(bytes);
-  const piece = (offset: number, end?: number) => ({
-    name: 'market.upload',
-    input: { upload, offset, piece: { $bytes: toHex(bytes.slice(offset, end)) } },
-  });
-  const posted = { name: 'market.post', input: { name: 'fruit', upload, steps: 6 } };
   const { last } = await story(
     [
       { ...piece(0, 9), at: atEnd },
@@ -172,4 +173,11 @@ test("an uploaded contract gives its result, after the scenario's own job", asyn
     { market: smallMarket.market },
   );
   expect(last).toMatchObject({ status: 'settled', model: stateDigest(result!) });
+});
+
+test('an upload with a wrong piece can be sent again', async () => {
+  const wrong = { name: 'market.upload', input: { upload, offset: 0, piece: { $bytes: toHex(bytes.toReversed()) } } };
+  const refused = { ...posted, expect: { declined: 'noUpload' } };
+  const { last } = await story([{ ...wrong, at: '2s' }, refused, piece(0), { ...posted, expect: 'answered' }]);
+  expect(last).toMatchObject({ isNew: true });
 });

@@ -46,11 +46,19 @@ function decline(step: Step, own: Own<State>, reason: string): void {
   for (const call of finished(own)) step.decline(call, reason);
 }
 
+/** Frees an upload that has become a job, or whose wrong pieces would keep the right ones out. */
+function dropUpload(own: Own<State>, digest: Digest | undefined): void {
+  own.set({ materials: own.state.materials.filter(({ upload }) => upload !== digest) });
+}
+
 export function preparationEnded(step: Step, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
   if (event.task !== prepareTask.name) return;
   if (event.type === 'computed') change(own, { prepared: event.result as Prepared, pieces: [] });
   else if (event.reason === deviceFailed) change(own, { prepared: null });
-  else decline(step, own, event.reason);
+  else {
+    if (event.reason.startsWith('noUpload')) dropUpload(own, own.state.applications[0]!.input.upload);
+    decline(step, own, event.reason);
+  }
 }
 
 export function applicationProved(own: Own<State>, key: string, value: Value): void {
@@ -145,11 +153,9 @@ function judge(step: Step, own: Own<State>, prepared: Prepared): void {
   putItem(own, job, numberLabel, 0, post.number);
   areKept(step, own, job, postLabel);
   change(own, { job, entries: null });
-  own.set({
-    materials: own.state.materials.filter(({ upload }) => upload !== input.upload),
-    // A job that never reached the ledger has left its number free.
-    ended: own.state.ended.filter(({ summary }) => summary.job !== job),
-  });
+  dropUpload(own, input.upload);
+  // A job that never reached the ledger has left its number free.
+  own.set({ ended: own.state.ended.filter(({ summary }) => summary.job !== job) });
 }
 
 export function postSaved(step: Step, own: Own<State>, id: Digest, isSaved: boolean): void {
