@@ -11,8 +11,8 @@ const ofFramework: Commands = {
   readers: ['list', 'replay', 'status', 'verify', 'completion', 'node roster', 'node remove'],
   delegates: { ui: 'run' },
 };
-/** They need a running network, and meet their accidents in test/live/service and test/apps/market/cli. */
-const triedWithNetwork = ['node join', 'node invite', 'node training', 'market model'];
+/** They need a running network, and meet their accidents in test/live/service. */
+const triedWithNetwork = ['node join', 'node invite', 'node training'];
 const lists = [ofFramework, ...commandsOfSystems];
 const readers = lists.flatMap((list) => list.readers ?? []);
 const delegates = Object.fromEntries(lists.flatMap((list) => Object.entries(list.delegates ?? {})));

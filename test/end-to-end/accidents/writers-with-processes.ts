@@ -10,6 +10,7 @@ import { introduce, livePeer } from '../../apps/peers/live-peers.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { repositoryRoot } from '../../tidy/sources.ts';
 import { NodeProcess } from '../node-process.ts';
 import { deployChain, moreFaulty, moreTickers, withChain } from './inputs.ts';
 import { simulatedMachine } from './machines.ts';
@@ -30,15 +31,32 @@ async function withValidator(project: string): Promise<string> {
   return `--net ${join(folder, 'chain')}`;
 }
 
-async function withOpenMarket(project: string): Promise<string> {
+/** A new market, of which only these nodes run. */
+async function openMarket(project: string, ...nodes: readonly string[]): Promise<{ folder: string; port: number }> {
   const [folder, port] = [temporaryFolder(), await freeRange(12)];
   execFileSync('cp', [join(project, 'package.json'), folder]);
   expect(await exitCodeOf(folder, 'chain init --market --validators 1')).toBe(0);
   expect(await exitCodeOf(folder, `${deployChain} --port ${port}`)).toBe(0);
-  await new NodeProcess(join(folder, 'chain/127.0.0.1/validator-00'), 'node').says(({ message }) =>
-    message.includes('begins'),
-  );
+  for (const node of nodes) {
+    await new NodeProcess(join(folder, 'chain/127.0.0.1', node), 'node').says(({ message }) =>
+      message.includes('begins'),
+    );
+  }
+  return { folder, port };
+}
+
+async function withOpenMarket(project: string): Promise<string> {
+  const { folder, port } = await openMarket(project, 'validator-00');
   return `${join(folder, 'chain/genesis.json')} /ip4/127.0.0.1/tcp/${port + 10}`;
+}
+
+/** A cancelled job has a model too, and needs no provider. */
+async function withEndedJob(project: string): Promise<string> {
+  const { folder } = await openMarket(project, 'validator-00', 'requester-00');
+  const table = join(repositoryRoot, 'scenarios/data/fruit.csv');
+  expect(await exitCodeOf(folder, `market post ${table} --label kind --name fruit --queue`)).toBe(0);
+  expect(await exitCodeOf(folder, 'market cancel fruit')).toBe(0);
+  return `--net ${join(folder, 'chain')}`;
 }
 
 /** The peer has a model, and a bundle from bob. */
@@ -110,6 +128,7 @@ export const writersWithProcesses: readonly Writer[] = [
     until: /A holder/u,
     usedBy: 'chain key show provider --net mine',
   },
+  { line: 'market model fruit --unfinished --state fruit.ovt', prepare: withEndedJob },
   { line: 'chain checkpoint mine.json', prepare: withValidator },
   { line: 'chain prove account/alice proof.json', prepare: withValidator },
   { line: 'chain council schedule order.json Fee minimumFee=2', prepare: withValidator, isOnce: true },
