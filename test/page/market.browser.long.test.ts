@@ -70,6 +70,7 @@ describe.skipIf(chromiumPath === undefined)('the market in the explorer (needs C
     await button('Leases').click();
     await row('Leases of work', 'planted error').waitFor();
     await row('Leases of work', 'planted error').getByRole('button').first().click();
+    expect(await row('Events', 'job-moved').innerText()).toMatch(/\tby [\w-]+, to draft, deadline \d+\t/u);
     await row('Events', 'lease-begun').getByRole('button').click();
     await page.locator('aside .lead', { hasText: 'marketplace-00' }).waitFor();
     await button('Balances').click();

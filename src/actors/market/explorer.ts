@@ -1,4 +1,5 @@
 /** The market's tab in the explorer. */
+import type { Value } from '../../kernel/codec.ts';
 import { chainOf, momentCell, valueText, type Chain } from '../chain/explorer/cells.ts';
 import { History } from '../chain/explorer/history.ts';
 import type { ViewDefinition, ViewReader, ViewTable } from '../system-view.ts';
@@ -9,10 +10,16 @@ import { marketMenu, marketPageAt } from './explorer/pages.ts';
 /** The chain's tab shows these. */
 const routineKinds: ReadonlySet<string> = new Set(['balance-changed', 'block-settled', 'transaction-finalized']);
 
+/** Whether a field says more than the row's block and the page's title do. */
+function tells(field: string, value: Value, id: string): boolean {
+  if (value === null || field === 'height' || field === 'index') return false;
+  return value !== id || !['job', 'lease', 'lock'].includes(field);
+}
+
 function eventsNaming(chain: Chain, id: string): ViewTable {
   const events = chain.events.filter(({ kind, data }) => !routineKinds.has(kind) && Object.values(data).includes(id));
   const rows = events.map((event) => {
-    const { height: _, index: __, ...details } = event.data;
+    const details = Object.fromEntries(Object.entries(event.data).filter(([field, value]) => tells(field, value, id)));
     return [numberIn(event.data, 'height'), { text: event.kind }, valueText(chain, details), momentCell(event)];
   });
   return { title: 'Events', columns: ['block', 'event', 'details', 'final'], rows };

@@ -1,4 +1,4 @@
-/** The id of a network, which the logs and traces of all its nodes have in common. */
+/** What a node derives from its configuration, such as the id that the logs and traces of a network have in common. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -39,11 +39,30 @@ async function idOf(scenario: string): Promise<string> {
   return loaded.node.run;
 }
 
-it('is the same for every Orrery, so that it outlasts an upgrade from node to node', async () => {
+it('has a network id that is the same for every Orrery, so that it outlasts an upgrade from node to node', async () => {
   // Whoever has to change this cuts the logs and traces of every network that is being upgraded in two.
   expect(await idOf(network)).toBe('dafb8811e97d');
 });
 
-it('is another one for another scenario', async () => {
+it('has another network id for another scenario', async () => {
   expect(await idOf(`${network}seed: 2\n`)).not.toBe(await idOf(network));
+});
+
+it.each([
+  [{}, false],
+  [{ dialStrangers: 'anywhere' }, true],
+])('tells the transport of an open network where it may dial strangers, given %o', async (given, dialsAnywhere) => {
+  const data = temporaryFolder();
+  const id = 'validator-00';
+  const flags = { id, scenario: join(data, 'open.yaml'), roster: join(data, 'roster.json'), data, ...given };
+  const { publicKey } = ed25519Node.signerOf(secretOf(id));
+  writeFileSync(flags.roster, rosterText([{ id, publicKey, addresses: [] }]));
+  const keys = { [id]: { account: 'a'.repeat(64), vote: 'b'.repeat(96) } };
+  const scenario = { name: 'open', nodes: { validator: 1 }, ledger: { open: true, keys } };
+  writeFileSync(flags.scenario, JSON.stringify({ ...scenario, expect: [{ sometimes: 'epoch-entered' }] }));
+  const read = await readNodeConfiguration({ flags, environment: {}, hostname: '' });
+  const loaded =
+    read.kind === 'refused' ? read : await loadNode(read.configuration, { systems, dataFolders: undefined });
+  const outcome = loaded.kind === 'refused' ? loaded.problems : loaded.node.transportOptions.open;
+  expect(outcome).toMatchObject({ dialsAnywhere });
 });

@@ -23,7 +23,7 @@ const outcomeTones: ReadonlyMap<string, ViewTone> = new Map([
 
 export const workLeasesTable = (overview: Overview, leases: readonly WorkLease[]): ViewTable => ({
   title: 'Leases of work',
-  columns: ['job', 'lease', 'provider', 'steps', 'outcome', 'pay', 'stake', 'slashed', 'checks'],
+  columns: ['job', 'lease', 'provider', 'steps', 'outcome', 'agreed pay', 'stake', 'slashed', 'checks'],
   rows: leases.map(({ job, number, provider, first, steps, outcome, pay, stake, slashed, checks }) => [
     jobCell(job),
     number,
