@@ -57,7 +57,8 @@ it.each([
   const flags = { id, scenario: join(data, 'open.yaml'), roster: join(data, 'roster.json'), data, ...given };
   const { publicKey } = ed25519Node.signerOf(secretOf(id));
   writeFileSync(flags.roster, rosterText([{ id, publicKey, addresses: [] }]));
-  const keys = { [id]: { account: 'a'.repeat(64), vote: 'b'.repeat(96) } };
+  const council = [...'abcde'].map((letter) => [`council-${letter}`, { account: letter.repeat(64) }]);
+  const keys = { ...Object.fromEntries(council), [id]: { account: 'f'.repeat(64), vote: '1'.repeat(64) } };
   const scenario = { name: 'open', nodes: { validator: 1 }, ledger: { open: true, keys } };
   writeFileSync(flags.scenario, JSON.stringify({ ...scenario, expect: [{ sometimes: 'epoch-entered' }] }));
   const read = await readNodeConfiguration({ flags, environment: {}, hostname: '' });

@@ -74,8 +74,9 @@ export class Buffers {
 
   get bytes(): number {
     let sum = 0;
-    for (const [connection, { decoder }] of this.#connections)
+    for (const [connection, { decoder }] of this.#connections) {
       sum += bufferedIn(connection) + decoder.buffer.byteLength;
+    }
     for (const stream of this.#streams.keys()) sum += this.#measure(stream);
     return sum;
   }

@@ -1,5 +1,5 @@
 import type { Connection } from '@libp2p/interface';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { streamNameIn } from '../../../../src/live/node/open/kademlia.ts';
 import { MemoryBudget } from '../../../../src/live/node/open/memory-budget.ts';
