@@ -83,6 +83,8 @@ export interface LeadershipDefinition {
 export interface ReportFacts {
   readonly section: string;
   readonly keys: readonly string[];
+  /** The keys among them that have no effect with these values. */
+  readonly idleKeys?: (section: Readonly<Record<string, unknown>>) => readonly string[];
 }
 
 /** What the report of a run shows of a system beside what it shows of every run. */

@@ -199,7 +199,8 @@ function numberIn(data: ValueMap, field: string): number | undefined {
 export const roundReport: ReportDefinition = {
   facts: {
     section: 'training',
-    keys: ['dataset', 'model', 'rounds', 'strategy', 'preAggregate', 'aggregate', 'compression'],
+    keys: ['dataset', 'model', 'trainer', 'rounds', 'strategy', 'preAggregate', 'aggregate', 'compression'],
+    idleKeys: ({ model, trainer }) => (trainer === undefined || model === 'bowl' ? ['trainer'] : ['model']),
   },
   charts: [
     {

@@ -146,7 +146,8 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
 function factsIn({ sections }: StoredScenario, facts: ReportFacts): RunTables['facts'] {
   const section = sections[facts.section];
   if (section === undefined) return [];
-  const shown = facts.keys.filter((key) => factText(section[key]) !== '');
+  const idle = facts.idleKeys?.(section) ?? [];
+  const shown = facts.keys.filter((key) => !idle.includes(key) && factText(section[key]) !== '');
   return [
     { name: facts.section, value: shown.map((key) => `${key} ${factText(section[key])}`).join(', '), form: 'long' },
   ];
