@@ -91,7 +91,8 @@ export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<
   refuseOtherFile(out, found.job);
   const job = await requester.follow(found, ({ isOpen }) => !isOpen, 'The job goes on: repeat the command');
   if (job.status !== 'settled' && unfinished !== true) {
-    throw new ChainFailed('declined', 'notSettled', `${standingWords(job)}: --unfinished takes its last model`);
+    const advice = job.done === 0 ? 'no step was trained' : '--unfinished takes its last model';
+    throw new ChainFailed('declined', 'notSettled', `${standingWords(job)}: ${advice}`);
   }
   const { state, form } = await requester.ask('market.model', { job: job.job });
   const digest = digestOf(state);

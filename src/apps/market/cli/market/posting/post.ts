@@ -124,6 +124,7 @@ export async function post(call: Call<PostFlags>, file: string): Promise<Shown> 
     throw new ChainFailed('declined', job.reason ?? job.status, words, { job: job.job });
   }
   const terms = quote && { ...quote, escrow: decimal(quote.escrow), burned: decimal(quote.burned) };
+  const fetching = modelCommandOf(call, titleOf(job));
   return {
     json: { ...jobJson(job), isNew, ...terms },
     lines: [
@@ -134,7 +135,7 @@ export async function post(call: Call<PostFlags>, file: string): Promise<Shown> 
         ...(quote === null ? [] : quoteRows(job, quote)),
       ]),
       ...(isNew ? [] : ['This job was posted before, and is not paid again. A new --name posts it once more.']),
-      `Keep the requester running. ${modelCommandOf(call, titleOf(job))} waits for the model.`,
+      job.isOpen ? `Keep the requester running. ${fetching} waits for the model.` : `${fetching} writes its model.`,
     ],
   };
 }
