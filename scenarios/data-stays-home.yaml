@@ -1,21 +1,22 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: data-stays-home
 about: >-
-  A clinic offers its patients' rows, and trains a requester's model on them with differential privacy. It is killed
-  during the first lease, which still settles. A revocation ends the second with a refund, and a third trains on the
-  remaining consents.
+  A clinic offers its patients' rows, and trains a requester's model on them with differential privacy, while both crash
+  and lose links. A repeated lease pays once, and a revocation ends another with a refund. Then more patients join, and
+  a last lease settles.
 draws: 3
-nodes: { validator: 4, requester: 1, owner: 1 }
+nodes: { validator: 1, requester: 1, owner: 1 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }
 network: { profile: lan }
 ledger: { market: { rules: 2 } }
 market: { jobs: 0 }
 operate:
-  - name: market.enrol
+  - at: 100ms
+    name: market.enrol
     input:
       product: vitals
-      madeUp: { purpose: triage, until: "1971-01-01T00:00:00Z" }
+      madeUp: { purpose: triage, until: "2100-01-01T00:00:00Z" }
       shape: >-
         { "label": "outcome", "classes": ["well", "ill"],
         "columns": { "age": { "mean": 55, "deviation": 15 }, "pulse": { "mean": 80, "deviation": 12 } } }
@@ -29,6 +30,25 @@ operate:
         flo,48,70,well
         gus,72,84,ill
         hal,37,67,well
+  - { name: market.offer, input: { product: vitals, price: 100, roundsMin: 2, turnBlocks: 16 } }
+  - { at: 1s, name: market.lease, input: { product: vitals, training: { rounds: 2 } } }
+  - { at: 3s, name: market.lease, input: { product: vitals, training: { rounds: 2 } } }
+  - at: 4s
+    name: market.lease
+    input: { product: vitals, training: { rounds: 20, model: { layers: [dense 4, tanh, dense 2] } } }
+  - { at: 9s, name: privacy.revoke, input: { subject: ada } }
+  # The chaos may have swallowed any call above. It is over when these come.
+  - at: 13s
+    name: market.enrol
+    expect: answered
+    input:
+      product: vitals
+      madeUp: { purpose: triage, until: "2100-01-01T00:00:00Z" }
+      shape: >-
+        { "label": "outcome", "classes": ["well", "ill"],
+        "columns": { "age": { "mean": 55, "deviation": 15 }, "pulse": { "mean": 80, "deviation": 12 } } }
+      rows: |
+        subject,age,pulse,outcome
         ida,59,81,ill
         jo,29,69,well
         kim,67,88,ill
@@ -37,17 +57,18 @@ operate:
         ned,45,65,well
         oz,65,78,ill
         pia,36,57,well
-  - { name: market.offer, input: { product: vitals, price: 100, roundsMin: 2, turnBlocks: 40 } }
-  - { at: 2s, name: market.lease, input: { product: vitals, training: { rounds: 2 } } }
-  - at: { observe: data-lease-ended }
-    name: market.lease
-    input: { product: vitals, training: { rounds: 10, model: { layers: [dense 4, tanh, dense 2] } } }
-  - { at: { observe: lease-rows-opened, where: { round: 3 } }, name: privacy.revoke, input: { subject: ada } }
-  - at: { observe: data-lease-ended, where: { reason: consentRevoked } }
-    name: market.lease
-    input: { product: vitals, training: { rounds: 2 } }
-faults:
-  - { id: clinic, at: { observe: lease-rows-opened, where: { round: 2 } }, kill: { owner: 1 }, restart: 500ms }
+  - { name: market.offer, input: { product: vitals, price: 100, roundsMin: 2, turnBlocks: 16 }, expect: answered }
+  - { at: 18s, name: market.lease, input: { product: vitals, name: last, training: { rounds: 2 } }, expect: answered }
+chaos:
+  until: 11s
+  strikes: 2..6
+  lasting: 50ms..3s
+  atOnce: { owner: all, requester: all }
+  kinds: [kill, powerOff, pause, partition, link, tornWrites]
+  at: [order-signed, lease-rows-opened, lease-round-trained, data-round-delivered, persons-revoked]
+limits: { virtualTime: 26s }
 expect:
-  - sometimes: a data lease was settled
   - sometimes: a data lease was stopped
+  - eventually: the last data lease is settled
+  - eventually: every data lease has ended
+  - eventually: no money stays in escrow

@@ -174,11 +174,13 @@ boundaries:
       - id: job-false-delivery
         category: tampering
         threat: The owner of a data product claims pay for a model that it has not delivered, or a requester takes one without paying.
-        control: Models and pay are exchanged round by round. The ledger takes only the lease's own artifact, and ends a lease at its deadline.
-        remaining: Either party can take half a round's price from the other. The owner is trusted to train as its artifact says.
+        control: Models and pay are exchanged round by round. A delivered round costs its whole price. The ledger takes only the lease's own artifact, and ends a lease at its deadline.
+        remaining: An owner that withholds a model gains one round's price. The owner is trusted to train as its artifact says.
         tests:
           test/protocols/market/data-leases/ledger.test.ts: [the hash of the last artifact settles a lease]
-          test/actors/market/leasing.test.ts: ['a requester that misses its deadline pays half a round, and still fetches it']
+          test/actors/market/leasing.test.ts:
+            - a requester that misses its deadline pays the round, and still fetches it
+            - a requester that cancels once it could have the model pays the whole round
       - id: job-repeated-post
         category: tampering
         threat: A post is repeated after a crash or a lost answer, and takes a second escrow.
@@ -658,8 +660,8 @@ boundaries:
       - id: leased-rows-probed
         category: data disclosure
         threat: A requester learns of an owner's rows by its own code, by crafted weights, or by many leases.
-        control: An owner runs only installed code, counts an overflowing gradient as zero, and charges all leases to one budget a person.
-        remaining: The shape, the counts, the hashes of consents and the time of a round have no noise.
+        control: An owner runs only installed code, counts an overflowing gradient as zero, gives its trainer no foreign weights, and charges all leases to one budget a person.
+        remaining: The shape, the counts, the hashes of consents, the time of a round and the failure of a trainer have no noise.
         tests:
           test/protocols/market/home.test.ts: [does not fail on weights that overflow on a row]
           test/actors/market/owner.test.ts:

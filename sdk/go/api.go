@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 52135d567254e9aadb23acc94ad8c51d77849951e8199755f211a6b75038878b.
+// Written by `npm run freeze` from the input e64035e774c0868de8400f0cac890acf6c465a7271e7f5fff4ab9942b5b37334.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -3584,6 +3584,7 @@ type MarketJoinJSONBody = map[string]any
 
 // MarketLeaseJSONBody defines body for MarketLease for application/json ContentType.
 type MarketLeaseJSONBody struct {
+	Name     any     `json:"name,omitempty"`
 	PriceMax *Amount `json:"priceMax,omitempty"`
 	Product  any     `json:"product"`
 	Start    *Bytes  `json:"start,omitempty"`
@@ -7722,14 +7723,14 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/market.cancel (the `MarketCancel` operationId).
 	MarketCancel(ctx context.Context, body MarketCancelJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MarketCancelLeaseWithBody Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+	// MarketCancelLeaseWithBody Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/operations/market.cancelLease (the `MarketCancelLease` operationId).
 	MarketCancelLeaseWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MarketCancelLease Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+	// MarketCancelLease Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -7778,14 +7779,14 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
 	MarketJoin(ctx context.Context, body MarketJoinJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MarketLeaseWithBody Leases a data product for a private training. It answers once the request is on the disk.
+	// MarketLeaseWithBody Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
 	MarketLeaseWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MarketLease Leases a data product for a private training. It answers once the request is on the disk.
+	// MarketLease Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -8696,7 +8697,7 @@ func (c *Client) MarketCancel(ctx context.Context, body MarketCancelJSONRequestB
 	return c.Client.Do(req)
 }
 
-// MarketCancelLeaseWithBody Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+// MarketCancelLeaseWithBody Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -8713,7 +8714,7 @@ func (c *Client) MarketCancelLeaseWithBody(ctx context.Context, contentType stri
 	return c.Client.Do(req)
 }
 
-// MarketCancelLease Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+// MarketCancelLease Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -8832,7 +8833,7 @@ func (c *Client) MarketJoin(ctx context.Context, body MarketJoinJSONRequestBody,
 	return c.Client.Do(req)
 }
 
-// MarketLeaseWithBody Leases a data product for a private training. It answers once the request is on the disk.
+// MarketLeaseWithBody Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 //
 // Takes any type of body and a specified content type.
 //
@@ -8849,7 +8850,7 @@ func (c *Client) MarketLeaseWithBody(ctx context.Context, contentType string, bo
 	return c.Client.Do(req)
 }
 
-// MarketLease Leases a data product for a private training. It answers once the request is on the disk.
+// MarketLease Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -11894,14 +11895,14 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/market.cancel (the `MarketCancel` operationId).
 	MarketCancelWithResponse(ctx context.Context, body MarketCancelJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketCancelResponse, error)
 
-	// MarketCancelLeaseWithBodyWithResponse Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+	// MarketCancelLeaseWithBodyWithResponse Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/operations/market.cancelLease (the `MarketCancelLease` operationId).
 	MarketCancelLeaseWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketCancelLeaseResponse, error)
 
-	// MarketCancelLeaseWithResponse Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+	// MarketCancelLeaseWithResponse Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -11950,14 +11951,14 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/market.join (the `MarketJoin` operationId).
 	MarketJoinWithResponse(ctx context.Context, body MarketJoinJSONRequestBody, reqEditors ...RequestEditorFn) (*MarketJoinResponse, error)
 
-	// MarketLeaseWithBodyWithResponse Leases a data product for a private training. It answers once the request is on the disk.
+	// MarketLeaseWithBodyWithResponse Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/operations/market.lease (the `MarketLease` operationId).
 	MarketLeaseWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MarketLeaseResponse, error)
 
-	// MarketLeaseWithResponse Leases a data product for a private training. It answers once the request is on the disk.
+	// MarketLeaseWithResponse Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -13602,6 +13603,7 @@ type MarketLeaseResponse struct {
 		Result struct {
 			Done       int64   `json:"done"`
 			HasEnded   bool    `json:"hasEnded"`
+			IsNew      any     `json:"isNew"`
 			Lease      string  `json:"lease"`
 			ModelRound *int64  `json:"modelRound"`
 			Price      Amount  `json:"price"`
@@ -13619,6 +13621,7 @@ func (r MarketLeaseResponse) GetJSON200() *struct {
 	Result struct {
 		Done       int64   `json:"done"`
 		HasEnded   bool    `json:"hasEnded"`
+		IsNew      any     `json:"isNew"`
 		Lease      string  `json:"lease"`
 		ModelRound *int64  `json:"modelRound"`
 		Price      Amount  `json:"price"`
@@ -15592,7 +15595,7 @@ func (c *ClientWithResponses) MarketCancelWithResponse(ctx context.Context, body
 	return ParseMarketCancelResponse(rsp)
 }
 
-// MarketCancelLeaseWithBodyWithResponse Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+// MarketCancelLeaseWithBodyWithResponse Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15605,7 +15608,7 @@ func (c *ClientWithResponses) MarketCancelLeaseWithBodyWithResponse(ctx context.
 	return ParseMarketCancelLeaseResponse(rsp)
 }
 
-// MarketCancelLeaseWithResponse Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.
+// MarketCancelLeaseWithResponse Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15696,7 +15699,7 @@ func (c *ClientWithResponses) MarketJoinWithResponse(ctx context.Context, body M
 	return ParseMarketJoinResponse(rsp)
 }
 
-// MarketLeaseWithBodyWithResponse Leases a data product for a private training. It answers once the request is on the disk.
+// MarketLeaseWithBodyWithResponse Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -15709,7 +15712,7 @@ func (c *ClientWithResponses) MarketLeaseWithBodyWithResponse(ctx context.Contex
 	return ParseMarketLeaseResponse(rsp)
 }
 
-// MarketLeaseWithResponse Leases a data product for a private training. It answers once the request is on the disk.
+// MarketLeaseWithResponse Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -17141,6 +17144,7 @@ func ParseMarketLeaseResponse(rsp *http.Response) (*MarketLeaseResponse, error) 
 			Result struct {
 				Done       int64   `json:"done"`
 				HasEnded   bool    `json:"hasEnded"`
+				IsNew      any     `json:"isNew"`
 				Lease      string  `json:"lease"`
 				ModelRound *int64  `json:"modelRound"`
 				Price      Amount  `json:"price"`

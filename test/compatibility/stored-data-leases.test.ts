@@ -55,6 +55,12 @@ const replacing = (file: string, old: string | RegExp, text: string): Change =>
 const consentWith = (fields: object): Change =>
   editing('consents.jsonl', (text) => JSON.stringify(withHash({ ...JSON.parse(text.split('\n')[0]!), ...fields })));
 
+const listingForged: Change = (folder) => {
+  consentWith({ subject: 'eve' })(folder);
+  const { hash } = JSON.parse(readFileSync(join(folder, 'consents.jsonl'), 'utf8'));
+  replacing('first/consents.txt', /^\w+/u, hash)(folder);
+};
+
 const takingSecond =
   (...files: string[]): Change =>
   (folder) => {
@@ -95,6 +101,12 @@ test.each<[string, Change, string]>([
   ['other validators', replacing('genesis.json', /"key": "..../u, '"key": "0000'), 'did not sign the handover'],
   ['an edited consent', replacing('consents.jsonl', '2090', '2099'), 'does not match its hash'],
   ['a forged consent', consentWith({ subject: 'eve' }), 'is not among the consents'],
+  [
+    'a consent that was extended and hashed again',
+    consentWith({ retention: { from: long.ago, until: long.after } }),
+    'is not among the consents',
+  ],
+  ['a forged consent that was put on the list', listingForged, 'the list of consents is not'],
   ['an expired consent', consentWith({ retention: { from: long.ago, until: long.ago } }), 'the retention has ended'],
   ['a consent that was revoked before', consentWith({ revocation: { at: long.ago } }), 'the consent was revoked'],
   ['a consent to another purpose', consentWith({ purpose: 'billing' }), 'for another purpose'],

@@ -106,3 +106,20 @@ test('the history kills a mutant that answers without waiting for its disk', asy
   });
   expect(stdout + stderr).toContain('no wait for saved: data — fail "linearizable"');
 });
+
+test.each([
+  ['none', 'pass'],
+  ['reads a copy', 'fail'],
+])('a worker\'s `privacy.revoke` is neither drawn nor judged: the bug "%s" gives %s', async (bug, verdict) => {
+  const beside = {
+    ...scenario,
+    nodes: { store: 2, bootstrap: 1, client: 1, aggregator: 1, worker: 1 },
+    training: { model: 'bowl', rounds: 20 },
+    store: { bug },
+    workload: { calls: 20, from: '2s', every: '10ms' },
+  };
+  const run = await runScenario(beside, { folder: source });
+  expect(run.verdict).toBe(verdict);
+  expect(new Set(run.calls.map(({ name }) => name))).not.toContain('privacy.revoke');
+  expect(run.calls.length).toBeGreaterThan(scenario.operate.length);
+});

@@ -12,7 +12,7 @@ import {
 } from '../../protocols/market/data-leases/entries.ts';
 import { dataLeasesProtocol } from '../../protocols/market/data-leases/protocol.ts';
 import { hasDataLeases } from '../../protocols/market/data-leases/rules.ts';
-import { openRound, surveyPersons } from '../../protocols/market/home/acts.ts';
+import { openRound, surveyPersons, undoRound } from '../../protocols/market/home/acts.ts';
 import { enrolPersons } from '../../protocols/market/home/enrolment.ts';
 import { ownerInvariants, ownerRecords } from '../../protocols/market/home/invariants.ts';
 import { ownerOperations } from '../../protocols/market/home/operations.ts';
@@ -115,7 +115,7 @@ const vaultAnswers = new Map([
 
 export const owning = definePart<State>({
   name: 'owner',
-  acts: [enrolPersons, revokeSubject, surveyPersons, openRound],
+  acts: [enrolPersons, revokeSubject, surveyPersons, openRound, undoRound],
   initial: ({ config }) => (hasDataLeases(genesisPlanOf(config).market) ? firstState(ownerOptionsOf(config)) : null),
   accounts: (_, self) => ({ own: [self], others: [] }),
   start(step, own, _, records) {

@@ -1,4 +1,4 @@
-/** The privacy budget of one person in one data product. Charges are only ever added. */
+/** The privacy budget of one person in one data product. A charge stays once anything of its round is released. */
 import * as Schema from 'effect/Schema';
 import type { Primitives } from '../../crypto/primitives.ts';
 import { equalBytes } from '../../kernel/bytes.ts';

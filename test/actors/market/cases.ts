@@ -27,7 +27,6 @@ export const cases: SystemCases = {
     'scenarios/marketplace.yaml': [],
   },
   rolesWithoutMessages: ['marketplace'],
-  rolesWithoutSoak: ['owner'], // It is idle until its user enrols persons.
   cuts: [
     {
       name: 'data lease',

@@ -14,6 +14,8 @@ export const offering = (changes: object = {}) => [
   { name: 'market.offer', input: { product: 'vitals', price: 100, roundsMin: 1, turnBlocks: 40 } },
 ];
 
+export const shortTurns = { name: 'market.offer', input: { product: 'vitals', turnBlocks: 12 } };
+
 export const lease = (training: object = {}, at: unknown = '1s', more: object = {}) => ({
   at,
   name: 'market.lease',

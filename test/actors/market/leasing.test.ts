@@ -1,20 +1,20 @@
 /** A requester's data leases, against a real owner and against ones that deliver something else. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { defineRole } from '../../../src/actors/define.ts';
 import { owner } from '../../../src/actors/market/owner.ts';
+import type { ValueMap } from '../../../src/kernel/codec.ts';
 import type { TaskContext } from '../../../src/kernel/tasks.ts';
 import type { Artifact } from '../../../src/protocols/learning/private-training/artifact.ts';
 import { artifactChunks, jsonIn } from '../../../src/protocols/market/data-leases/stated-artifact.ts';
 import { trainRoundTask, type RoundResult } from '../../../src/protocols/market/home/round.ts';
 import { withHash } from '../../../src/protocols/personal-data/documents.ts';
-import { clinicRun, lease, offering } from './owner-stories.ts';
+import { afterEnd, clinicRun, lease, offering, shortTurns } from './owner-stories.ts';
 
 type Forgery = (result: RoundResult, context: TaskContext) => Partial<RoundResult>;
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 const listing = (at: string) => ({ at, name: 'market.leases' });
 const until = (virtualTime: string) => ({ limits: { virtualTime } });
-const shortTurns = { name: 'market.offer', input: { product: 'vitals', turnBlocks: 12 } };
 
 function ownerWith(forge: Forgery) {
   const run: typeof trainRoundTask.run = (input, context) => {
@@ -50,13 +50,13 @@ test.each<[string, string, number, Forgery]>([
   [
     "another lease's artifact to the requester",
     'artifactOfOtherLease',
-    50,
+    100,
     (...given) => ({ artifact: ofOtherLease(...given).artifact! }),
   ],
-  ['a changed model', 'otherModel', 50, (_, { write }) => ({ model: write(bytesOf('changed')) })],
-  ['a file without weights', 'invalidModel', 50, noWeights],
-  ['a damaged artifact', 'invalidArtifact', 50, (_, { write }) => ({ artifact: write(bytesOf('{')) })],
-  ['an artifact with other settings', 'termsNotFollowed', 50, stating({ clip: 9 })],
+  ['a changed model', 'otherModel', 100, (_, { write }) => ({ model: write(bytesOf('changed')) })],
+  ['a file without weights', 'invalidModel', 100, noWeights],
+  ['a damaged artifact', 'invalidArtifact', 100, (_, { write }) => ({ artifact: write(bytesOf('{')) })],
+  ['an artifact with other settings', 'termsNotFollowed', 100, stating({ clip: 9 })],
 ])('if the owner gives %s, the lease ends as %s and costs %i of 200', async (_, reason, spent, forge) => {
   const calls = [...offering(), shortTurns, lease({}, '1500ms'), listing('6s')];
   const run = await clinicRun(calls, until('7s'), { roles: [ownerWith(forge)] });
@@ -88,7 +88,7 @@ test('two leases outlast a power cut at each stage, and their models one after t
   const cut = { powerOff: { requester: 1 }, restart: '50ms' };
   const faults = [...stages.map((id) => ({ id, at: { observe: id }, ...cut })), { id: 'later', at: '8s', ...cut }];
   const result = { name: 'market.leaseResult', input: { lease: 1 } };
-  const run = await clinicRun([...offering(), lease(), lease({}, '2s'), listing('9s'), result], {
+  const run = await clinicRun([...offering(), lease(), lease({}, '2s', { name: 'second' }), listing('9s'), result], {
     faults,
     ...until('10s'),
   });
@@ -99,17 +99,64 @@ test('two leases outlast a power cut at each stage, and their models one after t
   expect(run.calls.at(-1)!.result).toMatchObject({ model: { sha256: model }, proved: { value: settled } });
 });
 
-test('a requester that misses its deadline pays half a round, and still fetches it', async () => {
+test('a requester that misses its deadline pays the round, and still fetches it', async () => {
   const faults = [{ id: 'away', at: { observe: 'data-lease-accepted' }, kill: { requester: 1 }, restart: '4s' }];
   const run = await clinicRun([...offering(), shortTurns, lease({}, '1500ms'), listing('8s')], {
     faults,
     ...until('9s'),
   });
-  expect(run.calls.at(-1)!.result).toMatchObject({ leases: [{ reason: 'notConfirmed', spent: 50, modelRound: 1 }] });
+  expect(run.calls.at(-1)!.result).toMatchObject({ leases: [{ reason: 'notConfirmed', spent: 100, modelRound: 1 }] });
 });
 
 test('a cancellation refunds the rounds that have not begun', async () => {
   const cancel = { at: { observe: 'data-round-paid' }, name: 'market.cancelLease', input: { lease: 0 } };
   const run = await clinicRun([...offering(), lease({ rounds: 5 }), cancel], until('5s'));
   expect(run.ends).toEqual([['byRequester', 1, 350]]);
+});
+
+test('a requester that cancels once it could have the model pays the whole round', async () => {
+  const cancel = { at: { observe: 'data-round-delivered' }, name: 'market.cancelLease', input: { lease: 0 } };
+  const run = await clinicRun([...offering(), lease({ rounds: 5 }), cancel, listing('5s')], until('6s'));
+  expect(run.findings).toEqual([]);
+  expect(run.calls.at(-1)!.result).toMatchObject({ leases: [{ done: 0, spent: 100, modelRound: 1 }] });
+});
+
+describe('a repeated lease', () => {
+  const answersIn = ({ calls }: Awaited<ReturnType<typeof clinicRun>>) =>
+    calls.filter(({ name, outcome }) => name === 'market.lease' && outcome === 'answered').map(({ result }) => result);
+
+  test('pays once: at the same time, during it, after its end, and when the product is gone', async () => {
+    const withdrawal = { at: '4s', name: 'market.offer', input: { product: 'vitals', withdraw: true } };
+    const repeated = ['1s', '1s', '1500ms', afterEnd, '6s'].map((at) => lease({}, at));
+    const run = await clinicRun([...offering(), ...repeated, withdrawal], until('7s'));
+    expect(run.findings).toEqual([]);
+    expect(run.ends).toEqual([['allRounds', 2, 0]]);
+    const { lease: id } = run.seen('data-lease-requested')[0]!;
+    const answers = answersIn(run);
+    expect(answers).toMatchObject(repeated.map(() => ({ lease: id })));
+    expect(answers.filter((answer) => (answer as ValueMap)['isNew'])).toHaveLength(1);
+  });
+
+  test.each([
+    { observe: 'world-operation-ended', where: { name: 'market.lease' } },
+    { observe: 'data-lease-requested' },
+    afterEnd,
+  ])('pays once after a power cut at %j', async (at) => {
+    const faults = [{ id: 'cut', at, powerOff: { requester: 1 }, restart: '50ms' }];
+    const run = await clinicRun([...offering(), lease(), lease({}, '2s'), lease({}, '5s')], { faults, ...until('8s') });
+    expect(run.findings).toEqual([]);
+    expect(run.seen('data-lease-requested')).toHaveLength(1);
+    expect(answersIn(run).at(-1)).toMatchObject({ status: 'settled', isNew: false });
+  });
+
+  test('is a new one under a new name, on other terms, and after an end without cost', async () => {
+    const [named, refused] = [
+      (at: string) => lease({}, at, { name: 'again' }),
+      (at: string) => lease({ delta: 0.01 }, at),
+    ];
+    const calls = [lease(), named('2s'), named('3s'), lease({ seed: 2 }, '4s'), refused('5s'), refused('8s')];
+    const run = await clinicRun([...offering(), ...calls], until('10s'));
+    expect(answersIn(run)).toMatchObject([true, true, false, true, true, true].map((isNew) => ({ isNew })));
+    expect(run.seen('data-lease-requested')).toHaveLength(5);
+  });
 });

@@ -9,16 +9,25 @@ import { owner, owning } from '../../../src/actors/market/owner.ts';
 import { advanceLease } from '../../../src/actors/market/owner/leases.ts';
 import { firstState, restore, type State } from '../../../src/actors/market/owner/state.ts';
 import type { ActContext } from '../../../src/crypto/acts.ts';
+import { toHex } from '../../../src/kernel/bytes.ts';
 import { decode, type ValueMap } from '../../../src/kernel/codec.ts';
+import { withProgram, type ProgramCall } from '../../../src/kernel/programs.ts';
+import type { TaskDefinition } from '../../../src/kernel/tasks.ts';
+import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
 import { privacyLoss } from '../../../src/ml/privacy/accountant.ts';
 import type { DataLease } from '../../../src/protocols/market/data-leases/entries.ts';
 import { statedArtifactOf } from '../../../src/protocols/market/data-leases/stated-artifact.ts';
+import { planLeaseTask } from '../../../src/protocols/market/home/planning.ts';
+import { trainRoundTask, type RoundInput, type RoundResult } from '../../../src/protocols/market/home/round.ts';
 import { trainingDigest } from '../../../src/protocols/market/home/terms.ts';
 import type { Charge } from '../../../src/protocols/personal-data/budget.ts';
-import { afterEnd, clinicRun, inRound, lease, offering, revocation } from './owner-stories.ts';
+import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
+import { timestampOf } from '../../../src/protocols/personal-data/documents.ts';
+import { afterEnd, clinicRun, enrolment, inRound, lease, offering, revocation, shortTurns } from './owner-stories.ts';
 
-const revoking = [...offering(), lease(), revocation(inRound(2)), lease({}, afterEnd)];
-const spending = [...offering({ epsilon: 2.6 }), lease(), lease({}, afterEnd)];
+const again = (at: unknown) => lease({}, at, { name: 'again' });
+const revoking = [...offering(), lease(), revocation(inRound(2)), again(afterEnd)];
+const spending = [...offering({ epsilon: 2.6 }), lease(), again(afterEnd)];
 
 test('a revocation ends the lease with a refund, and the product goes on without that person', async () => {
   const run = await clinicRun(revoking);
@@ -43,6 +52,34 @@ test('budgets count over all leases and through a loss of power, which costs no 
   const after = (steps: number) => privacyLoss({ ...(opened[0]!['charge'] as Charge), steps }, 1e-5, 'pld').epsilon;
   expect(opened.map(({ epsilon }) => epsilon)).toEqual([1, 2, 2, 3].map(after));
   expect(run.seen('product-withdrawn')).toHaveLength(1);
+});
+
+test.each([
+  ['ownerSilent', 0, [], [{ id: 'away', at: inRound(2), powerOff: { owner: 1 }, restart: '4s' }]],
+  ['consentRevoked', 0, [revocation(inRound(2))], []],
+  // The paused owner signs the delivery before it learns of the end.
+  ['ownerSilent', 1, [], [{ id: 'paused', at: inRound(2), pause: { owner: 1 }, for: '4s' }]],
+])('a round that ends as %s costs the budget of %i rounds', async (reason, lost, calls, faults) => {
+  const run = await clinicRun([...offering(), shortTurns, lease({}, '1500ms'), ...calls, again('9s')], { faults });
+  expect(run.findings).toEqual([]);
+  expect(run.ends).toEqual([
+    [reason, 1, 100],
+    ['allRounds', 2, 0],
+  ]);
+  const opened = run.seen('lease-rows-opened');
+  const after = (steps: number) => privacyLoss({ ...(opened[0]!['charge'] as Charge), steps }, 1e-5, 'pld').epsilon;
+  expect(opened.map(({ epsilon }) => epsilon)).toEqual([1, 2, 2 + lost, 3 + lost].map(after));
+});
+
+test('a round whose training outlasts its deadline costs no budget', async () => {
+  const isLate = ({ training, round }: RoundInput): boolean => training.seed === 2 && round === 2;
+  const slow = { ...trainRoundTask, small: () => true, work: (input: RoundInput) => (isLate(input) ? 5e10 : 1) };
+  const roles = [{ ...owner, tasks: owner.tasks.map((task) => (task === trainRoundTask ? slow : task)) }];
+  const run = await clinicRun([...offering(), shortTurns, lease({ seed: 2 }, '1500ms'), again('12s')], {}, { roles });
+  expect(run.findings).toEqual([]);
+  expect(run.ends.map(([reason]) => reason)).toEqual(['ownerSilent', 'allRounds']);
+  const [, late, next] = run.seen('lease-rows-opened');
+  expect(next!['epsilon']).toBe(late!['epsilon']);
 });
 
 test('a consent that expires ends the lease', async () => {
@@ -81,6 +118,80 @@ test('a withdrawal lets a begun lease end, here with a model that the owner has 
   expect(run.seen('product-withdrawn')).toHaveLength(1);
 });
 
+test("a trainer starts from a model that it made, and from no weights of a requester's choice", async () => {
+  const trainer: ProgramCall = (request) => {
+    const { secret: _, ...privacy } = request().head['privacy'] as ValueMap;
+    return { head: { tensors: [{ name: 'w', shape: [1] }], loss: 0, privacy }, body: new Uint8Array(4) };
+  };
+  const models: Uint8Array[] = [];
+  const inProcess = (task: TaskDefinition): TaskDefinition => ({
+    ...task,
+    small: () => true,
+    asksProgram: () => false,
+    run(input, context) {
+      const result = withProgram(trainer, () => task.run(input, context));
+      if (task === trainRoundTask) models.push(context.read((result as RoundResult).model));
+      return result;
+    },
+  });
+  const isOfLease = (task: TaskDefinition): boolean => task === trainRoundTask || task === planLeaseTask;
+  const roles = [{ ...owner, tasks: owner.tasks.map((task) => (isOfLease(task) ? inProcess(task) : task)) }];
+  const runWith = (...later: object[]) =>
+    clinicRun([...offering(), lease({ model: 'trainer' }), ...later], { owner: { trainer: 'node' } }, { roles });
+  const from = (file: Uint8Array, at: string) => lease({ model: 'trainer' }, at, { start: { $bytes: toHex(file) } });
+
+  await runWith();
+  const crafted = writeSafetensors([{ name: 'w', shape: [1], values: Float32Array.of(3e38) }]);
+  const run = await runWith(from(crafted, '4s'), from(models.at(-1)!, '6s'));
+  expect(run.findings).toEqual([]);
+  expect(run.ends).toEqual([
+    ['allRounds', 2, 0],
+    ['weightsForTrainer', 0, 200],
+    ['allRounds', 2, 0],
+  ]);
+  expect(run.seen('lease-rows-opened')).toHaveLength(4);
+});
+
+describe('consents', () => {
+  const at = (seconds: number): string => timestampOf(1_000_000 * seconds);
+  const consentOf = (subject: string, until = 3_600) =>
+    grantConsent({ subject, dataProduct: 'vitals', purpose: 'triage', retention: { from: at(0), until: at(until) } });
+  const enrolling = (when: string, consent: object) => ({
+    at: when,
+    name: 'market.enrol',
+    input: {
+      product: 'vitals',
+      shape: enrolment.shape,
+      rows: 'subject,pulse,outcome\neve,60,well\n',
+      consents: JSON.stringify([consent]),
+    },
+  });
+
+  test('that are forged, altered or expired get a reason, and change no lease', async () => {
+    const bad = [
+      ['invalidConsent', { ...consentOf('mallory'), subject: 'eve' }],
+      ['invalidConsent', { ...consentOf('eve'), hash: 'f'.repeat(64) }],
+      ['invalidConsent', { ...consentOf('eve', 1), retention: consentOf('eve').retention }],
+      ['expired', consentOf('eve', 1)],
+    ] as const;
+    const refused = bad.map(([declined, consent], index) => ({
+      ...enrolling(`${1_400 + 100 * index}ms`, consent),
+      expect: { declined },
+    }));
+    const run = await clinicRun([...offering(), lease(), ...refused]);
+    expect(run.findings).toEqual([]);
+    expect(run.ends).toEqual([['allRounds', 2, 0]]);
+    expect(run.seen('product-offered')).toHaveLength(1);
+  });
+
+  test('that expire before the owner has accepted refund the whole lease', async () => {
+    const faults = [{ id: 'away', at: { observe: 'product-offered' }, kill: { owner: 1 }, restart: '4s' }];
+    const run = await clinicRun([...offering(), enrolling('100ms', consentOf('eve', 3)), lease()], { faults });
+    expect(run.findings).toEqual([]);
+    expect(run.ends).toEqual([['manifestsChanged', 0, 200]]);
+  });
+});
+
 test('stored records of format 1 still give the offer, the terms and the last round', () => {
   const state = firstState({ models: {}, roundGflopMax: 1 });
   const own = { state, set: (changes: Partial<State>) => void Object.assign(state, changes) };
@@ -113,12 +224,28 @@ describe('planted bugs', () => {
       owning.proved!(step, own, key, believed, proof);
     },
   };
-  const { machine } = clientRole({ name: 'owner', about: '', protocols: [], tasks: [], parts: [hasty] });
+
+  /** It takes a settled lease as one that expired before its last round. */
+  const generous: Part = {
+    ...owning,
+    proved(step, own, key, value, proof) {
+      const entry = value as DataLease | null;
+      if (entry?.status !== 'settled') return owning.proved!(step, own, key, value, proof);
+      const { runs } = own.state as State;
+      own.set({ runs: { ...runs, [entry.id]: { ...runs[entry.id], results: [] } } });
+      owning.proved!(step, own, key, { ...entry, status: 'expired', done: 1 }, proof);
+    },
+  };
+  const ownerOf = (part: Part): RoleDefinition => ({
+    ...owner,
+    machine: clientRole({ name: 'owner', about: '', protocols: [], tasks: [], parts: [part] }).machine,
+  });
 
   test.each([
+    ['an owner takes back no charge for a delivered round', ownerOf(generous), spending],
     ['an owner uses no row after its revocation', losingWritesOf('privacy/revoke'), revoking],
     ["all leases together stay within each person's budget", losingWritesOf('home/open-round'), spending],
-    ['an owner trains only what an accepted lease says', { ...owner, machine }, spending],
+    ['an owner trains only what an accepted lease says', ownerOf(hasty), spending],
   ])('break "%s"', async (property, role, calls) => {
     const run = await clinicRun(calls, {}, { roles: [role] });
     expect(run.findings[0]).toMatchObject({ property });

@@ -1,4 +1,5 @@
 /** An owner's acts and tasks, without a chain. */
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { defineAct, type ActContext } from '../../../src/crypto/acts.ts';
 import { Vault } from '../../../src/crypto/vault.ts';
@@ -10,13 +11,16 @@ import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
-import { openRound, surveyPersons } from '../../../src/protocols/market/home/acts.ts';
+import { openRound, surveyPersons, undoRound, type Cohort } from '../../../src/protocols/market/home/acts.ts';
+import { chargesMax, withBoundedCharge } from '../../../src/protocols/market/home/charges.ts';
 import { enrolPersons, type Enrolled } from '../../../src/protocols/market/home/enrolment.ts';
 import { planLeaseTask, type Plan } from '../../../src/protocols/market/home/planning.ts';
 import { trainRoundTask, type RoundResult } from '../../../src/protocols/market/home/round.ts';
-import { trainingDefaults } from '../../../src/protocols/market/home/terms.ts';
+import { possessionOf, trainingDefaults } from '../../../src/protocols/market/home/terms.ts';
+import { epsilonOf, withCharge, type Charge } from '../../../src/protocols/personal-data/budget.ts';
 import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { revokeConsents } from '../../../src/protocols/personal-data/revocation.ts';
+import { accountsOf } from '../../../src/protocols/personal-data/store.ts';
 import { randomBytes } from '../../support/random.ts';
 
 const year = (number: number): string => `${number}-01-01T00:00:00Z`;
@@ -26,10 +30,16 @@ const [ada, bo] = [consentOf('ada'), consentOf('bo')];
 const shape = { classes: ['well', 'ill'], columns: { pulse: { mean: 80, deviation: 10 } } };
 const usual = { shape, rows: 'subject,pulse,label\nada,60,well\nbo,100,ill\n', consents: [ada, bo] };
 
+const claimOf = (account: string, file: Uint8Array) => ({
+  claim: { requester: 'requester', possession: possessionOf(account, file) },
+});
+
 /** A deployed owner. A refusal is thrown, after the vault has undone the act. */
 class Clinic {
   readonly blobs = blobsForActs(new BlobStore(sha256Node));
   readonly home = { node: 'owner-00', at: year(2026), held: null as BlobRef | null };
+  /** Of the open leases. */
+  readonly cohorts: Record<string, Cohort> = {};
   #work: (vault: ActContext) => Value = () => null;
   readonly #act = defineAct('test/work', (_, vault) => this.#work(vault));
   readonly vault = new Vault(
@@ -69,17 +79,18 @@ class Clinic {
   }
 
   product() {
-    return this.run((vault) => surveyPersons.run({ ...this.home, purposes: [], cohorts: {} }, vault)).products[0]!;
+    const input = { ...this.home, purposes: [], cohorts: this.cohorts };
+    return this.run((vault) => surveyPersons.run(input, vault)).products[0]!;
   }
 
   /** Trains one round of one step with little noise. */
-  train(changes: object, file?: Uint8Array) {
+  train(changes: object, file?: Uint8Array, claimed: object = file ? claimOf('requester', file) : {}) {
     const stock = this.product().stock!;
     const { cohort } = stock;
     const training = { ...trainingDefaults, rounds: 1, samplingRate: 1, epsilon: 30, ...changes };
     const options = { models: {}, trainer: 'train', roundGflopMax: 1 };
     const start = file === undefined ? null : this.blobs.write(file);
-    const plan = planLeaseTask.run({ training, start, stock, options }, this.blobs) as Plan;
+    const plan = planLeaseTask.run({ training, start, ...claimed, stock, options }, this.blobs) as Plan;
     const { samplingRate, noiseMultiplier, steps } = plan.terms.privacy;
     const round = { lease: 'a'.repeat(64), round: 1, cohort, charge: { samplingRate, noiseMultiplier, steps } };
     const opened = this.run((vault) => openRound.run({ ...this.home, ...round }, vault));
@@ -116,6 +127,72 @@ describe('an enrolment', () => {
     expect(() => clinic.enrol()).toThrow('revoked');
     clinic.home.at = year(2035);
     expect(clinic.product()).toMatchObject({ stock: { shape: { persons: 1 } }, excluded: { deleted: 1 } });
+  });
+});
+
+describe('charges', () => {
+  const charge = { samplingRate: 0.5, noiseMultiplier: 4, steps: 2 };
+  const chargesAt = ({ home }: Clinic, vault: ActContext) =>
+    accountsOf(vault, home.node, home.at).map(({ charges }) => charges);
+
+  function opened(clinic: Clinic, lease: string, round: number, changes: Partial<Charge> = {}) {
+    const { cohort } = clinic.product().stock!;
+    clinic.cohorts[lease] = cohort;
+    const opening = { ...clinic.home, lease, round, cohort, charge: { ...charge, ...changes } };
+    clinic.run((vault) => openRound.run(opening, vault));
+    return opening;
+  }
+
+  test('of a round are taken back once, also after a revocation, and only from its persons', () => {
+    const clinic = new Clinic().enrol();
+    const [first, second] = [opened(clinic, 'a', 1), opened(clinic, 'a', 2)];
+    clinic.enrol({ rows: 'subject,pulse,label\ncy,70,well\n', consents: [consentOf('cy')] });
+    opened(clinic, 'b', 1);
+    clinic.run((vault) => revokeConsents(vault, 'ada', null, year(2026)));
+    const stepsAfter = (opening: typeof first) =>
+      clinic.run((vault) => {
+        undoRound.run({ ...opening, ...clinic.home }, vault);
+        return chargesAt(clinic, vault).map(([one]) => one!.steps);
+      });
+    expect(stepsAfter(first)).toEqual([6, 6, 2]);
+    expect(stepsAfter({ ...second, round: 3 })).toEqual([6, 6, 2]);
+    expect(stepsAfter(second)).toEqual([4, 4, 2]);
+    expect(stepsAfter(second)).toEqual([4, 4, 2]);
+  });
+
+  test('of leases with ever new settings stay few in the vault, and the last can be taken back', () => {
+    const clinic = new Clinic().enrol();
+    const openings = Array.from({ length: chargesMax + 3 }, (_, index) =>
+      opened(clinic, `lease ${index}`, 1, { noiseMultiplier: 4 + index }),
+    );
+    const held = () => clinic.run((vault) => chargesAt(clinic, vault)[0]!);
+    const steps = () => held().reduce((sum, one) => sum + one.steps, 0);
+    expect([held().length, steps()]).toEqual([chargesMax, 2 * openings.length]);
+    clinic.run((vault) => undoRound.run(openings.at(-1)!, vault));
+    expect(steps()).toBe(2 * openings.length - 2);
+  });
+
+  test('that are joined never state less than was spent', () => {
+    const drawn = fc.record({
+      samplingRate: fc.integer({ min: 1, max: 1_000 }).map((thousandths) => thousandths / 1_000),
+      noiseMultiplier: fc.integer({ min: 2, max: 1_000 }),
+      steps: fc.integer({ min: 1, max: 100 }),
+    });
+    const property = fc.property(fc.array(drawn, { minLength: 2 * chargesMax, maxLength: 3 * chargesMax }), (all) => {
+      const joined = all.reduce(withBoundedCharge, []);
+      expect(joined.length).toBeLessThanOrEqual(chargesMax);
+      expect(epsilonOf(joined, 1e-5)).toBeGreaterThanOrEqual(epsilonOf(all.reduce(withCharge, []), 1e-5) - 1e-9);
+    });
+    fc.assert(property, { numRuns: 3 });
+  });
+
+  test('of 200 usual leases are joined for less than 5 % more ε', () => {
+    const all = Array.from({ length: 200 }, (_, index) => ({
+      samplingRate: [0.01, 0.1, 1][index % 3]!,
+      noiseMultiplier: 10 + ((index * 37) % 200) / 2,
+      steps: 10,
+    }));
+    expect(epsilonOf(all.reduce(withBoundedCharge, []), 1e-5)).toBeLessThan(1.05 * epsilonOf(all, 1e-5));
   });
 });
 
@@ -169,6 +246,15 @@ describe('a round', () => {
     ['epsilonTooLow', { epsilon: 0.001, localEpochs: 90 }],
   ])('is not planned: %s', (reason, changes) => {
     expect(() => new Clinic().enrol().train(changes)).toThrow(reason);
+  });
+
+  test('starts from no model that the owner holds and the requester only names', () => {
+    const clinic = new Clinic().enrol();
+    const { file } = clinic.train({});
+    for (const claimed of [{}, claimOf('another', file), claimOf('requester', weightsOf(0))]) {
+      expect(() => clinic.train({}, file, claimed)).toThrow('weightsNotHeld');
+    }
+    expect(clinic.train({}, file).artifact.firstWeights).toBe('given');
   });
 
   test('takes no weights of another model or of other classes', () => {

@@ -1014,6 +1014,7 @@ class MarketLeaseResult(TypedDict):
     price: Union[int, bytes]
     spent: Union[int, bytes]
     modelRound: Optional[int]
+    isNew: bool
 
 
 class _MarketLeaseTrainingModel(TypedDict, total=False):
@@ -1479,15 +1480,16 @@ class NodeClient(Connection):
         self,
         *,
         product: str,
+        name: Optional[str] = None,
         training: Optional[MarketLeaseTraining] = None,
         start: Optional[bytes] = None,
         price_max: Optional[Union[int, bytes]] = None,
     ) -> MarketLeaseResult:
-        """Leases a data product for a private training. It answers once the request is on the disk. Roles: requester."""
+        """Leases a data product for a private training, and answers once the request is on the disk. A repetition gives the earlier lease, unless that has ended without cost. Roles: requester."""
         result: MarketLeaseResult = self._operate(
             MarketLeaseResult,
             "market.lease",
-            {"product": product, **({} if training is None else {"training": training}), **({} if start is None else {"start": start}), **({} if price_max is None else {"priceMax": price_max})},
+            {"product": product, **({} if name is None else {"name": name}), **({} if training is None else {"training": training}), **({} if start is None else {"start": start}), **({} if price_max is None else {"priceMax": price_max})},
         )
         return result
 
@@ -1497,7 +1499,7 @@ class NodeClient(Connection):
         return result
 
     def market_cancel_lease(self, *, lease: Union[str, int]) -> MarketCancelLeaseResult:
-        """Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`. Roles: requester."""
+        """Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`. Roles: requester."""
         result: MarketCancelLeaseResult = self._operate(MarketCancelLeaseResult, "market.cancelLease", {"lease": lease})
         return result
 

@@ -4,7 +4,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import { toBigInt } from '../../../kernel/integers.ts';
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
 import { accountKey, type AccountEntry, type Key } from '../../../protocols/chain/ledger/entries.ts';
-import { keepWeightsTask } from '../../../protocols/market/data-leases/delivery.ts';
+import { keepWeightsTask, type KeptWeights } from '../../../protocols/market/data-leases/delivery.ts';
 import {
   dataLeaseIdOf,
   lesseeKey,
@@ -16,12 +16,23 @@ import {
 } from '../../../protocols/market/data-leases/entries.ts';
 import { dataLeaseLimits } from '../../../protocols/market/data-leases/fields.ts';
 import type { LeaseInput } from '../../../protocols/market/data-leases/operations.ts';
-import { trainingDefaults, trainingDigest } from '../../../protocols/market/home/terms.ts';
+import { trainingDefaults, trainingDigest, type LeaseTraining } from '../../../protocols/market/home/terms.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
-import { hold, unansweredRequest, type Inquiry, type Leasing } from './state.ts';
+import {
+  allHeld,
+  hasEnded,
+  hold,
+  isOnDisk,
+  reportOf,
+  unansweredRequest,
+  type Held,
+  type Inquiry,
+  type Kept,
+  type Leasing,
+} from './state.ts';
 
 /** Less than a caller waits, so that no lease begins after its caller has given up. */
 const patienceUs = 7_000_000;
@@ -29,11 +40,13 @@ const patienceUs = 7_000_000;
 export function inquire(step: Step, own: Own<Leasing>, call: string, input: LeaseInput): void {
   const { inquiries } = own.state;
   if (inquiries.length >= dataLeaseLimits.openOfRequester) return step.decline(call, 'tooManyLeases');
-  if (input.start !== undefined) step.compute(keepWeightsTask.name, call, { bytes: input.start });
+  const requester = accountOf(step, step.profile.self).key;
+  if (input.start !== undefined) step.compute(keepWeightsTask.name, call, { bytes: input.start, requester });
   const inquiry: Inquiry = {
     call,
     until: step.now + patienceUs,
     product: input.product,
+    name: input.name ?? null,
     missedIn: null,
     priceMax: input.priceMax ?? null,
     training: { ...trainingDefaults, ...input.training },
@@ -49,9 +62,9 @@ export function declineInquiry(step: Step, own: Own<Leasing>, call: string, reas
   own.set({ inquiries });
 }
 
-export function weightsKept(step: Step, own: Own<Leasing>, call: string, start: BlobRef | null): void {
-  if (start === null) return declineInquiry(step, own, call, 'invalidWeights');
-  own.set({ inquiries: own.state.inquiries.map((one) => (one.call === call ? { ...one, start } : one)) });
+export function weightsKept(step: Step, own: Own<Leasing>, call: string, weights: KeptWeights | null): void {
+  if (weights === null) return declineInquiry(step, own, call, 'invalidWeights');
+  own.set({ inquiries: own.state.inquiries.map((one) => (one.call === call ? { ...one, ...weights } : one)) });
 }
 
 /** The number and the balance for a request are known only when the one before it has been executed or refused. */
@@ -100,14 +113,35 @@ function objectionTo({ training, priceMax }: Inquiry, product: Product, lessee: 
   return lessee.leases.length >= dataLeaseLimits.openOfRequester ? 'tooManyLeases' : undefined;
 }
 
-/** The fees count too: a round that the requester cannot confirm would cost half its price. */
+/** The fees count too: a round that the requester cannot confirm would end the lease. */
 function canAfford(step: Step, account: AccountEntry | null, { price }: Product, rounds: number): boolean {
   const cost = toBigInt(price) * BigInt(rounds) + toBigInt(step.context.fee) * BigInt(rounds + 1);
   return cost <= toBigInt(account?.balance ?? 0);
 }
 
+const trainingOf = ({ training }: Inquiry, start: BlobRef | null): LeaseTraining => ({
+  ...training,
+  start: start?.blob ?? null,
+});
+
+/** A lease that the ledger deleted unseen may have cost anything. */
+const endedWithoutCost = (kept: Kept): boolean =>
+  hasEnded(kept) && kept.absence?.status !== 'unknown' && (kept.lease?.spent ?? 0) === 0;
+
+/** The lease that an inquiry repeats. Its product need not be offered any more. */
+function repeatedBy(inquiry: Inquiry, state: Leasing): Held | undefined {
+  const { product, start } = inquiry;
+  if (start === 'awaited') return undefined;
+  const terms = trainingDigest(trainingOf(inquiry, start));
+  const isOfProduct = ({ request, lease }: Kept): boolean =>
+    product === (isDigest(product) ? request.product : lease?.name);
+  const isSame = (kept: Kept): boolean =>
+    isOfProduct(kept) && kept.request.terms === terms && (kept.name ?? null) === inquiry.name;
+  return allHeld(state).findLast(({ kept }) => isSame(kept) && !endedWithoutCost(kept));
+}
+
 function decide(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
-  const { call, start } = inquiry;
+  const { call, name, start, possession } = inquiry;
   const { self: node } = step.profile;
   const requester = accountOf(step, node).key;
   const products = productsFor(step, inquiry);
@@ -121,7 +155,7 @@ function decide(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   if (products.length > 1) return decline('ambiguousProduct');
   const objection = objectionTo(inquiry, product, lessee ?? noLessee);
   if (objection !== undefined) return decline(objection);
-  const training = { ...inquiry.training, start: start?.blob ?? null };
+  const training = trainingOf(inquiry, start);
   if (!canAfford(step, account, product, training.rounds)) return decline('insufficientFunds');
 
   const number = lessee?.count ?? 0;
@@ -132,13 +166,23 @@ function decide(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
   const terms = trainingDigest(training);
   const request = { type: 'lease-data', ...offered, number, node, terms, rounds: training.rounds } as const;
   own.set({ inquiries: own.state.inquiries.slice(1) });
-  hold(step, own, call, { id, request, training, start, lease: null, absence: null, cancelling: null, result: null });
+  const unbegun = { lease: null, absence: null, cancelling: null, result: null };
+  const given = { ...(name !== null && { name }), ...(possession !== undefined && { possession }) };
+  hold(step, own, call, { ...unbegun, ...given, id, request, training, start });
+}
+
+function answerRepetition(step: Step, own: Own<Leasing>, inquiry: Inquiry): void {
+  const earlier = repeatedBy(inquiry, own.state);
+  if (earlier === undefined || !isOnDisk(earlier)) return;
+  step.answer(inquiry.call, { ...reportOf(earlier.kept), isNew: false });
+  own.set({ inquiries: own.state.inquiries.filter(({ call }) => call !== inquiry.call) });
 }
 
 export function advanceInquiries(step: Step, own: Own<Leasing>): void {
+  for (const inquiry of own.state.inquiries) answerRepetition(step, own, inquiry);
   for (const { call, until, missedIn } of own.state.inquiries) {
     if (step.now >= until) declineInquiry(step, own, call, missedIn === null ? 'chainUnavailable' : 'unknownProduct');
   }
   const first = inquiryOnTurn(own.state);
-  if (first !== undefined) decide(step, own, first);
+  if (first !== undefined && repeatedBy(first, own.state) === undefined) decide(step, own, first);
 }

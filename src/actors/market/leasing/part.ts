@@ -13,6 +13,7 @@ import {
   leasingTasks,
   readPieceTask,
   type Checked,
+  type KeptWeights,
 } from '../../../protocols/market/data-leases/delivery.ts';
 import { dataLeaseKey } from '../../../protocols/market/data-leases/entries.ts';
 import { leaseOperations } from '../../../protocols/market/data-leases/operations.ts';
@@ -97,7 +98,7 @@ function computed(step: Step, own: Own<Leasing>, event: Happened<'computed' | 'c
   const { task, key } = event;
   if (event.type === 'computed') {
     if (task === checkDeliveryTask.name) roundChecked(step, own, key, event.result as Checked);
-    if (task === keepWeightsTask.name) weightsKept(step, own, key, event.result as BlobRef | null);
+    if (task === keepWeightsTask.name) weightsKept(step, own, key, event.result as KeptWeights | null);
     if (task === readPieceTask.name) step.answer(key, { bytes: event.result });
     return;
   }
@@ -122,7 +123,7 @@ const operations: ServedOperations<Leasing> = {
     const { kept, calls } = held;
     if (hasEnded(kept)) return step.decline(call, 'leaseEnded');
     keep(own, kept.id, { cancelling: kept.cancelling ?? 'byRequester' });
-    change(own, kept.id, { calls: [...calls, call] });
+    change(own, kept.id, { calls: [...calls, { call, isRequest: false }] });
   }),
   'market.leaseResult': serving(leaseOperations['market.leaseResult'], (step, { state }, call, { lease }) => {
     const kept = heldAs(state, lease)?.kept;

@@ -65,7 +65,8 @@ export function giveTraining(step: Step, own: Own<Leasing>, from: NodeId, { leas
   const kept = own.state.held[lease]?.kept;
   if (kept?.lease?.ownerNode !== from) return step.reject('unknownLease', { from });
   if (hasEnded(kept) || kept.cancelling !== null) return;
-  step.send(from, { kind: 'TrainingGiven', lease, training: kept.training, start: kept.start });
+  const { training, start, possession } = kept;
+  step.send(from, { kind: 'TrainingGiven', lease, training, start, ...(possession !== undefined && { possession }) });
 }
 
 export function takeRound(step: Step, own: Own<Leasing>, from: NodeId, given: ResultGiven): void {

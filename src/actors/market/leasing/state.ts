@@ -25,8 +25,12 @@ export type Kept = {
   /** Counts its changes. Of two records of one lease, the higher one holds. */
   readonly serial: number;
   readonly request: DataCalls['lease-data'];
+  /** Tells it from other leases of the same product on the same terms. */
+  readonly name?: string;
   readonly training: LeaseTraining;
   readonly start: BlobRef | null;
+  /** See `possessionOf`. */
+  readonly possession?: Digest;
   /** The newest entry that a proof has shown. */
   readonly lease: DataLease | null;
   /** Why the ledger will show no further entry. */
@@ -44,7 +48,7 @@ export type Held = {
   /** Which of its two records the next save takes, because a crash can tear the one that is being written. */
   readonly turn: number;
   /** Calls of operations that are answered once `kept` is on the disk. */
-  readonly calls: readonly string[];
+  readonly calls: readonly { readonly call: string; readonly isRequest: boolean }[];
   /** The newest proof of this incarnation. */
   readonly proved: Proved | null;
   /** Why validators refused the request. It counts once a later proof shows no lease. */
@@ -60,11 +64,13 @@ export type Inquiry = {
   readonly call: string;
   readonly until: Micros;
   readonly product: string;
+  readonly name: string | null;
   /** The status period in which it found no such product. */
   readonly missedIn: number | null;
   readonly priceMax: Unsigned | null;
   readonly training: LeaseTraining;
   readonly start: BlobRef | 'awaited' | null;
+  readonly possession?: Digest;
   readonly entries: { readonly [key: string]: Value };
 };
 
@@ -139,7 +145,7 @@ export function hold(step: Step, own: Own<Leasing>, call: string, fresh: Omit<Ke
   if (before === undefined) makeRoom(step, own);
   const { saved = 0, saving = null, turn = 0, calls = [] } = before ?? {};
   const kept = { ...fresh, serial: (before?.kept.serial ?? 0) + 1 };
-  put(own, { ...untouched, kept, saved, saving, turn, calls: [...calls, call] });
+  put(own, { ...untouched, kept, saved, saving, turn, calls: [...calls, { call, isRequest: true }] });
 }
 
 export function reportOf(kept: Kept): LeaseReport {
@@ -173,7 +179,7 @@ function saveFailed(step: Step, own: Own<Leasing>, { kept, calls }: Held): void 
   if (calls.length === 0 || kept.lease !== null || kept.cancelling !== null) return;
   keep(own, kept.id, { absence: { status: 'declined', reason: 'saveFailed' }, start: null });
   change(own, kept.id, { calls: [] });
-  for (const call of calls) step.decline(call, 'saveFailed');
+  for (const { call } of calls) step.decline(call, 'saveFailed');
 }
 
 export function saveEnded(step: Step, own: Own<Leasing>, event: Happened<'saved' | 'saveFailed'>): void {
@@ -184,7 +190,7 @@ export function saveEnded(step: Step, own: Own<Leasing>, event: Happened<'saved'
   change(own, kept.id, { saved: saving, saving: null, turn: 1 - turn });
   if (saving !== kept.serial) return;
   change(own, kept.id, { calls: [] });
-  for (const call of calls) step.answer(call, reportOf(kept));
+  for (const { call, isRequest } of calls) step.answer(call, { ...reportOf(kept), ...(isRequest && { isNew: true }) });
 }
 
 export function restoreLeases(own: Own<Leasing>, records: ValueMap): void {

@@ -6,7 +6,7 @@ import { deviceFailed } from '../../../kernel/tasks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import { isOpen, type DataLease } from '../../../protocols/market/data-leases/entries.ts';
-import { openRound, type OpenedRound } from '../../../protocols/market/home/acts.ts';
+import { openRound, undoRound, type OpenedRound } from '../../../protocols/market/home/acts.ts';
 import type { ResultWanted, TrainingGiven } from '../../../protocols/market/home/messages.ts';
 import { trainerModel } from '../../../protocols/market/home/options.ts';
 import { planLeaseTask, type Plan, type Planning } from '../../../protocols/market/home/planning.ts';
@@ -64,6 +64,22 @@ function forget(own: Own<State>, id: Digest): void {
   for (const work of [id, asking(id), giving(id)]) finish(own, work);
 }
 
+/**
+ * A round that was not kept when its lease ended leaves no trace. One that was kept stays charged: a signed delivery
+ * names its model, which a peer could then fetch. So does a training that failed, since that is a result too.
+ */
+function undoLastRound(step: Step, { state }: Own<State>, lease: DataLease): void {
+  const { id, done, rounds, status, reason } = lease;
+  const run = state.runs[id];
+  if (!run?.plan || done === rounds || status === 'refused') return;
+  if (lease.delivered !== null || run.results.some(({ round }) => round > done)) return;
+  if (reason === 'trainingFailed' || state.stops[id] === 'trainingFailed') return;
+  const round = { lease: id, round: done + 1 };
+  step.observe('lease-round-dropped', round);
+  const opening = { ...round, cohort: run.cohort, charge: chargeOf(run.plan) };
+  askVault(step, `undo ${id}`, undoRound.call({ ...homeOf(step, state), ...opening }));
+}
+
 export function leaseProved(step: Step, own: Own<State>, id: Digest, entry: DataLease | null): void {
   // After a restart, a validator that lags may prove a state that the lease has long left.
   if (step.height < (own.state.runs[id]?.height ?? 0)) return;
@@ -71,6 +87,7 @@ export function leaseProved(step: Step, own: Own<State>, id: Digest, entry: Data
   const leases = { ...own.state.leases, [id]: { entry, at: step.height } };
   own.set({ leases });
   if (isOpen(entry.status)) return;
+  undoLastRound(step, own, entry);
   // Its charges may have used up a budget.
   if (id in own.state.runs) own.set({ survey: null });
   if ((entry.delivered ?? entry.confirmed) === null) return forget(own, id);
@@ -91,8 +108,18 @@ function faultOfLease(step: Step, state: State, lease: DataLease): OwnerReason |
     : 'offerChanged';
 }
 
+const isFromTrainer = ({ runs }: State, file: string): boolean =>
+  Object.values(runs).some(
+    ({ training, results }) => training.model === trainerModel && results.some(({ model }) => model.blob === file),
+  );
+
+/** A trainer may fail on a single row, and crafted weights could make that failure answer a question about the rows. */
+const hasForeignStart = (state: State, { model, start }: LeaseTraining): boolean =>
+  model === trainerModel && start !== null && !isFromTrainer(state, start);
+
 function faultOfTerms(state: State, lease: DataLease, training: LeaseTraining): OwnerReason | undefined {
   if (training.rounds !== lease.rounds) return 'badTerms';
+  if (hasForeignStart(state, training)) return 'weightsForTrainer';
   if (training.epsilon > state.offers[lease.product]!.epsilonMax) return 'epsilonTooHigh';
   return training.delta > stockOf(state, lease.name)!.delta ? 'deltaTooHigh' : undefined;
 }
@@ -104,7 +131,7 @@ function codeOf({ options }: State, { model }: LeaseTraining): string | null {
 
 export function takeTraining(step: Step, own: Own<State>, from: NodeId, message: TrainingGiven): void {
   const { state } = own;
-  const { lease: id, training, start } = message;
+  const { lease: id, training, start, possession } = message;
   const lease = state.leases[id]?.entry;
   if (lease?.node !== from) return step.reject('notAsked', { from });
   if (lease.status !== 'requested' || id in state.runs || id in state.stops || state.survey === null) return;
@@ -115,7 +142,14 @@ export function takeTraining(step: Step, own: Own<State>, from: NodeId, message:
   if (fault !== undefined) return giveUp(step, own, id, fault);
   const stock = stockOf(state, lease.name)!;
   keepRun(own, id, { training, cohort: stock.cohort, code: codeOf(state, training), plan: null, results: [] });
-  step.compute(planLeaseTask.name, id, { training, start, stock, options: state.options } satisfies Planning);
+  const claimed = possession === undefined ? {} : { claim: { requester: lease.requester, possession } };
+  step.compute(planLeaseTask.name, id, {
+    training,
+    start,
+    ...claimed,
+    stock,
+    options: state.options,
+  } satisfies Planning);
 }
 
 function answerRequest(step: Step, own: Own<State>, lease: DataLease): DataCall | void {

@@ -6,7 +6,7 @@ import type { Digest } from '../../chain/simplex/votes.ts';
 import { Artifact, contradictionIn } from '../../learning/private-training/artifact.ts';
 import { hasOwnHash } from '../../personal-data/documents.ts';
 import { defineTask } from '../exchange/tasks.ts';
-import { trainingDigest, type LeaseTraining } from '../home/terms.ts';
+import { possessionOf, trainingDigest, type LeaseTraining } from '../home/terms.ts';
 import { roundOfArtifact, type DataLease } from './entries.ts';
 import { jsonIn } from './stated-artifact.ts';
 
@@ -85,11 +85,17 @@ export const checkDeliveryTask = defineTask<Check, Checked>(
   },
 );
 
+export type KeptWeights = { readonly start: BlobRef; readonly possession: Digest };
+
 /** Null if the bytes are no safetensors file. */
-export const keepWeightsTask = defineTask<{ readonly bytes: Uint8Array }, BlobRef | null>(
+export const keepWeightsTask = defineTask<
+  { readonly bytes: Uint8Array; readonly requester: string },
+  KeptWeights | null
+>(
   'keep-weights',
   ({ bytes }) => bytes.length,
-  ({ bytes }, { write }) => (isSafetensors(bytes) ? write(bytes) : null),
+  ({ bytes, requester }, { write }) =>
+    isSafetensors(bytes) ? { start: write(bytes), possession: possessionOf(requester, bytes) } : null,
 );
 
 const pieceBytes = 4 * 1024 * 1024;

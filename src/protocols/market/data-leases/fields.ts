@@ -29,7 +29,7 @@ export const listingFields = {
   price: AmountSchema,
   /** The most ε of one lease, in thousandths. The owner enforces it. */
   epsilonMaxMilli: CountSchema,
-  /** With one round, a requester that breaks off would get a whole training at half its price. */
+  /** A lease's ε is spread over its rounds, so this sets the least price of `epsilonMaxMilli`. */
   roundsMin: between(1, dataLeaseLimits.rounds),
   /** For readers: its columns, classes and installed models. */
   about: Schema.String.check(Schema.isMaxLength(dataLeaseLimits.aboutLength), Schema.makeFilter(fitsMessage)),

@@ -66,31 +66,36 @@ export const ownArtifactsSettle = always('only its own artifact pays for a data 
   'data-lease-ended': ({ lease }, delivered) => void take(delivered, lease),
 });
 
-/** `halfIf` are the ends that would now cost half a round. */
-type Bill = { price: Unsigned; rounds: number; confirmed: number; halfIf: string[] };
+/** `halves` has, by the status of an end, the halves of a round that it would now cost. */
+type Bill = { price: Unsigned; rounds: number; confirmed: number; halves: Readonly<Record<string, number>> };
+
+const whileTraining = { cancelled: 1 };
+const afterDelivery = { cancelled: 2, expired: 2 };
+
+function changeBill(bills: ById<Bill>, lease: string, halves: Bill['halves'], confirmed: number = 0): undefined {
+  const bill = bills[lease];
+  if (bill !== undefined) bills[lease] = { ...bill, halves, confirmed: bill.confirmed + confirmed };
+}
 
 export const ownersArePaidByRounds = always(
-  'a data lease pays for confirmed rounds and half of one that its requester broke off, and refunds the rest',
+  'a data lease pays for delivered rounds and half of one that was cancelled in training, and refunds the rest',
   (): ById<Bill> => ({}),
   {
     'data-lease-requested'({ lease, price, rounds }, bills) {
-      bills[lease] = { price, rounds, confirmed: 0, halfIf: [] };
+      bills[lease] = { price, rounds, confirmed: 0, halves: {} };
     },
-    'data-lease-accepted': ({ lease }, bills) => void bills[lease]?.halfIf.push('cancelled'),
-    'data-round-delivered': ({ lease }, bills) => void bills[lease]?.halfIf.push('expired'),
-    'data-round-paid'({ lease }, bills) {
-      const bill = bills[lease];
-      if (bill !== undefined) bills[lease] = { ...bill, confirmed: bill.confirmed + 1, halfIf: ['cancelled'] };
-    },
+    'data-lease-accepted': ({ lease }, bills) => changeBill(bills, lease, whileTraining),
+    'data-round-delivered': ({ lease }, bills) => changeBill(bills, lease, afterDelivery),
+    'data-round-paid': ({ lease }, bills) => changeBill(bills, lease, whileTraining, 1),
     'data-lease-ended'({ lease, status, spent, refund }, bills) {
       const bill = take(bills, lease);
       if (bill === undefined) return undefined;
-      const { rounds, confirmed, halfIf } = bill;
+      const { rounds, confirmed, halves } = bill;
       if ((status === 'settled') !== (confirmed === rounds)) {
         return `${named(lease)} was ${status} after ${confirmed} of ${rounds} rounds`;
       }
       const price = big(bill.price);
-      const due = price * BigInt(confirmed) + (halfIf.includes(status) ? price / 2n : 0n);
+      const due = price * BigInt(confirmed) + (price * BigInt(halves[status] ?? 0)) / 2n;
       if (big(spent) !== due) return `the owner of ${named(lease)} got ${big(spent)}, and ${due} was due`;
       const rest = price * BigInt(rounds) - due;
       return big(refund) === rest || `${named(lease)} refunded ${big(refund)}, and ${rest} was left`;

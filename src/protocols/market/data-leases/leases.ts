@@ -1,9 +1,9 @@
 /**
  * The life of a data lease.
  *
- * The ledger cannot see whether a model has arrived, so models and pay are exchanged one round at a time. If the
- * requester breaks off, the round under way costs half its price. That half is the most that either party can take from
- * the other.
+ * The ledger cannot see whether a model has arrived, so models and pay are exchanged one round at a time. An owner
+ * gives out a model once the ledger has its artifact. From then on the round costs its whole price, however the requester
+ * ends the lease. So no model is cheaper than its price, and an owner that withholds one gains a single round.
  */
 import { checkedScale, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
 import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
@@ -44,7 +44,9 @@ export function payOwner(draft: Draft, lease: DataLease, amount: Unsigned): Data
   return { ...lease, escrow: minus(lease.escrow, amount), spent: plus(lease.spent, amount) };
 }
 
-const payHalfRound = (draft: Draft, lease: DataLease): DataLease => payOwner(draft, lease, shareOf(lease.price, 1, 2));
+/** What the round under way costs a requester that cancels. Half pays for the work on a model that it never gets. */
+const priceOfCancelling = ({ status, price }: DataLease): Unsigned =>
+  status === 'delivered' ? price : shareOf(price, 1, 2);
 
 function listAsEnded(draft: Draft, lease: DataLease): void {
   const product = draft.need(productKey(lease.product));
@@ -154,11 +156,10 @@ export function endLease(draft: Draft, by: string, { lease: id, reason }: DataCa
   return undefined;
 }
 
-/** A round that has begun has used privacy budget, even if it is not delivered yet. */
 export function cancelLease(draft: Draft, by: string, call: DataCalls['cancel-lease']): Refusal {
   const lease = leaseFor(draft, call.lease, 'requester', by);
   if (typeof lease === 'string') return lease;
-  const paid = lease.status === 'requested' ? lease : payHalfRound(draft, lease);
+  const paid = lease.status === 'requested' ? lease : payOwner(draft, lease, priceOfCancelling(lease));
   closeLease(draft, paid, { status: 'cancelled', reason: 'byRequester', by });
   return undefined;
 }
@@ -168,7 +169,7 @@ export function expireLeases(draft: Draft): void {
   for (const id of draft.get(dueLeasesKey(draft.height)) ?? []) {
     const lease = draft.need(dataLeaseKey(id));
     const isDelivered = lease.status === 'delivered';
-    const paid = isDelivered ? payHalfRound(draft, lease) : lease;
+    const paid = isDelivered ? payOwner(draft, lease, lease.price) : lease;
     closeLease(draft, paid, { status: 'expired', reason: isDelivered ? 'notConfirmed' : 'ownerSilent', by: null });
   }
 }

@@ -42,15 +42,18 @@ const File = Schema.Struct({ sha256: DigestSchema, size: CountSchema });
 
 export const leaseOperations = {
   'market.lease': {
-    about: 'Leases a data product for a private training. It answers once the request is on the disk.',
+    about:
+      'Leases a data product for a private training, and answers once the request is on the disk. A repetition gives ' +
+      'the earlier lease, unless that has ended without cost.',
     changes: true,
     input: Schema.Struct({
       product: described(Name, 'Its id, or its name if only one owner offers that name.'),
+      name: described(optionalKey(Name), 'A new one leases the same product on the same terms once more.'),
       training: optionalKey(TrainingChanges),
       start: described(optionalKey(Schema.Uint8Array), 'A safetensors file with the first weights.'),
       priceMax: described(optionalKey(AmountSchema), 'The most that a round may cost.'),
     }),
-    result: LeaseReport,
+    result: Schema.Struct({ ...LeaseReport.fields, isNew: described(Schema.Boolean, 'False for a repetition.') }),
   },
   'market.leases': {
     about: "The node's data leases, oldest first.",
@@ -60,7 +63,7 @@ export const leaseOperations = {
   },
   'market.cancelLease': {
     about:
-      'Ends a data lease. A round that has begun costs half its price. Declined as `unknownLease` or `leaseEnded`.',
+      'Ends a data lease. A delivered round costs its price, and one in training half. Declined as `unknownLease` or `leaseEnded`.',
     changes: true,
     input: Schema.Struct({ lease }),
     result: LeaseReport,

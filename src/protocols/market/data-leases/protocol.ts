@@ -4,6 +4,7 @@ import { defineProtocol } from '../../define.ts';
 import { sometimes as sometimesObserved } from '../../sometimes.ts';
 import type { DataEvents } from './events.ts';
 import { dataLeaseInvariants } from './invariants.ts';
+import { dataLeaseGoals } from './liveness.ts';
 
 /** With the type of the event's data. */
 const sometimes = sometimesObserved as <Kind extends keyof DataEvents>(
@@ -19,13 +20,14 @@ export const dataLeasesProtocol = defineProtocol({
   transport: 'stream',
   tolerates: {
     crash: 'any: every state of a lease has a deadline',
-    byzantine: 'any requesters, which can take one round at half its price; owners are trusted to train as they state',
+    byzantine: 'any requesters; owners are trusted to train as they state',
     liars: ['requester'],
   },
   messages: [],
   records: {},
   invariants: dataLeaseInvariants,
   phrases: [
+    ...dataLeaseGoals,
     sometimes('a data lease was settled', 'data-lease-ended', ({ status }) => status === 'settled'),
     sometimes('a data lease was refused', 'data-lease-ended', ({ status }) => status === 'refused'),
     sometimes('a data lease was stopped', 'data-lease-ended', ({ status }) => status === 'stopped'),

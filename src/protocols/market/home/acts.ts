@@ -7,6 +7,7 @@ import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { fittedTo } from '../../../ml/models/models.ts';
 import {
+  budgetOf,
   epsilonOf,
   faultOfBudget,
   isWithin,
@@ -16,8 +17,8 @@ import {
   type Limit,
 } from '../../personal-data/budget.ts';
 import { isConsent, type Consent } from '../../personal-data/consent.ts';
+import { withHash } from '../../personal-data/documents.ts';
 import {
-  chargedBudget,
   deleteExpired,
   hasPersonalData,
   openRows,
@@ -26,9 +27,11 @@ import {
   readRowEncodings,
   readSealedRows,
   type Exclusion,
+  type Person,
   type SealedRows,
 } from '../../personal-data/store.ts';
 import type { Listing } from '../data-leases/fields.ts';
+import { withBoundedCharge, withoutCharge } from './charges.ts';
 import type { Home } from './enrolment.ts';
 import type { OwnerReason } from './reasons.ts';
 import { shapeWords } from './shape.ts';
@@ -202,22 +205,27 @@ function refuse(reason: OwnerReason): never {
   throw new ActRefused(reason);
 }
 
+function putCharges(vault: ActContext, person: Person, { owner, limit }: Budget, charges: readonly Charge[]): Budget {
+  const budget = budgetOf(vault.primitives, { owner, limit, charges });
+  vault.put(personalHandles.budget(person), budget, 'disk');
+  return budget;
+}
+
 /**
  * Charges a round to all persons of a lease or to none, and decrypts their rows. The charges are on disk before the
  * actor learns of them. A round that a restart interrupted is not charged again: the ledger takes one model for each
  * round, and the owner gives out no other.
  */
 export const openRound = defineAct('home/open-round', (input: RoundOpening, vault): OpenedRound => {
-  const { node, lease, round, cohort, charge } = input;
+  const { lease, round, cohort, charge } = input;
   const members = membersOf(input, storedOf(input, vault), cohort, vault);
   if (typeof members === 'string') refuse(members);
   const isPaid = vault.get(paidRoundPrefix + lease) === round;
   const budgets = Array.from(members.values(), ({ consent, budget }) => {
     if (isPaid) return budget;
-    const charged = chargedBudget(vault, node, consent, charge, budget.limit);
-    if (typeof charged === 'string') refuse('budgetSpent');
-    vault.put(personalHandles.budget(consent), charged, 'disk');
-    return charged;
+    const charges = withBoundedCharge(budget.charges, charge);
+    if (!isWithin(charges, budget.limit)) refuse('budgetSpent');
+    return putCharges(vault, consent, budget, charges);
   });
   vault.put(paidRoundPrefix + lease, round, 'disk');
   const secrets: RoundSecrets = {
@@ -232,4 +240,28 @@ export const openRound = defineAct('home/open-round', (input: RoundOpening, vaul
     limit: { epsilon: most(({ limit }) => limit.epsilon), delta: most(({ limit }) => limit.delta) },
     isSimulated: vault.primitives.isDeployed !== true,
   };
+});
+
+/** The hash that a consent had before any revocation. */
+const grantedHashOf = (consent: Consent): string =>
+  consent.revocation === null ? consent.hash : withHash({ ...consent, revocation: null }).hash;
+
+/**
+ * Takes back the charge of a round, if it was made. The caller has a proof that the lease ended, and has kept no model
+ * of that round, so nothing of it leaves the owner. A person whose consent was replaced meanwhile stays charged.
+ */
+export const undoRound = defineAct('home/undo-round', (input: RoundOpening, vault): null => {
+  const { node, lease, round, cohort, charge } = input;
+  if (vault.get(paidRoundPrefix + lease) !== round) return null;
+  vault.forget(paidRoundPrefix + lease);
+  const hashes = new Set(hashesIn(vault.blobs.read(cohort.manifests)));
+  for (const person of storedOf(input, vault).sealed) {
+    const consent = consentOf(person, vault);
+    if (consent === undefined || !hashes.has(grantedHashOf(consent))) continue;
+    const record = vault.get(personalHandles.budget(person));
+    if (faultOfBudget(vault.primitives, record, ownerOf(node, person)) !== undefined) continue;
+    const budget = record as Budget;
+    putCharges(vault, person, budget, withoutCharge(budget.charges, charge));
+  }
+  return null;
 });

@@ -2,6 +2,7 @@
 import { factOf, irrelevant, observing, satisfied, violated, type Property } from '../../../kernel/properties.ts';
 import { epsilonOf, withCharge, type Charge, type Limit } from '../../personal-data/budget.ts';
 import type { DataEvents } from '../data-leases/events.ts';
+import { withoutCharge } from './charges.ts';
 
 export type OwnerData = {
   'enrolment-begun': { readonly product: string };
@@ -20,6 +21,7 @@ export type OwnerData = {
     readonly limit: Limit;
   };
   'lease-round-trained': { readonly lease: string; readonly round: number };
+  'lease-round-dropped': { readonly lease: string; readonly round: number };
   'lease-given-up': { readonly lease: string; readonly reason: string; readonly details: string };
 };
 
@@ -29,6 +31,7 @@ export const ownerRecords: Readonly<Record<keyof OwnerData, string>> = {
   'persons-revoked': 'persons of an owner revoked their consent',
   'lease-rows-opened': 'an owner charged a round and decrypted rows; epsilon is the most that a person has spent',
   'lease-round-trained': 'an owner kept the model of a round, to deliver it',
+  'lease-round-dropped': 'a lease ended before this round was trained, so its owner takes back any charge for it',
   'lease-given-up': 'an owner will refuse or stop a lease, and why',
 };
 
@@ -102,8 +105,17 @@ const notAfterRevocation: Property<Record<string, Used>> = property({
   },
 });
 
+type Opened = Pick<OwnerData['lease-rows-opened'], 'round' | 'persons' | 'charge'>;
+
 /** The charges by a person's place, and by lease the last round among them. */
-type Charged = { charges: Record<string, readonly Charge[]>; readonly rounds: Record<string, number> };
+type Charged = { charges: Record<string, readonly Charge[]>; readonly rounds: Record<string, Opened> };
+
+function dropRound({ charges, rounds }: Charged, { lease, round }: OwnerData['lease-round-dropped']): void {
+  const last = rounds[lease];
+  if (last?.round !== round) return;
+  delete rounds[lease];
+  for (const place of last.persons) charges[place] = withoutCharge(charges[place] ?? [], last.charge);
+}
 
 const roundingError = 1e-9;
 
@@ -111,7 +123,7 @@ const roundingError = 1e-9;
 const withinBudgets: Property<Record<string, Charged>> = property({
   name: "all leases together stay within each person's budget",
   kind: 'always',
-  watches: ['persons-enrolled', 'lease-rows-opened'],
+  watches: ['persons-enrolled', 'lease-rows-opened', 'lease-round-dropped'],
   start: () => ({}),
   observe(owners, observation) {
     const { kind, node, data } = observation;
@@ -121,8 +133,12 @@ const withinBudgets: Property<Record<string, Charged>> = property({
       owner.charges = Object.fromEntries(earlier);
       return irrelevant;
     }
-    if (owner.rounds[data.lease] === data.round) return irrelevant;
-    owner.rounds[data.lease] = data.round;
+    if (kind === 'lease-round-dropped') {
+      dropRound(owner, data);
+      return irrelevant;
+    }
+    if (owner.rounds[data.lease]?.round === data.round) return irrelevant;
+    owner.rounds[data.lease] = { round: data.round, persons: data.persons, charge: data.charge };
     for (const place of data.persons) {
       const charges = (owner.charges[place] = withCharge(owner.charges[place] ?? [], data.charge));
       const spent = epsilonOf(charges, data.limit.delta);
@@ -134,4 +150,26 @@ const withinBudgets: Property<Record<string, Charged>> = property({
   },
 });
 
-export const ownerInvariants: readonly Property[] = [onlyUnderLease, notAfterRevocation, withinBudgets];
+/** By lease, the last round that the ledger took and the one that the owner dropped. */
+const releasedStaysCharged: Property<Record<string, { delivered: number; dropped: number | null }>> = property({
+  name: 'an owner takes back no charge for a delivered round',
+  kind: 'always',
+  watches: ['data-round-delivered', 'lease-round-dropped'],
+  start: () => ({}),
+  observe(leases, observation) {
+    const { kind, data } = observation;
+    const lease = (leases[data.lease] ??= { delivered: 0, dropped: null });
+    if (kind === 'lease-round-dropped') lease.dropped = data.round;
+    else lease.delivered = Math.max(lease.delivered, data.round);
+    if (lease.dropped === null) return irrelevant;
+    if (lease.dropped > lease.delivered) return satisfied;
+    return violated(`an owner dropped the delivered round ${lease.dropped}`, factOf(observation, kind));
+  },
+});
+
+export const ownerInvariants: readonly Property[] = [
+  onlyUnderLease,
+  notAfterRevocation,
+  withinBudgets,
+  releasedStaysCharged,
+];

@@ -19,7 +19,7 @@ const trainingWanted = defineMessage('TrainingWanted', { lease }, [], inline);
 export type TrainingGiven = typeof trainingGiven.Type;
 const trainingGiven = defineMessage(
   'TrainingGiven',
-  { lease, training: LeaseTraining, start: Schema.NullOr(BlobRefSchema) },
+  { lease, training: LeaseTraining, start: Schema.NullOr(BlobRefSchema), possession: Schema.optionalKey(DigestSchema) },
   [],
   withFiles,
 );

@@ -28,11 +28,13 @@ import { askingForNoise } from '../../learning/training/trainer.ts';
 import type { Stock } from './acts.ts';
 import { builtInModels, installedModels, trainerModel, type OwnerOptions } from './options.ts';
 import type { OwnerReason } from './reasons.ts';
-import { stepsOfRound, type LeaseTraining } from './terms.ts';
+import { possessionOf, stepsOfRound, type LeaseTraining } from './terms.ts';
 
 export type Planning = {
   readonly training: LeaseTraining;
   readonly start: BlobRef | null;
+  /** With `start`: the account of the requester, and what it gave as `possessionOf` that file. */
+  readonly claim?: { readonly requester: string; readonly possession: string };
   readonly stock: Stock;
   readonly options: OwnerOptions;
 };
@@ -95,14 +97,20 @@ function checkStart(file: Uint8Array, model: Model, { columns, outputs }: Encodi
   refuse('unfitWeights', 'they were trained on other columns or classes');
 }
 
-/** A late round spends budget without pay, so many small steps must count against the owner's limit. */
+/** A late round is not paid, so many small steps must count against the owner's limit. */
 function overheadOf({ training, stock }: Planning, model: Model): number {
   const ofStep = model.name === 'process' ? overhead.trainerStep : overhead.step;
   return stepsOfRound(training) * (overhead.draw * stock.shape.persons + ofStep);
 }
 
+function checkPossession({ start, claim }: Planning, { read }: TaskContext): void {
+  if (start === null) return;
+  if (claim === undefined || claim.possession !== possessionOf(claim.requester, read(start))) refuse('weightsNotHeld');
+}
+
 function planOf(planning: Planning, context: TaskContext): Plan {
   const { training, start, stock, options } = planning;
+  checkPossession(planning, context);
   const text = new TextDecoder().decode(context.read(stock.cohort.encoding));
   const encoding = present(parseEncoding(text), 'the encoding of a product');
   const { model, weights } = modelOf(planning, probeOf(encoding, stock.vocabulary ?? undefined));

@@ -12,9 +12,13 @@ export const ownerReasons = {
   modelNotPrivate: 'DP-SGD cannot train the model: it has running statistics, or its trainer adds no noise',
   severalRows: "a trainer's DP-SGD protects single rows, and a person has several: take another model",
   unfitWeights: 'the first weights are not those of this model and product',
+  weightsNotHeld: 'the requester named first weights that it does not have',
+  weightsForTrainer:
+    "the owner's trainer starts only from a model of one of its last leases: leave out the first weights",
   tooMuchWork: 'the model or a round is larger than the owner computes: take a smaller model or fewer epochs',
-  consentRevoked: 'a person revoked or replaced a consent: lease the product again, with the remaining ones',
-  consentExpired: 'a consent has expired: lease the product again, with the remaining ones',
+  consentRevoked:
+    'a person revoked or replaced a consent: lease the product again under a new name, with the remaining ones',
+  consentExpired: 'a consent has expired: lease the product again under a new name, with the remaining ones',
   budgetSpent: "a person's privacy budget cannot pay another round",
   trainingFailed: "the training diverged, or the owner's trainer failed",
   dataLost: 'the owner has lost its rows, budgets or the state of the training',

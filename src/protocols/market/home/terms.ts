@@ -1,7 +1,7 @@
 /** The training that a requester wants on an owner's data. A lease holds its digest, and a message the terms. */
 import * as Schema from 'effect/Schema';
 import { sha256Pure } from '../../../crypto/digest.ts';
-import { toHex } from '../../../kernel/bytes.ts';
+import { concatBytes, toHex } from '../../../kernel/bytes.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { LayersModel } from '../../../ml/models/models.ts';
 import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
@@ -53,6 +53,13 @@ export const trainingDefaults: LeaseTraining = {
 
 export const trainingDigest = (training: LeaseTraining): string =>
   toHex(sha256Pure(encode(['orrery lease training v1', training])));
+
+/**
+ * Shows that a requester has a file of first weights. A message names a file only by its hash, and the chain shows the
+ * hashes of the models that an owner holds for others.
+ */
+export const possessionOf = (requester: string, file: Uint8Array): string =>
+  toHex(sha256Pure(concatBytes(encode(['orrery lease weights v1', requester]), file)));
 
 export const stepsOfRound = ({ localEpochs, samplingRate }: LeaseTraining): number =>
   Math.round(localEpochs / samplingRate);

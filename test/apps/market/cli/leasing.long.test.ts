@@ -54,12 +54,19 @@ test('a leased model verifies offline, after a change of validators, and bad inp
   const fetched = await json(`market model ${first!.slice(0, 8)} --out first --checkpoint chain/genesis.json`);
   expect(fetched).toMatchObject({ status: 'settled', spent: '200000', refund: '0' });
   await fails(`market model ${first} --out first`, 2, 'exists already');
+  expect(await json('market lease vitals --rounds 2', ...layers)).toMatchObject({ lease: first, isNew: false });
+  const renamed = await json('market lease vitals --rounds 2 --name again', ...layers);
+  expect([renamed['isNew'], renamed['lease'] === first]).toEqual([true, false]);
+  await fails('market lease vitals --name a/b', 2, '--name');
 
   const { lease: second } = await json('market lease vitals --rounds 80 --start first/model.safetensors', ...layers);
   const progress = async () => (await run(`market model ${second} --timeout 0`)).stderr;
   await expect.poll(progress, patiently).toMatch(/after [1-9]/u);
   const cancelled = await json(`market cancel ${second}`);
-  expect(cancelled).toMatchObject({ status: 'cancelled', spent: String(100_000 * Number(cancelled['done']) + 50_000) });
+  expect(cancelled['status']).toBe('cancelled');
+  expect(Number(cancelled['spent']) - 100_000 * Number(cancelled['done'])).toBeOneOf([50_000, 100_000]);
+  const repeated = await run('market lease vitals --rounds 80 --start first/model.safetensors', ...layers);
+  expect(repeated).toMatchObject({ exitCode: 20, stderr: expect.stringContaining('a new --name') });
   await fails(`market model ${second}`, 20, '--unfinished');
   await passes(`market model ${second} --unfinished --out second`);
 

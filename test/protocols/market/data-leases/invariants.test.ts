@@ -3,7 +3,9 @@ import { expect, test } from 'vitest';
 import type { Draft } from '../../../../src/protocols/chain/ledger/draft.ts';
 import { dataLeaseKey, productKey, type DataLease } from '../../../../src/protocols/market/data-leases/entries.ts';
 import { closeLease, payOwner } from '../../../../src/protocols/market/data-leases/leases.ts';
+import { dataLeaseGoals } from '../../../../src/protocols/market/data-leases/liveness.ts';
 import { soundDataRules as sound, type DataRules } from '../../../../src/protocols/market/data-leases/rules.ts';
+import { observed } from '../../../support/observations.ts';
 import {
   artifactOf,
   confirm,
@@ -90,24 +92,31 @@ test.each<[string, DataRules, keyof typeof movesTo, Move | undefined, string]>([
   ['a round is paid twice', anyHash, 'paid', ['requester', confirm(1)], 'confirmed before it was delivered'],
   ['one round settles', confirmingAfter(() => ({ rounds: 1 })), 'paid', undefined, 'settled after 1 of 2 rounds'],
   ['only a call ends a lease', { ...sound, expire: () => undefined }, 'delivered', undefined, 'after its deadline'],
-  ['a silent requester pays nothing', expiring((_, entry) => entry), 'delivered', undefined, 'got 0, and 50 was due'],
+  ['a silent requester pays nothing', expiring((_, entry) => entry), 'delivered', undefined, 'got 0, and 101 was due'],
+  [
+    'a delivered round costs half',
+    expiring((draft, entry) => payOwner(draft, entry, 50)),
+    'delivered',
+    undefined,
+    'got 50, and 101 was due',
+  ],
   [
     "the owner's word is paid in full",
     expiring((draft, entry) => payOwner(draft, entry, entry.escrow)),
     'delivered',
     undefined,
-    'got 202, and 50 was due',
+    'got 202, and 101 was due',
   ],
   [
     'nothing is refunded',
-    expiring((draft, entry) => ({ ...payOwner(draft, entry, 50), escrow: 0 })),
+    expiring((draft, entry) => ({ ...payOwner(draft, entry, 101), escrow: 0 })),
     'delivered',
     undefined,
-    'refunded 0, and 152 was left',
+    'refunded 0, and 101 was left',
   ],
   [
     'a deadline comes early',
-    expiring((draft, entry) => payOwner(draft, entry, 50), 1),
+    expiring((draft, entry) => payOwner(draft, entry, 101), 1),
     'delivered',
     undefined,
     'before its deadline',
@@ -121,4 +130,23 @@ test.each<[string, DataRules, keyof typeof movesTo, Move | undefined, string]>([
   }
   expect(violationsUnder(planted).join('\n')).toContain(words);
   expect(violationsUnder(sound)).toEqual([]);
+});
+
+test.each<[keyof typeof movesTo, number, boolean[]]>([
+  ['offered', 0, [false, false, false]],
+  ['delivered', 0, [false, false, false]],
+  ['delivered', offer.turnBlocks, [true, true, false]],
+  ['settled', 0, [true, true, true]],
+])('at the stage %s and %i blocks later, the goals of a run are met: %j', (stage, blocks, met) => {
+  const chain = new TestLeases(movesTo[stage]);
+  chain.until(chain.height + blocks);
+  // A second validator reports the first blocks late.
+  const late = chain.observations.filter(({ kind }) => kind === 'data-lease-requested' || kind === 'lock-opened');
+  const run = [...chain.observations, ...late, observed(0, '', 'world-run-ended', {})];
+  const holding = dataLeaseGoals.map((goal) => {
+    const state = goal.start();
+    const outcomes = run.filter(({ kind }) => goal.watches.includes(kind)).map((one) => goal.observe(state, one));
+    return outcomes.some(({ applies, holds }) => applies && holds);
+  });
+  expect(holding).toEqual(met);
 });

@@ -43,11 +43,13 @@ test.each<[Stage, 'owner' | 'requester' | 'deadline', string, number]>([
   ['running', 'requester', 'cancelled', 50],
   ['running', 'deadline', 'expired', 0],
   ['delivered', 'owner', 'stopped', 0],
-  ['delivered', 'requester', 'cancelled', 50],
-  ['delivered', 'deadline', 'expired', 50],
+  ['delivered', 'requester', 'cancelled', 101],
+  ['delivered', 'deadline', 'expired', 101],
   ['paid', 'owner', 'stopped', 101],
+  ['paid', 'requester', 'cancelled', 151],
   ['paid', 'deadline', 'expired', 101],
-  ['lastDelivered', 'deadline', 'expired', 151],
+  ['lastDelivered', 'requester', 'cancelled', 202],
+  ['lastDelivered', 'deadline', 'expired', 202],
 ])('a %s lease that the %s ends is %s, pays %i, and refunds the rest', (stage, by, status, pay) => {
   const chain = new TestLeases(movesTo[stage]);
   if (by === 'deadline') chain.until(chain.height + offer.turnBlocks);

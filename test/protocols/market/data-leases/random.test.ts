@@ -39,7 +39,7 @@ function moveOf(chain: TestLeases, [kind, name, draw]: [number, string, number])
   return kind < calls.length ? [name, calls[kind]!] : due;
 }
 
-test('in any history, owners gain what requesters lose, and silence unlocks everything', () => {
+test('in any history, no model is below its price, owners gain what requesters lose, and silence unlocks everything', () => {
   const choice = fc.tuple(fc.nat(15), fc.constantFrom(...names), fc.nat(40_000));
   const blocks = fc.array(fc.array(choice, { maxLength: 3 }), { minLength: 40, maxLength: 40 });
   const property = fc.property(fc.noBias(blocks), (history) => {
@@ -55,6 +55,14 @@ test('in any history, owners gain what requesters lose, and silence unlocks ever
       ended.filter((one) => one[party] === digest(name)).reduce((sum, { spent }) => sum + Number(spent), 0);
     expect(chain.violations()).toEqual([]);
     expect(ended).toHaveLength(chain.events('data-lease-requested').length);
+    for (const { lease, spent, status } of ended) {
+      const price = Number(chain.lease(lease).price);
+      const models = chain.events('data-round-delivered').filter((one) => one.lease === lease).length;
+      // Only the owner's own end gives a model away.
+      const paid = status === 'stopped' ? chain.lease(lease).done : models;
+      expect(Number(spent)).toBeGreaterThanOrEqual(paid * price);
+      expect(Number(spent)).toBeLessThanOrEqual((chain.lease(lease).done + 1) * price);
+    }
     for (const name of names) expect(chain.gain(name)).toBe(sumFor('owner', name) - sumFor('requester', name));
     expect(chain.events('ledger-audited').at(-1)!.locks).toBe(0);
     expect(entriesOf(chain.ledger.state).filter(([key]) => key.startsWith('market/data-due'))).toEqual([]);

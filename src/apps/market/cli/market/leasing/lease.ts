@@ -6,6 +6,7 @@ import { TrainingChanges } from '../../../../../protocols/market/data-leases/ope
 import { hasDataLeases } from '../../../../../protocols/market/data-leases/rules.ts';
 import { marketKey } from '../../../../../protocols/market/entries.ts';
 import { trainingDefaults } from '../../../../../protocols/market/home/terms.ts';
+import { Name } from '../../../../../protocols/personal-data/documents.ts';
 import { decodeStrictly } from '../../../../../scenario/schema-problems.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { amountOf, decimal, isDigest, type Call } from '../../../../chain/cli/flags.ts';
@@ -21,7 +22,7 @@ const wholeFlags = ['hidden', 'seed', 'rounds', 'localEpochs'] as const;
 const realFlags = ['rate', 'momentum', 'epsilon', 'delta', 'clip', 'samplingRate'] as const;
 
 type NumberFlag = (typeof wholeFlags | typeof realFlags)[number];
-type TextFlag = 'model' | 'layers' | 'loss' | 'optimizer' | 'start' | 'priceMax';
+type TextFlag = 'model' | 'layers' | 'loss' | 'optimizer' | 'start' | 'priceMax' | 'name';
 type LeaseFlags = { readonly [Flag in NumberFlag | TextFlag]?: string };
 
 /** The largest value of an operation's input. */
@@ -38,6 +39,13 @@ function refuseIdleFlags({ model, layers, loss, hidden, optimizer = 'sgd', momen
   if (loss !== undefined && layers === undefined) throw new CommandRefused('--loss goes with --layers');
   if (hidden !== undefined && model !== 'mlp') throw new CommandRefused('--hidden goes with --model mlp');
   if (momentum !== undefined && optimizer !== 'sgd') throw new CommandRefused('--momentum goes with --optimizer sgd');
+}
+
+function nameOf({ name }: LeaseFlags): { readonly name?: string } {
+  if (name === undefined) return {};
+  const decoded = decodeStrictly(Name, name);
+  if (decoded.kind === 'decoded') return { name };
+  throw new CommandRefused(printable(`--name: ${decoded.problems[0]!.message}`));
 }
 
 function trainingOf(flags: LeaseFlags): typeof TrainingChanges.Type {
@@ -69,7 +77,8 @@ async function productNamed(call: Call, written: string): Promise<Product> {
   const [product, ...others] = offered.filter(isMeant);
   if (product === undefined) {
     const names = offered.map(({ name }) => name).join(', ') || 'none';
-    throw new ChainFailed('declined', 'unknownProduct', `no product is "${printable(written)}"; offered are: ${names}`);
+    const words = `no product is "${printable(written)}"; offered are: ${names}`;
+    throw new ChainFailed('declined', 'unknownProduct', `${words}. \`orrery market jobs\` lists your earlier leases`);
   }
   if (others.length === 0) return product;
   const choices = [product, ...others].map(({ id, owner }) => `${id} of account ${shortId(owner)}`).join(', ');
@@ -87,16 +96,20 @@ function adviceFor({ name, price, roundsMin, epsilonMaxMilli }: Product, rounds:
   };
 }
 
-/** A second lease would pay again, and spend the persons' budgets again. */
-function warnOfRepeating(error: unknown): never {
+function adviseRepeating(error: unknown): never {
   if (!(error instanceof ChainFailed && error.kind === 'pending')) throw error;
-  const warning = 'The lease may have been made: see `orrery market jobs` before you lease again';
-  throw new ChainFailed(error.kind, error.reason, `${error.message}. ${warning}`, error.facts);
+  throw new ChainFailed(
+    error.kind,
+    error.reason,
+    `${error.message}. Repeat the command: it pays only once`,
+    error.facts,
+  );
 }
 
 export async function lease(call: Call<LeaseFlags>, written: string): Promise<Shown> {
   const { flags, terminal } = call;
   const training = trainingOf(flags);
+  const name = nameOf(flags);
   const start = flags.start === undefined ? {} : { start: readBytes(flags.start, startMebibytesMax) };
   const priceMax = flags.priceMax === undefined ? undefined : amountOf(flags.priceMax, '--price-max');
   // A wrong --timeout must be refused before any money is locked.
@@ -104,12 +117,20 @@ export async function lease(call: Call<LeaseFlags>, written: string): Promise<Sh
   const node = leasingNodeOf(call);
   const product = await productNamed(call, written);
 
-  const input = { product: product.id, training, priceMax: priceMax ?? product.price, ...start };
+  const input = { product: product.id, training, priceMax: priceMax ?? product.price, ...name, ...start };
   const advice = adviceFor(product, training.rounds ?? trainingDefaults.rounds);
-  const sent = await node.ask('market.lease', input, advice).catch(warnOfRepeating);
-  terminal.words(`Lease ${shortId(sent.lease)} waits for the owner of ${product.name}, for ${product.purpose}.`);
+  const { isNew, ...sent } = await node.ask('market.lease', input, advice).catch(adviseRepeating);
+  const waiting = `Lease ${shortId(sent.lease)} waits for the owner of ${product.name}, for ${product.purpose}.`;
+  if (isNew) terminal.words(waiting);
   const report = await awaitLease(call, sent, ({ status }) => status !== 'sending' && status !== 'requested');
-  if (report.hasEnded && report.done === 0) throw leaseFailed(report, 'no round was paid in full');
+  if (report.hasEnded && report.status !== 'settled' && !isNew) {
+    throw leaseFailed(report, 'this lease was made before, and has ended early: a new --name leases once more');
+  }
+  if (report.hasEnded && report.done === 0) throw leaseFailed(report, 'no round was confirmed');
   const { json, lines } = shownLease(report);
-  return { json, lines: [...lines, `${modelCommandOf(call, shortId(report.lease))} waits for its model.`] };
+  const repeated = isNew ? [] : ['This lease was made before, and is not paid again. A new --name leases once more.'];
+  return {
+    json: { ...json, isNew },
+    lines: [...lines, ...repeated, `${modelCommandOf(call, shortId(report.lease))} waits for its model.`],
+  };
 }

@@ -24,7 +24,7 @@ export const reasonWords: Readonly<Record<string, string>> = {
   allRounds: 'all rounds are paid',
   byRequester: 'the requester cancelled it',
   ownerSilent: 'the owner missed its deadline',
-  notConfirmed: 'the requester did not confirm a round in time, which costs half its price',
+  notConfirmed: 'the requester did not confirm a round in time, which is paid nevertheless',
   deleted: 'the ledger has refunded the rest, and deleted the lease before the requester saw its end',
   unknownProduct: 'the product is not offered: `orrery market jobs` lists those that are',
   priceChanged: 'the owner has changed the price: try again',

@@ -21,6 +21,7 @@ const leaseFlags = (): Option[] => [
   new Option('--delta <delta>', 'δ of the guarantee (default: 0.00001)'),
   new Option('--clip <norm>', "the largest norm of a row's gradient (default: 1)"),
   new Option('--sampling-rate <share>', 'the chance that a step takes a person (default: 0.1)'),
+  new Option('--name <name>', 'a new one leases the same product on the same terms once more'),
   new Option('--price-max <amount>', 'the most that a round may cost (default: any price)'),
   new Option('--timeout <seconds>', 'how long to wait until the owner accepts').default('120'),
   ...partyFlags(),
