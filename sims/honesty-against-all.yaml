@@ -1,7 +1,8 @@
 name: honesty-against-all
 about: >-
   Whether any strategy beats honesty under the default rates, stakes and penalties of the market's rules 2. Of two sponsors, five
-  workers and five auditors, one deviates, or a ring of one worker and one auditor. Its gain is over its honest peers in the same run.
+  workers and five auditors, one deviates, or a ring of one worker and one auditor. `gain` is over its honest peers in the same run.
+  The contrasts compare the last participant of each side, which is the one that deviates, with itself where all are honest.
 scenario: common/default-market.yaml
 axes:
   strategy:
@@ -21,8 +22,6 @@ axes:
       - { label: auditor stays sealed, set: { market.strategies.auditors.secretive: 1 } }
       - { label: auditor disputes, set: { market.strategies.auditors.griefing: 1 } }
       - { label: sponsor is silent, set: { market.strategies.sponsors.silent: 1 } }
-      # The control of the row above: the last sponsor posts later, and so pays for fewer probations.
-      - { label: that sponsor is honest, set: { market.strategies.sponsors.silent: 1, marketplace.control: true } }
       - { label: sponsor disputes, set: { market.strategies.sponsors.griefing: 1 } }
       - label: ring cheats
         set: { market.strategies: { workers: { colluding: 1 }, auditors: { colluding: 1 } }, market.tactics.cautious: true }
@@ -35,6 +34,13 @@ measures:
   - { measure: profit-honest-worker, as: honest-worker }
   - { measure: profit-honest-auditor, as: honest-auditor }
   - { measure: profit-honest-sponsor, as: honest-sponsor }
+  - { measure: profit-of-last-worker, as: last-worker }
+  - { measure: profit-of-last-auditor, as: last-auditor }
+  - { measure: profit-of-last-sponsor, as: last-sponsor }
+contrasts:
+  - { as: worker-gain, of: last-worker, baseline: { strategy: all honest } }
+  - { as: auditor-gain, of: last-auditor, baseline: { strategy: all honest } }
+  - { as: sponsor-gain, of: last-sponsor, baseline: { strategy: all honest } }
 charts:
   - { chart: study-heat, title: What a strategy gains over honest peers, x: rules, y: strategy, colour: gain }
 small:

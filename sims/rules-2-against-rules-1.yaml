@@ -1,7 +1,8 @@
 name: rules-2-against-rules-1
 about: >-
   What the market's rules 2 change, with rules 1 as the control. Of five workers one skips its steps. Of five auditors one confirms
-  all work, and one copies. The second control has the audit rate and the stake of rules 2, but no plants, seals or redone work.
+  all work, and one copies. Under rules 2 a sponsor rechecks a quarter of its leases by default.
+  A short job has about four leases, and a long one twenty.
 scenario: common/default-market.yaml
 set:
   market.strategies: { workers: { lazy: 1 }, auditors: { lazy-verifier: 1, front-runner: 1 } }
@@ -10,9 +11,13 @@ axes:
     title: rules
     values:
       - { label: rules 1, set: { ledger.market.rules: 1 } }
-      - { label: rules 1 at 10 %, set: { ledger.market: { rules: 1, auditRateBps: 1000, stakeBps: 300000 } } }
+      - { label: rules 2 without rechecks, set: { ledger.market.rules: 2, market.recheck: 0% } }
       - { label: rules 2, set: { ledger.market.rules: 2 } }
-  jobs: { title: jobs, path: market.jobs, values: [40, 160] }
+  jobs:
+    title: jobs
+    values:
+      - { label: 160 short, set: { market.jobs: 160 } }
+      - { label: 8 long, set: { market.jobs: 8, market.steps: 80 } }
 seeds: 1..20
 measures:
   - { measure: profit-honest-auditor, as: honest }
@@ -21,6 +26,7 @@ measures:
   - { measure: profit-honest-sponsor, as: sponsor }
   - false-leases-paid
   - jobs-spoiled
+  - jobs-saved
 contrasts:
   - { as: lazy-verifier-gain, of: lazy-verifier, minus: honest }
   - { as: front-runner-gain, of: front-runner, minus: honest }
@@ -29,5 +35,5 @@ charts:
   - { chart: study-bars, title: What a lazy verifier gains over an honest auditor, x: rules, y: lazy-verifier-gain, colour: jobs }
   - { chart: study-bars, title: Models with false work in them, x: rules, y: jobs-spoiled, colour: jobs }
 small:
-  axes: { jobs: [40] }
+  axes: { jobs: [8 long] }
   seeds: 1

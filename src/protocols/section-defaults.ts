@@ -1,7 +1,11 @@
+import type { ValueMap } from '../kernel/codec.ts';
+
 /** What a section may consult for defaults that depend on other keys. */
 export interface DefaultsInput {
   /** Whether the file, or a `--set`, has this key. The path begins at the top of the scenario. */
   readonly isWritten: (path: readonly string[]) => boolean;
+  /** All decoded sections, by key. */
+  readonly beside: ValueMap;
   /** That of the scenario's simulated network. */
   readonly bandwidthBitsPerSecond: number;
 }

@@ -360,7 +360,8 @@ class Resolver {
   }
 
   #addDefaults(sections: Record<string, ValueMap>, bandwidthBitsPerSecond: number): void {
-    const input = { isWritten: (path: KeyPath) => nodeAt(this.#root, path) !== undefined, bandwidthBitsPerSecond };
+    const isWritten = (path: KeyPath): boolean => nodeAt(this.#root, path) !== undefined;
+    const input = { isWritten, beside: sections, bandwidthBitsPerSecond };
     for (const [key, section] of Object.entries(sections)) {
       sections[key] = this.#registry.sections.get(key)!.withDefaults?.(section, input) ?? section;
     }

@@ -30,8 +30,6 @@ import { segmentCount } from './work-proof/terms.ts';
 
 /** Panels that one audit tries. */
 export const panelsMax = 3;
-/** A worker opens its lease before it shows it. That is slower than training, which a lost disk adds. */
-const repetitionsUntilShown = 3;
 
 export const commitmentTo = (account: string, secret: Digest): Digest => digestOf('market-secret', [account, secret]);
 
@@ -72,7 +70,8 @@ export function drawChallenge(books: Books, job: MarketJob, round: number, value
   const challenge = { cause, seed, segments, auditors };
   const deadline = height + parameters.moveBlocks;
   if (cause !== null && parameters.rules === 2) {
-    const blocks = repetitionsUntilShown * repetitionBlocks(lease, job.terms.stepGas, parameters);
+    // A worker that has lost its disk trains again.
+    const blocks = repetitionBlocks(lease, job.terms.stepGas, parameters);
     const trial = { turn: 'show', shown: null } as const;
     books.moveJob({ ...job, lease: { ...lease, challenge, trial } }, 'committed', deadline + blocks);
   } else {

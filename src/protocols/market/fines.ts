@@ -1,9 +1,9 @@
 /** What the findings of a trial cost and earn when their lease ends. */
 import { checkedScale, type Unsigned } from '../../kernel/integers.ts';
-import { least, wholeBps } from '../chain/ledger/amounts.ts';
+import { least, shareOf, wholeBps } from '../chain/ledger/amounts.ts';
 import type { Books } from './books.ts';
 import type { Lease } from './entries.ts';
-import type { Charge, LeaseOutcome } from './events.ts';
+import type { LeaseOutcome } from './events.ts';
 import type { MarketParameters } from './parameters.ts';
 
 type OfLease = { readonly id: string; readonly lease: Lease };
@@ -13,9 +13,10 @@ export const fineFor = (pay: Unsigned, { fineBps = 0 }: MarketParameters): Unsig
   checkedScale(pay, fineBps, wholeBps);
 
 /** The treasury gets all of a fine, so no party gains by misleading an auditor. */
-export function fineAuditor(books: Books, { id, lease }: OfLease, account: string, charge: Charge): void {
-  const { stake } = books.member(account);
-  books.slash(account, charge, least(stake, fineFor(lease.pay, books.parameters) ?? stake), id);
+function fineAuditor(books: Books, { id, lease }: OfLease, account: string): void {
+  const { parameters } = books;
+  const most = shareOf(books.member(account).stake, parameters.auditorSlashBps);
+  books.slash(account, 'falseAttestation', least(most, fineFor(lease.pay, parameters) ?? most), id);
   books.setStanding(account, 'paused');
 }
 
@@ -23,7 +24,7 @@ export function fineAuditor(books: Books, { id, lease }: OfLease, account: strin
 export function fineDissenters(books: Books, job: OfLease, outcome: LeaseOutcome): void {
   if (outcome !== 'paid' && outcome !== 'void') return;
   for (const { account, dissents } of job.lease.seats) {
-    if (dissents === true) fineAuditor(books, job, account, 'falseAttestation');
+    if (dissents === true) fineAuditor(books, job, account);
   }
 }
 

@@ -1,6 +1,12 @@
 /** Properties of the market, judged from what validators observe. They share no code with the transitions. */
 import type { Property } from '../../kernel/properties.ts';
-import { auditorsLoseForCause, challengesComeLater, panelsAreFull, withholdingAudits } from './invariants/audits.ts';
+import {
+  auditorsLoseForCause,
+  auditorsLoseShares,
+  challengesComeLater,
+  panelsAreFull,
+  withholdingAudits,
+} from './invariants/audits.ts';
 import {
   challengersHaveStanding,
   depositsAreLocked,
@@ -38,6 +44,7 @@ export const marketInvariants: readonly Property[] = [
   withholdingAudits,
   panelsAreFull,
   auditorsLoseForCause,
+  auditorsLoseShares,
   challengersHaveStanding,
   depositsFollowPay,
   depositsAreLocked,

@@ -39,7 +39,7 @@ export const marketParameterRules = {
   ),
   auditorSlashBps: share(
     2_000,
-    "The share of its stake that an auditor loses for a false attestation, up to the lease's stake",
+    "The share of its stake that an auditor loses for a false attestation, up to the lease's stake, and at most as a fine",
   ),
   auditorSilenceBps: share(
     50,
@@ -119,12 +119,12 @@ export type MarketParameterName = keyof typeof marketParameterRules;
 
 /** The parameters that only rules 2 have. */
 export const checkingParameterRules = {
-  plantRateBps: share(5_000, 'With rules 2: the share of audits in which the worker must plant an error'),
+  plantRateBps: share(wholeBps, 'With rules 2: the share of audits in which the worker must plant an error'),
   fineBps: count(
     4 * wholeBps,
     0,
     100 * wholeBps,
-    "With rules 2: what an auditor loses for a wrong or unopened finding, in basis points of the lease's pay.",
+    "With rules 2: what an auditor loses for a wrong finding, in basis points of the lease's pay.",
   ),
 } as const;
 

@@ -70,6 +70,7 @@ type OpenJob = {
   readonly lease: number;
   readonly cheaters: readonly string[];
   readonly spoiltBy: number | null;
+  readonly wasSpoilt: boolean;
 };
 
 /** `book` replaces the entries of these maps, and changes no entry. `booked` has the next index of each height. */
@@ -81,8 +82,9 @@ export type Profits = {
   jobs: { [job: Digest]: OpenJob };
   /** The account of the latest charge, from which a bounty comes. */
   charged: string;
-  /** The jobs that ended with false work in their model, and the steps that convictions have undone. */
+  /** The jobs that ended with false work in their model, those that convictions rid of it, and the undone steps. */
   spoiltJobs: number;
+  savedJobs: number;
   redoneSteps: number;
 };
 
@@ -94,6 +96,7 @@ export const noProfits = (): Profits => ({
   jobs: {},
   charged: '',
   spoiltJobs: 0,
+  savedJobs: 0,
   redoneSteps: 0,
 });
 
@@ -111,7 +114,7 @@ const noSums: Sums = {
   spoils: 0,
   slashed: 0,
 };
-const noJob: OpenJob = { pay: 0, lease: 0, cheaters: [], spoiltBy: null };
+const noJob: OpenJob = { pay: 0, lease: 0, cheaters: [], spoiltBy: null, wasSpoilt: false };
 
 export const tokensOf = (amount: Unsigned): number => (typeof amount === 'number' ? amount : Number(toBigInt(amount)));
 
@@ -186,6 +189,7 @@ const bookings: Bookings = {
       pay: before.pay + tokensOf(pay),
       cheaters: before.lease > lease ? before.cheaters : [],
       spoiltBy: before.spoiltBy ?? (spoils ? lease : null),
+      wasSpoilt: before.wasSpoilt || spoils,
     };
   },
   'job-rewound'({ job, lease, worker, steps, pay, repaid, height }, profits) {
@@ -197,9 +201,10 @@ const bookings: Bookings = {
     add(profits, worker, { charged: lost, slashed: lost, ...holding(-lost, height) });
   },
   'job-closed'({ job, sponsor }, profits) {
-    const { pay, spoiltBy } = profits.jobs[job] ?? noJob;
+    const { pay, spoiltBy, wasSpoilt } = profits.jobs[job] ?? noJob;
     const isSpoilt = spoiltBy !== null;
     if (isSpoilt) profits.spoiltJobs += 1;
+    else if (wasSpoilt) profits.savedJobs += 1;
     add(profits, sponsor, { received: isSpoilt ? 0 : pay * (ownerOf(profits, sponsor)?.worth ?? 0) });
     delete profits.jobs[job];
   },

@@ -40,12 +40,8 @@ export function firstDifference(some: readonly Digest[], others: readonly Digest
 }
 
 /**
- * The end of a segment with one wrong bit. The bit lies in a byte that the segment changed, because an error in a
- * weight that training leaves alone could be seen without training.
+ * What a worker shows: its checkpoints, with false digests from the end of the planted segment on. Only the true state
+ * tells such a digest from a true one.
  */
-export function withPlantedError(before: Uint8Array, after: Uint8Array): Uint8Array {
-  if (after.length === 0) return Uint8Array.of(1);
-  const changed = after.findIndex((byte, index) => byte !== before[index]);
-  const place = changed < 0 ? after.length - 1 : changed;
-  return after.with(place, after[place]! ^ 1);
-}
+export const withPlantedError = (checkpoints: readonly Digest[], plant: number | null): Digest[] =>
+  checkpoints.map((digest, index) => (index > (plant ?? Infinity) ? digestOf('market-planted', digest) : digest));

@@ -2,8 +2,9 @@
  * Whether an auditor loses by not checking under rules 2: f · (A + F) > c. A share f of the audits has a plant. An
  * auditor that misses one loses its pay A and the fine F, and a check costs at most c, the cost of the work.
  *
- * Both sides are linear in the share of segments that it skips, so checking a part is no better. Sealing another root
- * than the shown one without a check always loses A + F. Bounties and slashes for real fraud are not counted.
+ * An auditor that sees another root unsealed can leave its own seal closed. It then loses A and a few tokens for its
+ * silence, instead of F. So checking pays for leases of every size only if f · A ≥ c, as it is by default.
+ * Bounties and slashes for real fraud are not counted.
  */
 import { wholeBps } from '../chain/ledger/amounts.ts';
 import { percent } from './deterrence.ts';
@@ -22,7 +23,7 @@ export type Shirking = {
   readonly advantage: number;
   /** The least fine that deters; null if none within its bounds does. */
   readonly fineBpsMin: number | null;
-  /** The largest pay, in tokens, at which the least stake of an auditor covers a fine that deters; null for any. */
+  /** The largest pay, in tokens, at which a closed seal and a fine deter an auditor with the least stake; null for any. */
   readonly payMax: number | null;
 };
 
@@ -30,6 +31,8 @@ export type Shirking = {
 export function shirkingOf(parameters: MarketParameters): Shirking | undefined {
   if (!hasRules2(parameters)) return undefined;
   const { plantRateBps, fineBps, auditPayBps, assumedCostBps, auditorStakeMin } = parameters;
+  const lossBps = Math.min(parameters.auditorSilenceBps, parameters.auditorSlashBps);
+  const lossTokens = Math.floor((auditorStakeMin * lossBps) / wholeBps);
   // What the fine has to outweigh, in the square of basis points.
   const unmet = assumedCostBps * wholeBps - plantRateBps * auditPayBps;
   const fineBpsMin = unmet < 0 ? 0 : Math.floor(unmet / plantRateBps) + 1;
@@ -40,7 +43,7 @@ export function shirkingOf(parameters: MarketParameters): Shirking | undefined {
     saved: assumedCostBps / wholeBps,
     advantage: (unmet - plantRateBps * fineBps) / (wholeBps * wholeBps),
     fineBpsMin: fineBpsMin <= checkingParameterRules.fineBps.max ? fineBpsMin : null,
-    payMax: unmet <= 0 ? null : Math.max(0, Math.ceil((auditorStakeMin * plantRateBps * wholeBps) / unmet) - 1),
+    payMax: unmet <= 0 ? null : Math.max(0, Math.ceil((lossTokens * plantRateBps * wholeBps) / unmet) - 1),
   };
 }
 

@@ -15,7 +15,7 @@ export type Side = (typeof sides)[number];
 /** All but `honest`. */
 export const strategiesOf = {
   sponsor: {
-    silent: 'Funds its jobs, and then neither approves nor claims.',
+    silent: 'Funds its jobs and rechecks as the others do, but neither approves nor claims.',
     griefing: 'Disputes every lease without cause.',
   },
   worker: {
@@ -161,8 +161,14 @@ export const unseals = ({ strategy }: Player, { seats, trial }: Lease): boolean 
 
 export const plantsErrors = ({ strategy }: Player): boolean => strategy !== 'non-planter';
 
-export const reviewResponseOf = ({ strategy }: Player, rechecks: boolean): Response =>
-  strategy === 'silent' ? 'ignore' : strategy === 'griefing' ? 'dispute' : rechecks ? 'check' : 'confirm';
+/** A sponsor repeats a lease that an auditor has denied, since that auditor may fail to dispute. */
+export function reviewResponseOf({ strategy }: Player, { seats }: Pick<Lease, 'seats'>, rechecks: boolean): Response {
+  if (strategy === 'griefing') return 'dispute';
+  if (rechecks || seats.some(({ dissents }) => dissents === true)) return 'check';
+  return strategy === 'silent' ? 'ignore' : 'confirm';
+}
+
+export const approves = ({ strategy }: Player): boolean => strategy !== 'silent';
 
 /**
  * Whether the last member of the beacon withholds its secret. `leases` are the false ones of its friends, with what the

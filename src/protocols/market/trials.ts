@@ -5,13 +5,15 @@
  *
  * Plants are the forced errors of Truebit (Teutsch and Reitwießner, 2017), with two changes. A miss is fined and a
  * find wins no jackpot, so a tip from the worker saves a friend only its check. And a finding names the true
- * checkpoints, so it cannot be guessed, and an audit with a plant still checks the whole lease.
+ * checkpoints, so it cannot be guessed, and every audit can have a plant.
+ *
+ * The worker gives no openings. The ledger could not make it give them, and with the states between the segments an
+ * auditor could find the plant from the end, and skip all steps before it.
  */
 import type { Books, Handler } from './books.ts';
 import type { Calls } from './calls.ts';
 import { repetitionBlocks, trialDutyOf } from './duties.ts';
 import type { Seat, TrialTurn } from './entries.ts';
-import { fineAuditor } from './fines.ts';
 import {
   advanceReview,
   beginReview,
@@ -84,14 +86,16 @@ export const unseal: Handler<'unseal'> = (books, from, call) => {
   return undefined;
 };
 
-/** A seal that stays closed costs as much as a wrong one, or an auditor would open only what the others confirm. */
+/**
+ * A seal that stays closed costs no more than a missed audit, since its auditor may only be down. It also earns nothing,
+ * which is what deters an auditor that opens only what the others confirm: see shirking.ts.
+ */
 export function timeOutTrial(books: Books, overdue: Leased): void {
   const { turn } = overdue.lease.trial!;
   if (turn === 'show' || turn === 'reveal') return dropLease(books, overdue, 'unrevealed');
   let job = overdue;
   for (const { account } of seatsOnTurn(overdue)) {
-    if (turn === 'seal') books.pauseAuditor(account, job.id);
-    else fineAuditor(books, job, account, 'silence');
+    books.pauseAuditor(account, job.id);
     job = withFinding(books, job, account, 'silent');
   }
   advanceTrial(books, job);

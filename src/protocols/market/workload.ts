@@ -10,6 +10,7 @@ import { reputationMax } from '../chain/ledger/reputation.ts';
 import { between, CountSchema, SectionRefused, type PrepareInput, type SectionDefinition } from '../define.ts';
 import { idleIf, notWith, onlyBeside, valueAt } from '../idle-keys.ts';
 import { described, Share, withDefault } from '../quantities.ts';
+import type { DefaultsInput } from '../section-defaults.ts';
 import { slotsMax, stepsMax } from './calls.ts';
 import { checkCredits, CreditsSchema, type Credits } from './credit-options.ts';
 import { lifeBlocksMax } from './jobs.ts';
@@ -48,6 +49,8 @@ export type Workload = {
 const jobsMax = 1_000_000;
 const priceMax = 1_000_000;
 const identitiesMax = 256;
+/** With audits at 10 %, a cheater is then paid for two false leases on average before its conviction, instead of nine. */
+const recheckOfRules2 = 0.25;
 const strategiesOfRules2: readonly Strategy[] = ['non-planter', 'alarmist', 'secretive'];
 
 const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) =>
@@ -115,9 +118,13 @@ const WorkloadSchema = Schema.Struct({
   ),
   jobsPerBlock: option(upTo(jobsMax, 0.001), 0.25, 'The rate at which jobs arrive.'),
   surge: option(SurgeSchema, {}, 'A surge of demand, on top of `jobs`.'),
-  recheck: option(Share, '0%', 'The share of leases that an honest sponsor trains again before it approves them.'),
+  recheck: option(
+    Share,
+    '0%',
+    `The share of leases that a sponsor trains again before it approves them. Under rules 2 its default is ${100 * recheckOfRules2}%.`,
+  ),
   cost: option(upTo(priceMax), 60, 'What a unit of work costs a participant, in tokens.'),
-  checkCost: option(Share, '70%', 'What checking an opening costs, as a share of training its steps.'),
+  checkCost: option(Share, '70%', 'Under rules 1: what checking an opening costs, as a share of training its steps.'),
   worth: option(upTo(1_000), 1.5, 'What true work is worth to its sponsor, as a multiple of its pay.'),
   interestPpm: option(upTo(1_000_000), 10, 'What locked tokens cost their owner in each block, in millionths.'),
   slots: option(between(1, slotsMax), 1, 'The jobs that a worker takes at once.'),
@@ -140,6 +147,12 @@ const WorkloadSchema = Schema.Struct({
 
 const shareIn = (heads: Heads): number => (typeof heads === 'number' ? 0 : (readPercentage(heads) ?? Infinity));
 
+const isOfRules2 = (sections: ValueMap): boolean => valueAt(sections, 'ledger.market.rules') === 2;
+
+function withDefaults(section: ValueMap, { isWritten, beside }: DefaultsInput): ValueMap {
+  return isOfRules2(beside) && !isWritten(['market', 'recheck']) ? { ...section, recheck: recheckOfRules2 } : section;
+}
+
 function prepare(section: ValueMap, { counts, beside }: PrepareInput): ValueMap {
   const { kind, strategies, jobs, surge, credits } = section as unknown as Workload;
   checkCredits(credits ?? {}, counts, beside);
@@ -154,7 +167,7 @@ function prepare(section: ValueMap, { counts, beside }: PrepareInput): ValueMap 
   }
   for (const [side, heads] of Object.entries(strategies)) {
     const later = strategiesOfRules2.find((strategy) => (heads[strategy] ?? 0) !== 0);
-    if (later !== undefined && beside !== undefined && valueAt(beside, 'ledger.market.rules') !== 2) {
+    if (later !== undefined && beside !== undefined && !isOfRules2(beside)) {
       const message = 'needs planted errors and sealed findings: set ledger.market.rules to 2';
       throw new SectionRefused(message, ['strategies', side, later]);
     }
@@ -169,6 +182,7 @@ export const workloadSection: SectionDefinition = {
   about:
     "The jobs of a market, what work costs its participants, and their strategies. The market's rules are under `ledger.market`.",
   schema: WorkloadSchema as unknown as SectionDefinition['schema'],
+  withDefaults,
   prepare,
   sizes: ['jobs', 'steps'],
   idleKeys: [

@@ -28,14 +28,31 @@ test.each(sides)('the study plays every strategy of a %s, and an honest one make
   expect(estimateOf(`honest-${side}`, 'all honest').low).toBeGreaterThan(0);
 });
 
-test('every strategy is a loss, except three that show no gain', () => {
-  const unbeaten = intervalsOf('honesty-against-all', 'gain').filter(
-    ({ cell, high }) => high >= 0 && !cell.endsWith('honest'),
-  );
-  expect(unbeaten.map(({ cell }) => cell)).toEqual(['worker copies', 'sponsor is silent', 'ring tips off']);
-  expect(estimateOf('gain', 'worker copies').low).toBeLessThan(0);
-  expect(estimateOf('gain', 'ring tips off').low).toBeLessThan(0);
-  expect(estimateOf('gain', 'sponsor is silent').low).toBeLessThan(estimateOf('gain', 'that sponsor is honest').mean);
+/** What the deviating participant gains over itself on the same seeds. A ring's first move is its worker's. */
+const ownGains = sides.flatMap((side) =>
+  intervalsOf('honesty-against-all', `${side}-gain`).filter(({ cell }) =>
+    cell.replace(/^ring/u, 'worker').startsWith(side),
+  ),
+);
+
+test('every strategy is a loss for its player, except three that show no gain', () => {
+  const unbeaten = ownGains.filter(({ high }) => high >= 0);
+  expect(ownGains).toHaveLength(intervalsOf('honesty-against-all', 'gain').length - 1);
+  expect(unbeaten.map(({ cell }) => cell)).toEqual(['sponsor is silent', 'worker copies', 'ring tips off']);
+  expect(unbeaten.filter(({ low }) => low >= 0)).toEqual([]);
+});
+
+test('a ring that cheats loses as a whole', () => {
+  expect(estimateOf('gain', 'ring cheats').high).toBeLessThan(0);
+});
+
+test('the defaults leave few models spoiled, and redoing saves some long jobs', () => {
+  const under = (rules: string, measure: string) =>
+    intervalsOf('rules-2-against-rules-1', measure).filter(({ cell }) => cell === rules);
+  const [short] = under('rules 2', 'jobs-spoiled');
+  expect(short!.high).toBeLessThan(under('rules 2 without rechecks', 'jobs-spoiled')[0]!.low);
+  expect(short!.high).toBeLessThan(0.025 * 160);
+  expect(under('rules 2', 'jobs-saved')[1]!.low).toBeGreaterThan(0);
 });
 
 test.each(['lazy-verifier-gain', 'front-runner-gain'])(

@@ -169,3 +169,20 @@ describe('a marketplace', () => {
     expect(marketplaceSection.undeployable!({}, { marketplace: 1 })).toMatch(/is a simulation/u);
   });
 });
+
+it.each([
+  [2, [], true],
+  [2, ['market.recheck=0%'], false],
+  [1, [], false],
+])('under rules %i with %j a sponsor rechecks some of its leases: %s', async (rules, set, doesRecheck) => {
+  const steps = ['market.steps=4', 'market.jobs=60', 'market.jobsPerBlock=1', 'ledger.market.segments=2'];
+  const { of, broken } = await trade({}, [`ledger.market.rules=${rules}`, ...steps, ...set]);
+  const sponsors = new Set(
+    of('participant-declared').flatMap(({ side, account }) => (side === 'sponsor' ? [account] : [])),
+  );
+  const rechecks = of('effort-spent').filter(({ account }) => sponsors.has(account)).length;
+  expect(broken).toEqual([]);
+  // Of 60 draws or more, the share has a deviation below 0.06.
+  expect(rechecks / of('lease-ended').length).toBeLessThan(0.6);
+  expect(rechecks > 0).toBe(doesRecheck);
+});

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { settles, smallMarket, story } from './stories.ts';
 
-const market = { jobs: 3, jobsPerBlock: 3, steps: 24, stepGas: 100_000, slots: 2, workerStake: 400_000 };
+const market = { jobs: 3, jobsPerBlock: 3, steps: 24, stepGas: 100_000, slots: 2, workerStake: 400_000, recheck: '0%' };
 const cheater = { strategies: { workers: { lazy: 1 } } };
 
 /** Each `attempt` has another seed and audit rate. */

@@ -7,10 +7,12 @@ import { reviewOf } from '../../../src/actors/market/requester/reviews.ts';
 const blobOf = (blob: string) => ({ blob, bytes: 8 });
 
 test.each([
-  ['false', true, 'dispute'],
-  ['true', true, 'approve'],
-  ['false', false, 'approve'],
-])('a %s result, denied by an auditor: %s, gets the call %s', (result, dissents, type) => {
+  ['honest', 'false', true, 'dispute'],
+  ['honest', 'true', true, 'approve'],
+  ['honest', 'false', false, 'approve'],
+  ['silent', 'false', true, 'dispute'],
+  ['silent', 'true', true, 'nothing'],
+])('if it is %s, a %s result (denied by an auditor: %s) gets the call %s', (strategy, result, dissents, type) => {
   const held = {
     ...Object.fromEntries(['first', result].map((name) => [stateLabel(name), blobOf(name)])),
     [bundleLabel]: blobOf('bundle'),
@@ -20,9 +22,9 @@ test.each([
   const items = Object.fromEntries(
     Object.entries(held).map(([label, value], record) => [label, { value, era: 1, record, isSaved: true }]),
   );
-  const state = { player: { strategy: 'honest' }, parameters: {}, folders: { job: { items, asking: {} } } };
+  const state = { player: { strategy }, parameters: {}, folders: { job: { items, asking: {} } } };
   const own = { state, set: (changes: object) => void Object.assign(state, changes) };
   const lease = { number: 1, review: [], artifact: 'first', result, seats: [{ dissents }] };
   const at = { step: { observe: () => undefined }, own, job: { id: 'job', terms: {}, lease } };
-  expect(JSON.stringify(reviewOf(at as never))).toContain(type);
+  expect(JSON.stringify(reviewOf(at as never) ?? 'nothing')).toContain(type);
 });

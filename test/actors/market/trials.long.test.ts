@@ -15,11 +15,13 @@ test('a plant costs its provider nothing, and leaves the model of a softmax job 
   });
   const providersGas = ({ seen }: typeof plain) =>
     seen('effort-spent').filter(({ on }) => on === 'training' || on === 'opening');
-  expect(planted.fields('lease-checked', 'isSound')).toEqual([false, false]);
-  expect(plain.fields('lease-checked', 'isSound')).toEqual([true, true]);
+  expect(planted.fields('trial-ended', 'plant')).toEqual([expect.any(Number)]);
+  expect(plain.fields('trial-ended', 'plant')).toEqual([null]);
+  expect(planted.fields('lease-checked', 'isSound').slice(0, 2)).toEqual([null, null]);
   expect(planted.fields('lease-attested', 'finding')).toEqual(['sound', 'sound']);
   expect(planted.honestLosses).toEqual([]);
   expect(planted.fields('job-concluded', 'state')).toEqual(plain.fields('job-concluded', 'state'));
+  expect(providersGas(planted)).toMatchObject([{ on: 'training' }]);
   expect(providersGas(planted)).toEqual(providersGas(plain));
 });
 
@@ -40,14 +42,28 @@ test.each([
   expect([fields('lease-attested', 'finding'), honestLosses], seed).toEqual([['sound', 'sound'], []]);
 });
 
-test.each(['lazy-verifier', 'front-runner', 'alarmist', 'secretive', 'griefing'])(
-  'an auditor that is %s is fined',
-  async (strategy) => {
-    const set = { ...planting, 'ledger.market.moveBlocks': 12, 'market.strategies': { auditors: { [strategy]: 1 } } };
-    const { fields, honestLosses, seed } = await story(settling, { set });
-    expect([fields('market-charged', 'amount').at(-1), honestLosses], seed).toEqual([4 * 400, []]);
-  },
-);
+test('an auditor that is killed after its seal loses 0.5 % of its stake', async () => {
+  const faults = [{ id: 'kill', at: { observe: 'finding-sealed' }, kill: { auditor: 'all' } }];
+  const set = { ...planting, 'ledger.market.moveBlocks': 12, 'ledger.market.fineBps': 1_000_000 };
+  const { honestLosses, seed } = await story({ ...settling, faults }, { set });
+  expect(honestLosses, seed).toMatchObject([{ amount: 100 }, { amount: 100 }]);
+});
+
+test.each([
+  ['lazy-verifier', 4 * 400],
+  ['alarmist', 4 * 400],
+  ['griefing', 4 * 400],
+  ['front-runner', 100],
+  ['secretive', 100],
+])('an auditor that is %s gets no pay, and loses %i', async (strategy, loss) => {
+  const set = { ...planting, 'ledger.market.moveBlocks': 12, 'market.strategies': { auditors: { [strategy]: 1 } } };
+  const { fields, honestLosses, seed } = await story(settling, { set });
+  expect([fields('market-charged', 'amount').at(-1), honestLosses], seed).toEqual([loss, []]);
+  expect(
+    fields('market-paid', 'for').filter((earning) => earning === 'audit'),
+    seed,
+  ).toHaveLength(1);
+});
 
 test.each([
   ['lazy', 'refuted'],

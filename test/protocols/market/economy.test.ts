@@ -148,9 +148,14 @@ describe('a strategy', () => {
       'confirm',
       'dispute',
     ]);
-    expect(
-      (['silent', 'griefing', 'honest'] as const).map((name) => strategies.reviewResponseOf(player(name), true)),
-    ).toEqual(['ignore', 'dispute', 'check']);
+    const reviews = (rechecks: boolean) =>
+      (['silent', 'griefing', 'honest'] as const).map((name) =>
+        strategies.reviewResponseOf(player(name), { seats: [] }, rechecks),
+      );
+    expect([reviews(false), reviews(true)]).toEqual([
+      ['ignore', 'dispute', 'confirm'],
+      ['check', 'dispute', 'check'],
+    ]);
   });
 
   it('withholds a secret only if a second draw saves more than it risks and costs', () => {

@@ -6,6 +6,7 @@ import type { Observation, Property } from '../../../src/kernel/properties.ts';
 import { marketInvariants } from '../../../src/protocols/market/invariants.ts';
 import {
   auditorsLoseForCause,
+  auditorsLoseShares,
   challengesComeLater,
   panelsAreFull,
   withholdingAudits,
@@ -220,6 +221,7 @@ const plants: readonly (readonly [Property, Plant, string])[] = [
     'no dispute refuted',
   ],
   [auditorsLoseForCause, changed('dispute-resolved', {}, { winner: stranger }), 'no dispute refuted'],
+  [auditorsLoseShares, changed('market-charged', { for: 'falseAttestation' }, { amount: 4_001 }), 'lost 4001 of'],
   [challengersHaveStanding, changed('job-moved', { to: 'disputed' }, { by: stranger }), 'had no right'],
   [challengersHaveStanding, twice('job-moved', { to: 'disputed' }), 'or had used it'],
   [depositsFollowPay, changed('dispute-opened', {}, { deposit: 2 }), 'a deposit is 200, but it was 2'],

@@ -79,6 +79,24 @@ test.each(['lease', 'delivery'] as const)('a lost dispute about the %s sends a w
   expect([market.gain('wen'), market.member('wil').stake]).toEqual([5 * 400, 100_000 - 2_000 - 800]);
 });
 
+test('a lease whose auditors have only conceded is undone, and the property demands that', () => {
+  const market = new Redoing({ probationLeases: 1, plantRateBps: 0 });
+  const job = market.leased('wil', market.funded());
+  market.committed(truth, job);
+  market.giveSecrets();
+  market.call('wil', market.showOf(job));
+  market.find(job, { ann: digest('guess'), ben: digest('guess') });
+  market.revealed(truth, job);
+  market.call('sponsor', { type: 'approve', job, lease: 1 });
+  for (const name of ['ann', 'ben']) market.call(name, { type: 'attest', job, lease: 1, finding: 'sound' });
+  for (const name of ['ann', 'ben']) market.call(name, market.update(name));
+  market.convict();
+  market.leased('wen', job);
+  expect([market.job(job).done, market.violations()]).toEqual([0, []]);
+  const unmended = market.observations.filter(({ kind }) => kind !== 'job-rewound');
+  expect(violationsOf(convictsAreRedone, unmended)[0]).toContain('stays after the conviction');
+});
+
 test('under rules 1 the false work stays', () => {
   const market = new Redoing({ rules: 1 });
   const job = market.spoiltJob();
@@ -164,6 +182,7 @@ test('the accounts book a redone job as sound, and the property finds planted fa
     { received: 1_600, discrepancy: 0 },
     { slashed: 2_400, discrepancy: 0 },
   ]);
+  expect(profits).toMatchObject({ spoiltJobs: 0, savedJobs: 1 });
 
   const violationBy = (change: ValueMap) =>
     violationsOf(
@@ -175,5 +194,6 @@ test('the accounts book a redone job as sound, and the property finds planted fa
   expect(violationBy({ job: digest('another') })).toContain('stays after the conviction');
   expect(violationBy({ lease: 1, worker: digest('wen') })).toContain('without a conviction');
   expect(violationBy({ done: 0 })).toContain('another model');
+  expect(violationBy({ owed: 399 })).toContain('undone for 399, and had cost 400');
   expect(violationBy({ repaid: 401 })).toContain('repaid 401 for work that cost 400');
 });

@@ -1,16 +1,17 @@
 import assert from 'node:assert/strict';
-/** Planted errors and sealed findings. A lease pays 1,600 and locks 8,000; an audit pays 80, and a fine is 6,400. */
+/** Planted errors and sealed findings. A lease pays 1,600 and locks 8,000; an audit pays 80. An auditor stakes 20,000. */
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { marketKey } from '../../../src/protocols/market/entries.ts';
 import { isAwaited } from '../../../src/protocols/market/exchange/rules.ts';
-import { auditorsLoseForCause } from '../../../src/protocols/market/invariants/audits.ts';
+import { auditorsLoseForCause, auditorsLoseShares } from '../../../src/protocols/market/invariants/audits.ts';
 import {
   findingsAreBlind,
   onlyCheckingIsPaid,
   plantsAreDrawn,
 } from '../../../src/protocols/market/invariants/trials.ts';
 import { plantOf, withPlantedError } from '../../../src/protocols/market/seals.ts';
+import { shirkingOf } from '../../../src/protocols/market/shirking.ts';
 import { stateDigest } from '../../../src/protocols/market/work-proof/terms.ts';
 import { digest, TestChain, violationsOf } from '../chain/ledger/test-chain.ts';
 import { historyOf, TestMarket, truth } from './test-market.ts';
@@ -65,7 +66,7 @@ function withLazyAuditor(parameters: object = {}): Trial {
 test('rules 1 have the genesis of a market without the option, and rules 2 have defaults of their own', () => {
   expect(new TestChain({ market: { rules: 1 } }).ledger.digest).toBe(new TestChain({ market: {} }).ledger.digest);
   const chosen = new TestChain({ market: { rules: 2, stakeBps: 3_000_000 } }).entry(marketKey);
-  expect(chosen).toMatchObject({ auditRateBps: 1_000, stakeBps: 3_000_000, plantRateBps: 5_000, fineBps: 40_000 });
+  expect(chosen).toMatchObject({ auditRateBps: 1_000, stakeBps: 3_000_000, plantRateBps: 10_000, fineBps: 40_000 });
   expect(() => new TestChain({ market: { fineBps: 1 } })).toThrow('belongs to rules 2');
   expect(() => new TestChain({ market: { rules: 2, plantRateBps: 0 } })).toThrow('not checking would pay');
   expect(() => new TestChain({ market: { rules: 2, segments: 9 } })).toThrow('set both to 8');
@@ -82,17 +83,46 @@ test('an auditor that confirms a plant is fined, whether it concedes, disputes o
   const [concedes, disputes, silent] = [withLazyAuditor(), withLazyAuditor(), withLazyAuditor()];
   expect(concedes.refuses('ben', { type: 'attest', ...concedes.of, finding: 'unavailable' })).toBe('notCommitted');
   concedes.call('ben', { type: 'attest', ...concedes.of, finding: 'sound' });
-  expect(concedes.end()).toEqual(['paid', 1_600, 80, -6_400]);
+  expect(concedes.end()).toEqual(['paid', 1_600, 80, -4_000]);
   disputes.disputed('ben', truth);
-  expect(disputes.end()).toEqual(['paid', 1_700, 80, -6_600]);
+  expect(disputes.end()).toEqual(['paid', 1_700, 80, -4_200]);
   silent.lapse(silent.id);
-  expect(silent.end()).toEqual(['paid', 1_600, 80, -6_500]);
+  expect(silent.end()).toEqual(['paid', 1_600, 80, -100 - 3_980]);
 });
 
-test('a fine takes no more than the stake', () => {
-  const trial = withLazyAuditor({ fineBps: 1_000_000 });
-  trial.lapse(trial.id);
-  expect(trial.member('ben')).toMatchObject({ stake: 0, standing: 'paused' });
+test.each([
+  [10_000, 1_600],
+  [1_000_000, 4_000],
+])('with fineBps %i a fine is %i, and never above a fifth of the stake', (fineBps, fine) => {
+  const trial = withLazyAuditor({ fineBps });
+  trial.call('ben', { type: 'attest', ...trial.of, finding: 'sound' });
+  expect(trial.member('ben')).toMatchObject({ stake: 20_000 - fine, standing: 'paused' });
+});
+
+test.each([
+  ['before its seal', false, 40_000],
+  ['before its seal', false, 1_000_000],
+  ['after its seal', true, 40_000],
+  ['after its seal', true, 1_000_000],
+])('an honest auditor that is down %s loses 0.5 %% of its stake (sealed: %s, fineBps %i)', (_, hasSealed, fineBps) => {
+  const trial = new Trial(always, truth, { fineBps });
+  const { id } = trial;
+  const root = trial.rootOf(id);
+  trial.show();
+  trial.call('ann', trial.sealOf('ann', id, root));
+  if (hasSealed) trial.call('ben', trial.sealOf('ben', id, root));
+  else trial.lapse(id);
+  trial.call('ann', trial.unsealOf(id, root));
+  if (hasSealed) trial.lapse(id);
+  trial.approved();
+  expect(trial.end()).toEqual(['paid', 1_600, 80, -100]);
+});
+
+test('by default a closed seal deters for leases of every size, and with fewer plants only for small ones', () => {
+  const shirking = (market: object) => shirkingOf(new TestChain({ market: { rules: 2, ...market } }).entry(marketKey));
+  expect(shirking({})).toMatchObject({ deters: true, payMax: null });
+  // Half of the audits cost it the pay and 50 tokens, and all of them save it the pay.
+  expect(shirking({ plantRateBps: 5_000 })).toMatchObject({ deters: true, payMax: 49 });
 });
 
 test.each([0, always])('with plantRateBps %i, fraud is refuted and its finders share the bounty', (rate) => {
@@ -160,7 +190,7 @@ test('nothing is opened before all have sealed, and a copied seal cannot be open
   expect(trial.refuses('ben', unseal)).toBe('notCommitted');
   trial.lapse(id);
   trial.approved();
-  expect(trial.end()).toEqual(['paid', 1_600, 80, -6_400]);
+  expect(trial.end()).toEqual(['paid', 1_600, 80, -100]);
 });
 
 test('a worker whose auditors are silent is paid if its sponsor approves', () => {
@@ -184,13 +214,15 @@ test('a panel that got no data is followed by the next', () => {
   ]);
 });
 
-test('plants come at their rate, evenly over the segments, and change one bit that training has changed', () => {
+test('plants come at their rate, evenly over the segments, and hide every checkpoint from there on', () => {
   const challenge = { cause: 'rate', seed: digest('seed'), segments: [0, 1, 2], auditors: [] } as const;
   const plants = Array.from({ length: 1_200 }, (_, index) => plantOf(challenge, String(index), 7_500));
   // Each count is binomial, with a mean of 300 and a deviation of 15.
   for (const plant of [null, 0, 1, 2]) expect(plants.filter((other) => other === plant).length).toBeCloseTo(300, -2);
-  expect([...withPlantedError(Uint8Array.of(1, 2, 3), Uint8Array.of(1, 8, 9))]).toEqual([1, 9, 9]);
-  for (const fixed of [Uint8Array.of(), Uint8Array.of(4)]) expect(withPlantedError(fixed, fixed)).not.toEqual(fixed);
+  const checkpoints = ['a', 'b', 'c', 'd'].map(digest);
+  const kept = (plant: number | null) =>
+    withPlantedError(checkpoints, plant).filter((one) => checkpoints.includes(one));
+  expect([null, 0, 2].map(kept)).toEqual([checkpoints, checkpoints.slice(0, 1), checkpoints.slice(0, 3)]);
 });
 
 test('the properties notice a history that breaks them', () => {
@@ -212,6 +244,7 @@ test('the properties notice a history that breaks them', () => {
     [plantsAreDrawn, changed('trial-ended', { plant: null }), 'was no plant'],
     [plantsAreDrawn, changed('checkpoints-shown', { root }), 'had to plant'],
     [onlyCheckingIsPaid, changed('market-paid', { account: digest('ben') }), 'a wrong finding'],
+    [auditorsLoseShares, changed('market-charged', { amount: 101 }), 'lost 101 of its stake of 20000 for silence'],
     [auditorsLoseForCause, changed('finding-unsealed', { root }), 'was slashed'],
   ] as const) {
     expect(violationsOf(property, history).join()).toContain(words);

@@ -31,7 +31,7 @@ export const bundleOf = (at: At): BlobRef | undefined => fetchedBundle(at, [at.j
 export const artifactOf = (at: At): BlobRef | undefined =>
   fetchedState(at, at.job.artifact, [at.job.lease!.node, at.job.node, at.job.holder]);
 
-export function checked(at: At, bundle: BlobRef | undefined, place: number): Checked | undefined {
+function checked(at: At, bundle: BlobRef | undefined, place: number): Checked | undefined {
   const {
     step,
     job: {
@@ -89,7 +89,9 @@ function judged(at: At): Verdict | undefined {
   } = at;
   if (terms.batches > bundleBatchesMax) return 'unavailable';
   const [bundle, left, { reviewBlocks }] = [bundleOf(at), deadline - step.height, parameters];
-  const findings = lease!.ends.map((_, place) => checked(at, bundle, place)?.finding);
+  // Rules 2 have no openings.
+  const findings =
+    parameters.rules === 2 ? ['unreadable'] : lease!.ends.map((_, place) => checked(at, bundle, place)?.finding);
   const told = (by: string, verdict: Verdict | undefined): Verdict | undefined => {
     if (verdict !== undefined) {
       step.observe('lease-checked', { job: id, lease: lease!.number, by, isSound: verdict === 'sound' });
@@ -99,7 +101,8 @@ function judged(at: At): Verdict | undefined {
   if (findings.includes('wrong')) return told('openings', findings.indexOf('wrong'));
   if (findings.every((finding) => finding === 'sound')) return told('openings', 'sound');
   const spare = left - repetitionBlocks(lease!, terms.stepGas, parameters);
-  const isLate = 3 * spare <= 2 * reviewBlocks && lease!.ends.some((_, place) => !fetchedOpening(at, place));
+  const isMissing = (): boolean => lease!.ends.some((_, place) => !fetchedOpening(at, place));
+  const isLate = parameters.rules !== 2 && 3 * spare <= 2 * reviewBlocks && isMissing();
   const verdict = isLate || findings.includes('unreadable') ? told('repetition', byRepetition(at, bundle)) : undefined;
   const lacks = bundle === undefined || stateOf(at, lease!.artifact) === undefined;
   return verdict ?? (lacks && 3 * left <= reviewBlocks && hasAskedInVain(at) ? 'unavailable' : undefined);

@@ -1,21 +1,20 @@
 /** An auditor in a trial: it finds the true checkpoints, seals their root, unseals it, and disputes another one. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
-import { repetitionBlocks, sitsInTrial } from '../../../protocols/market/duties.ts';
+import { sitsInTrial } from '../../../protocols/market/duties.ts';
 import type { Seat } from '../../../protocols/market/entries.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
-import { checkFitTask, trainTask } from '../../../protocols/market/exchange/tasks.ts';
+import { checkFitTask } from '../../../protocols/market/exchange/tasks.ts';
 import { sealFinding, signWithSecret } from '../../../protocols/market/exchange/trial-acts.ts';
 import { firstDifference, publishedCheckpoints } from '../../../protocols/market/seals.ts';
 import { trialResponseOf, unseals } from '../../../protocols/market/strategies.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
-import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
 import { repeatedLease } from '../party/disputing.ts';
-import { bundleLabel, fetchedOpening, hasAskedInVain } from '../party/exchange.ts';
+import { bundleLabel, hasAskedInVain } from '../party/exchange.ts';
 import { askedOfVault, decided, itemOf, keeps, made, putState, stateLabel, stateOf } from '../party/folders.ts';
 import type { CaseOf } from '../party/role.ts';
 import { wishIn, wishOf, type Wish } from '../party/state.ts';
-import { artifactOf, bundleOf, checked, exposureTo, findingOf } from './audits.ts';
+import { artifactOf, bundleOf, exposureTo, findingOf } from './audits.ts';
 import type { State } from './state.ts';
 
 type At = CaseOf<State>;
@@ -33,25 +32,6 @@ function heldDigests(at: At, states: readonly BlobRef[]): Digest[] {
   return states.map(({ blob }) => blob);
 }
 
-/** Checks the segments in turn, and from the first false one on trains them itself. */
-function byOpenings(at: At, bundle: BlobRef | undefined): Truth | 'unreadable' | undefined {
-  const lease = at.job.lease!;
-  const { segments } = lease.challenge!;
-  const shown = publishedCheckpoints(lease);
-  for (const index of segments.keys()) {
-    const check = checked(at, bundle, segments.indexOf(index));
-    if (check === undefined) return undefined;
-    if (check.finding === 'unreadable') return 'unreadable';
-    if (check.finding === 'sound') continue;
-    const { first } = segmentOf(lease, segments.length, index);
-    const steps = lease.first + lease.steps - first;
-    const work = { bundle: bundle!, stepGas: at.job.terms.stepGas, state: check.state!, span: { first, steps } };
-    const rest = made(at, 'rest', trainTask, { ...work, segments: segments.length - index, trained: steps }, 'check');
-    return rest && [...shown.slice(0, index), ...heldDigests(at, rest.checkpoints)];
-  }
-  return shown;
-}
-
 /** It names no root that it could not defend. */
 function byRepetition(at: At): Truth | undefined {
   const bundle = bundleOf(at);
@@ -63,28 +43,18 @@ function byRepetition(at: At): Truth | undefined {
   return states && heldDigests(at, states);
 }
 
-function reported({ step, job }: At, by: string, truth: Truth): Truth {
-  const { number, trial } = job.lease!;
-  step.observe('lease-checked', { job: job.id, lease: number, by, isSound: rootOf(truth) === trial!.shown });
-  return truth;
-}
-
-/** It divides the blocks of the review as `judged` of audits.ts does. */
+/** It keeps a third of the blocks of the review for its call. */
 function checkedTruth(at: At): Truth | undefined {
   const { deadline, lease, terms } = at.job;
-  const { parameters } = at.own.state;
   if (terms.batches > bundleBatchesMax) return 'unavailable';
-  const bundle = bundleOf(at);
-  const openings = lease!.ends.map((_, place) => fetchedOpening(at, place));
-  const opened = byOpenings(at, bundle);
-  if (opened !== undefined && opened !== 'unreadable') return reported(at, 'openings', opened);
-  const leftBlocks = deadline - at.step.height;
-  const spareBlocks = leftBlocks - repetitionBlocks(lease!, terms.stepGas, parameters);
-  const isLate = 3 * spareBlocks <= 2 * parameters.reviewBlocks && openings.includes(undefined);
-  const repeated = isLate || opened === 'unreadable' ? byRepetition(at) : undefined;
-  if (repeated !== undefined) return reported(at, 'repetition', repeated);
-  const lacks = bundle === undefined || stateOf(at, lease!.artifact) === undefined;
-  return lacks && 3 * leftBlocks <= parameters.reviewBlocks && hasAskedInVain(at) ? 'unavailable' : undefined;
+  const truth = byRepetition(at);
+  if (truth !== undefined) {
+    at.step.observe('lease-checked', { job: at.job.id, lease: lease!.number, by: 'repetition', isSound: null });
+    return truth;
+  }
+  const lacks = bundleOf(at) === undefined || stateOf(at, lease!.artifact) === undefined;
+  const isLate = 3 * (deadline - at.step.height) <= at.own.state.parameters.reviewBlocks;
+  return lacks && isLate && hasAskedInVain(at) ? 'unavailable' : undefined;
 }
 
 /** A colluder confirms what a cheating friend shows, since no message tells it of a plant. */

@@ -93,7 +93,7 @@ function check(floor: Floor, me: Participant, job: Leased): number | undefined {
   }));
   const doneAt = floor.once(job, `${me.account} checks`, () => {
     // Without the worker's openings, it has to train the whole lease.
-    const isAlone = floor.ownerOf(lease.worker).downUntil !== null;
+    const isAlone = parameters.rules === 2 || floor.ownerOf(lease.worker).downUntil !== null;
     const steps = isAlone
       ? lease.steps
       : workload.checkCost * sampled.reduce((sum, { segment }) => sum + segment.steps, 0);

@@ -10,6 +10,7 @@ import { dealerResultsOf } from './dealing.ts';
 import type { Market, Participant, Setting } from './floor.ts';
 
 const profitName = (side: Side, strategy: string): string => `profit-${strategy}-${side}`;
+const lastProfitName = (side: Side): string => `profit-of-last-${side}`;
 const totalOf = (statements: readonly Statement[]): number => statements.reduce((sum, { profit }) => sum + profit, 0);
 
 const measure = (name: string, unit: string, about: string, bounds?: Measure['bounds']): Measure => ({
@@ -30,6 +31,13 @@ export const marketplaceMeasures: readonly Measure[] = [
         'tokens',
         `The mean profit of a marketplace's ${side}s of the strategy ${strategy}.`,
       ),
+    ),
+  ),
+  ...sides.map((side) =>
+    measure(
+      lastProfitName(side),
+      'tokens',
+      `The profit of a marketplace's last ${side}, which is the first to get a strategy.`,
     ),
   ),
   measure('profit-of-honest', 'tokens', "The sum of the profits of a marketplace's honest participants."),
@@ -53,6 +61,7 @@ export const marketplaceMeasures: readonly Measure[] = [
   measure('jobs-unsettled', 'jobs', 'Its jobs that expired, failed or were refused.', { min: 0 }),
   measure('false-leases-paid', 'leases', 'The leases with false work that a marketplace paid.', { min: 0 }),
   measure('jobs-spoiled', 'jobs', 'Its jobs that ended with false work in their model.', { min: 0 }),
+  measure('jobs-saved', 'jobs', 'Its jobs in which false work was paid, and then undone.', { min: 0 }),
   measure('steps-redone', 'steps', 'The paid steps that convictions have undone.', { min: 0 }),
   measure('dealer-blocks', '%', "The share of a marketplace's blocks that the self-dealer proposed.", {
     min: 0,
@@ -121,11 +130,18 @@ function gainOfDeviants(statements: readonly Statement[]): number | undefined {
 
 /** Results that are observed but not saved, because pinned traces cover the saved ones. */
 export function unsavedResultsOf(market: Market): ValueMap {
-  const { profits } = market;
-  const gain = gainOfDeviants(statementsOf(profits));
+  const { profits, participants } = market;
+  const statements = statementsOf(profits);
+  const gain = gainOfDeviants(statements);
+  const lastProfits = sides.map((side) => {
+    const { name } = participants.findLast((one) => one.side === side)!;
+    return [lastProfitName(side), statements.find((one) => one.name === name)!.profit];
+  });
   return {
+    ...Object.fromEntries(lastProfits),
     ...(gain !== undefined && { 'gain-of-deviants': gain }),
     'jobs-spoiled': profits.spoiltJobs,
+    'jobs-saved': profits.savedJobs,
     'steps-redone': profits.redoneSteps,
     ...dealerResultsOf(market),
   };

@@ -6,7 +6,7 @@ import { consentKey, jobIdOf, pricesKey, sponsorKey, type MarketJob } from '../.
 import { fundedMax, jobsPerSponsorMax } from '../../../protocols/market/jobs.ts';
 import { unitsOf } from '../../../protocols/market/prices.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';
-import { reviewResponseOf } from '../../../protocols/market/strategies.ts';
+import { approves, reviewResponseOf } from '../../../protocols/market/strategies.ts';
 import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
 import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../protocols/market/work-proof/training.ts';
@@ -41,19 +41,20 @@ function review(floor: Floor, me: Participant, job: Leased): void {
   const of = { job: id, lease: lease.number };
   const rechecks =
     recheck > 0 && Number(drawBelow(salt, `recheck ${id} ${lease.number}`, BigInt(wholeBps))) < recheck * wholeBps;
-  const response = reviewResponseOf(me, rechecks);
+  const response = reviewResponseOf(me, lease, rechecks);
   if (response === 'ignore') return;
+  const approve = (): void => (approves(me) ? floor.call(me.account, { type: 'approve', ...of }) : undefined);
   if (floor.ownerOf(lease.worker).downUntil !== null && !lease.review.includes('demanded')) {
     if (floor.height + 1 >= deadline) floor.call(me.account, { type: 'dispute', ...of, about: 'delivery' });
     return;
   }
   if (lease.review.includes('disputed') || response === 'confirm') {
-    return floor.call(me.account, { type: 'approve', ...of });
+    return approve();
   }
   if (response === 'check') {
     if (floor.height < floor.once(job, 'recheck', () => floor.compute(me, 'check', lease.steps * work.stepGas))) return;
     if (stateDigest(stateAfter(work, floor.deskOf(job).state, lease)) === lease.result) {
-      return floor.call(me.account, { type: 'approve', ...of });
+      return approve();
     }
   }
   floor.call(me.account, { type: 'dispute', ...of, about: 'lease' });

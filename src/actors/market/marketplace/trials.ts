@@ -2,14 +2,7 @@
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { hiddenRevealOf } from '../../../protocols/market/duties.ts';
-import {
-  firstDifference,
-  hiddenRoot,
-  plantOf,
-  publishedCheckpoints,
-  sealOf,
-  withPlantedError,
-} from '../../../protocols/market/seals.ts';
+import { hiddenRoot, plantOf, sealOf, withPlantedError } from '../../../protocols/market/seals.ts';
 import {
   auditResponseOf,
   plantsErrors,
@@ -18,8 +11,8 @@ import {
   type Exposure,
 } from '../../../protocols/market/strategies.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
-import { segmentOf, stateDigest } from '../../../protocols/market/work-proof/terms.ts';
-import { checkpointsOf, stateAfter } from '../../../protocols/market/work-proof/training.ts';
+import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
+import { checkpointsOf } from '../../../protocols/market/work-proof/training.ts';
 import type { Floor, Leased, Participant } from './floor.ts';
 
 const secretOf = (floor: Floor, { id, lease }: Leased, account: string): Digest =>
@@ -31,17 +24,6 @@ export function commitmentOf(floor: Floor, job: Leased): Digest {
   return floor.setting.parameters.rules === 2 ? hiddenRoot(root, secretOf(floor, job, job.lease.worker)) : root;
 }
 
-function shownCheckpoints(floor: Floor, job: Leased, plant: number | null): readonly Digest[] {
-  const { work, parameters } = floor.setting;
-  const { checkpoints, digests, falseSegment } = floor.deskOf(job).report!;
-  if (plant === null) return digests;
-  const states = checkpoints.with(plant + 1, withPlantedError(checkpoints[plant]!, checkpoints[plant + 1]!));
-  for (let index = plant + 1; index < (falseSegment ?? checkpoints.length - 1); index += 1) {
-    states[index + 1] = stateAfter(work, states[index]!, segmentOf(job.lease, parameters.segments, index));
-  }
-  return states.map((state) => stateDigest(state));
-}
-
 export function showOrReveal(floor: Floor, me: Participant, job: Leased): void {
   const { id, lease } = job;
   const secret = secretOf(floor, job, lease.worker);
@@ -49,7 +31,7 @@ export function showOrReveal(floor: Floor, me: Participant, job: Leased): void {
     return floor.call(lease.worker, hiddenRevealOf(id, lease, floor.deskOf(job).report!.digests, secret));
   }
   const plant = plantsErrors(me) ? plantOf(lease.challenge!, secret, floor.setting.parameters.plantRateBps!) : null;
-  const checkpoints = shownCheckpoints(floor, job, plant);
+  const checkpoints = withPlantedError(floor.deskOf(job).report!.digests, plant);
   floor.call(lease.worker, { type: 'show', job: id, lease: lease.number, checkpoints });
 }
 
@@ -60,25 +42,13 @@ function trueCheckpoints(floor: Floor, job: Leased): Digest[] {
   );
 }
 
-/** In steps: the check of the openings up to the first false one, and training from there on. */
-function checkEffort(floor: Floor, job: Leased): number {
-  const { lease } = job;
-  const { workload, parameters } = floor.setting;
-  if (floor.ownerOf(lease.worker).downUntil !== null) return lease.steps;
-  const wrong = firstDifference(trueCheckpoints(floor, job), publishedCheckpoints(lease));
-  if (wrong === null) return workload.checkCost * lease.steps;
-  const { first, steps } = segmentOf(lease, parameters.segments, wrong);
-  const soundSteps = first - lease.first;
-  return workload.checkCost * (soundSteps + steps) + lease.steps - soundSteps;
-}
-
 /** The root that an auditor seals; undefined while it checks. A friend is told the committed root, past any plant. */
 function rootFor(floor: Floor, me: Participant, job: Leased, exposure: Exposure | null): Digest | undefined {
   const response = exposure === null ? trialResponseOf(me) : auditResponseOf(me, exposure);
   if (response === 'dispute') return job.lease.challenge!.seed;
   if (exposure !== null) return rootOfCheckpoints(floor.deskOf(job).report!.digests);
   if (response !== 'check') return job.lease.trial!.shown!;
-  const begin = (): number => floor.compute(me, 'check', checkEffort(floor, job) * job.terms.stepGas);
+  const begin = (): number => floor.compute(me, 'check', job.lease.steps * job.terms.stepGas);
   if (floor.height < floor.once(job, `${me.account} checks`, begin)) return undefined;
   return rootOfCheckpoints(trueCheckpoints(floor, job));
 }

@@ -88,6 +88,7 @@ export function exposureAt(floor: Floor, job: Leased): Exposure {
 function reveal(floor: Floor, me: Participant, job: Leased): void {
   const [{ lease }, { trained, digests }, { work, parameters }] = [job, floor.deskOf(job).report!, floor.setting];
   if (!reveals(me, exposureAt(floor, job))) return;
+  if (parameters.rules === 2) return showOrReveal(floor, me, job);
   floor.once(job, 'opening', () => {
     const opened = lease.challenge!.segments.map((index) => segmentOf(lease, parameters.segments, index));
     const steps = opened.reduce(
@@ -97,7 +98,6 @@ function reveal(floor: Floor, me: Participant, job: Leased): void {
     floor.spend(lease.worker, 'opening', steps * work.stepGas);
     return floor.height;
   });
-  if (parameters.rules === 2) return showOrReveal(floor, me, job);
   floor.call(lease.worker, revealOf(job.id, lease, digests));
 }
 

@@ -15,7 +15,7 @@ import { decided, itemOf, keeps, made, putState, stateLabel } from '../party/fol
 import type { CaseOf } from '../party/role.ts';
 import { signing, wishIn, type Case, type Wish } from '../party/state.ts';
 import type { State } from './state.ts';
-import { hiddenCommitOf, shownSegments, showOrReveal } from './trials.ts';
+import { hiddenCommitOf, showOrReveal } from './trials.ts';
 
 const digestsOf = ({ checkpoints }: Trained): Digest[] => checkpoints.map(({ blob }) => blob);
 
@@ -100,7 +100,7 @@ export function revealFor(at: CaseOf<State>): Wish | undefined {
 
 /**
  * From its false segment on, a cheater gives the state without products. That costs it nothing, and an auditor accepts
- * it.
+ * it. Rules 2 have no openings.
  */
 export function openingOf(at: Case, place: number): BlobRef | undefined {
   const {
@@ -113,9 +113,8 @@ export function openingOf(at: Case, place: number): BlobRef | undefined {
     },
   } = at;
   const [trained, bundle] = [itemOf<Trained>(at, trainedLabel), itemOf<BlobRef>(at, bundleLabel)];
-  if (trained === undefined || bundle === undefined) return undefined;
+  if (trained === undefined || bundle === undefined || parameters.rules === 2) return undefined;
   const index = lease!.challenge!.segments[place]!;
-  if (lease!.trial !== undefined && lease!.result === null) return shownSegments(at, trained)[index]?.opening;
   const { first, steps } = segmentOf(lease!, parameters.segments, index);
   const span = { first, steps: index >= (trained.falseSegment ?? Infinity) ? 0 : steps };
   return made(

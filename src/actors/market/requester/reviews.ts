@@ -4,7 +4,7 @@ import { uniform } from '../../../kernel/draws.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { witnessKey, type MarketJob } from '../../../protocols/market/entries.ts';
 import { accuracyTask, appendTask } from '../../../protocols/market/exchange/tasks.ts';
-import { reviewResponseOf } from '../../../protocols/market/strategies.ts';
+import { approves, reviewResponseOf } from '../../../protocols/market/strategies.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
@@ -78,7 +78,7 @@ function demandOf(at: At): Wish | undefined {
 
 /**
  * It approves only a result that is on its disk. A step keeps the size of the state, so a result of another size is
- * false. It repeats a lease that an auditor has denied, since that auditor may fail to dispute.
+ * false.
  */
 export function reviewOf(at: At): Wish | undefined {
   const {
@@ -91,13 +91,13 @@ export function reviewOf(at: At): Wish | undefined {
   const { number, review, result: digest, artifact, node } = lease!;
   const response = reviewResponseOf(
     player,
+    lease!,
     decided(at, 'rechecks', () => uniform(step.dice, `recheck ${job}`) < workload.recheck),
   );
   if (response === 'ignore') return undefined;
   const [result, before] = [fetchedState(at, digest!, [node]), stateOf(at, artifact)];
   const isOdd = result !== undefined && before !== undefined && result.bytes !== before.bytes;
-  const isDenied = lease!.seats.some(({ dissents }) => dissents === true);
-  if (!review.includes('disputed') && (response !== 'confirm' || isOdd || isDenied)) {
+  if (!review.includes('disputed') && (response !== 'confirm' || isOdd)) {
     const isSound = response === 'dispute' && before !== undefined ? false : isTrueResult(at);
     if (isSound === undefined) return undefined;
     if (!isSound) {
@@ -106,6 +106,7 @@ export function reviewOf(at: At): Wish | undefined {
         : undefined;
     }
   }
+  if (!approves(player)) return undefined;
   if (stateOf(at, digest!) === undefined) return demandOf(at);
   return keeps(at, stateLabel(digest!)) ? wishOf(at, { type: 'approve', job, lease: number }) : undefined;
 }

@@ -80,7 +80,7 @@ export const exchangeProtocol = defineProtocol({
     'training-begun':
       'a provider began the steps of a lease; it names itself, so that a fault can wait for one provider',
     'lease-checked':
-      'an auditor or a requester checked a lease, by `openings` or by `repetition`, and found it sound or not',
+      'an auditor or a requester checked a lease, by `openings` or by `repetition`, and found it sound or not; before a plant is revealed, `isSound` is null',
     'result-demanded': 'a requester got no result from a worker, and will demand it on the chain',
     'deadline-claimed': 'a proof showed a party that its claim of an overdue job was executed',
     'funding-deferred': 'a requester holds a job back, because the base fee is above its limit',

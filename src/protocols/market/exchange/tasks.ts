@@ -9,14 +9,13 @@ import { decodeDataset, selectSamples, type Dataset } from '../../../ml/data/dat
 import { permutation, streamOf } from '../../../ml/streams.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
 import { partBytes } from '../calls.ts';
-import { withPlantedError } from '../seals.ts';
 import { claimedCheckpoints, falseSegmentOf } from '../strategies.ts';
-import { checkSegment, openedSteps, openSegment, stateIn, type Finding } from '../work-proof/audits.ts';
+import { checkSegment, openSegment, stateIn, type Finding } from '../work-proof/audits.ts';
 import { solveTicket, ticketDigest, ticketGas } from '../work-proof/difficulty.ts';
 import { accuracyOf, makeJob, type Job, type JobKind } from '../work-proof/kinds.ts';
 import { fitsWitness, witnessOf } from '../work-proof/referee.ts';
 import { termsOf, type Span, type Terms, type Work } from '../work-proof/terms.ts';
-import { leastStepGas, stateAfter, stepGasFloor } from '../work-proof/training.ts';
+import { leastStepGas, stepGasFloor } from '../work-proof/training.ts';
 import { bundleBatchesMax } from './messages.ts';
 import { sharedFinding } from './repeated-checks.ts';
 
@@ -178,28 +177,6 @@ export const openTask = defineTask(
     context.write(openSegment(workOf(input, context), context.read(input.state), input.span)),
 );
 
-export type Shown = { readonly opening: BlobRef; readonly after: BlobRef };
-
-/**
- * Opens a segment for a trial. Opening takes the steps again, so training on from a planted error costs nothing more.
- * `claimed` is the end of a segment that a cheater has skipped.
- */
-export const showTask = defineTask(
-  'show',
-  (input: OfWork & OfState & { readonly plants: boolean; readonly claimed: BlobRef | null }) =>
-    stepsGas(input.span.steps, input),
-  (input, context): Shown => {
-    const work = workOf(input, context);
-    const before = context.read(input.state);
-    const { opening, reached, rest } = openedSteps(work, before, input.span);
-    const after = input.claimed === null ? stateAfter(work, reached, rest) : context.read(input.claimed);
-    return {
-      opening: context.write(opening),
-      after: context.write(input.plants ? withPlantedError(before, after) : after),
-    };
-  },
-);
-
 /** `share` is what a check costs beside training the steps. */
 type Check = OfWork & {
   readonly opening: BlobRef;
@@ -283,7 +260,6 @@ export const exchangeTasks: readonly TaskDefinition[] = [
   checkFitTask,
   trainTask,
   openTask,
-  showTask,
   checkTask,
   witnessTask,
   appendTask,

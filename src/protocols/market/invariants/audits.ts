@@ -1,4 +1,5 @@
 /** Properties of the beacon and of the audits that it draws. */
+import { toBigInt as big } from '../../../kernel/integers.ts';
 import { always, leaseWords, short, take, type ById } from './history.ts';
 
 /**
@@ -105,5 +106,29 @@ export const auditorsLoseForCause = always(
       return isGuilty || `auditor ${short(account)} was slashed, but no dispute refuted a segment that it confirmed`;
     },
     'lease-ended': ({ job }, leases) => void take(leases, job),
+  },
+);
+
+/** The memory has the stake of each auditor, in decimal digits. */
+export const auditorsLoseShares = always(
+  'an auditor loses only the share of its stake that is set for its offence',
+  (): ById<string> => ({}),
+  {
+    'member-joined'({ account, role, stake }, stakes) {
+      if (role === 'auditor') stakes[account] = `${big(stake)}`;
+      else delete stakes[account];
+    },
+    'member-staked'({ account, amount }, stakes) {
+      if (stakes[account] !== undefined) stakes[account] = `${BigInt(stakes[account]) + big(amount)}`;
+    },
+    'market-charged'({ account, amount, for: charge }, stakes, { parameters }) {
+      const stake = stakes[account];
+      if (stake === undefined || parameters === null) return undefined;
+      if (charge !== 'silence' && charge !== 'falseAttestation') return undefined;
+      stakes[account] = `${BigInt(stake) - big(amount)}`;
+      const shareBps = charge === 'silence' ? parameters.auditorSilenceBps : parameters.auditorSlashBps;
+      const isWithin = big(amount) * 10_000n <= BigInt(stake) * BigInt(shareBps);
+      return isWithin || `auditor ${short(account)} lost ${big(amount)} of its stake of ${stake} for ${charge}`;
+    },
   },
 );

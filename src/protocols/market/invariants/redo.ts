@@ -2,14 +2,19 @@
 import { toBigInt as big } from '../../../kernel/integers.ts';
 import { always, forgetJob, leaseWords, short, type ById, type Judgement } from './history.ts';
 
-/** `spent` is what the job had cost its sponsor before the lease, in decimal digits. */
+/**
+ * `spent` is what the job had cost its sponsor before the lease, in decimal digits. `roots` are those that auditors
+ * unsealed. A lease `isAudited` once an auditor has confirmed it, and has not just conceded.
+ */
 type Work = {
   lease: number;
   worker: string;
   first: number;
   artifact: string;
   spent: string;
-  isDrawn: boolean;
+  roots: ById<string | null>;
+  committed: string | null;
+  isAudited: boolean;
   isConvicted: boolean;
 };
 
@@ -19,7 +24,7 @@ type Lineage = { leases: Work[]; spent: string };
 const convictions: ReadonlySet<string> = new Set(['refuted', 'unrevealed', 'withheld']);
 
 function judgeLineage(job: string, lineage: Lineage | undefined): Judgement {
-  const kept = lineage?.leases.find(({ isDrawn, isConvicted }) => isConvicted && !isDrawn);
+  const kept = lineage?.leases.find(({ isAudited, isConvicted }) => isConvicted && !isAudited);
   if (kept === undefined) return undefined;
   return `${leaseWords({ job, lease: kept.lease })} was not audited, and stays after the conviction of its worker`;
 }
@@ -33,12 +38,17 @@ export const convictsAreRedone = always(
     },
     'lease-begun'({ job, lease, worker, first, artifact }, jobs) {
       const lineage = jobs[job];
-      const work = { lease, worker, first, artifact, isDrawn: false, isConvicted: false };
+      const work = { lease, worker, first, artifact, roots: {}, committed: null, isAudited: false, isConvicted: false };
       lineage?.leases.push({ ...work, spent: lineage.spent });
       return judgeLineage(job, lineage);
     },
-    'challenge-drawn'({ job, cause }, jobs) {
-      Object.assign(jobs[job]?.leases.at(-1) ?? {}, { isDrawn: cause !== null });
+    'finding-unsealed': ({ job, auditor, root }, jobs) =>
+      void Object.assign(jobs[job]?.leases.at(-1)?.roots ?? {}, { [auditor]: root }),
+    'trial-ended': ({ job, root }, jobs) => void Object.assign(jobs[job]?.leases.at(-1) ?? {}, { committed: root }),
+    'lease-attested'({ job, auditor, finding }, jobs) {
+      const work = jobs[job]?.leases.at(-1);
+      if (work === undefined || finding !== 'sound') return;
+      work.isAudited ||= (work.roots[auditor] ?? work.committed) === work.committed;
     },
     'market-paid'({ job, amount, for: earning }, jobs) {
       const lineage = jobs[job ?? ''];
@@ -63,6 +73,7 @@ export const convictsAreRedone = always(
       if (back.done !== work.first || back.artifact !== work.artifact) {
         return `${leaseWords(back)} was undone to another model than it began with`;
       }
+      if (big(back.owed) !== owed) return `${leaseWords(back)} was undone for ${big(back.owed)}, and had cost ${owed}`;
       return big(back.repaid) <= owed || `${short(back.worker)} repaid ${big(back.repaid)} for work that cost ${owed}`;
     },
     'job-closed'(closed, jobs) {

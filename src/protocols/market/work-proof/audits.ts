@@ -25,22 +25,12 @@ function resized(bytes: Uint8Array, length: number): Uint8Array<ArrayBuffer> {
 }
 
 export function openSegment(work: Work, state: Uint8Array, segment: Span): Uint8Array {
-  return openedSteps(work, state, segment).opening;
-}
-
-/** The opening of a segment, and the state that was `reached` before the steps that it has no room for, the `rest`. */
-export function openedSteps(
-  work: Work,
-  state: Uint8Array,
-  segment: Span,
-): { opening: Uint8Array; reached: Uint8Array; rest: Span } {
   let end = lengthBytes + state.length;
   let opening = new Uint8Array(end);
   new DataView(opening.buffer).setUint32(0, state.length, true);
   opening.set(state, lengthBytes);
   let [reached, isFull] = [state, false];
-  let done = 0;
-  while (done < segment.steps) {
+  for (let done = 0; done < segment.steps; done += 1) {
     // Most contracts have the same products in every step, so the first step tells the size.
     const expected = done === 1 ? end + (end - lengthBytes - state.length) * (segment.steps - 1) : 0;
     reached = stateAfter(work, reached, { first: segment.first + done, steps: 1 }, (_product, multiply) => {
@@ -55,11 +45,9 @@ export function openedSteps(
       end = needed;
       return entries;
     });
-    done += 1;
     if (isFull) break;
   }
-  const rest = { first: segment.first + done, steps: segment.steps - done };
-  return { opening: end === opening.length ? opening : opening.slice(0, end), reached, rest };
+  return end === opening.length ? opening : opening.slice(0, end);
 }
 
 /** The state before the segment, as a view of the opening. */

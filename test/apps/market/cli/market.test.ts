@@ -119,9 +119,12 @@ test('under rules 2, deterrence fails where an auditor gains by not checking, wi
   expect((await market('deterrence --set ledger.market.fineBps=90001', rare)).exitCode).toBe(0);
 });
 
-test('under rules 2, an estimate warns of a lease that outweighs the stake of an auditor', async () => {
-  const withReward = async (reward: number) =>
-    JSON.parse((await market(`estimate --step-gas 1000 --reward ${reward} --json`, '{ market: { rules: 2 } }')).stdout);
-  expect(await withReward(9_999)).toMatchObject({ lease: { fine: 39_996 }, warnings: [] });
-  expect((await withReward(10_000)).warnings).toEqual([expect.stringContaining('may gain by not checking')]);
+test('under rules 2, an estimate warns of a lease for which a closed seal would pay', async () => {
+  const withReward = async (reward: number, plantRateBps: number) => {
+    const ledger = `{ market: { rules: 2, plantRateBps: ${plantRateBps} } }`;
+    return JSON.parse((await market(`estimate --step-gas 1000 --steps 1 --reward ${reward} --json`, ledger)).stdout);
+  };
+  expect(await withReward(10_000, 10_000)).toMatchObject({ lease: { fine: 40_000 }, warnings: [] });
+  expect((await withReward(49, 5_000)).warnings).toEqual([]);
+  expect((await withReward(50, 5_000)).warnings).toEqual([expect.stringContaining('may gain by not checking')]);
 });

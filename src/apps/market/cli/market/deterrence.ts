@@ -47,7 +47,7 @@ function shirkingLines(
   { planted, loss, advantage, fineBpsMin, payMax }: Shirking,
   refusal: string | undefined,
 ): string[] {
-  const leases = payMax === null ? '' : `, and with auditorStakeMin for leases that pay up to ${grouped(payMax)}`;
+  const leases = payMax === null ? 'of every size' : `that pay up to ${grouped(payMax)}`;
   return [
     '',
     ...tableLines([
@@ -57,7 +57,7 @@ function shirkingLines(
     ]),
     '',
     refusal === undefined
-      ? `Checking pays. It does down to fineBps ${fineBpsMin}${leases}.`
+      ? `Checking pays for leases ${leases}. It does down to fineBps ${fineBpsMin}.`
       : `${capitalized(refusal)}.`,
   ];
 }

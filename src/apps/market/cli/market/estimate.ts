@@ -128,7 +128,7 @@ function linesOf(plan: JobPlan, { gas, units, auditBudget, now, atWorst, lease, 
     `Its audit pays each auditor ${tokens(lease.auditPay)}, and a dispute needs a deposit of ${tokens(lease.deposit)}.`,
     ...(lease.fine === undefined
       ? []
-      : [`A wrong finding costs an auditor ${tokens(lease.fine)}, or all its stake if that is less.`]),
+      : [`A wrong finding costs an auditor ${tokens(lease.fine)}, but at most auditorSlashBps of its stake.`]),
   ];
 }
 
@@ -140,7 +140,7 @@ function warningsOf({ now, lease }: Estimate, balance: Unsigned, parameters: Mar
   return [
     ...(isLess(balance, now.total) ? [`The total ${beyond}: a sponsor with that balance cannot fund the job.`] : []),
     ...(isLess(balance, lease.stake) ? [`The stake ${beyond}: such a worker gets shorter leases, or none.`] : []),
-    ...(tokensOf(lease.pay) > payMax ? [`${tempts}: split the job, or raise auditorStakeMin.`] : []),
+    ...(tokensOf(lease.pay) > payMax ? [`${tempts}: raise plantRateBps or auditPayBps.`] : []),
   ];
 }
 

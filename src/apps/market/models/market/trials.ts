@@ -1,8 +1,10 @@
 /** What rules 2 add to the model: the calls of a trial, what must hold of them, and two faults. */
+import { isLess, shareOf } from '../../../../protocols/chain/ledger/amounts.ts';
 import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
 import type { MarketRules } from '../../../../protocols/market/books.ts';
 import type { Call } from '../../../../protocols/market/calls.ts';
-import { marketKey, type MarketJob } from '../../../../protocols/market/entries.ts';
+import { marketKey, memberKey, type MarketJob } from '../../../../protocols/market/entries.ts';
+import { auditorsLoseShares } from '../../../../protocols/market/invariants/audits.ts';
 import {
   findingsAreBlind,
   onlyCheckingIsPaid,
@@ -67,6 +69,15 @@ function paysOnlyCheckers(step: Step): boolean {
   });
 }
 
+function takesOnlyShares(step: Step): boolean {
+  const { auditorSilenceBps, auditorSlashBps } = entryOf(step.before, marketKey)!;
+  return eventsOf(step, 'market-charged').every(({ account, amount, for: charge }) => {
+    const member = entryOf(step.before, memberKey(account));
+    if (member?.role !== 'auditor' || charge === 'deposit') return true;
+    return !isLess(shareOf(member.stake, charge === 'silence' ? auditorSilenceBps : auditorSlashBps), amount);
+  });
+}
+
 function keepsPlantsOut({ before, entries, segments }: Step): boolean {
   const { artifact } = jobIn(entries);
   const earlier = jobIn(before);
@@ -77,6 +88,7 @@ export const trialProperties: readonly (readonly [name: string, holds: (step: St
   [findingsAreBlind.name, isSealedBlindly],
   [plantsAreDrawn.name, hasDuePlant],
   [onlyCheckingIsPaid.name, paysOnlyCheckers],
+  [auditorsLoseShares.name, takesOnlyShares],
   ['a job takes the committed result, and never a plant', keepsPlantsOut],
 ];
 

@@ -16,10 +16,16 @@ export function tell({ flags, terminal }: Call, event: string, facts: ValueMap, 
   terminal.result(flags.json === true ? printableJson(jsonOf({ event, ...facts })) : words);
 }
 
+/** An auditor in a trial cannot yet tell a planted error from false work. */
+function findingWords(isSound: unknown): string {
+  if (isSound === null) return '';
+  return isSound === true ? ': sound' : ': false';
+}
+
 const sentences = new Map<string, (data: ValueMap) => string>([
   ['training-begun', ({ job }) => `Lease begun in job ${job}.`],
   ['offer-declined', ({ job, reason }) => `Declined an offer of job ${job}: ${reason}.`],
-  ['lease-checked', ({ job, isSound }) => `Checked a lease of job ${job}: ${isSound ? 'sound' : 'false'}.`],
+  ['lease-checked', ({ job, isSound }) => `Checked a lease of job ${job}${findingWords(isSound)}.`],
   ['job-concluded', ({ job, status }) => `Job ${job} has ended: ${status}.`],
   ['lease-round-trained', ({ lease, round }) => `Trained round ${round} of lease ${lease}.`],
   ['lease-given-up', ({ lease, reason, details }) => `Ending lease ${lease}: ${printable(`${details || reason}`)}`],
