@@ -28,7 +28,8 @@ operate:
     expect: answered
     input: { product: vitals, price: 100, roundsMin: 1, turnBlocks: 20 }
 # One call in four makes a lease; the others repeat one, or bring unfit first weights. The requester and the ledger keep
-# the last 256 leases, and this pace is meant to reach that number within the warm-up.
+# the last 256 leases, so the requester's heap grows for some 22 minutes. Soak it for at least 90, to cover them by
+# the warm-up.
 workload:
   from: 15s
   clients: 1
