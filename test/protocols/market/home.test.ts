@@ -20,7 +20,7 @@ import { possessionOf, trainingDefaults } from '../../../src/protocols/market/ho
 import { epsilonOf, withCharge, type Charge } from '../../../src/protocols/personal-data/budget.ts';
 import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { revokeConsents } from '../../../src/protocols/personal-data/revocation.ts';
-import { accountsOf } from '../../../src/protocols/personal-data/store.ts';
+import { accountsOf, entriesAfterRestore } from '../../../src/protocols/personal-data/store.ts';
 import { randomBytes } from '../../support/random.ts';
 
 const year = (number: number): string => `${number}-01-01T00:00:00Z`;
@@ -117,6 +117,13 @@ describe('an enrolment', () => {
     const clinic = new Clinic();
     expect(() => clinic.enrol(changes)).toThrow(new Error(reason));
     expect(clinic.vault.entries('disk')).toEqual([]);
+  });
+
+  test('is refused after a restore, even with later consents', () => {
+    const clinic = new Clinic();
+    const marks = Object.entries(entriesAfterRestore(year(1990)));
+    clinic.run((vault) => marks.forEach(([handle, value]) => vault.put(handle, value, 'disk')));
+    expect(() => clinic.enrol()).toThrow(new Error('restored'));
   });
 
   test('renews a consent without rows, mixes no shapes, and undoes no revocation', () => {

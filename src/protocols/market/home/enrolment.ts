@@ -16,6 +16,7 @@ import { privateBytesOf } from '../../personal-data/revocation.ts';
 import {
   accountsOf,
   enrolPerson,
+  personalHandles,
   personsMax,
   readRowEncodings,
   readSealedRows,
@@ -115,6 +116,7 @@ function encodingsWith(
 /** The vault changes first. If the node stops before it has saved `held`, the same call completes the enrolment. */
 export const enrolPersons = defineAct('home/enrol', (input: Enrolment, vault): Enrolled => {
   const { node, product, held, epsilon = budgetDefaults.epsilon, delta = budgetDefaults.delta } = input;
+  if (vault.get(personalHandles.restored) !== undefined) refuse('restored');
   const { rows, encoding } = tableOf(input, vault);
   const consents = consentsOf(input, rows, vault);
   const stored = held === null ? writeSealedRows([]) : vault.blobs.read(held);

@@ -93,7 +93,12 @@ export const ownerAdvice = {
   notOnThisChain: 'data products need a chain with ledger.market.rules: 2',
   invalidConsent: 'a manifest is malformed or does not match its hash: get an unchanged copy',
   expired: "a consent has ended by the node's clock: get a new one",
-  revoked: 'a consent was revoked, or began before a revocation or a restore: leave that person out, or get a new one',
+  revoked:
+    'a consent was revoked, or began before a revocation: leave out the persons that `orrery privacy spent` shows as ' +
+    'revoked, or get new consents. Without --rows and --consent, `market offer` changes only the offer',
+  restored:
+    'a restored owner cannot know what its persons have spent, so it enrols none: join in a new folder with its ' +
+    '--wallet, and get consents to new budgets',
   otherUse: 'a consent is for another data product',
   madeUpConsents: 'only a simulation makes up consents: give the manifests',
   badShape: 'rows need a valid shape',

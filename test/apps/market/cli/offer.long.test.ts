@@ -1,6 +1,6 @@
 /** A stranger joins a live market as an owner of data. */
 import { once } from 'node:events';
-import { copyFileSync, readFileSync, rmSync } from 'node:fs';
+import { copyFileSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
@@ -42,10 +42,12 @@ async function marketWith({ folder, file }: ReturnType<typeof clinicFiles>, ...i
   await network.deploy('--port', `${await freeRange(12)}`);
   network.start('validator-00', 'requester-00');
   const [address] = parse(readFileSync(network.file('127.0.0.1', 'validator-00', 'node.yaml'), 'utf8')).announce;
-  const owner = await joins(folder, network.file('genesis.json'), address, '--as', 'owner', ...installed);
+  const joining = [network.file('genesis.json'), address, '--as', 'owner'];
+  const owner = await joins(folder, ...joining, ...installed);
   const atFounder = ['--net', network.folder, '--json', ...slowly];
   return {
     network,
+    joining,
     owner,
     fund: () =>
       succeeds('chain', 'transfer', file('clinic/wallets/owner.wallet'), '1000', '--from', 'founder', ...atFounder),
@@ -70,7 +72,7 @@ test('an owner trains its own model through a kill, follows a revocation, and le
   const files = clinicFiles(4_200);
   const { file, folder, flags } = files;
   copyFileSync('examples/own-model/linear-svm.ts', file('svm.ts'));
-  const { network, owner, fund, offer, lease, model } = await marketWith(files, '--model', 'svm.ts');
+  const { network, joining, owner, fund, offer, lease, model } = await marketWith(files, '--model', 'svm.ts');
   expect((await offer(...flags, ...terms)).words).toContain('send tokens for fees');
   await fund();
   expect((await offer()).json).toMatchObject({ status: 'offered', persons: 4_200 });
@@ -97,9 +99,15 @@ test('an owner trains its own model through a kill, follows a revocation, and le
   }
   rmSync(file('clinic'), { recursive: true });
   await succeeds('restore', file('backup'), file('clinic'));
-  await joins(folder);
-  expect((await offer(...flags)).json).toMatchObject({ reason: 'revoked' });
+  const restored = await joins(folder);
+  expect((await offer(...flags)).json).toMatchObject({ reason: 'restored' });
   expect((await offer('--withdraw')).json).toMatchObject({ status: 'withdrawn', persons: 0 });
+
+  await restored.kill();
+  renameSync(file('clinic'), file('former'));
+  await joins(folder, ...joining, '--wallet', file('former/wallets/owner.wallet'));
+  expect((await offer(...flags, ...terms)).json).toMatchObject({ status: 'offered', persons: 4_200 });
+  expect(await model(await lease('--rounds', '2'))).toMatchObject({ exitCode: 0 });
 });
 
 test("an owner's PyTorch trainer trains a lease (needs Opacus)", async (context) => {

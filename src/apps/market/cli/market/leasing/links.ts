@@ -109,7 +109,7 @@ export async function followLinks(artifactFile: string, given: Given): Promise<s
   const links = tableLines([
     ['  model → artifact', `the artifact names the SHA-256 of ${modelFile}, ${shortId(model)}`],
     ['  artifact → lease', `final block ${height} has its hash, ${shortId(artifact.hash)}, for ${place}`],
-    ['  lease → terms', `the lease has the hash of ${beside('terms')}, whose privacy settings the artifact states`],
+    ['  lease → terms', `the lease commits to the values in ${beside('terms')}, and the artifact agrees with them`],
     ['  lease → consent', consentWords(consent, lease, new Set(hashes), artifact.createdAt)],
   ]);
   return [
