@@ -21,6 +21,8 @@ export type Shirking = {
   readonly saved: number;
   /** The expected gain over checking. */
   readonly advantage: number;
+  /** The same for an auditor that opens no wrong seal, before the share of its stake that silence costs. */
+  readonly advantageIfSealed: number;
   /** The least fine that deters; null if none within its bounds does. */
   readonly fineBpsMin: number | null;
   /** The largest pay, in tokens, at which a closed seal and a fine deter an auditor with the least stake; null for any. */
@@ -42,6 +44,7 @@ export function shirkingOf(parameters: MarketParameters): Shirking | undefined {
     loss: (auditPayBps + fineBps) / wholeBps,
     saved: assumedCostBps / wholeBps,
     advantage: (unmet - plantRateBps * fineBps) / (wholeBps * wholeBps),
+    advantageIfSealed: unmet / (wholeBps * wholeBps),
     fineBpsMin: fineBpsMin <= checkingParameterRules.fineBps.max ? fineBpsMin : null,
     payMax: unmet <= 0 ? null : Math.max(0, Math.ceil((lossTokens * plantRateBps * wholeBps) / unmet) - 1),
   };

@@ -15,7 +15,7 @@ export type Side = (typeof sides)[number];
 /** All but `honest`. */
 export const strategiesOf = {
   sponsor: {
-    silent: 'Funds its jobs and rechecks as the others do, but neither approves nor claims.',
+    silent: 'Funds its jobs, and then neither approves nor claims. Under rules 2 it still rechecks.',
     griefing: 'Disputes every lease without cause.',
   },
   worker: {
@@ -161,11 +161,22 @@ export const unseals = ({ strategy }: Player, { seats, trial }: Lease): boolean 
 
 export const plantsErrors = ({ strategy }: Player): boolean => strategy !== 'non-planter';
 
-/** A sponsor repeats a lease that an auditor has denied, since that auditor may fail to dispute. */
-export function reviewResponseOf({ strategy }: Player, { seats }: Pick<Lease, 'seats'>, rechecks: boolean): Response {
-  if (strategy === 'griefing') return 'dispute';
-  if (rechecks || seats.some(({ dissents }) => dissents === true)) return 'check';
-  return strategy === 'silent' ? 'ignore' : 'confirm';
+export const reviewResponseOf = ({ strategy }: Player, rechecks: boolean): Response =>
+  strategy === 'silent' ? 'ignore' : strategy === 'griefing' ? 'dispute' : rechecks ? 'check' : 'confirm';
+
+/**
+ * Under rules 2 a sponsor also repeats a lease that an auditor has denied, since that auditor may fail to dispute. A
+ * silent one then repeats leases as the others do.
+ */
+export function sponsorResponseOf(
+  player: Player,
+  { seats }: Pick<Lease, 'seats'>,
+  rechecks: boolean,
+  { rules }: Pick<MarketParameters, 'rules'>,
+): Response {
+  if (rules !== 2) return reviewResponseOf(player, rechecks);
+  const repeats = rechecks || seats.some(({ dissents }) => dissents === true);
+  return repeats && player.strategy === 'silent' ? 'check' : reviewResponseOf(player, repeats);
 }
 
 export const approves = ({ strategy }: Player): boolean => strategy !== 'silent';

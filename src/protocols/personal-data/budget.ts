@@ -26,7 +26,7 @@ const Budget = Schema.Struct({
   /** The worker, the data product and the person. A record that is found under other names is foreign. */
   owner: Schema.String,
   limit: Limit,
-  /** One for each pair of sampling rate and noise multiplier. */
+  /** Steps with the same sampling rate and noise multiplier are counted together. */
   charges: Schema.Array(Charge),
   checksum: Schema.Uint8Array,
 });

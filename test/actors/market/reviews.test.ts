@@ -22,7 +22,7 @@ test.each([
   const items = Object.fromEntries(
     Object.entries(held).map(([label, value], record) => [label, { value, era: 1, record, isSaved: true }]),
   );
-  const state = { player: { strategy }, parameters: {}, folders: { job: { items, asking: {} } } };
+  const state = { player: { strategy }, parameters: { rules: 2 }, folders: { job: { items, asking: {} } } };
   const own = { state, set: (changes: object) => void Object.assign(state, changes) };
   const lease = { number: 1, review: [], artifact: 'first', result, seats: [{ dissents }] };
   const at = { step: { observe: () => undefined }, own, job: { id: 'job', terms: {}, lease } };

@@ -148,11 +148,13 @@ describe('a strategy', () => {
       'confirm',
       'dispute',
     ]);
-    const reviews = (rechecks: boolean) =>
+    const reviews = (rechecks: boolean, rules?: 2) =>
       (['silent', 'griefing', 'honest'] as const).map((name) =>
-        strategies.reviewResponseOf(player(name), { seats: [] }, rechecks),
+        strategies.sponsorResponseOf(player(name), { seats: [] }, rechecks, rules ? { rules } : {}),
       );
-    expect([reviews(false), reviews(true)]).toEqual([
+    expect([reviews(false), reviews(true), reviews(false, 2), reviews(true, 2)]).toEqual([
+      ['ignore', 'dispute', 'confirm'],
+      ['ignore', 'dispute', 'check'],
       ['ignore', 'dispute', 'confirm'],
       ['check', 'dispute', 'check'],
     ]);

@@ -6,7 +6,7 @@ import { consentKey, jobIdOf, pricesKey, sponsorKey, type MarketJob } from '../.
 import { fundedMax, jobsPerSponsorMax } from '../../../protocols/market/jobs.ts';
 import { unitsOf } from '../../../protocols/market/prices.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';
-import { approves, reviewResponseOf } from '../../../protocols/market/strategies.ts';
+import { approves, sponsorResponseOf } from '../../../protocols/market/strategies.ts';
 import { makeJob } from '../../../protocols/market/work-proof/kinds.ts';
 import { stateDigest } from '../../../protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../protocols/market/work-proof/training.ts';
@@ -41,7 +41,7 @@ function review(floor: Floor, me: Participant, job: Leased): void {
   const of = { job: id, lease: lease.number };
   const rechecks =
     recheck > 0 && Number(drawBelow(salt, `recheck ${id} ${lease.number}`, BigInt(wholeBps))) < recheck * wholeBps;
-  const response = reviewResponseOf(me, lease, rechecks);
+  const response = sponsorResponseOf(me, lease, rechecks, floor.setting.parameters);
   if (response === 'ignore') return;
   const approve = (): void => (approves(me) ? floor.call(me.account, { type: 'approve', ...of }) : undefined);
   if (floor.ownerOf(lease.worker).downUntil !== null && !lease.review.includes('demanded')) {

@@ -4,7 +4,7 @@ import { uniform } from '../../../kernel/draws.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { witnessKey, type MarketJob } from '../../../protocols/market/entries.ts';
 import { accuracyTask, appendTask } from '../../../protocols/market/exchange/tasks.ts';
-import { approves, reviewResponseOf } from '../../../protocols/market/strategies.ts';
+import { approves, sponsorResponseOf } from '../../../protocols/market/strategies.ts';
 import type { Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { Step } from '../../chain/client/step.ts';
@@ -85,15 +85,12 @@ export function reviewOf(at: At): Wish | undefined {
     step,
     job: { id: job, lease },
     own: {
-      state: { player, workload },
+      state: { player, workload, parameters },
     },
   } = at;
   const { number, review, result: digest, artifact, node } = lease!;
-  const response = reviewResponseOf(
-    player,
-    lease!,
-    decided(at, 'rechecks', () => uniform(step.dice, `recheck ${job}`) < workload.recheck),
-  );
+  const rechecks = decided(at, 'rechecks', () => uniform(step.dice, `recheck ${job}`) < workload.recheck);
+  const response = sponsorResponseOf(player, lease!, rechecks, parameters);
   if (response === 'ignore') return undefined;
   const [result, before] = [fetchedState(at, digest!, [node]), stateOf(at, artifact)];
   const isOdd = result !== undefined && before !== undefined && result.bytes !== before.bytes;

@@ -14,12 +14,14 @@ import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { show, tableLines } from '../../../chain/cli/outcomes.ts';
 import { loadMarket, type MarketFlags } from './market-scenario.ts';
 
+const signed = (share: number): string => `${share > 0 ? '+' : ''}${percent(share)}`;
+
 const rowOf = (name: string, { saved, sampled, convicted, advantage }: Cheat): string[] => [
   name,
   percent(saved),
   percent(sampled),
   percent(convicted),
-  `${advantage > 0 ? '+' : ''}${percent(advantage)}`,
+  signed(advantage),
 ];
 
 function linesOf(parameters: MarketParameters, figures: Deterrence, refusal: string | undefined): string[] {
@@ -44,7 +46,7 @@ function linesOf(parameters: MarketParameters, figures: Deterrence, refusal: str
 }
 
 function shirkingLines(
-  { planted, loss, advantage, fineBpsMin, payMax }: Shirking,
+  { planted, loss, advantage, advantageIfSealed, fineBpsMin, payMax }: Shirking,
   refusal: string | undefined,
 ): string[] {
   const leases = payMax === null ? 'of every size' : `that pay up to ${grouped(payMax)}`;
@@ -53,7 +55,8 @@ function shirkingLines(
     ...tableLines([
       ['audits with a planted error (f)', percent(planted)],
       ['loss of an auditor that misses one (A + F)', `${loss} times the pay`],
-      ['gain of confirming without a check', `${advantage > 0 ? '+' : ''}${percent(advantage)}`],
+      ['gain of confirming without a check', signed(advantage)],
+      ['the same, if it opens no wrong seal', `${signed(advantageIfSealed)}, less its loss for silence`],
     ]),
     '',
     refusal === undefined

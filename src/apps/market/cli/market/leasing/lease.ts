@@ -124,7 +124,9 @@ export async function lease(call: Call<LeaseFlags>, written: string): Promise<Sh
   if (isNew) terminal.words(waiting);
   const report = await awaitLease(call, sent, ({ status }) => status !== 'sending' && status !== 'requested');
   if (report.hasEnded && report.status !== 'settled' && !isNew) {
-    throw leaseFailed(report, 'this lease was made before, and has ended early: a new --name leases once more');
+    const fetching = `${modelCommandOf(call, shortId(report.lease))} with --unfinished takes its last model, and `;
+    const remedy = `${report.modelRound === null ? '' : fetching}a new --name leases once more`;
+    throw leaseFailed(report, `this lease was made before, and has ended early: ${remedy}`);
   }
   if (report.hasEnded && report.done === 0) throw leaseFailed(report, 'no round was confirmed');
   const { json, lines } = shownLease(report);
