@@ -122,7 +122,10 @@ describe('an enrolment', () => {
   test('is refused after a restore, even with later consents', () => {
     const clinic = new Clinic();
     const marks = Object.entries(entriesAfterRestore(year(1990)));
-    clinic.run((vault) => marks.forEach(([handle, value]) => vault.put(handle, value, 'disk')));
+    clinic.run((vault) => {
+      for (const [handle, value] of marks) vault.put(handle, value, 'disk');
+      return null;
+    });
     expect(() => clinic.enrol()).toThrow(new Error('restored'));
   });
 
