@@ -1,4 +1,5 @@
 /** Chooses the steps of a story, each with its strongest reason (moments.ts). */
+import type { Value } from '../../../kernel/codec.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { causalPast, directCauses } from '../causal-past.ts';
 import type { CausalSlice } from '../causal-slice.ts';
@@ -53,6 +54,7 @@ export function chooseSteps(material: Material): Map<number, Reason> {
   const hits = material.culprits.flatMap(({ strikes, messages }) => strikes[0] ?? messages[0] ?? []);
   const begin = [...main, ...hits].reduce((first, { at }) => Math.min(first, at), Infinity);
   take(causesOf([...chosen], material));
+  take(repeatedRequests(material));
   take(stepsOfSlice(material));
   take(rareSteps(material, begin));
   return chosen;
@@ -106,6 +108,30 @@ function* causesOf(chosen: readonly Choice[], { log, steps, routine }: Material)
       if (isAnswer || isItsSave || isRare) yield [cause.sequence, isAnswer || distance === 0 ? 'cause' : 'related'];
       effect = cause;
     }
+  }
+}
+
+const pairsOf = (fields: Value): string[] => leavesOf(fields).map(({ name, value }) => `${name}=${String(value)}`);
+
+/**
+ * A message that a fact's node acted on twice, if all facts name two of its fields. A request that takes effect twice is
+ * routine each time, and may lie far before the facts.
+ */
+function* repeatedRequests({ steps, facts, watches }: Material): Generator<Choice> {
+  const factSteps = facts.flatMap((fact) => steps.get(fact) ?? []);
+  const last = factSteps.at(-1);
+  if (last === undefined || factSteps.length < 2) return;
+  const named = factSteps.map(
+    ({ observed }) =>
+      new Set(observed.filter(({ kind }) => watches.has(kind)).flatMap(({ fields }) => pairsOf(fields))),
+  );
+  const isNamed = (pair: string): boolean => named.every((pairs) => pairs.has(pair));
+  const requests = [...steps.values()]
+    .filter(({ node, sequence }) => node === last.node && sequence <= last.sequence)
+    .filter(({ from, saves }) => from !== null && saves.length > 0)
+    .filter(({ input }) => pairsOf(input.fields).filter(isNamed).length >= 2);
+  for (const alike of Map.groupBy(requests, ({ input }) => `${input.kind} ${pairsOf(input.fields)}`).values()) {
+    if (alike.length > 1) for (const { sequence } of alike.slice(-2)) yield [sequence, 'value'];
   }
 }
 
