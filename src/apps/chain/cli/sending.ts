@@ -101,7 +101,7 @@ const callTypeOf = (action: ValueMap): Value | undefined => (action['call'] as V
 
 /** Any other winner may be the user's own replacement of the transaction, which must then not be sent again. */
 const isOfNode = ({ action }: Transaction, own: Transaction): boolean =>
-  'call' in action && callTypeOf(action) !== callTypeOf(own.action);
+  Object.hasOwn(action, 'call') && callTypeOf(action) !== callTypeOf(own.action);
 
 /** A height at which the transaction is final; undefined while its nonce is unused. */
 async function finalBy(transaction: Transaction, reader: Reader): Promise<number | undefined> {
