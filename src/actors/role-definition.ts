@@ -9,6 +9,7 @@ import type { RecoveryRule } from '../kernel/recovery.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
+import type { CarrierDefinition } from './carrier.ts';
 
 /** Who decides in a committee, as one of its nodes knows it. */
 export type CommitteeView = {
@@ -79,6 +80,8 @@ export interface RoleDefinition {
   readonly kindsOfStrangers?: readonly string[];
   /** Operations that a program of the role's own serves, such as `orrery peer`. Scenarios can call them too. */
   readonly hostedOperations?: Readonly<Record<string, HostedOperation>>;
+  /** Lets a scenario's `carry` send the frames of other nodes on its machine over it. */
+  readonly carrier?: CarrierDefinition;
   /** Makes its node a proxy in the simulator: all connections of the clients lead through it (simulator/proxying). */
   readonly proxies?: (config: ValueMap) => {
     readonly clients: readonly NodeId[];

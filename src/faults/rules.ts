@@ -34,6 +34,10 @@ export function concerns(rule: FrameRule, frame: Frame): boolean {
   );
 }
 
+/** The rules that strike a carried frame itself. All others are about links, and strike the frames of its carrier. */
+export const messageRules = (rules: readonly FrameRule[]): FrameRule[] =>
+  rules.filter(({ messages }) => messages !== undefined);
+
 /** Which chances of a link fault strike this frame; each has an index of its own. */
 function strike(rule: FrameRule, frame: Frame, index: number, chance: number | undefined): boolean {
   if (chance === undefined) return false;

@@ -50,6 +50,10 @@ export const limits = {
   timerNameLengthMax: 17_000_000,
   /** Frames that wait in one sender's queue for one peer before `sendRefused`. */
   sendQueueFramesMax: 4_096,
+  /** Bytes of frames and blobs that wait for a carrier between two nodes, and so also those of one frame. */
+  carriedBytesMax: 256 * 1024 * 1024,
+  /** Nodes that share one machine. */
+  nodesOfMachineMax: 64,
   /** Keys remembered for occurrence counting, per node, peer and kind. */
   occurrenceKeysMax: 1_024,
   /** Microsteps of one statechart step; a cycle of `always` ends here as `crash`. */

@@ -27,6 +27,7 @@ export type WorldData = {
   'world-key-leaked': { node: NodeId };
   'world-killed': { incarnation: number; how: string };
   'world-left': { incarnation: number; how: string };
+  'world-link-used': { to: NodeId; kind: string };
   /** `call` is unique in the run. A private field of `input` is `{ private: HANDLE }`, as the actor sees it. */
   'world-operation-called': {
     call: string;
@@ -87,6 +88,7 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-key-leaked': 'the intruder has read the static keys of `node`',
   'world-killed': 'an incarnation ended: `incarnation` counts it, `how` says whether by a kill or a loss of power',
   'world-left': 'a node shut down gracefully',
+  'world-link-used': 'in a run with `carry`, the first frame of this node came over a link `to` another: its `kind`',
   'world-operation-called': 'a `client` called the operation `name` of this node with an `input`: `call` is its id',
   'world-operation-ended':
     'a `call` ended: its `outcome` is answered, with a `result`, or declined or unknown, with a `reason`',

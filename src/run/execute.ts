@@ -25,6 +25,7 @@ import { printable } from '../kernel/plain-words.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
+import { figuresOf } from '../scenario/carry.ts';
 import { loadHistoryJudge } from '../scenario/linearizable.ts';
 import { prepare, type Prepared, type Supplies } from '../scenario/prepare.ts';
 import type { Registry } from '../scenario/registry.ts';
@@ -101,7 +102,8 @@ export async function execute(scenario: ResolvedScenario, registry: Registry, po
   const loading = loadHistoryJudge(scenario, registry);
   if (loading !== undefined) await loading;
   const calls = scenario.calls && (await ownerFor(scenario.calls, scenario, registry, ports));
-  return new RunningScenario(scenario, registry, ports, calls).run();
+  const carriage = scenario.carry && (await carriageFor(scenario, registry));
+  return new RunningScenario(scenario, registry, ports, { calls, carriage }).run();
 }
 
 /** What makes the calls of a scenario in its world. */
@@ -114,6 +116,14 @@ export async function ownerFor(
   const { SimCalls } = await import('../simulator/calls.ts');
   const options = { plan, modules, pure, stalledAfterUs, virtualTimeMaxUs };
   return (parts) => new SimCalls(parts, { ...options, onMade: (call) => witness?.called?.(call) });
+}
+
+/** What makes the carriages of a scenario with `carry` in its world. */
+export async function carriageFor(scenario: ResolvedScenario, registry: Registry): Promise<Owners['carriage']> {
+  const { SimCarriage } = await import('../simulator/carriage.ts');
+  const { machines, carry = [] } = scenario;
+  const figures = new Map(carry.map((rule) => [rule.over, figuresOf(rule, scenario, registry)]));
+  return (parts) => new SimCarriage(parts, { machines, carry, figures });
 }
 
 /** The options of a world that follow from its scenario. */
@@ -147,6 +157,9 @@ export function worldOptionsOf(
     wire,
   };
 }
+
+/** The parts of a world that call operations of its nodes. They are loaded on demand. */
+type Owners = Pick<SimWorldOptions, 'calls' | 'carriage'>;
 
 type EndReason = Extract<Progress, { kind: 'done' }>['why'];
 
@@ -185,7 +198,7 @@ class RunningScenario {
   /** Set while the run is in a warm start that it will save. */
   #saving: { readonly slot: StartSlot; readonly untilUs: number; readonly observations: Observation[] } | undefined;
 
-  constructor(scenario: ResolvedScenario, registry: Registry, ports: ExecutePorts, calls: SimWorldOptions['calls']) {
+  constructor(scenario: ResolvedScenario, registry: Registry, ports: ExecutePorts, owners: Owners) {
     this.#scenario = scenario;
     this.#ports = ports;
     this.#began = ports.wallSeconds();
@@ -210,13 +223,13 @@ class RunningScenario {
       },
     });
     this.#signer = saved?.signer ?? new RememberingSigner(identities, sha256);
-    this.#world = this.#makeWorld(registry, this.#signer, calls);
+    this.#world = this.#makeWorld(registry, this.#signer, owners);
   }
 
-  #makeWorld(registry: Registry, signer: SignerPort, calls: SimWorldOptions['calls']): SimWorld {
+  #makeWorld(registry: Registry, signer: SignerPort, owners: Owners): SimWorld {
     return new SimWorld({
       ...worldOptionsOf(this.#scenario, registry, this.#prepared, this.#ports),
-      calls,
+      ...owners,
       runner: this.#ports.runnerFor(this.#blobs),
       blobs: this.#blobs,
       signer,

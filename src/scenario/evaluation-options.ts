@@ -4,6 +4,7 @@
  */
 import { faultKindOf } from '../faults/registry.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
+import { nothingAroundCarrier } from '../judge/around-carrier.ts';
 import { builtInInvariants } from '../judge/built-in-invariants.ts';
 import type { EvaluationOptions, Expectation as JudgedExpectation } from '../judge/evaluate.ts';
 import { measuredProperty, measureProperty, scoredProperty } from '../judge/measures.ts';
@@ -31,11 +32,12 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
     if (measure.measuredBy !== undefined) invariants.push(measuredProperty(measure, measure.measuredBy));
   }
   const modelled = scenario.linearizable && linearizablePropertyOf(vocabulary, scenario.linearizable);
-  if (modelled !== undefined) invariants.push(modelled);
+  const ofScenario = [modelled, scenario.carry && nothingAroundCarrier(scenario)].filter((one) => one !== undefined);
+  invariants.push(...ofScenario);
   const expectations = scenario.expect
     .map((expectation) => judged(expectation, vocabulary))
     .map(({ property, breaks }) => ({
-      property: property.name === modelled?.name ? modelled : guarded(property),
+      property: ofScenario.find(({ name }) => name === property.name) ?? guarded(property),
       breaks,
     }));
   const thrownWords = (thrown: unknown): string => `${wordsOfThrown(thrown)}${placeOfThrown(thrown)}`;

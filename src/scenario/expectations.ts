@@ -5,6 +5,7 @@
  * registry; `eventually: { accuracy: ">= 0.90", within: 20 rounds }` bounds one of its measures.
  */
 import * as Schema from 'effect/Schema';
+import { aroundCarrierPhrase, nothingAroundCarrier } from '../judge/around-carrier.ts';
 import { measureWords } from '../judge/measures.ts';
 import { assert } from '../kernel/assert.ts';
 import { satisfied, type Property, type PropertyKind } from '../kernel/properties.ts';
@@ -40,7 +41,15 @@ function canonicalName({ properties, records }: Registry, phrase: string): strin
 function phrasesOf(registry: Registry): string[] {
   const { properties, records } = registry;
   const aliases = [...properties.values()].flatMap(({ property }) => property.alias ?? []);
-  return [...new Set([...properties.keys(), ...aliases, ...records.keys(), linearizablePhrase(registry)])];
+  return [
+    ...new Set([
+      ...properties.keys(),
+      ...aliases,
+      ...records.keys(),
+      linearizablePhrase(registry),
+      aroundCarrierPhrase,
+    ]),
+  ];
 }
 
 /** The property of a name; without one, that an observation of this kind is made, `sometimes` or `eventually`. */
@@ -51,6 +60,7 @@ export function propertyOfPhrase(
 ): Property | undefined {
   const { properties, records } = registry;
   if (phrase === linearizablePhrase(registry)) return linearizablePropertyOf(registry);
+  if (phrase === aroundCarrierPhrase && !properties.has(phrase)) return nothingAroundCarrier({});
   if (properties.has(phrase) || !records.has(phrase)) return properties.get(phrase)?.property;
   const kind = asked === 'eventually' ? asked : 'sometimes';
   return { name: phrase, kind, watches: [phrase], start: () => null, observe: () => satisfied };

@@ -137,6 +137,7 @@ export function specificationsOf(
     .map(([key, section]) => [registry.sections.get(key)?.configures ?? key, section] as const);
   const running = (role: RoleDefinition, nodes: readonly NodeId[]): NodeSpecification[] => {
     const common = configurationOf(role, sections, counts, ids);
+    if (scenario.carry?.some(({ over }) => over === role.carrier?.name) === true) common['carrying'] = true;
     if (role.knowsKeysOf !== undefined) {
       common['publicKeys'] = keysOf(role.knowsKeysOf, supplies.withKeys ?? ids, supplies.publicKeyOf);
     }

@@ -106,6 +106,8 @@ export type YoungerKey =
   | 'cryptography'
   | 'radio'
   | 'devices'
+  | 'machines'
+  | 'carry'
   | 'linearizable'
   | 'operate'
   | 'workload';

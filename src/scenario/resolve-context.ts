@@ -3,6 +3,7 @@ import type { Latency } from '../faults/environment.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { Machine } from '../kernel/machines.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath, ReportProblem } from './problems.ts';
 import type { Registry } from './registry.ts';
@@ -21,6 +22,8 @@ export interface ResolveContext {
   readonly latency: Latency;
   /** Nodes that a number in a selector draws only where no others are left, because they may be absent. */
   readonly drawnLast?: ReadonlySet<NodeId>;
+  /** Nodes that share a machine; absent where none do. */
+  readonly machines?: readonly Machine[];
   readonly report: ReportProblem;
 }
 

@@ -16,6 +16,7 @@ import type { Micros } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
 import { checkTogether } from './bounds.ts';
 import { hasCalls, resolveCalls } from './calls.ts';
+import { resolvePlacing } from './carry.ts';
 import { drawChaos } from './chaos/draw.ts';
 import { readChaos, type ChaosPlan } from './chaos/read.ts';
 import { decodeSource, type DecodedSource } from './decode-source.ts';
@@ -147,7 +148,7 @@ class Resolver {
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words, vocabulary) };
     this.#addDefaults(sections, environment.network.bandwidthBitsPerSecond);
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
-    const context: ResolveContext = {
+    const unplaced: ResolveContext = {
       nodes: new Map(present.map((role) => [role, nodes[role]!.map((index) => makeNodeId(role, index))])),
       vocabulary,
       sections,
@@ -156,6 +157,8 @@ class Resolver {
       latency: environment.network.latency,
       report: this.#report,
     };
+    const placing = resolvePlacing(words, this.#registry, unplaced);
+    const context = { ...unplaced, ...placing };
     const expect =
       this.#options.isUnjudged === true
         ? []
@@ -177,6 +180,7 @@ class Resolver {
       roles: codeFiles(words.roles ?? {}, this.#versionFiles(), sections, vocabulary, modules),
       sections,
       weather: { ...environment, ...this.#devices(words, { ...context, key: context.startKey }) },
+      ...placing,
       wrap: resolveWrap(words.wrap ?? {}, expect, { ...context, key: context.startKey }),
       faults,
       ...(calls && { calls }),
@@ -225,7 +229,7 @@ class Resolver {
     const given = words[key] as RadioWords | undefined;
     if (given === undefined) return {};
     const stream = [...protocols.values()].find(({ transport }) => transport === 'stream');
-    if (stream !== undefined) {
+    if (stream !== undefined && words[youngerKey('carry', this.#registry)] === undefined) {
       this.#report([key], `carries only datagrams, but the protocol ${stream.name} uses streams`);
     }
     return { radio: resolveRadio(given, (path, message) => this.#report([key, ...path], message)) };

@@ -9,6 +9,7 @@ import type { Environment } from '../faults/environment.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { CarryRule, Machine } from '../kernel/machines.ts';
 import type { PropertyKind } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { LinearizableWords } from './linearizable.ts';
@@ -78,6 +79,10 @@ export interface ResolvedScenario {
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** Stored in the headers of traces under this name. */
   readonly weather: Environment;
+  /** Left out where every node has a machine to itself. */
+  readonly machines?: readonly Machine[];
+  /** Left out where no frame is carried. */
+  readonly carry?: readonly CarryRule[];
   readonly wrap: readonly Wrap[];
   readonly faults: readonly Fault[];
   /** What `operate` and `workload` say; left out where no operation is called. */

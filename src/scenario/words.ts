@@ -10,12 +10,14 @@ import { assert } from '../kernel/assert.ts';
 import { limits } from '../kernel/limits.ts';
 import { DurationUs, DurationUsOrOff, Share, described } from '../protocols/quantities.ts';
 import { callKeys } from './call-words.ts';
+import { carryWords } from './carry.ts';
 import { chaosWords, type ChaosWords } from './chaos/words.ts';
 import { devicesWords } from './devices.ts';
 import { environmentWords } from './environment.ts';
 import { expectationWords, type ExpectationWords } from './expectations.ts';
 import { faultWords, reseedWords, selectorSchemas, type FaultWords } from './fault-words.ts';
 import { linearizableWords } from './linearizable.ts';
+import { machinesWords } from './machines.ts';
 import { radioWords } from './radio.ts';
 import { dataFolderKey, youngerKey, type Registry } from './registry.ts';
 import { warmWords } from './warm.ts';
@@ -177,6 +179,8 @@ function makeSchema(registry: Registry): LooseSchema {
     [youngerKey('warm', registry)]: optional(warmWords),
     [youngerKey('radio', registry)]: optional(radioWords),
     [youngerKey('devices', registry)]: optional(devicesWords(selectorSchemas([...registry.roles.keys()]).who)),
+    [youngerKey('machines', registry)]: optional(machinesWords),
+    [youngerKey('carry', registry)]: optional(carryWords(selectorSchemas([...registry.roles.keys()]).who)),
   };
   const lifted = [...registry.sections.values()].flatMap(({ topLevel = {} }) => Object.entries(topLevel));
   const ofSections = Object.fromEntries(lifted.map(([key, schema]) => [key, optional(schema)]));

@@ -13,6 +13,7 @@ import { faultKindOf } from '../faults/registry.ts';
 import { assert } from '../kernel/assert.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { callWordsOf } from './call-words.ts';
+import { placingWordsOf } from './carry.ts';
 import { devicesWordsOf } from './devices.ts';
 import { environmentWordsOf } from './environment.ts';
 import { expectationWordsOf } from './expectations.ts';
@@ -88,6 +89,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     ...environmentWordsOf(scenario.weather),
     ...(scenario.weather.radio && { [youngerKey('radio', registry)]: radioWordsOf(scenario.weather.radio) }),
     ...(devices && { [youngerKey('devices', registry)]: devicesWordsOf(devices, nodesOf(scenario)) }),
+    ...placingWordsOf(scenario, registry),
     wrap: wrapWordsOf(scenario.wrap),
     ...(scenario.calls && callWordsOf(scenario.calls, registry)),
     faults: scenario.faults.map((fault) => faultWordsOf(fault, registry)),

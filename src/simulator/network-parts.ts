@@ -9,6 +9,7 @@ import type { InputEvent } from '../kernel/contract.ts';
 import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { SimCarriage } from './carriage.ts';
 import type { Chance } from './chance.ts';
 import { peerOf, type Connection, type ConnectionTable } from './connections.ts';
 import type { Devices } from './devices.ts';
@@ -37,6 +38,7 @@ export interface AroundNetwork {
   readonly radio: Radio | undefined;
   readonly devices: Devices | undefined;
   readonly floods?: Floods | undefined;
+  readonly carriage?: SimCarriage | undefined;
 }
 
 /**
@@ -49,6 +51,7 @@ export class NetworkWorld {
   readonly radio: Radio | undefined;
   readonly devices: Devices | undefined;
   readonly floods: Floods | undefined;
+  readonly carriage: SimCarriage | undefined;
 
   constructor(parts: AroundNetwork) {
     this.#parts = parts;
@@ -56,6 +59,7 @@ export class NetworkWorld {
     this.radio = parts.radio;
     this.devices = parts.devices;
     this.floods = parts.floods;
+    this.carriage = parts.carriage;
   }
 
   get now(): Micros {

@@ -98,6 +98,7 @@ export class Network implements TransportPort {
 
   #carry(frame: Frame): void {
     const { world } = this.#parts;
+    if (world.carriage?.takes(frame) === true) return;
     if (frame.receiver === frame.sender) {
       world.push(world.now + 1, frame.drawKey, {
         kind: 'frame',
@@ -174,6 +175,7 @@ export class Network implements TransportPort {
       direction.delivered = Math.max(direction.delivered, event.order); // Channels overtake each other.
       world.proxying?.arrived(event);
     }
+    world.carriage?.sawOnLink(frame);
     this.#taps.sight(frame, event.left);
     world.deliver(frame);
   }
@@ -226,10 +228,12 @@ export class Network implements TransportPort {
   release(fault: string): void {
     const holding = this.#parts.connections.where(({ forth, back }) => holdsFrames(forth) || holdsFrames(back));
     for (const connection of holding) this.#streams.release(connection, fault);
+    this.#parts.world.carriage?.release(fault);
   }
 
   nodeStopped(node: NodeId, how: 'kill' | 'powerOff' | 'leave'): void {
     this.#parts.world.floods?.stopped(node);
+    this.#parts.world.carriage?.nodeStopped(node, how);
     for (const connection of this.#parts.connections.of(node)) this.#breaks.nodeStopped(connection, node, how);
     if (how !== 'leave') this.#parts.links.clearEgress(this.#parts.world.node(node).index);
     const {

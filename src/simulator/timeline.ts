@@ -149,6 +149,12 @@ export interface ViewDownEvent {
   readonly admitted: boolean;
 }
 
+/** What is due for a carriage: its next operation, after what the last one brought, or a time of one pair. */
+export type CarriageTurn =
+  | { readonly what: 'sending' | 'receiving'; readonly contents: readonly Uint8Array[] }
+  | { readonly what: 'wake'; readonly node: NodeId; readonly peer: NodeId }
+  | { readonly what: 'boarding'; readonly node: NodeId; readonly peer: NodeId };
+
 export type SimEvent =
   | FrameEvent
   /** Opens the incarnation of that number, unless something else has opened it before. */
@@ -196,6 +202,7 @@ export type SimEvent =
   | { readonly kind: 'attacker'; readonly fault: string }
   /** A call of an operation begins, or its time is over (faults/calls). */
   | { readonly kind: 'call'; readonly moment: string }
+  | { readonly kind: 'carriage'; readonly carrier: NodeId; readonly incarnation: number; readonly turn: CarriageTurn }
   | { readonly kind: 'radio' }
   | { readonly kind: 'devices' }
   | { readonly kind: 'floods' }

@@ -10,6 +10,7 @@ import type { Value } from '../kernel/codec.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { CallParts, SimCalls } from './calls.ts';
+import type { CarriageParts, SimCarriage } from './carriage.ts';
 import type { Watcher } from './recorder.ts';
 import type { Recording } from './recording.ts';
 import type { SteeredParts } from './steering.ts';
@@ -40,6 +41,8 @@ export interface SimWorldOptions {
   readonly faults: readonly Fault[];
   /** Makes the owner of the nodes, in a run that calls operations. */
   readonly calls?: ((parts: CallParts) => SimCalls) | undefined;
+  /** Makes the carriages, in a run with `carry`. */
+  readonly carriage?: ((parts: CarriageParts) => SimCarriage) | undefined;
   /** Is given the parts through which a search changes the faults of a running world. */
   readonly steer?: ((parts: SteeredParts) => void) | undefined;
   readonly reseed: readonly Reseed[];

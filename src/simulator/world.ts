@@ -21,6 +21,7 @@ import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
 import { Attackers, hasAttacker } from './attackers.ts';
 import type { SimCalls } from './calls.ts';
+import type { SimCarriage } from './carriage.ts';
 import { Chance } from './chance.ts';
 import { innermostStates, statesOfRoles } from './chart-states.ts';
 import { checkpointOf, restoreCheckpoint, type WorldParts } from './checkpoint.ts';
@@ -70,6 +71,7 @@ export class SimWorld {
   readonly #devices: Devices | undefined;
   readonly #floods: Floods | undefined;
   readonly #calls: SimCalls | undefined;
+  readonly #carriage: SimCarriage | undefined;
   readonly #playback: Playback | undefined;
   readonly #told: RecordedEvents | undefined;
   readonly #standstill: Standstill | undefined;
@@ -131,7 +133,14 @@ export class SimWorld {
     this.#radio = options.environment.radio && new Radio(options.environment.radio, aroundRadio);
     this.#floods = this.#makeFloods();
     const optional = { playback, proxying: this.#proxying, radio: this.#radio, devices, floods: this.#floods };
-    const around = new NetworkWorld({ timeline, nodes, recorder, intake, faults, ...optional });
+    const shared = { timeline, nodes, recorder, intake, faults };
+    const carriage = (this.#carriage = options.carriage?.({
+      ...options,
+      ...options.environment.network,
+      ...shared,
+      chance,
+    }));
+    const around = new NetworkWorld({ ...shared, ...optional, carriage });
     const taps = new Taps(specifications, timeline);
     this.#network = new Network(around, options.environment.network, chance, specifications.length, taps);
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
@@ -193,7 +202,8 @@ export class SimWorld {
       timers: this.#timers,
       standstill: this.#standstill,
       triggers: this,
-      ownerOf: this.#options.calls && ((id) => ({ answered: (...end) => this.#calls!.answered(id, ...end) })),
+      ownerOf:
+        (this.#options.calls ?? this.#carriage) && ((id) => ({ answered: (...end) => this.#answered(id, ...end) })),
     };
     for (const specification of specifications) {
       const clock = drawnClock(this.#chance.standing(`${specification.id} clock`), environment.clock);
@@ -241,6 +251,11 @@ export class SimWorld {
   /** Within a shared start an observation triggers no fault. */
   triggerFaults(kind: string, data: ValueMap): void {
     if (this.#branchAt === undefined) this.#faults.recorded(kind, data);
+  }
+
+  #answered(...[node, call, outcome, shown]: Parameters<SimCalls['answered']>): void {
+    this.#carriage?.answered(node, call, outcome);
+    this.#calls?.answered(node, call, outcome, shown);
   }
 
   #nodeStopped(...[node, how]: Parameters<Network['nodeStopped']>): void {
@@ -378,6 +393,8 @@ export class SimWorld {
         return this.#attackers?.of(event.fault)?.wake?.();
       case 'call':
         return this.#calls!.driver.due(event.moment);
+      case 'carriage':
+        return this.#carriage!.due(event.carrier, event.incarnation, event.turn);
       case 'radio':
         return this.#radio!.step();
       case 'devices':
@@ -393,6 +410,7 @@ export class SimWorld {
   #start(event: Extract<SimEvent, { kind: 'start' }>): void {
     const wasDark = this.#node(event.node).status === 'dark';
     this.#lifecycle.start(event);
+    this.#carriage?.nodeStarted(event.node);
     if (wasDark) this.#retryDials();
   }
 
@@ -453,23 +471,17 @@ export class SimWorld {
     yield* this.#timeline.values();
     yield* this.#network.values();
     yield* this.#compute.values();
+    yield* this.#carriage?.values() ?? [];
     if (this.#attackers !== undefined) yield this.#attackers.save();
   }
 
   #parts(): WorldParts {
     const [timeline, network, compute, faults] = [this.#timeline, this.#network, this.#compute, this.#faults];
     const own = { timeline, network, compute, faults, lifecycle: this.#lifecycle, recorder: this.#recorder };
-    const rest = {
-      ...own,
-      ...(this.#calls === undefined ? {} : { calls: this.#calls }),
-      ...(this.#proxying === undefined ? {} : { proxying: this.#proxying }),
-      ...(this.#radio === undefined ? {} : { radio: this.#radio }),
-      ...(this.#devices === undefined ? {} : { devices: this.#devices }),
-      ...(this.#floods === undefined ? {} : { floods: this.#floods }),
-      ...(this.#attackers === undefined ? {} : { attackers: this.#attackers }),
-      ...(this.#playback === undefined ? {} : { playback: this.#playback }),
-      ...(this.#standstill === undefined ? {} : { standstill: this.#standstill }),
-    };
+    const links = { proxying: this.#proxying, radio: this.#radio, devices: this.#devices, floods: this.#floods };
+    const others = { attackers: this.#attackers, playback: this.#playback, standstill: this.#standstill };
+    const all = Object.entries({ ...own, calls: this.#calls, ...links, ...others, carriage: this.#carriage });
+    const rest = Object.fromEntries(all.flatMap(([name, part]) => (part === undefined ? [] : [[name, part]])));
     return { blobs: this.#options.blobs, chance: this.#chance, nodes: this.#nodes, rest };
   }
 

@@ -10,7 +10,7 @@ import { wordsOfThrown } from '../../host/thrown-words.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { AnswersInMemory } from '../../platform/programs/kept-answers.ts';
 import { watched } from '../../platform/watchdog.ts';
-import { ownerFor } from '../../run/execute.ts';
+import { carriageFor, ownerFor } from '../../run/execute.ts';
 import { TrialRunner, type TrialOptions } from '../../run/trial.ts';
 import { loadHistoryJudge } from '../../scenario/linearizable.ts';
 import { programOf } from '../../scenario/programs.ts';
@@ -223,7 +223,8 @@ export class GuidedSearch {
     const scenario = this.#bounds.baseOf(seed);
     const machine = this.#trials.machineFor(files, this.#program);
     const calls = scenario.calls && (await ownerFor(scenario.calls, scenario, registry, { pure: false }));
-    this.#brancher.addStage(scenario, { registry, machine, calls });
+    const carriage = scenario.carry && (await carriageFor(scenario, registry));
+    this.#brancher.addStage(scenario, { registry, machine, calls, carriage });
   }
 
   /** The failure of the branch that has just ended, if any: one of a new cause first. */

@@ -30,6 +30,7 @@ export interface StageSupplies {
   readonly registry: Registry;
   readonly machine: Machine;
   readonly calls: SimWorldOptions['calls'];
+  readonly carriage?: SimWorldOptions['carriage'];
   readonly witness: Witness;
 }
 
@@ -68,7 +69,7 @@ export class Stage {
   readonly #dataBytes: number;
   #start: SavedStage | undefined;
 
-  constructor(scenario: ResolvedScenario, { registry, machine, calls, witness }: StageSupplies) {
+  constructor(scenario: ResolvedScenario, { registry, machine, calls, carriage, witness }: StageSupplies) {
     const { sha256, signatures: scheme } = machine;
     const identities = new SimulatedIdentities({ seed: scenario.seed, sha256, scheme });
     const blobs = (this.#blobs = new BlobStore(sha256));
@@ -86,6 +87,7 @@ export class Stage {
       ...worldOptionsOf(scenario, registry, prepared, { ...machine, pure: false }),
       stalledAfterUs: null,
       calls,
+      carriage,
       blobs,
       runner: machine.runnerFor(blobs),
       signer: new RememberingSigner(identities, sha256),

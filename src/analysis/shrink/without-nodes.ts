@@ -8,7 +8,7 @@
 import type { OptionValues } from '../../actors/adversaries/options.ts';
 import { generatorsOf, type CallPlan } from '../../faults/calls/plan.ts';
 import type { Selection } from '../../faults/faults.ts';
-import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
+import { compareNodeIds, makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { readTitle } from '../../kernel/modules.ts';
 import { findMeasure } from '../../protocols/named-measures.ts';
 import { propertyOfPhrase } from '../../scenario/expectations.ts';
@@ -52,7 +52,7 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
       .filter(({ who }) => who.kind === 'state' || who.nodes.length > 0);
   const called = withCalls(scenario, stillCalling(scenario.calls?.written), stillCalling(scenario.calls?.workloads));
   return {
-    ...called,
+    ...placedWithout(called, removed),
     nodes,
     faults,
     wrap,
@@ -60,6 +60,18 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
     sections: keysKept(scenario.sections, vocabulary.sections),
     expect: scenario.expect.filter((expectation) => isSpoken(expectation, vocabulary)),
   };
+}
+
+/** A rule that loses its carriers stays, so that the scenario is refused and does not run without them. */
+function placedWithout(scenario: ResolvedScenario, removed: ReadonlySet<NodeId>): ResolvedScenario {
+  const { machines: before = [], carry: rules = [], ...rest } = scenario;
+  const left = (nodes: readonly NodeId[]): NodeId[] => nodes.filter((node) => !removed.has(node));
+  const machines = before.map(left).filter(({ length }) => length > 1);
+  const carry = rules
+    .map(({ nodes, over, carriers }) => ({ nodes: left(nodes), over, carriers: left(carriers) }))
+    .filter(({ nodes }) => nodes.length > 0);
+  machines.sort((a, b) => compareNodeIds(a[0]!, b[0]!));
+  return { ...rest, ...(machines.length > 0 && { machines }), ...(carry.length > 0 && { carry }) };
 }
 
 /** The scenario with these calls and workloads, and without the generators of others. */

@@ -1,4 +1,5 @@
 /** The calls of a scenario as data: those that it writes out, and the workloads that draw more. */
+import { isCarrying } from '../../actors/carrier.ts';
 import type { HostedOperation, OperationDefinitions, RoleDefinition } from '../../actors/role-definition.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -98,7 +99,7 @@ export function operationOf(role: RoleDefinition, name: string): HostedOperation
 export const isAwaited = (
   { role, config }: { readonly role: RoleDefinition; readonly config: ValueMap },
   hasCalls: boolean,
-): boolean => role.concludes === true && !(hasCalls && role.staysForCalls?.(config) === true);
+): boolean => role.concludes === true && !isCarrying(config) && !(hasCalls && role.staysForCalls?.(config) === true);
 
 /** The plan for the header of a trace. Beside a role with private fields it has no values, which may be secrets. */
 export function withoutSecrets(plan: CallPlan, roles: readonly RoleDefinition[]): CallPlan {

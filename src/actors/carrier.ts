@@ -1,0 +1,45 @@
+/**
+ * What a role promises if other nodes' frames may travel over it (`carry` in a scenario).
+ *
+ * A carrier moves *pieces* between its nodes, and may lose, repeat or reorder them: host/carriage repairs that. It
+ * answers two operations, of which at most one each is under way:
+ *
+ * - `carry.send { to, content }`: `to` is another node of the carrier. The answer, null, comes when there is room for
+ *   the next piece, and should wait while there is no way at all. A decline loses the piece.
+ * - `carry.receive {}`: the answer, `{ contents }`, comes when at least one piece has arrived.
+ *
+ * If the role has a vault, `content` is a private field, and `contents` may be private references.
+ */
+import type { ValueMap } from '../kernel/codec.ts';
+import type { Micros } from '../kernel/time.ts';
+
+export interface CarrierDefinition {
+  /** What `over` calls it. Roles of one name carry to each other, and state the same figures. */
+  readonly name: string;
+  /** `sections` are those of the scenario, by key. */
+  readonly figures: (sections: Readonly<Record<string, ValueMap>>, network: CarrierNetwork) => CarrierFigures;
+}
+
+/** What a scenario says about the links below a carrier. */
+export interface CarrierNetwork {
+  readonly bandwidthBitsPerSecond: number;
+  /** The number of nodes of each role. */
+  readonly counts: Readonly<Record<string, number>>;
+}
+
+export interface CarrierFigures {
+  /** The most bytes of one `content`; at least 256. */
+  readonly pieceBytesMax: number;
+  /** How fast one node can send at best, in the long run. */
+  readonly bytesPerSecond: number;
+  /** The usual time until the acknowledgement of a piece arrives. No piece is repeated within twice this time. */
+  readonly roundTripUs: Micros;
+  /** How long passengers wait for a silent peer until they get `linkDown`. */
+  readonly patienceUs: Micros;
+}
+
+export const carrySend = 'carry.send';
+export const carryReceive = 'carry.receive';
+
+/** Whether a scenario's `carry` uses the carrier of a node with this configuration. */
+export const isCarrying = (config: ValueMap): boolean => config['carrying'] === true;

@@ -1,0 +1,92 @@
+/** What a carriage holds for one passenger and one peer, as plain data, and what follows from it. */
+import type { CarrierFigures } from '../../actors/carrier.ts';
+import type { Value } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { newIncoming, newOutgoing, type Incoming, type Outgoing } from './lanes.ts';
+import { hasRepeats, hasRoom, newReceiving, newSending, nextTimeOut, type Receiving, type Sending } from './window.ts';
+
+export type Link = {
+  readonly own: number;
+  /** 0 while this end dials. */
+  theirs: number;
+  readonly outgoing: Outgoing;
+  readonly incoming: Incoming;
+  readonly sending: Sending;
+  readonly receiving: Receiving;
+  /** When the dial is sent next. */
+  dialAt: Micros | null;
+  /** When a receipt is owed, and for how many pieces. */
+  receiptAt: Micros | null;
+  unreceipted: number;
+  /** Since when this end has waited for the peer in vain. */
+  heardAt: Micros;
+  /** Whether its node has left. */
+  isClosing: boolean;
+};
+
+export type Pair = {
+  readonly node: NodeId;
+  readonly peer: NodeId;
+  /** The token of the next link, or of the one that this end dials. */
+  unused: number;
+  link: Link | null;
+  /** The token of a dial that awaits its answer. */
+  caller: number | null;
+  /** The end of a link, of which the peer is to be told. */
+  farewell: { readonly mine: number; readonly yours: number; readonly ending: 'closed' | 'reset' } | null;
+  wakeAt: Micros | null;
+};
+
+export const newPair = (node: NodeId, peer: NodeId, unused: number): Pair => ({
+  node,
+  peer,
+  unused,
+  link: null,
+  caller: null,
+  farewell: null,
+  wakeAt: null,
+});
+
+export const newLink = (own: number, theirs: number, now: Micros): Link => ({
+  own,
+  theirs,
+  outgoing: newOutgoing(),
+  incoming: newIncoming(),
+  sending: newSending(),
+  receiving: newReceiving(),
+  dialAt: theirs === 0 ? now : null,
+  receiptAt: null,
+  unreceipted: 0,
+  heardAt: now,
+  isClosing: false,
+});
+
+/** Whether parcels have yet to be acknowledged. */
+export const isWaiting = ({ outgoing, sending }: Link): boolean => outgoing.parcels > 0 || sending.flights.length > 0;
+
+export function hasPiece({ link, caller, farewell }: Pair, now: Micros): boolean {
+  if (caller !== null || farewell !== null) return true;
+  if (link === null) return false;
+  if (link.theirs === 0) return link.dialAt! <= now;
+  const { receiptAt, sending, outgoing } = link;
+  return (receiptAt !== null && receiptAt <= now) || hasRepeats(sending) || (outgoing.parcels > 0 && hasRoom(sending));
+}
+
+/** When a link next needs attention; null if only a parcel or a piece can change it. */
+export function deadlineOf(link: Link, figures: CarrierFigures, now: Micros): Micros | null {
+  // A dial or a receipt that is due waits for the carrier, and not for a time.
+  const toSend = [link.dialAt, link.receiptAt].filter((at) => at !== null && at > now);
+  const giveUpAt = isWaiting(link) ? link.heardAt + figures.patienceUs : null;
+  const times = [...toSend, giveUpAt, nextTimeOut(link.sending, figures)].filter((at) => at !== null);
+  return times.length === 0 ? null : Math.max(now, Math.min(...times));
+}
+
+/** A copy that shares only bytes, which never change. */
+export const copyOfPairs = (pairs: readonly Pair[]): Pair[] => copyOf(pairs) as Pair[];
+
+function copyOf(value: Value): Value {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
+  if (Array.isArray(value)) return value.map(copyOf);
+  return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, copyOf(part)]));
+}

@@ -1,0 +1,77 @@
+/**
+ * A piece: what one passenger hands to a carrier for another. It is a canonical list, followed by the sender's
+ * signature of that list.
+ *
+ * A carrier proves no sender. The signature covers both nodes, the tokens of their link and the piece's number, so a
+ * piece is valid for one place in one link.
+ */
+import { signatureBytes } from '../../crypto/identity.ts';
+import { concatBytes } from '../../kernel/bytes.ts';
+import { decode, encode, type Value } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { SignerPort } from '../ports.ts';
+
+/** The next bytes of a lane (lanes.ts). */
+export type Segment = readonly [lane: number, bytes: Uint8Array];
+
+export interface Piece {
+  readonly from: NodeId;
+  readonly to: NodeId;
+  /** The sender's token for the link. */
+  readonly mine: number;
+  /** The receiver's token; 0 asks for one. */
+  readonly yours: number;
+  /** Why the link has ended; empty while it lasts. */
+  readonly ending: '' | 'closed' | 'reset';
+  /** The number of the first piece that the sender lacks. */
+  readonly expected: number;
+  /** Which of the pieces after that one it has, as bits from the lowest of the first byte. */
+  readonly early: Uint8Array;
+  /** Counts the pieces with segments, from 0; 0 in all others. */
+  readonly number: number;
+  readonly segments: readonly Segment[];
+}
+
+/** The most pieces that may be unacknowledged. */
+export const windowPiecesMax = 64;
+
+/** What a segment adds to its bytes at most. */
+export const segmentOverheadBytes = 8;
+
+const version = 1;
+const domain = encode('orrery carried piece');
+
+/** The signature, two tokens, two numbers, `early`, and the heads of all fields. */
+const fixedOverheadBytes = signatureBytes + 2 * 9 + 2 * 5 + windowPiecesMax / 8 + 12;
+
+/** What a piece between two nodes adds to its segments at most. */
+export const pieceOverheadBytes = (from: NodeId, to: NodeId): number => fixedOverheadBytes + from.length + to.length;
+
+export function writePiece(piece: Piece, signer: SignerPort): Uint8Array {
+  const { from, to, mine, yours, ending, expected, early, number, segments } = piece;
+  const body = encode([version, from, to, mine, yours, ending, expected, early, number, segments]);
+  return concatBytes(body, signer.sign(from, concatBytes(domain, body)));
+}
+
+const isCount = (value: Value | undefined): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
+
+const isSegment = (value: Value): value is Segment =>
+  Array.isArray(value) && value.length === 2 && isCount(value[0]) && value[1] instanceof Uint8Array;
+
+/** The piece that bytes claim to be; undefined if they have another form. */
+export function readPiece(content: Uint8Array): Piece | undefined {
+  const list = content.length > signatureBytes ? decode(content, 0, content.length - signatureBytes) : undefined;
+  if (!Array.isArray(list) || list.length !== 10 || list[0] !== version) return undefined;
+  const [, from, to, mine, yours, ending, expected, early, number, segments] = list as readonly Value[];
+  if (typeof from !== 'string' || typeof to !== 'string') return undefined;
+  if (!isCount(mine) || mine === 0 || !isCount(yours) || !isCount(expected) || !isCount(number)) return undefined;
+  if (ending !== '' && ending !== 'closed' && ending !== 'reset') return undefined;
+  if (!(early instanceof Uint8Array) || early.length > windowPiecesMax / 8) return undefined;
+  if (!Array.isArray(segments) || !segments.every(isSegment)) return undefined;
+  return { from, to, mine, yours, ending, expected, early, number, segments };
+}
+
+export function isSignedBy(from: NodeId, content: Uint8Array, signer: SignerPort): boolean {
+  const body = content.subarray(0, -signatureBytes);
+  return signer.verify(from, concatBytes(domain, body), content.subarray(-signatureBytes));
+}
