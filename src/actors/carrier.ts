@@ -18,6 +18,11 @@ export interface CarrierDefinition {
   readonly name: string;
   /** `sections` are those of the scenario, by key. */
   readonly figures: (sections: Readonly<Record<string, ValueMap>>, network: CarrierNetwork) => CarrierFigures;
+  /** Why it cannot carry in a scenario with so many nodes of each role, and what to do. */
+  readonly whyUnfit?: (
+    sections: Readonly<Record<string, ValueMap>>,
+    counts: CarrierNetwork['counts'],
+  ) => string | undefined;
 }
 
 /** What a scenario says about the links below a carrier. */

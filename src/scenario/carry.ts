@@ -79,7 +79,8 @@ function resolveCarry(
   });
   const ways = new Ways({ machines, carry: rules });
   for (const [index, rule] of rules.entries()) {
-    const problem = isSound && (whyCircular(rule, rules, context) ?? whyStranded(rule, ways, context));
+    const problem =
+      isSound && (whyUnfit(rule, context) ?? whyCircular(rule, rules, context) ?? whyStranded(rule, ways, context));
     if (typeof problem === 'string') context.report([key, index], problem);
   }
   return rules;
@@ -120,6 +121,11 @@ function carriersOf(over: string, path: KeyPath, context: ResolveContext): NodeI
     nearest === over ? undefined : nearest,
   );
   return [];
+}
+
+function whyUnfit({ carriers }: CarryRule, context: ResolveContext): string | undefined {
+  const counts = Object.fromEntries([...context.nodes].map(([role, { length }]) => [role, length]));
+  return roleOf(carriers[0]!, context).carrier!.whyUnfit?.(context.sections, counts);
 }
 
 /** A carrier may itself be carried, but not by its own passengers. */

@@ -14,6 +14,7 @@ import { fromPlain, statePartOf } from '../../kernel/rich-values.ts';
 import { Step } from '../../kernel/step.ts';
 import { isObject, isPromise } from '../../kernel/user-calls.ts';
 import { timerId } from '../alarms.ts';
+import { isCarrying } from '../carrier.ts';
 import { roleSetup, type RoleAction } from '../define.ts';
 import { stepActions } from '../step-actions.ts';
 import {
@@ -99,6 +100,7 @@ function firstContext(
     saving: {},
     finished: false,
     ...(isTyped(parts) && { calls: [] }),
+    ...(isCarrying(config) && { isCarrying: true }),
   };
 }
 

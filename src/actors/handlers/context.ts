@@ -19,6 +19,7 @@ export interface HandlerContext {
   readonly incarnation: number;
   readonly known: Readonly<Record<string, readonly NodeId[]>>;
   readonly options: ValueMap;
+  readonly isCarrying?: true;
   state: object;
   /** Of the timers that repeat. */
   periods: Readonly<Record<string, Micros>>;

@@ -88,6 +88,8 @@ export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T[
   readonly self: NodeId;
   /** Rises with each restart. */
   readonly incarnation: number;
+  /** Whether a scenario's `carry` uses the carrier that this role is. */
+  readonly isCarrying: boolean;
   /** The nodes of each role that `knows` names, in id order. */
   readonly known: Readonly<Record<T['known'], readonly NodeId[]>>;
   readonly options: T['options'];

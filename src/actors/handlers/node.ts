@@ -38,6 +38,7 @@ const young = <Closure>(closure: Closure): Closure => closure;
 class HandlerNode implements Node, WithState {
   declare readonly self: Node['self'];
   declare readonly incarnation: Node['incarnation'];
+  declare readonly isCarrying: Node['isCarrying'];
   declare readonly from: Node['from'];
   declare readonly session: Node['session'];
   declare readonly signed: Node['signed'];
@@ -72,6 +73,7 @@ class HandlerNode implements Node, WithState {
     let draws = 0;
     this.self = context.self;
     this.incarnation = context.incarnation;
+    this.isCarrying = context.isCarrying === true;
     this.from = event.from;
     this.session = event.session;
     this.signed = event.signed;

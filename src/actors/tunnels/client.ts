@@ -1,8 +1,9 @@
 /** The role `tunnel-client`: the transport manager, as an actor. */
 import { isRecord } from '../../kernel/rich-values.ts';
-import { scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';
+import { beginCarrying, scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';
 import type { RoleDefinition } from '../define.ts';
 import { role } from '../handlers/role.ts';
+import { tunnelCarrier } from './cargo.ts';
 import { clientAtStart, Manager, startOf, type ClientState } from './manager.ts';
 import { hostedOperations } from './operations.ts';
 import { tunnelProtocol } from './protocol.ts';
@@ -27,6 +28,7 @@ const clientRole = role('tunnel-client', {
   disk: { joules: 0 },
   start(node, { joules }) {
     node.set(startOf(node.options, node.known['gateway'] ?? [], joules));
+    if (node.isCarrying) return node.vault({ what: 'carrying' }, beginCarrying.call({}));
     const [server] = node.known['tunnel-server'] ?? [];
     if (node.options.owner !== 'workload' || server === undefined) return;
     node.vault({ what: 'keys', operation: null }, scenarioKeys.call({ self: node.self, server, clients: [] }));
@@ -50,7 +52,10 @@ const clientRole = role('tunnel-client', {
     linkDown: ({ peer, reason }, node) => stepOf(node, (manager) => manager.routeDown(peer, reason)),
     sendRefused: ({ to, reason }, node) => stepOf(node, (manager) => manager.routeDown(to, reason)),
     vaultDone: ({ ticket, results }, node) =>
-      stepOf(node, (manager) => manager.vaultDone(ticket as Ticket, results[0]!)),
+      stepOf(node, (manager) => {
+        manager.vaultDone(ticket as Ticket, results[0]!);
+        if ((ticket as Ticket).what === 'carrying' && manager.isInRun) node.every('1s', 'account');
+      }),
     vaultRefused: ({ ticket, reason }, node) =>
       stepOf(node, (manager) => manager.vaultRefused(ticket as Ticket, reason)),
     operation: (event, node) => stepOf(node, (manager) => manager.operate(event)),
@@ -60,5 +65,6 @@ const clientRole = role('tunnel-client', {
 export const tunnelClient: RoleDefinition = {
   ...clientRole,
   hostedOperations,
+  carrier: tunnelCarrier,
   staysForCalls: ({ tunnels }) => isRecord(tunnels) && tunnels['owner'] !== 'workload',
 };

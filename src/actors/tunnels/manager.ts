@@ -7,7 +7,14 @@
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
-import { dialLink, digestOfTicket, installKeys, ticketForLink } from '../../protocols/tunnels/tunnel/acts.ts';
+import type { VaultCall } from '../../kernel/vault.ts';
+import {
+  dialLink,
+  digestOfTicket,
+  installKeys,
+  signTicket,
+  ticketForLink,
+} from '../../protocols/tunnels/tunnel/acts.ts';
 import { linksWanted, rank, type Candidate, type Situation } from '../../protocols/tunnels/tunnel/choice.ts';
 import type { ClientStatus, RouteStatus } from '../../protocols/tunnels/tunnel/operations.ts';
 import { defaultRoute, type Route, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
@@ -20,7 +27,8 @@ import {
   withRoundTrip,
   type Quality,
 } from '../../protocols/tunnels/tunnel/quality.ts';
-import type { TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
+import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
+import { operateCargo } from './cargo.ts';
 import { flowName, operateFlow, refusalOf, type InputOf, type OperationEvent } from './operations.ts';
 import { newSession, type Session } from './session.ts';
 import { endAtStart, linkNumber, Step, type EndNode, type EndState, type Link } from './step.ts';
@@ -116,10 +124,13 @@ export class Manager extends Step<ClientLink, ClientState> {
     const link = this.linkOf(peer, number);
     if (link?.phase !== 'dialled') return;
     this.putLink({ ...link, phase: 'opened' });
+    // The server of a carrier speaks first.
+    if (this.node.isCarrying) return;
     this.node.vault({ what: 'exchange', about: link.id }, dialLink.call({ link: link.id, htx: this.htx }));
   }
 
   operate(event: OperationEvent): void {
+    if (operateCargo(this, event)) return;
     const { id, name, input } = event;
     const refusal = refusalOf(this, event, 'tunnel-dial');
     if (refusal !== undefined) return this.node.decline(id, refusal);
@@ -136,6 +147,15 @@ export class Manager extends Step<ClientLink, ClientState> {
     const flow = this.#current.open();
     if (typeof flow === 'string') this.decline(id, flow);
     else this.answer(id, { flow: flowName(this.#current.state.key, flow) });
+  }
+
+  get hasRoom(): boolean {
+    const { link, outbox } = this.peek(this.state.current!);
+    return link !== null && this.state.links[link]!.phase === 'ready' && outbox.weight < this.options.buffer;
+  }
+
+  dispatch(parcel: Parcel): void {
+    this.#current.carry(parcel);
   }
 
   woken(): void {
@@ -177,14 +197,14 @@ export class Manager extends Step<ClientLink, ClientState> {
   override commit(): ClientState {
     const state = super.commit();
     const isEmpty = this.options.battery !== undefined && this.#battery === 0;
-    const isDone = state.current !== null && state.workload.unfinished === 0;
+    const isDone = this.workload !== undefined && state.current !== null && state.workload.unfinished === 0;
     if (isEmpty) {
       this.node.observe('tunnel-battery-empty', {
         policy: this.#situation.policy,
         seconds: this.now / microsPerSecond,
       });
     }
-    if (this.workload === undefined || !(isEmpty || isDone)) return state;
+    if (!this.isInRun || !(isEmpty || isDone)) return state;
     this.observeAccount();
     this.node.finish();
     return state;
@@ -205,7 +225,7 @@ export class Manager extends Step<ClientLink, ClientState> {
 
   protected ticketDone(link: ClientLink, result: Value): void {
     const ticket = result as Uint8Array;
-    if (this.workload !== undefined) this.node.observe('tunnel-ticket-made', { ticket: digestOfTicket(ticket) });
+    if (this.isInRun) this.node.observe('tunnel-ticket-made', { ticket: digestOfTicket(ticket) });
     this.node.send(link.peer, 'Open', { link: link.number, ticket });
     this.carried(link, ticket.length);
   }
@@ -378,11 +398,15 @@ export class Manager extends Step<ClientLink, ClientState> {
       });
       if (this.now - idleFrom > freshForUs) this.#changeRoute(index, { quality: unmeasured });
       this.node.observe('tunnel-link-dialled', { route: route.name });
-      this.node.vault(
-        { what: 'ticket', about: id },
-        ticketForLink.call({ profile: this.options.profile, wallUs: this.node.now() }),
-      );
+      this.node.vault({ what: 'ticket', about: id }, this.#ticketFor(id));
     }
+  }
+
+  #ticketFor(link: number): VaultCall {
+    const { node, htx } = this;
+    if (!node.isCarrying) return ticketForLink.call({ profile: htx.profile, wallUs: node.now() });
+    const ends = { client: node.self, server: node.known['tunnel-server']![0]! };
+    return signTicket.call({ link, ends, htx, wallUs: node.now() });
   }
 
   #probe(link: ClientLink): void {

@@ -34,6 +34,7 @@ export const flowName = (session: number, flow: number): string => `${session}.$
 
 /** Why an operation cannot begin. `first` is the one that installs the keys. */
 export function refusalOf(step: Step, { name, input }: OperationEvent, first: OperationName): string | undefined {
+  if (step.node.isCarrying && name !== 'tunnel-status' && name !== 'tunnel-battery') return 'unknownOperation';
   if (step.workload !== undefined || !checks.has(name)) return 'unknownOperation';
   if (!checks.get(name)!(input)) return 'badInput';
   if (name === first) return step.state.hasKeys ? 'alreadyStarted' : undefined;

@@ -7,20 +7,24 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import {
   admitLink,
+  admitSigned,
+  beginCarrying,
   installKeys,
   scenarioKeys,
   tunnelActs,
   type Admission,
 } from '../../protocols/tunnels/tunnel/acts.ts';
+import { hasPlace } from '../../protocols/tunnels/tunnel/carrying.ts';
 import type { ServerStatus } from '../../protocols/tunnels/tunnel/operations.ts';
-import type { TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
+import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
 import type { RoleDefinition } from '../define.ts';
 import { without } from '../handlers/node.ts';
 import { role } from '../handlers/role.ts';
+import { dropParcel, operateCargo, tunnelCarrier } from './cargo.ts';
 import { flowName, hostedOperations, operateFlow, refusalOf, type InputOf, type OperationEvent } from './operations.ts';
 import { tunnelProtocol } from './protocol.ts';
 import { newSession } from './session.ts';
-import { endAtStart, Step, type EndNode, type EndState, type Link, type Ticket } from './step.ts';
+import { endAtStart, hasWorkload, Step, type EndNode, type EndState, type Link, type Ticket } from './step.ts';
 
 /**
  * Links that have no session yet, and links of one session. Beyond each limit, the link that has been silent longest is
@@ -30,7 +34,7 @@ const strangersMax = 64;
 const linksOfSessionMax = 16;
 
 type ServerLink = Link & {
-  /** The client's static key, once the handshake has proved it. */
+  /** The client's static key, once the handshake has proved it. At a carrier, the node that signed the ticket. */
   readonly client: string | null;
   /** When it opened, or last carried bytes of a session. */
   readonly heardAt: Micros;
@@ -54,6 +58,16 @@ type ServerState = EndState<ServerLink> & {
 
 class ServerStep extends Step<ServerLink, ServerState> {
   readonly side = 'server';
+  /** A full queue drops the piece: a wait would hold up those for other clients. */
+  readonly hasRoom = true;
+
+  dispatch(parcel: Parcel): void {
+    const guest = Object.hasOwn(this.state.guests, parcel.to) ? this.state.guests[parcel.to] : undefined;
+    if (guest === undefined) return dropParcel(this, parcel, 'clientAbsent');
+    const weights = Object.values(this.state.guests).map(({ session }) => this.peek(session).outbox.weight);
+    if (!hasPlace(this.peek(guest.session).outbox.weight, weights)) return dropParcel(this, parcel, 'clientQueueFull');
+    this.session(guest.session)!.carry(parcel);
+  }
 
   opened(peer: NodeId, number: number, ticket: Uint8Array): void {
     // A route that reuses a number has forgotten the former link.
@@ -61,15 +75,20 @@ class ServerStep extends Step<ServerLink, ServerState> {
     if (!this.state.hasKeys) return this.node.send(peer, 'Refused', { link: number });
     const id = (this.state.serial += 1);
     this.putLink({ id, peer, number, session: null, sent: 0, client: null, heardAt: this.now });
+    const {
+      node,
+      htx,
+      options: { ticketRate },
+    } = this;
+    const rate = { ...ticketRate, burst: Math.max(ticketRate.burst, 2 * this.#invited) };
     // A live caller is named SOURCE#NUMBER.
-    const caller = { link: id, ticket, source: peer.split('#')[0]!, rate: this.options.ticketRate, htx: this.htx };
-    this.node.vault(
-      { what: 'admit', about: id },
-      admitLink.call({ ...caller, wallUs: this.node.now(), nowUs: this.now }),
-    );
+    const caller = { link: id, ticket, source: peer.split('#')[0]!, rate, htx, wallUs: node.now(), nowUs: this.now };
+    const call = node.isCarrying ? admitSigned.call({ ...caller, server: node.self }) : admitLink.call(caller);
+    node.vault({ what: 'admit', about: id }, call);
   }
 
   operate(event: OperationEvent): void {
+    if (operateCargo(this, event)) return;
     const { id, name, input } = event;
     const refusal = refusalOf(this, event, 'tunnel-serve');
     if (refusal !== undefined) return this.node.decline(id, refusal);
@@ -115,13 +134,17 @@ class ServerStep extends Step<ServerLink, ServerState> {
   protected ticketDone(link: ServerLink, result: Value): void {
     const admission = result as Admission;
     if ('refusal' in admission) return this.expel(link.id, admission.refusal, 'Refused');
-    if (this.workload !== undefined) this.node.observe('tunnel-ticket-admitted', admission);
+    if (this.isInRun) this.node.observe('tunnel-ticket-admitted', { ticket: admission.ticket });
     this.node.send(link.peer, 'Opened', { link: link.number });
-    this.#trim(null, strangersMax);
+    if ('answer' in admission) {
+      this.putLink({ ...link, client: admission.client });
+      this.node.send(link.peer, 'Bytes', { link: link.number, chunks: [admission.answer] });
+    }
+    this.#trim(null, strangersMax + 2 * this.#invited);
   }
 
-  protected handshakeDone(link: ServerLink, client: string): void {
-    this.putLink({ ...link, client });
+  protected handshakeDone(link: ServerLink, key: string): void {
+    this.putLink({ ...link, client: link.client ?? key });
   }
 
   protected control(link: ServerLink, record: TunnelRecord): boolean {
@@ -162,6 +185,11 @@ class ServerStep extends Step<ServerLink, ServerState> {
     }
   }
 
+  /** The clients that a carrier must have room for, also if all come at once. */
+  get #invited(): number {
+    return this.node.isCarrying ? (this.node.known['tunnel-client']?.length ?? 0) : 0;
+  }
+
   get #guests(): [string, Guest][] {
     return Object.entries(this.state.guests).sort(([, a], [, b]) => a.session - b.session);
   }
@@ -175,7 +203,8 @@ class ServerStep extends Step<ServerLink, ServerState> {
       this.endSession(former.session, 'clientBeganAgain');
     }
     if (!(client in this.state.guests)) {
-      if (this.#guests.length >= this.options.sessionsMax) return this.expel(link.id, 'tooManySessions');
+      const sessionsMax = Math.max(this.options.sessionsMax, this.#invited);
+      if (this.#guests.length >= sessionsMax) return this.expel(link.id, 'tooManySessions');
       const session = (this.state.serial += 1);
       this.state.sessions = { ...this.state.sessions, [session]: newSession(session, name) };
       this.state.guests = {
@@ -222,7 +251,8 @@ const serverRole = role('tunnel-server', {
   ticks: true,
   state: atStart,
   start(node) {
-    if (node.options.owner !== 'workload') return;
+    if (node.isCarrying) node.vault({ what: 'carrying' }, beginCarrying.call({}));
+    if (!hasWorkload(node)) return;
     const cast = { self: node.self, server: node.self, clients: node.known['tunnel-client'] };
     node.vault({ what: 'keys', operation: null }, scenarioKeys.call(cast));
     node.every(node.options.workload.every, 'tick');
@@ -243,4 +273,4 @@ const serverRole = role('tunnel-server', {
   },
 });
 
-export const tunnelServer: RoleDefinition = { ...serverRole, hostedOperations };
+export const tunnelServer: RoleDefinition = { ...serverRole, hostedOperations, carrier: tunnelCarrier };

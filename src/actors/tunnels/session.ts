@@ -6,11 +6,13 @@ import {
   emptyOutbox,
   flowWindow,
   weightOf,
+  weightOfPiece,
   withPiece,
   type Outbox,
 } from '../../protocols/tunnels/tunnel/delivery.ts';
-import type { DataPiece, Piece } from '../../protocols/tunnels/tunnel/records.ts';
+import type { DataPiece, Parcel, Piece } from '../../protocols/tunnels/tunnel/records.ts';
 import { without } from '../handlers/node.ts';
+import { unload } from './cargo.ts';
 import type { Step } from './step.ts';
 
 type Flow = {
@@ -45,6 +47,8 @@ export type SessionState = {
   lastWriter: number;
   /** Flows that the server's owner has yet to accept. */
   unaccepted: readonly number[];
+  /** Of a carrier: the weight that has arrived since its last acknowledgement. */
+  unreceipted?: number;
 };
 
 export const newSession = (key: number, name: string): SessionState => ({
@@ -101,6 +105,10 @@ export class Session {
     this.#admitWrites();
   }
 
+  carry({ to, handle, bytes }: Parcel): void {
+    this.#put({ type: 'data', ...this.#place(0), to, handle, bytes });
+  }
+
   read(flow: number, id: string): void {
     if (this.state.flows[flow]!.reader !== null) return this.#step.decline(id, 'busy');
     this.#change(flow, { reader: id });
@@ -133,6 +141,7 @@ export class Session {
   /** Takes the next piece, and drops a repeated one. Returns the rule that the peer has broken, if any. */
   take(piece: Piece, mayOpen: boolean): string | undefined {
     const isNext = piece.seq === this.state.expected;
+    if (this.#step.cargo !== undefined) return this.#takeCarried(piece);
     const flow = this.state.flows[piece.flow];
     const breach =
       piece.seq > this.state.expected ? 'gapInSession' : isNext ? this.#breachOf(piece, flow, mayOpen) : undefined;
@@ -168,6 +177,19 @@ export class Session {
     for (const flow of Object.keys(this.state.flows)) this.#drop(Number(flow), 'sessionEnded');
     this.#step.forget(this.state.outbox.pieces);
     this.#step.node.observe('tunnel-session-ended', { session: this.state.name, reason });
+  }
+
+  #takeCarried(piece: Piece): string | undefined {
+    const { expected, unreceipted = 0 } = this.state;
+    this.state.unreceipted = unreceipted + weightOfPiece(piece);
+    if (piece.seq !== expected || piece.type !== 'data' || piece.to === undefined) {
+      this.#step.forget([piece]);
+      if (piece.seq < expected) return undefined;
+      return piece.seq > expected ? 'gapInSession' : 'badFlow';
+    }
+    this.state.expected += 1;
+    unload(this.#step, { to: piece.to, handle: piece.handle, bytes: piece.bytes });
+    return undefined;
   }
 
   #breachOf(piece: Piece, flow: Flow | undefined, mayOpen: boolean): string | undefined {

@@ -13,12 +13,13 @@ import {
   type Exchange,
   type HtxChoice,
 } from '../../protocols/tunnels/tunnel/acts.ts';
-import { duePieces, outboxWeightMax } from '../../protocols/tunnels/tunnel/delivery.ts';
+import { duePieces, outboxWeightMax, unreceiptedMax } from '../../protocols/tunnels/tunnel/delivery.ts';
 import type { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import type { tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
 import type { TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
-import type { TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
+import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
 import { without, type RoleNode } from '../handlers/node.ts';
+import { changeCargo, newCargo, settleCargo, type CargoState, type PieceTicket } from './cargo.ts';
 import { Session, type SessionState } from './session.ts';
 import { Workload, type WorkloadState } from './workload.ts';
 
@@ -42,7 +43,8 @@ export type EndState<L extends Link> = {
   sessions: Readonly<Record<string, SessionState>>;
   /** When the timer `wake` fires; null if it is not armed. */
   wakeAt: Micros | null;
-  workload: WorkloadState;
+  /** What it has to deliver: the flows of a scenario's workload, or the cargo of a carrier. */
+  workload: WorkloadState & { readonly cargo?: CargoState };
 };
 
 export const endAtStart = {
@@ -58,7 +60,11 @@ export const endAtStart = {
 export type Ticket =
   | { readonly what: 'ticket' | 'admit' | 'exchange' | 'keep' | 'erase'; readonly about: number }
   | { readonly what: 'keys'; readonly operation: string | null }
+  | { readonly what: 'carrying' }
+  | PieceTicket
   | { readonly what: 'digests'; readonly session: string; readonly flow: number; readonly ended: boolean };
+
+const spentMax = 16;
 
 type AnyEnd = RoleNode<{
   messages: typeof routeMessages;
@@ -66,14 +72,19 @@ type AnyEnd = RoleNode<{
   options: TunnelOptions;
   state: object;
   disk: object;
-  known: never;
+  known: 'tunnel-server' | 'tunnel-client';
   timer: 'wake';
 }>;
 
-export type EndNode<State = unknown> = Omit<AnyEnd, 'state' | 'set' | 'save'> & {
+export type EndNode<State = unknown> = Omit<AnyEnd, 'state' | 'set' | 'save' | 'known'> & {
+  readonly known: Partial<AnyEnd['known']>;
   readonly state: State;
   set(state: State): void;
 };
+
+/** Whether the ends make up their content. */
+export const hasWorkload = (node: Pick<EndNode, 'options' | 'isCarrying'>): boolean =>
+  node.options.owner === 'workload' && !node.isCarrying;
 
 /** The number of a link in messages. No restart repeats one. */
 export const linkNumber = (incarnation: number, serial: number): number =>
@@ -95,9 +106,13 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     this.options = node.options;
     this.now = node.mono();
     this.state = { ...state };
-    this.workload = node.options.owner === 'workload' ? new Workload(this) : undefined;
+    this.workload = hasWorkload(node) ? new Workload(this) : undefined;
   }
 
+  /** Whether a carrier takes another piece of its owner. */
+  abstract readonly hasRoom: boolean;
+  /** Sends a carried piece toward its end. */
+  abstract dispatch(parcel: Parcel): void;
   protected abstract keysInstalled(): void;
   /** The vault has made or judged the link's ticket. */
   protected abstract ticketDone(link: L, result: Value): void;
@@ -108,6 +123,16 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
   protected abstract carried(link: L, bytes: number): void;
   /** Does what the state and the time call for. */
   protected abstract settle(): void;
+
+  /** Undefined unless it is a carrier. */
+  get cargo(): CargoState | undefined {
+    return this.state.workload.cargo;
+  }
+
+  /** Whether it is part of a run, whose properties need more observations than an operator does. */
+  get isInRun(): boolean {
+    return this.workload !== undefined || this.cargo?.isDeployed === false;
+  }
 
   session(key: number | null): Session | undefined {
     const state = key === null ? undefined : this.state.sessions[key];
@@ -157,12 +182,16 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
 
   refuse(reason: string): void {
     this.node.reject(reason);
-    if (this.workload !== undefined) this.node.observe('tunnel-refused', { reason });
+    if (this.isInRun) this.node.observe('tunnel-refused', { reason });
   }
 
   /** Erases the content of these records at the end of the step. */
   forget(records: readonly TunnelRecord[]): void {
     for (const record of records) if (record.type === 'data') this.#erased.push(record.handle);
+  }
+
+  erase(handles: readonly string[]): void {
+    this.#erased.push(...handles);
   }
 
   protected get links(): L[] {
@@ -235,6 +264,14 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
       if (ticket.operation !== null) this.node.answer(ticket.operation, null);
       return this.keysInstalled();
     }
+    if (ticket.what === 'carrying') {
+      changeCargo(this, newCargo(result === true));
+      return this.vaultDone({ what: 'keys', operation: null }, null);
+    }
+    if (ticket.what === 'piece') {
+      changeCargo(this, { writer: ticket.operation });
+      return this.dispatch({ to: ticket.to, handle: ticket.handle, bytes: result as number });
+    }
     if (ticket.what === 'digests') return this.workload?.digested(ticket, result as readonly string[]);
     if (ticket.what === 'exchange') return this.#exchanged(ticket.about, result as Exchange);
     const link = this.state.links[ticket.about];
@@ -242,7 +279,7 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
   }
 
   vaultRefused(ticket: Ticket, reason: string): void {
-    if (ticket.what === 'keys' && ticket.operation !== null) return this.node.decline(ticket.operation, reason);
+    if ('operation' in ticket && ticket.operation !== null) return this.node.decline(ticket.operation, reason);
     if (!('about' in ticket)) return this.refuse(reason);
     if (ticket.what === 'keep') return this.endSession(ticket.about, reason);
     if (ticket.about in this.state.links) {
@@ -265,11 +302,22 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
       if (breach !== undefined) this.expel(id, breach);
       if ('flow' in record) flows.add(record.flow);
     }
-    const session = flows.size === 0 ? undefined : this.session(this.state.links[id]?.session ?? link.session);
+    const key = this.state.links[id]?.session ?? link.session;
+    const session = flows.size === 0 ? undefined : this.session(key);
     session?.answerReads(flows);
-    if (session !== undefined) this.tell(id, { type: 'ack', next: session.state.expected });
+    if (this.cargo === undefined) {
+      if (session !== undefined) this.tell(id, { type: 'ack', next: session.state.expected });
+    } else this.#receipt(id, key, unreceiptedMax(this.options));
     if (failure === 'closedByPeer') this.close(id, failure);
     else if (failure !== null && id in this.state.links) this.expel(id, failure);
+  }
+
+  /** Acknowledges on a link what a carrier's session has received, if that weighs at least so much. */
+  #receipt(link: number, key: number | null, weightMin: number): void {
+    if (key === null || !(key in this.state.sessions) || (this.peek(key).unreceipted ?? 0) < weightMin) return;
+    const { state } = this.session(key)!;
+    state.unreceipted = 0;
+    this.tell(link, { type: 'ack', next: state.expected });
   }
 
   /** Returns the rule that the peer has broken, if any. */
@@ -283,25 +331,43 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
 
   /** Ends the step, and returns the new state. */
   commit(): State {
-    for (const { state } of this.#sessions.values()) {
+    const isCarrier = this.cargo !== undefined;
+    for (const { state } of isCarrier ? [] : this.#sessions.values()) {
       if (state.outbox.weight > outboxWeightMax(this.options)) this.endSession(state.key, 'bufferOverflow');
     }
     this.settle();
     this.workload?.proceed();
+    if (isCarrier) settleCargo(this);
     for (const { state } of this.#sessions.values()) {
-      this.state.sessions = { ...this.state.sessions, [state.key]: state };
       const link = state.link === null ? undefined : this.state.links[state.link];
       const due = link === undefined ? [] : duePieces(state.outbox, link.sent);
       for (const piece of due) this.tell(link!.id, piece);
       if (due.length > 0) this.putLink({ ...link!, sent: due.at(-1)!.seq + 1 });
     }
-    for (const [link, records] of this.#records) {
-      if (!(link in this.state.links)) continue;
-      this.node.vault({ what: 'exchange', about: link }, sendRecords.call({ link, nowUs: this.now, records }));
+    const written = [...this.#records].filter(([link]) => link in this.state.links);
+    for (const [link] of isCarrier ? written : []) {
+      const { session } = this.state.links[link]!;
+      if (session !== null && this.peek(session).link === link) this.#receipt(link, session, 1);
     }
-    if (this.#erased.length > 0) {
-      this.node.vault({ what: 'erase', about: 0 }, forgetEntries.call({ handles: this.#erased }));
+    for (const { state } of this.#sessions.values()) {
+      this.state.sessions = { ...this.state.sessions, [state.key]: state };
     }
+    const erased = isCarrier ? this.#spentWith(written.length > 0) : this.#erased;
+    const erasures = erased.length === 0 ? [] : [forgetEntries.call({ handles: erased })];
+    for (const [link, records] of written) {
+      const beside = isCarrier && link === written.at(-1)![0] ? erasures.splice(0) : [];
+      const call = sendRecords.call({ link, nowUs: this.now, records });
+      this.node.vault({ what: 'exchange', about: link }, call, ...beside);
+    }
+    if (erasures.length > 0) this.node.vault({ what: 'erase', about: 0 }, ...erasures);
     return this.state;
+  }
+
+  /** What a carrier erases now. Each command to the vault costs a step, so a few entries wait for the next one. */
+  #spentWith(isWriting: boolean): readonly string[] {
+    const spent = [...this.cargo!.spent, ...this.#erased];
+    const isDue = isWriting || spent.length >= spentMax;
+    if (spent.length > 0) changeCargo(this, { spent: isDue ? [] : spent });
+    return isDue ? spent : [];
   }
 }

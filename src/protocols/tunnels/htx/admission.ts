@@ -84,13 +84,24 @@ function spend(vault: ActContext, hash: Uint8Array, hour: number, bucket: number
  * rate limit. The limit comes before the X25519 operation, and only tickets that verify are remembered.
  */
 export function admitTicket(vault: ActContext, own: KeyPair, presented: Presented): TicketRefusal | null {
+  const { profile, ticket, wallUs } = presented;
+  const admitted = admitBy(vault, own, presented, () => verifyTicket(vault.primitives, profile, own, ticket, wallUs));
+  return typeof admitted === 'string' ? admitted : null;
+}
+
+/** The same for any kind of ticket. It returns what `verify` has found, or the refusal. */
+export function admitBy<Verified extends { readonly hour: number; readonly proof: Uint8Array }>(
+  vault: ActContext,
+  own: KeyPair,
+  presented: Presented,
+  verify: () => Verified | TicketFault,
+): Verified | TicketRefusal {
   const bucket =
     unsignedAt(hashOf(vault, own, 0, new TextEncoder().encode(presented.source)), 0, 2) % admissionLimits.rateBuckets;
   if (!takeToken(vault, bucket, presented)) return 'tooManyTickets';
-  const verified = verifyTicket(vault.primitives, presented.profile, own, presented.ticket, presented.wallUs);
-  return typeof verified === 'string'
-    ? verified
-    : spend(vault, hashOf(vault, own, 1, verified.proof), verified.hour, bucket);
+  const verified = verify();
+  if (typeof verified === 'string') return verified;
+  return spend(vault, hashOf(vault, own, 1, verified.proof), verified.hour, bucket) ?? verified;
 }
 
 /** The /24 of an IPv4 address or the /56 of an IPv6 address (1.1 §5.2). Any other name is its own prefix. */

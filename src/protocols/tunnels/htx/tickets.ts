@@ -12,7 +12,7 @@ import type { ProfileName } from './profiles.ts';
 
 export type Padding = { readonly min: number; readonly max: number };
 
-const version = 1;
+export const ticketVersion = 1;
 const keyIdBytes = 8;
 const [keyIdAt, proofAt] = [1 + keyBytes, 1 + keyBytes + keyIdBytes + keyBytes];
 
@@ -37,6 +37,16 @@ function proofOf(primitives: Primitives, shared: Uint8Array, keyId: Uint8Array, 
   return primitives.deriveKeys('SHA256', salt, shared, noBytes, 1)[0]!;
 }
 
+export function paddingOf(profile: ProfileName, random: (bytes: number) => Uint8Array): Uint8Array {
+  const { min, max } = ticketPadding[profile];
+  return random(min + (unsignedAt(random(4), 0, 4) % (max - min + 1)));
+}
+
+export function hasTicketForm(profile: ProfileName, ticket: Uint8Array): boolean {
+  const { min, max } = ticketPadding[profile];
+  return ticket[0] === ticketVersion && ticket.length >= ticketBytes + min && ticket.length <= ticketBytes + max;
+}
+
 export interface TicketOrder {
   readonly profile: ProfileName;
   /** The server's public ticket key. */
@@ -50,14 +60,20 @@ export function makeTicket(
   { primitives, random }: { readonly primitives: Primitives; readonly random: (bytes: number) => Uint8Array },
   { profile, ticketKey, wallUs }: TicketOrder,
 ): Uint8Array | undefined {
-  const { min, max } = ticketPadding[profile];
   const secret = random(keyBytes);
   const shared = primitives.agree(secret, ticketKey);
   if (shared === undefined) return undefined;
   const keyId = keyIdOf(primitives, ticketKey);
-  const padding = random(min + (unsignedAt(random(4), 0, 4) % (max - min + 1)));
+  const padding = paddingOf(profile, random);
   const proof = proofOf(primitives, shared, keyId, hourOf(wallUs));
-  return concatBytes(Uint8Array.of(version), primitives.publicKey(secret), keyId, random(keyBytes), proof, padding);
+  return concatBytes(
+    Uint8Array.of(ticketVersion),
+    primitives.publicKey(secret),
+    keyId,
+    random(keyBytes),
+    proof,
+    padding,
+  );
 }
 
 export type TicketFault = 'malformedTicket' | 'unknownTicketKey' | 'forgedTicket';
@@ -75,10 +91,7 @@ export function verifyTicket(
   ticket: Uint8Array,
   wallUs: Micros,
 ): { readonly hour: number; readonly proof: Uint8Array } | TicketFault {
-  const { min, max } = ticketPadding[profile];
-  if (ticket[0] !== version || ticket.length < ticketBytes + min || ticket.length > ticketBytes + max) {
-    return 'malformedTicket';
-  }
+  if (!hasTicketForm(profile, ticket)) return 'malformedTicket';
   const keyId = keyIdOf(primitives, own.publicKey);
   if (!equalBytes(ticket.subarray(keyIdAt, keyIdAt + keyIdBytes), keyId)) return 'unknownTicketKey';
   const shared = primitives.agree(own.secret, ticket.subarray(1, keyIdAt));

@@ -12,12 +12,22 @@ import { concatBytes, fromHex, toHex } from '../../../kernel/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { isPrivateRef, privateHandle, type Handle, type PrivateRef } from '../../../kernel/vault.ts';
-import { admitTicket, type TicketRate } from '../htx/admission.ts';
+import { admitBy, admitTicket, type TicketRate } from '../htx/admission.ts';
 import { acceptHtx, dialHtx, driveHtx, type Outcome } from '../htx/in-vault.ts';
 import type { HtxSettings, ProfileName } from '../htx/profiles.ts';
 import { makeTicket, ticketBytes } from '../htx/tickets.ts';
 import { bytesOf, chunksOf } from './messages.ts';
+import { writeBytesMax } from './operations.ts';
 import { readRecords, writeRecords, type TunnelRecord, type WireRecord } from './records.ts';
+import {
+  answerBytes,
+  freshPair,
+  keyInAnswer,
+  signedAnswer,
+  signedTicket,
+  verifySigned,
+  type Ends,
+} from './vouching.ts';
 
 /** A live owner's content is in the vault already; a scenario's is no secret. */
 export type Content = PrivateRef | Uint8Array;
@@ -36,12 +46,15 @@ export type Exchange = {
 
 type ClientKeys = { readonly own: KeyPair; readonly serverKey: Uint8Array; readonly ticketKey: Uint8Array };
 type ServerKeys = { readonly own: KeyPair; readonly ticket: KeyPair; readonly clients: readonly Uint8Array[] };
+/** A client's link whose server has yet to sign a key. `heard` is the beginning of that answer. */
+type Calling = { readonly ends: Ends; readonly own: KeyPair; readonly htx: HtxChoice; readonly heard: Uint8Array };
 /** The beginning of a record, and the number of records before it. */
 type Unread = { readonly rest: Uint8Array; readonly count: number };
 
 const keysHandle = 'tunnel/keys';
 const connectionHandle = (link: number): Handle => `tunnel/link/${link}`;
 const unreadHandle = (link: number): Handle => `tunnel/unread/${link}`;
+const callingHandle = (link: number): Handle => `tunnel/calling/${link}`;
 /** The client's first stream carries all records. */
 const stream = 1;
 
@@ -97,6 +110,20 @@ export const scenarioKeys = defineAct('tunnel/scenario-keys', ({ self, server, c
   return null;
 });
 
+/** The start of a carrier. Its one lasting key hides the server's counts of tickets. Returns whether it is deployed. */
+export const beginCarrying = defineAct('tunnel/begin-carrying', (_: Record<never, never>, vault): boolean => {
+  vault.put(keysHandle, freshPair(vault), 'memory');
+  return vault.primitives.isDeployed === true;
+});
+
+type Call = { readonly link: number; readonly ends: Ends; readonly htx: HtxChoice; readonly wallUs: Micros };
+
+export const signTicket = defineAct('tunnel/sign-ticket', ({ link, ends, htx, wallUs }: Call, vault): Uint8Array => {
+  const own = freshPair(vault);
+  vault.put(callingHandle(link), { ends, own, htx, heard: noBytes }, 'memory');
+  return signedTicket(vault, ends, own.publicKey, { profile: htx.profile, wallUs });
+});
+
 export const ticketForLink = defineAct(
   'tunnel/ticket',
   (order: { readonly profile: ProfileName; readonly wallUs: Micros }, vault) => {
@@ -125,7 +152,26 @@ export const admitLink = defineAct('tunnel/admit', ({ link, htx, ...presented }:
   return { ticket: digestOfTicket(presented.ticket) };
 });
 
-export type Admission = { readonly refusal: string } | { readonly ticket: string };
+/** The same for a carrier. It also returns the client that has signed the ticket, and the server's first bytes. */
+export const admitSigned = defineAct(
+  'tunnel/admit-signed',
+  ({ link, htx, server, ...given }: Caller & { readonly server: NodeId }, vault): Admission => {
+    const presented = { ...given, profile: htx.profile };
+    const verify = () => verifySigned(vault, server, given.ticket, presented);
+    const admitted = admitBy(vault, vault.get(keysHandle) as KeyPair, presented, verify);
+    if (typeof admitted === 'string') return { refusal: admitted };
+    const { client, proof: clientKey } = admitted;
+    const own = freshPair(vault);
+    acceptHtx(vault, connectionHandle(link), { ...htx, own }, [clientKey]);
+    const answer = signedAnswer(vault, { client, server }, clientKey, own.publicKey);
+    return { ticket: digestOfTicket(given.ticket), client, answer };
+  },
+);
+
+export type Admission =
+  | { readonly refusal: string }
+  | { readonly ticket: string }
+  | { readonly ticket: string; readonly client: NodeId; readonly answer: Uint8Array };
 
 /** Moves the content of data into entries of its own. Undefined if a record is malformed. */
 function recordsIn(vault: ActContext, link: number, data: readonly Uint8Array[]): TunnelRecord[] | undefined {
@@ -137,8 +183,9 @@ function recordsIn(vault: ActContext, link: number, data: readonly Uint8Array[])
   return read.records.map((record, index) => {
     if (record.type !== 'data') return record;
     const handle = privateHandle(`tunnel/in/${link}/${count + index}`);
-    vault.put(handle, record.content, 'memory');
-    return { type: 'data', seq: record.seq, flow: record.flow, handle, bytes: record.content.length };
+    const { content, ...header } = record;
+    vault.put(handle, content, 'memory');
+    return { ...header, handle, bytes: content.length };
   });
 }
 
@@ -177,12 +224,28 @@ export const dialLink = defineAct(
 
 type OnLink = { readonly link: number; readonly nowUs: Micros };
 
+/** Begins the handshake when the server has signed a key for it. */
+function hearAnswer(vault: ActContext, link: number, calling: Calling, bytes: Uint8Array): Exchange {
+  const { ends, own, htx } = calling;
+  const heard = concatBytes(calling.heard, bytes);
+  if (heard.length < answerBytes) {
+    vault.put(callingHandle(link), { ...calling, heard }, 'memory');
+    return exchangeOf(vault, link, []);
+  }
+  vault.forget(callingHandle(link));
+  const serverKey = keyInAnswer(vault, ends, own.publicKey, heard);
+  if (serverKey === undefined) return { ...exchangeOf(vault, link, []), failure: 'handshakeFailed' };
+  return exchangeOf(vault, link, [dialHtx(vault, connectionHandle(link), { ...htx, own }, serverKey)]);
+}
+
 export const receiveBytes = defineAct(
   'tunnel/receive',
-  ({ link, nowUs, chunks }: OnLink & { chunks: readonly Uint8Array[] }, vault) =>
-    exchangeOf(vault, link, [
-      driveHtx(vault, connectionHandle(link), nowUs, { type: 'receive', bytes: bytesOf(chunks) }),
-    ]),
+  ({ link, nowUs, chunks }: OnLink & { chunks: readonly Uint8Array[] }, vault): Exchange => {
+    const bytes = bytesOf(chunks);
+    const calling = vault.get(callingHandle(link)) as Calling | undefined;
+    if (calling !== undefined) return hearAnswer(vault, link, calling, bytes);
+    return exchangeOf(vault, link, [driveHtx(vault, connectionHandle(link), nowUs, { type: 'receive', bytes })]);
+  },
 );
 
 /** A probe is a PING of HTX, so flow control does not hold it back. */
@@ -192,9 +255,8 @@ export const sendRecords = defineAct(
     const wire = records.flatMap((record): WireRecord[] => {
       if (record.type === 'probe' || record.type === 'echo') return [];
       if (record.type !== 'data') return [record];
-      return [
-        { type: 'data', seq: record.seq, flow: record.flow, content: bytesIn(vault, { private: record.handle }) },
-      ];
+      const { handle, bytes: _, ...header } = record;
+      return [{ ...header, content: bytesIn(vault, { private: handle }) }];
     });
     const handle = connectionHandle(link);
     return exchangeOf(vault, link, [
@@ -209,6 +271,7 @@ export const sendRecords = defineAct(
 export const dropLink = defineAct('tunnel/drop', ({ link }: { readonly link: number }, vault): null => {
   vault.forget(connectionHandle(link));
   vault.forget(unreadHandle(link));
+  if (vault.get(callingHandle(link)) !== undefined) vault.forget(callingHandle(link));
   return null;
 });
 
@@ -222,6 +285,14 @@ export const keepContent = defineAct(
     return null;
   },
 );
+
+/** The same for a carried piece. Returns its length. */
+export const keepPiece = defineAct('tunnel/keep-piece', (given: { content: PrivateRef; handle: Handle }, vault) => {
+  const content = bytesIn(vault, given.content);
+  if (content.length === 0 || content.length > writeBytesMax) throw new ActRefused('wrongLength');
+  vault.put(given.handle, content, 'memory');
+  return content.length;
+});
 
 /** For the workloads of scenarios only: a digest tells of its content. */
 export const digestContents = defineAct(
@@ -241,4 +312,8 @@ export const tunnelActs: readonly AnyAct[] = [
   dropLink,
   keepContent,
   digestContents,
+  beginCarrying,
+  signTicket,
+  admitSigned,
+  keepPiece,
 ];

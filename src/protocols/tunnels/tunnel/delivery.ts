@@ -10,12 +10,15 @@ import type { Piece } from './records.ts';
 
 /** What a piece counts in buffers and windows. The fixed part bounds the number of small pieces. */
 export const weightOf = (bytes: number): number => bytes + 256;
-const weightOfPiece = (piece: Piece): number => weightOf(piece.type === 'data' ? piece.bytes : 0);
+export const weightOfPiece = (piece: Piece): number => weightOf(piece.type === 'data' ? piece.bytes : 0);
 
 /** The weight that a flow may have unread. */
 export const flowWindow: number = 4 * weightOf(writeBytesMax);
 /** The weight that may be under way on a link. It bounds what a move has to repeat, and what HTX has to queue. */
 const flightMax = flowWindow;
+
+/** A carrier acknowledges less weight than this only with other records. Its peer can still send a largest piece. */
+export const unreceiptedMax = ({ buffer }: Pick<TunnelOptions, 'buffer'>): number => Math.min(flightMax, buffer) / 2;
 
 /** Data stops at `buffer`. Other pieces cannot wait and have a reserve; a session that exhausts it ends. */
 export const outboxWeightMax = ({ buffer, flowsMax }: Pick<TunnelOptions, 'buffer' | 'flowsMax'>): number =>

@@ -81,7 +81,7 @@ export const tunnelOptions = {
       burst: option(between(1, 1_000_000), admissionLimits.rate.burst, 'At once.'),
     }),
     {},
-    'How many tickets a server checks for one source.',
+    'How many tickets a server checks for one source. As a carrier, its burst is at least two for each client.',
   ),
   probeEvery: option(Period, '250ms', 'The time between probes of the active route.'),
   probeSpareEvery: option(Period, '1s', 'The time between probes of the warm route.'),
@@ -92,7 +92,11 @@ export const tunnelOptions = {
   forgetAfter: option(Period, '2m', 'How long the server keeps a silent link, or a session without a link.'),
   buffer: option(Buffer, '256 KiB', 'The most unacknowledged content of a session, in each direction.'),
   flowsMax: option(between(1, 256), 64, 'The most flows of a session.'),
-  sessionsMax: option(between(1, 1_024), 16, 'The most sessions of a server.'),
+  sessionsMax: option(
+    between(1, 1_024),
+    16,
+    'The most sessions of a server. As a carrier, it has at least one for each client of the scenario.',
+  ),
   owner: option(
     Schema.Literals(['workload', 'operations']),
     'workload',
@@ -106,7 +110,7 @@ export const tunnelOptions = {
       bytes: option(between(16, writeBytesMax), 200, 'The size of a message.'),
     }),
     {},
-    'What simulated ends send.',
+    'What simulated ends send, unless they carry other nodes.',
   ),
   battery: described(
     Schema.optionalKey(

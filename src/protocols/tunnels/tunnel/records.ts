@@ -8,6 +8,8 @@ import { acceptanceOf } from '../../acceptance.ts';
 import { CountSchema } from '../../define.ts';
 import { writeBytesMax } from './operations.ts';
 
+export const nodeLettersMax = 40;
+
 const Token = Schema.String.check(Schema.isPattern(/^[0-9a-z-]{1,40}$/u));
 const Content = Schema.Uint8Array.check(Schema.isMinLength(1), Schema.isMaxLength(writeBytesMax));
 const piece = { seq: CountSchema, flow: CountSchema };
@@ -24,7 +26,12 @@ const schemas = [
   record('ack', { next: CountSchema }),
   // Pieces, which are numbered, acknowledged and repeated.
   record('open', piece),
-  record('data', { ...piece, content: Content }),
+  // Data with `to` is carried for that end, and belongs to no flow.
+  record('data', {
+    ...piece,
+    content: Content,
+    to: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(nodeLettersMax))),
+  }),
   record('credit', { ...piece, weight: CountSchema }),
   record('end', piece),
   record('reset', piece),
@@ -33,7 +40,16 @@ const schemas = [
 export type WireRecord = (typeof schemas)[number]['Type'];
 
 /** Data as an actor sees it: its content lies in the vault. */
-export type DataPiece = Readonly<{ type: 'data'; seq: number; flow: number; handle: string; bytes: number }>;
+export type DataPiece = Readonly<{
+  type: 'data';
+  seq: number;
+  flow: number;
+  handle: string;
+  bytes: number;
+  to?: string;
+}>;
+/** Carried data, without a place in a session. */
+export type Parcel = Readonly<{ to: string; handle: string; bytes: number }>;
 /** `probe` and `echo` stand for a PING of HTX and its answer. */
 export type TunnelRecord =
   | Exclude<WireRecord, { type: 'data' }>

@@ -1,0 +1,101 @@
+/**
+ * The ends as the carrier `tunnels`. A carried piece is data of the session that names the end which it is for. It
+ * belongs to no flow and needs no credit: where a queue is full, the piece is dropped and counted, so one slow client
+ * holds up no other. Its content stays in the vault, also while the server forwards it.
+ *
+ * The ends need no keys of their own (protocols/tunnels/tunnel/vouching.ts).
+ */
+import { microsPerSecond } from '../../kernel/time.ts';
+import { isPrivateRef, privateHandle } from '../../kernel/vault.ts';
+import { keepPiece } from '../../protocols/tunnels/tunnel/acts.ts';
+import { inboxPiecesMax, whyNoCarrier } from '../../protocols/tunnels/tunnel/carrying.ts';
+import { writeBytesMax } from '../../protocols/tunnels/tunnel/operations.ts';
+import { nodeLettersMax, type Parcel } from '../../protocols/tunnels/tunnel/records.ts';
+import { carryReceive, carrySend, type CarrierDefinition } from '../carrier.ts';
+import type { OperationEvent } from './operations.ts';
+import type { Step } from './step.ts';
+
+export const tunnelCarrier: CarrierDefinition = {
+  name: 'tunnels',
+  figures: (_, { bandwidthBitsPerSecond }) => ({
+    pieceBytesMax: writeBytesMax,
+    bytesPerSecond: bandwidthBitsPerSecond / 8,
+    // It includes the move to another route, which loses nothing.
+    roundTripUs: microsPerSecond / 2,
+    patienceUs: 30 * microsPerSecond,
+  }),
+  whyUnfit: (sections, counts) => whyNoCarrier(sections['tunnels']!, counts),
+};
+
+export type CargoState = {
+  /** A deployed end observes no more than that of a live owner. */
+  readonly isDeployed: boolean;
+  /** The handles of what has arrived for this end. */
+  readonly inbox: readonly string[];
+  /** The `carry.receive` that waits. */
+  readonly reader: string | null;
+  /** The `carry.send` that waits for room. */
+  readonly writer: string | null;
+  /** Counts the pieces of its owner. */
+  readonly taken: number;
+  /** Entries that the next command to the vault erases. */
+  readonly spent: readonly string[];
+};
+
+export const newCargo = (isDeployed: boolean): CargoState => ({
+  isDeployed,
+  inbox: [],
+  reader: null,
+  writer: null,
+  taken: 0,
+  spent: [],
+});
+
+export type PieceTicket = { readonly what: 'piece'; readonly operation: string } & Omit<Parcel, 'bytes'>;
+
+export function changeCargo({ state, cargo }: Step, changes: Partial<CargoState>): void {
+  state.workload = { ...state.workload, cargo: { ...cargo!, ...changes } };
+}
+
+/** Begins an operation of a carrier. False for any other. */
+export function operateCargo(step: Step, { id, name, input }: OperationEvent): boolean {
+  const { node, cargo } = step;
+  if (cargo === undefined || (name !== carrySend && name !== carryReceive)) return false;
+  const { reader, writer, taken } = cargo;
+  const { to, content = null } = input;
+  if ((name === carrySend ? writer : reader) !== null) node.decline(id, 'busy');
+  else if (name === carryReceive) changeCargo(step, { reader: id });
+  else if (typeof to !== 'string' || to.length > nodeLettersMax || !isPrivateRef(content)) node.decline(id, 'badInput');
+  else {
+    const ticket: PieceTicket = { what: 'piece', operation: id, to, handle: privateHandle(`tunnel/piece/${taken}`) };
+    node.vault(ticket, keepPiece.call({ content, handle: ticket.handle }));
+    changeCargo(step, { taken: taken + 1 });
+  }
+  return true;
+}
+
+export function dropParcel(step: Step, { handle }: Parcel, reason: string): void {
+  step.refuse(reason);
+  step.erase([handle]);
+}
+
+/** Takes a piece that has come through a session. */
+export function unload(step: Step, parcel: Parcel): void {
+  const { inbox } = step.cargo!;
+  if (step.side === 'server' && parcel.to !== step.node.self) return step.dispatch(parcel);
+  if (inbox.length >= inboxPiecesMax) return dropParcel(step, parcel, 'inboxFull');
+  changeCargo(step, { inbox: [...inbox, parcel.handle] });
+}
+
+/** Answers the operations that need not wait any longer. */
+export function settleCargo(step: Step): void {
+  const { inbox, reader, writer } = step.cargo!;
+  if (writer !== null && step.hasRoom) {
+    step.node.answer(writer, null);
+    changeCargo(step, { writer: null });
+  }
+  if (reader === null || inbox.length === 0) return;
+  step.node.answer(reader, { contents: inbox.map((handle) => ({ private: handle })) });
+  step.erase(inbox);
+  changeCargo(step, { reader: null, inbox: [] });
+}
