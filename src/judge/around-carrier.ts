@@ -1,22 +1,22 @@
 /** The invariant of a scenario with `carry`. It watches which nodes use a link, whichever way their frames came there. */
 import { Ways, type Placing } from '../kernel/machines.ts';
-import { factOf, satisfied, violated, type Property } from '../kernel/properties.ts';
+import { factOf, observing, satisfied, violated, type Property } from '../kernel/properties.ts';
 
 export const aroundCarrierPhrase = 'nothing goes around the carrier';
 
 export function nothingAroundCarrier(placing: Placing): Property<null> {
   const ways = new Ways(placing);
-  return {
+  return observing<{}>().property({
     name: aroundCarrierPhrase,
     kind: 'always',
     watches: ['world-link-used'],
     start: () => null,
     observe(_, observation) {
-      const [from, to] = [observation.node, observation.data['to'] as string];
+      const [from, to] = [observation.node, observation.data.to];
       const over = ways.carrierOver(from) ?? ways.carrierOver(to);
       if (over === undefined || ways.areTogether(from, to)) return satisfied;
-      const fact = factOf(observation, `${from} sent a ${String(observation.data['kind'])} to ${to} over a link`);
+      const fact = factOf(observation, `${from} sent a ${observation.data.kind} to ${to} over a link`);
       return violated(`a frame from ${from} to ${to} went around the carrier ${over}`, fact);
     },
-  };
+  });
 }

@@ -22,9 +22,10 @@ import type { CheckpointDefinition } from './checkpoints.ts';
 import type { DeliveryDefinition } from './delivery.ts';
 import type { IdleKeys } from './idle-keys.ts';
 import type { DefaultsInput } from './section-defaults.ts';
-import type { ProgramDefinition, SummaryUse } from './section-supplies.ts';
+import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
 import type { SiteDefinition } from './sites.ts';
 import type { Thief } from './thief.ts';
+import type { TimedTransfers } from './timed-transfers.ts';
 
 const messageKindPattern = /^[A-Z][A-Za-z0-9]*$/u;
 
@@ -294,6 +295,8 @@ export interface SectionDefinition {
   readonly whyNotAccelerated?: (prepared: ValueMap) => string | undefined;
   /** The least memory that a simulation of a prepared section takes. `orrery run` refuses it on a smaller machine. */
   readonly simulationBytesMin?: (prepared: ValueMap, counts: PrepareInput['counts']) => number;
+  /** What a carrier must bring in time. A scenario with `carry` is refused if its carrier is too slow for that. */
+  readonly timedTransfers?: TimedTransfers;
   /** The keys that have no effect beside certain other values. */
   readonly idleKeys?: readonly IdleKeys[];
   /** Other warnings about a valid section, one sentence each. One that begins with a key's path gets its line. */
@@ -304,14 +307,7 @@ export interface SectionDefinition {
   ) => readonly string[];
 }
 
-export interface NetworkOpening {
-  /** The roles that strangers may take. */
-  readonly roles: readonly string[];
-  /** A public value that no other network has. */
-  readonly identity: Value;
-}
-
-export type { ProgramDefinition, SummaryUse };
+export type { NetworkOpening, ProgramDefinition, SummaryUse };
 
 export interface PrepareInput {
   /** Bytes of each file that `files` named. */

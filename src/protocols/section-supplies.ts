@@ -1,5 +1,5 @@
-/** What a section takes from outside beside its files: a program, or the summary of a deployment. */
-import type { ValueMap } from '../kernel/codec.ts';
+/** What a section takes from outside beside its files: a program, the summary of a deployment, or strangers. */
+import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { KeptAnswers, ProgramRequest } from '../kernel/programs.ts';
 
 interface DataFiles {
@@ -45,4 +45,11 @@ export interface ProgramDefinition {
   ) => readonly { readonly key: string; readonly name: string }[];
   /** Warnings about the head of the first reply, one sentence each. */
   readonly advise?: (head: Readonly<Record<string, unknown>>) => readonly string[];
+}
+
+export interface NetworkOpening {
+  /** The roles that strangers may take. */
+  readonly roles: readonly string[];
+  /** A public value that no other network has. */
+  readonly identity: Value;
 }

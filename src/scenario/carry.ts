@@ -4,10 +4,14 @@ import type { CarrierFigures } from '../actors/carrier.ts';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { SelectorSchemas } from '../faults/define.ts';
 import type { SelectorWords } from '../faults/selector-words.ts';
-import { inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
+import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../kernel/ids.ts';
+import { limits } from '../kernel/limits.ts';
 import { Ways, type CarryRule, type Machine } from '../kernel/machines.ts';
-import { listOf } from '../protocols/define.ts';
+import { grouped } from '../kernel/plain-words.ts';
+import { microsPerSecond } from '../kernel/time.ts';
+import { listOf, SectionRefused } from '../protocols/define.ts';
 import { described } from '../protocols/quantities.ts';
+import type { CarriedCount, TimedTransfer } from '../protocols/timed-transfers.ts';
 import { resolveMachines, type MachinesWords } from './machines.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath } from './problems.ts';
@@ -171,10 +175,54 @@ function whyStranded({ nodes, over, carriers }: CarryRule, ways: Ways, context: 
 const mayTalk = (a: RoleDefinition, b: RoleDefinition): boolean =>
   a === b ? a.knows.includes(a.name) : sharesProtocol(a, b);
 
+const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>
+  Object.fromEntries(Object.entries(nodes).map(([role, { length }]) => [role, length]));
+
 /** What the carrier of a rule can do in a scenario. */
 export function figuresOf({ carriers }: CarryRule, scenario: ResolvedScenario, { roles }: Registry): CarrierFigures {
-  const counts = Object.fromEntries(Object.entries(scenario.nodes).map(([role, { length }]) => [role, length]));
   const { bandwidthBitsPerSecond } = scenario.weather.network;
   const { carrier } = roles.get(parseNodeId(carriers[0]!)!.role)!;
-  return carrier!.figures(scenario.sections, { bandwidthBitsPerSecond, counts });
+  return carrier!.figures(scenario.sections, { bandwidthBitsPerSecond, counts: countsOf(scenario) });
+}
+
+/** What a piece adds to its share of a message, about (host/carriage/pieces.ts). */
+const pieceOverheadBytes = 130;
+
+/** Throws `SectionRefused` if a time-out of the prepared sections cannot hold even at a carrier's best rate. */
+export function refuseSlowCarriers(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  sections: ResolvedScenario['sections'],
+): void {
+  const ways = new Ways(scenario);
+  const nodesOf = (role: string): NodeId[] => (scenario.nodes[role] ?? []).map((index) => makeNodeId(role, index));
+  for (const rule of scenario.carry ?? []) {
+    const figures = figuresOf(rule, scenario, registry);
+    const carried: CarriedCount = (from, to) => {
+      const [sender] = nodesOf(from);
+      const all = sender === undefined ? [] : nodesOf(to).map((node) => ways.between(sender, node));
+      return all.filter((way) => way.kind === 'carried' && way.over === rule.over).length;
+    };
+    for (const [key, section] of Object.entries(sections)) {
+      for (const transfer of registry.sections.get(key)?.timedTransfers?.(section, countsOf(scenario), carried) ?? []) {
+        refuseIfLate(transfer, key, rule.over, figures);
+      }
+    }
+  }
+}
+
+function refuseIfLate(transfer: TimedTransfer, section: string, over: string, figures: CarrierFigures): void {
+  const { what, bytes, largestBytes, withinUs, key } = transfer;
+  if (largestBytes > limits.carriedBytesMax) {
+    const most = grouped(limits.carriedBytesMax);
+    throw new SectionRefused(`${what} cannot go over ${over}: a carried message has at most ${most} bytes`, [section]);
+  }
+  const rate = Math.floor(figures.bytesPerSecond * (1 - pieceOverheadBytes / figures.pieceBytesMax));
+  const neededUs = (bytes / rate) * microsPerSecond + figures.roundTripUs;
+  if (withinUs === null || neededUs <= withinUs) return;
+  const seconds = (us: number): string => `${Math.ceil(us / 100_000) / 10}s`;
+  const need = `${what} need at least ${seconds(neededUs)} over ${over}`;
+  const pace = `${grouped(rate)} bytes a second, with a round trip of ${seconds(figures.roundTripUs)}`;
+  const remedy = `raise it to about ${Math.ceil((2 * neededUs) / microsPerSecond)}s, send less, or make ${over} faster`;
+  throw new SectionRefused(`allows ${seconds(withinUs)}, but ${need} (${pace}): ${remedy}`, [section, key]);
 }

@@ -18,6 +18,7 @@ import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { addLate } from '../kernel/late-fields.ts';
 import type { OwnModule } from '../kernel/modules.ts';
 import { SectionRefused, withoutModules } from '../protocols/define.ts';
+import { refuseSlowCarriers } from './carry.ts';
 import { amongRoles, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { versionsOf } from './role-versions.ts';
@@ -112,6 +113,7 @@ export function prepareSections(
     const input = { files, counts, indices: scenario.nodes, beside: scenario.sections, gunzip, write, module };
     sections[key] = underKey(key, () => definition.prepare?.(section, input) ?? section);
   }
+  if (scenario.carry !== undefined) refuseSlowCarriers(scenario, registry, sections);
   return sections;
 }
 

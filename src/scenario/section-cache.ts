@@ -34,7 +34,9 @@ export class SectionCache {
     const hasOwnCode = registry.own.size > 0 || registry.modules.size > 0;
     const guarded = (bytes: Uint8Array): Uint8Array => (hasOwnCode ? new Uint8Array(bytes) : bytes);
     const newcomers = [...newcomersOf(scenario.faults)];
-    const key = encode([Object.entries(scenario.nodes), Object.entries(scenario.sections), newcomers]);
+    const { machines = [], carry, weather } = scenario;
+    const carried = carry?.map((rule) => ({ ...rule, machines, bits: weather.network.bandwidthBitsPerSecond })) ?? [];
+    const key = encode([Object.entries(scenario.nodes), Object.entries(scenario.sections), newcomers, carried]);
     const known = this.#find(key, registry, supplies);
     if (known !== undefined) {
       for (const [ref, bytes] of known.written) blobs.putHashed(ref, guarded(bytes));

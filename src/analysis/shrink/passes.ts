@@ -20,7 +20,7 @@ import { closeGaps } from './shorter-time.ts';
 import { simplifyFaults } from './simpler-faults.ts';
 import type { Smallest } from './smallest.ts';
 import { withoutLaterThan } from './spans.ts';
-import { adversariesOf, nodesOf, withAdversaries, withNodes } from './without-nodes.ts';
+import { adversariesOf, nodesOf, withAdversaries, withNodes, withoutEachCarrier } from './without-nodes.ts';
 
 /** One pass, with a description for progress output. */
 export interface Pass {
@@ -35,6 +35,7 @@ export function removingPasses({ scenario }: FailingRun): readonly Pass[] {
     { words: 'which faults matter', run: fewerFaults },
     ...(scenario.calls ? [{ words: 'which calls matter', run: fewerCalls }] : []),
     { words: 'which Byzantine nodes matter', run: fewerAdversaries },
+    ...(scenario.carry ? [{ words: 'which carriers matter', run: fewerCarriers }] : []),
     { words: 'which nodes matter', run: fewerNodes },
     { words: 'which sizes can be reduced', run: smallerSizes },
     { words: 'which randomness can be removed', run: lessChance },
@@ -68,6 +69,12 @@ async function fewerFaults(smallest: Smallest): Promise<void> {
 async function fewerAdversaries(smallest: Smallest): Promise<void> {
   const whole = smallest.scenario;
   await smallestFailingPart(adversariesOf(whole), (kept) => smallest.offer(withAdversaries(whole, kept)));
+}
+
+async function fewerCarriers(smallest: Smallest): Promise<void> {
+  for (const direct of withoutEachCarrier(smallest.scenario, smallest.registry)) {
+    if (await smallest.offer(direct)) return fewerCarriers(smallest);
+  }
 }
 
 async function fewerNodes(smallest: Smallest): Promise<void> {

@@ -180,6 +180,8 @@ export class Trials {
    */
   async ask(scenario: ResolvedScenario, wanted: FailureShape, sayable?: true): Promise<Answer> {
     if (!this.isMeaningful(scenario) || this.fairness?.admits(scenario) === false) return 'refused';
+    // A passenger without its carrier would fail for that reason.
+    if (scenario.carry !== undefined && !canBeSaid(scenario, this.#options.registry)) return 'refused';
     const key = keyOf(this.#toHorizon(scenario));
     const answer = this.#answers.get(key) ?? (await this.#outcome(scenario, wanted, key));
     this.#answers.set(key, answer);

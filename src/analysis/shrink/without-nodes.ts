@@ -8,6 +8,7 @@
 import type { OptionValues } from '../../actors/adversaries/options.ts';
 import { generatorsOf, type CallPlan } from '../../faults/calls/plan.ts';
 import type { Selection } from '../../faults/faults.ts';
+import { aroundCarrierPhrase } from '../../judge/around-carrier.ts';
 import { compareNodeIds, makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { readTitle } from '../../kernel/modules.ts';
 import { findMeasure } from '../../protocols/named-measures.ts';
@@ -51,25 +52,35 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
       .map((caller) => ({ ...caller, who: selectionWithout(caller.who, removed, roles) }))
       .filter(({ who }) => who.kind === 'state' || who.nodes.length > 0);
   const called = withCalls(scenario, stillCalling(scenario.calls?.written), stillCalling(scenario.calls?.workloads));
+  const placed = placedWithout(called, removed);
+  const isIdle = (expectation: Expectation): boolean =>
+    placed.carry === undefined && 'phrase' in expectation && expectation.phrase === aroundCarrierPhrase;
   return {
-    ...placedWithout(called, removed),
+    ...placed,
     nodes,
     faults,
     wrap,
     roles: keysKept(called.roles, { has: (name) => roles.has(readTitle(name)?.name ?? name) || !namesRole(name) }),
     sections: keysKept(scenario.sections, vocabulary.sections),
-    expect: scenario.expect.filter((expectation) => isSpoken(expectation, vocabulary)),
+    expect: scenario.expect.filter((expectation) => isSpoken(expectation, vocabulary) && !isIdle(expectation)),
   };
 }
 
-/** A rule that loses its carriers stays, so that the scenario is refused and does not run without them. */
+/** The scenario without each of its carriers in turn, whose passengers then talk directly. */
+export function withoutEachCarrier(scenario: ResolvedScenario, registry: Registry): ResolvedScenario[] {
+  return (scenario.carry ?? []).map(({ carriers }) => {
+    const kept = nodesOf(scenario).filter((node) => !carriers.includes(node));
+    return withNodes(scenario, kept, registry);
+  });
+}
+
 function placedWithout(scenario: ResolvedScenario, removed: ReadonlySet<NodeId>): ResolvedScenario {
   const { machines: before = [], carry: rules = [], ...rest } = scenario;
   const left = (nodes: readonly NodeId[]): NodeId[] => nodes.filter((node) => !removed.has(node));
   const machines = before.map(left).filter(({ length }) => length > 1);
   const carry = rules
     .map(({ nodes, over, carriers }) => ({ nodes: left(nodes), over, carriers: left(carriers) }))
-    .filter(({ nodes }) => nodes.length > 0);
+    .filter(({ nodes, carriers }) => nodes.length > 0 && carriers.length > 0);
   machines.sort((a, b) => compareNodeIds(a[0]!, b[0]!));
   return { ...rest, ...(machines.length > 0 && { machines }), ...(carry.length > 0 && { carry }) };
 }

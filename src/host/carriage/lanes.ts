@@ -10,9 +10,9 @@ import { limits } from '../../kernel/limits.ts';
 import { readHead, sizeOf, writeHead, type Cargo, type Head, type Parcel } from './parcels.ts';
 import { segmentOverheadBytes, type Segment } from './pieces.ts';
 
-export const protocolsOfLinkMax = 32;
+const protocolsOfLinkMax = 16;
 const recentBlobsMax = 8;
-const recentBytesMax = 32 * 1024 * 1024;
+const recentBytesMax = 16 * 1024 * 1024;
 const lengthBytes = 4;
 
 /** The latest blobs after a parcel with these, newest last. */
@@ -186,6 +186,7 @@ function readParcel(reading: Reading, admits: (head: Head) => boolean): Parcel |
     if (reading.heldBytes < reading.headBytes) return undefined;
     reading.head = readHead(take(reading.headBytes)) ?? null;
     if (reading.head === null) return 'malformed';
+    if (reading.lane % 2 === 1 && reading.head.pushed.length > 0) return 'malformed';
     if (!admits(reading.head)) return 'tooLarge';
   }
   const { label, named, pushed } = reading.head;

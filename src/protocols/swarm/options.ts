@@ -1,6 +1,8 @@
 /** What a scenario may set under `swarm`. Durations decode to microseconds. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { counted, grouped } from '../../kernel/plain-words.ts';
+import { microsPerSecond } from '../../kernel/time.ts';
 import type { Model } from '../../ml/models/models.ts';
 import { isNeverSent, isStatistic, untrainedTensorsOf } from '../../ml/models/tensor-kinds.ts';
 import { scalesUpdates } from '../../ml/rules/untrained-tensors.ts';
@@ -18,7 +20,9 @@ import {
 } from '../learning/learner/options.ts';
 import { idleRuleKeys } from '../learning/training/idle-keys.ts';
 import { BitsPerSecond, described, DurationUs, withDefault } from '../quantities.ts';
+import type { CarriedCount, TimedTransfer } from '../timed-transfers.ts';
 import { allReduceSettingsOf, allReduceWords, type AllReduceSettings } from './all-reduce/options.ts';
+import { bytesOfSpan } from './all-reduce/plan.ts';
 import { groupSizeMax } from './matchmaking/messages.ts';
 import { checkGroupSizes, matchmakingWords } from './matchmaking/options.ts';
 import { stepsFactorMax } from './rules.ts';
@@ -103,6 +107,17 @@ function withUntrained(settings: AllReduceSettings, model: Model): AllReduceSett
   return { ...settings, untrained };
 }
 
+/** In one step of all-reduce a peer sends each other its part. The deadline follows from the declared bandwidth. */
+function carriedBySwarm({ allReduce, bandwidth, learners }: SwarmOptions, carried: CarriedCount): TimedTransfer[] {
+  const peers = carried('swarm-peer', 'swarm-peer');
+  if (peers === 0) return [];
+  const partBytes = bytesOfSpan(allReduce, { offset: 0, length: Math.floor(allReduce.length / learners.count) });
+  const declaredUs = (8 * (learners.count - 1) * partBytes * microsPerSecond) / Math.min(...[bandwidth].flat());
+  const what = `the parts of a model, of ${grouped(partBytes)} bytes each for ${counted(peers, 'peer')},`;
+  const withinUs = allReduce.slackUs + declaredUs;
+  return [{ what, bytes: peers * partBytes, largestBytes: partBytes, withinUs, key: 'slack' }];
+}
+
 export const swarmSection = learnerSection({
   key: 'swarm',
   about: 'What a swarm learns, and how its peers average it.',
@@ -120,6 +135,7 @@ export const swarmSection = learnerSection({
     ),
   ],
   advise: sparsityAdvice,
+  timedTransfers: (prepared, _, carried) => carriedBySwarm(swarmOptionsOf({ swarm: prepared }), carried),
   prepare(options) {
     const {
       method,

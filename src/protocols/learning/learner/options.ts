@@ -14,6 +14,7 @@ import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { between, SectionRefused, type PrepareInput, type SectionDefinition } from '../../define.ts';
 import { described, withDefault } from '../../quantities.ts';
+import type { TimedTransfers } from '../../timed-transfers.ts';
 import { compressionOf, compressionWords } from '../compression-options.ts';
 import { idleLearningKeys } from '../training/idle-keys.ts';
 import {
@@ -85,6 +86,7 @@ interface LearnerSection<Words extends LearnerWords> {
   readonly prepare?: (options: LearnerOptions<Words>, input: PrepareInput) => object;
   readonly idleKeys?: SectionDefinition['idleKeys'];
   readonly advise?: (words: Words, counts: PrepareInput['counts']) => readonly string[];
+  readonly timedTransfers?: TimedTransfers;
   /** Modules beside the model's. */
   readonly modules?: (words: Words) => readonly string[];
 }
@@ -115,6 +117,7 @@ export function learnerSection<Words extends LearnerWords>(definition: LearnerSe
         throw error instanceof SectionRefused ? new SectionRefused(renamed(error.message), error.path) : error;
       }
     },
+    ...(definition.timedTransfers && { timedTransfers: definition.timedTransfers }),
     idleKeys: [...idleLearningKeys, ...(definition.idleKeys ?? [])],
     advise(section, counts) {
       const words = wordsOf(section);

@@ -71,9 +71,13 @@ export const largestSum = boundBy((learned) =>
     : Math.max(learned.secureAggregation.groups * maskedBytesOf(learned), tablesBytesMax),
 );
 
+/** What a worker sends in a round. */
+export function updateBytesOf(learned: Learned): number {
+  if (learned.secureAggregation !== undefined) return maskedBytesOf(learned);
+  return learned.compressedBytes ?? 4 * numbersOfUpdate(learned);
+}
+
 /** What a simulation holds at the end of a round: an update of each worker, and the first, last and next model. */
 export function simulatedBlobBytes(learned: Learned, workers: number): number {
-  const plainBytes = learned.compressedBytes ?? 4 * numbersOfUpdate(learned);
-  const updateBytes = learned.secureAggregation === undefined ? plainBytes : maskedBytesOf(learned);
-  return workers * updateBytes + 3 * 4 * parameterCount(learned.model);
+  return workers * updateBytesOf(learned) + 3 * 4 * parameterCount(learned.model);
 }

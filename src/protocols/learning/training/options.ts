@@ -36,6 +36,7 @@ import {
   ruleOf,
 } from './aggregation.ts';
 import { simulatedBlobBytes } from './blob-sizes.ts';
+import { carriedByTraining } from './carried.ts';
 import { prepareCompression, type CompressionOptions } from './compression.ts';
 import { earlyStoppingWords, refuseEndless } from './early-stopping.ts';
 import { flowerStrategyName } from './flower.ts';
@@ -279,6 +280,7 @@ export const trainingSection: SectionDefinition = {
   prepare: (section, input) => withResumed(withStretchedTimeouts(prepareTraining(section, input), input.counts), input),
   simulationBytesMin: (prepared, { worker = 0 }) =>
     simulatedBlobBytes(prepared as unknown as TrainingOptions, workersPerRound(prepared as unknown as Words, worker)),
+  timedTransfers: (prepared, ...rest) => carriedByTraining(prepared as unknown as TrainingOptions, ...rest),
   idleKeys: idleTrainingKeys,
   advise: (section, counts) => {
     const words = section as unknown as Words;
