@@ -44,6 +44,33 @@ export class LiveNode {
     this.id = id;
   }
 
+  /** The options by which a transport reports to it. */
+  get options(): Pick<TransportOptions, 'id' | 'blobs' | 'protocols' | 'events' | 'log'> {
+    return {
+      id: this.id,
+      blobs: this.blobs,
+      protocols: [
+        { name: 'echo', version: 1 },
+        { name: 'other', version: 2 },
+      ],
+      events: {
+        arrived: async (frame) => {
+          this.arrived.push(frame);
+          this.wake();
+          await this.taking(frame);
+        },
+        linkUp: (peer) => this.note(`up ${peer}`),
+        linkDown: (peer, reason) => this.note(`down ${peer} ${reason}`),
+        refused: (_frame, reason) => this.note(`refused ${reason}`),
+        turnedAway: (reason, peer) => this.note(`turned away ${peer ?? 'somebody'} ${reason}`),
+      },
+      log: (line) => {
+        this.logged.push(line);
+        this.wake();
+      },
+    };
+  }
+
   /** Sends a frame that says `value`. */
   send(to: NodeId, value: Value, protocol = 'echo'): void {
     this.#sent += 1;
@@ -113,31 +140,11 @@ export class LiveNodes {
     const { id, addresses } = this.peers[index]!;
     const node = new LiveNode(id);
     node.transport = await startTransport({
-      id,
+      ...node.options,
       secret: secretOf(id),
       peers: this.peers,
       medium: this.#medium,
       listen: addresses,
-      blobs: node.blobs,
-      protocols: [
-        { name: 'echo', version: 1 },
-        { name: 'other', version: 2 },
-      ],
-      events: {
-        arrived: async (frame) => {
-          node.arrived.push(frame);
-          node.wake();
-          await node.taking(frame);
-        },
-        linkUp: (peer) => node.note(`up ${peer}`),
-        linkDown: (peer, reason) => node.note(`down ${peer} ${reason}`),
-        refused: (_frame, reason) => node.note(`refused ${reason}`),
-        turnedAway: (reason, peer) => node.note(`turned away ${peer ?? 'somebody'} ${reason}`),
-      },
-      log: (line) => {
-        node.logged.push(line);
-        node.wake();
-      },
       ...changes,
       limits: { ...patientLimits, ...changes.limits },
     });

@@ -25,6 +25,7 @@ import type { SettingsExchange } from '../node/transport/settings.ts';
 import { keepingBestModel } from './best-model.ts';
 import type { ClockWatch } from './clock-watch.ts';
 import type { LoadedNode } from './load-node.ts';
+import type { MemberLinks } from './member-links.ts';
 import { ModelKeeper } from './model-keeper.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
 import type { NodeLog } from './node-log.ts';
@@ -61,6 +62,7 @@ export interface NodeServiceParts {
   readonly clock: ClockWatch;
   readonly reach: ReachWatch;
   readonly keeper?: ProvenanceKeeper | undefined;
+  readonly links?: MemberLinks | undefined;
 }
 
 /** The purpose of an incarnation. */
@@ -262,6 +264,7 @@ export class NodeService {
         isEmbedded: embedding !== undefined,
         thrown: embedding?.thrown,
         deviceLimits: link,
+        links: this.#parts.links,
         keeping: {
           publicKey: self.publicKey,
           ...(loaded.secret && { secret: loaded.secret }),

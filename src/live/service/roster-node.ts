@@ -5,6 +5,7 @@ import type { TaskRunner } from '../../host/task-runner.ts';
 import { present } from '../../kernel/assert.ts';
 import { forEachBlobRef, largestBlobBytesIn, type BlobRef, type BlobStore } from '../../kernel/blobs.ts';
 import { seedKey } from '../../kernel/draws.ts';
+import { Ways } from '../../kernel/machines.ts';
 import { readMachine } from '../../platform/machine-device.ts';
 import type { JournalEntry } from '../node/host/journal-entry.ts';
 import type { LiveNode, LiveNodeOptions } from '../node/host/live-node.ts';
@@ -14,10 +15,11 @@ import type { NodeWatcher } from '../node/host/watcher.ts';
 import type { NodeFolder } from '../node/storage/node-folder.ts';
 import { openNodeFolder, type NodeFolderOptions } from '../node/storage/open-node-folder.ts';
 import { defaultLimits, type TransportLimits, type TransportOptions } from '../node/transport/options.ts';
-import { startTransport } from '../node/transport/start-transport.ts';
+import type { Transport } from '../node/transport/transport.ts';
 import { spokenWith } from '../node/transport/versions.ts';
 import { newLiveBlobStore, startIncarnation } from './incarnation.ts';
 import { startingBlobsOf, type LiveNetwork } from './live-network.ts';
+import type { MemberLinks } from './member-links.ts';
 import type { Membership } from './membership/membership.ts';
 import { changingRosterOf } from './membership/roster-exchange.ts';
 import { withinTraining } from './trainings/training-fence.ts';
@@ -31,6 +33,8 @@ export interface RosterNodeOptions extends Pick<LiveNodeOptions, 'isEmbedded' | 
   readonly isDeployed?: boolean;
   /** Overrides the scenario's `devices` for this node. */
   readonly deviceLimits?: DeviceLimits | undefined;
+  /** Needed for a member of a machine. */
+  readonly links?: MemberLinks | undefined;
   readonly watcher?: NodeWatcher;
   /** Which entries the journal keeps; all by default. The watcher gets all. */
   readonly isJournaled?: (entry: JournalEntry) => boolean;
@@ -48,9 +52,10 @@ export interface RosterNode {
 
 /** Rejects with the errors of folder and transport, and then leaves nothing open. */
 export async function startRosterNode(network: LiveNetwork, options: RosterNodeOptions): Promise<RosterNode> {
-  const { folder: path, keeping, runnerFor, deviceLimits, transportOptions, ...incarnation } = options;
+  const { folder: path, keeping, runnerFor, deviceLimits, transportOptions, links, ...incarnation } = options;
   const { specification, isDeployed = false } = incarnation;
   const { scenario, registry, peers, medium, now, code, sections, membership, trainingId } = network;
+  const ways = (scenario.machines ?? scenario.carry) && new Ways(scenario);
   const folder = openNodeFolder(path, keeping);
   let stopTelling: (() => void) | undefined;
   try {
@@ -78,8 +83,9 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
       root: seedKey(scenario.seed, scenario.salt),
       environment: scenario.weather,
       device: { ...group?.model, ...deviceLimits, read: readMachine },
-      startTransport: (events, mayTalk) =>
-        startTransport({
+      isDirect: ways && ((peer) => ways.between(specification.id, peer).kind === 'direct'),
+      startTransport: async (events, mayTalk, host) => {
+        const all: TransportOptions = {
           id: specification.id,
           secret: folder.secret,
           peers,
@@ -95,7 +101,11 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           protocols: spokenWith(specification.config, specification.role.protocols),
           ...transportOptions,
           ...(trainingId !== undefined && { settings: withinTraining(trainingId, transportOptions.settings) }),
-        }),
+        };
+        if (ways === undefined) return startDirect(all);
+        const { startMember } = await import('./start-member.ts');
+        return startMember(network, all, { links, host, isDeployed, startDirect });
+      },
     });
     if (membership !== undefined && !node.hasEnded) stopTelling = tellOfRoster(node, membership);
     return { node, folder, blobs };
@@ -103,6 +113,12 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
     folder.close();
     throw error;
   }
+}
+
+/** A process whose nodes need no links never loads libp2p. */
+async function startDirect(options: TransportOptions): Promise<Transport> {
+  const { startTransport } = await import('../node/transport/start-transport.ts');
+  return startTransport(options);
 }
 
 /** Gives the roster to the actor, now and at each change. Returns the function that ends this. */

@@ -11,6 +11,7 @@ import type { NodeOrder, NodeReport, Standing } from '../../live/node/host/order
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { keepingBestModel } from '../../live/service/best-model.ts';
 import { castOf, type LiveNetwork } from '../../live/service/live-network.ts';
+import { MemberLinks } from '../../live/service/member-links.ts';
 import { startRosterNode, type RosterNode, type RosterNodeOptions } from '../../live/service/roster-node.ts';
 import type { Accelerator } from '../../scenario/services.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
@@ -32,6 +33,7 @@ export class LocalLauncher implements Launcher {
   readonly #options: LocalLauncherOptions;
   readonly #cast: ReadonlyMap<NodeId, NodeSpecification>;
   readonly #incarnations = new Map<NodeId, RosterNode>();
+  readonly #links = new MemberLinks();
   /** Node starts in progress, each until it succeeds or fails. */
   readonly #beginning = new Set<Promise<void>>();
   /** The nodes that use WebGPU share one accelerator, which the first of them creates. */
@@ -68,6 +70,7 @@ export class LocalLauncher implements Launcher {
       keeping: { secret: present(secrets.get(id), `the key of ${id}`) },
       runnerFor,
       standing,
+      links: this.#links,
       ...this.#options.journaling,
       ...keepingBestModel(specification.role, () => this.#incarnations.get(id), this.#options.journaling?.watcher),
       report: (report) => {

@@ -49,6 +49,10 @@ export async function openLiveRun(
       const reason = `a recording has no place for the ${change.effect.kind} of its fault ${change.id}`;
       throw new FolderRefused(`${path} cannot be re-created, because ${reason}: use \`orrery replay\``, path);
     }
+    if (again.scenario.carry !== undefined) {
+      const reason = 'no journal holds the tokens and times with which its carriages made their pieces';
+      throw new FolderRefused(`${path} cannot be re-created, because ${reason}: use \`orrery replay\``, path);
+    }
     const cast = await castAgain(stored, again);
     if ([...cast.values()].some(usesVault)) {
       throw new FolderRefused(

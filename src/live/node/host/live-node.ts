@@ -24,12 +24,13 @@ import { toHex } from '../../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import type { RosterState, Stamp } from '../../../kernel/contract.ts';
 import type { Dice, DrawKey } from '../../../kernel/draws.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import type { TaskDefinition } from '../../../kernel/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { collectGarbage } from '../../../platform/memory.ts';
 import type { NodeFolder } from '../storage/node-folder.ts';
-import type { MayTalk, Transport, TransportEvents } from '../transport/transport.ts';
+import type { MayTalk, Transport, TransportEvents, TransportHost } from '../transport/transport.ts';
 import { Arrivals } from './arrivals.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { livePorts } from './live-ports.ts';
@@ -50,7 +51,9 @@ import type { NodeWatcher } from './watcher.ts';
 export interface LiveNodeOptions {
   readonly specification: NodeSpecification;
   readonly folder: NodeFolder;
-  readonly startTransport: (events: TransportEvents, mayTalk: MayTalk) => Promise<Transport>;
+  readonly startTransport: (events: TransportEvents, mayTalk: MayTalk, host: TransportHost) => Promise<Transport>;
+  /** Whether frames to a peer use a link, and are neither local nor carried; all do by default. */
+  readonly isDirect?: ((peer: NodeId) => boolean) | undefined;
   readonly blobs: BlobStore;
   /** Values whose blobs are kept although no actor refers to them: the data set. */
   readonly pinned: readonly Value[];
@@ -105,6 +108,7 @@ export class LiveNode {
   #roster: RosterState | undefined;
   #ended = false;
   #wasKilled = false;
+  #windingDown: Promise<void> | undefined;
   /** Settles when the node's graceful shutdown is complete. */
   #leaving: Promise<void> | undefined;
 
@@ -184,6 +188,7 @@ export class LiveNode {
     return {
       now: this.#options.now,
       isConnected: (peer) => this.#transport?.connected.includes(peer) ?? false,
+      isDirect: this.#options.isDirect,
       launch: (frame) => this.#launch(frame),
       refuse: (frame, reason) => this.#refuse(frame, reason),
       disconnect: (peer) => this.#transport?.disconnect(peer),
@@ -270,6 +275,7 @@ export class LiveNode {
           peer === undefined ? this.#journal.rejectedStranger(reason) : this.#journal.rejected(reason),
       },
       this.#sender.mayTalk,
+      this.#transportHost(),
     );
     const { folder, report, now } = this.#options;
     this.#clock.restart(now());
@@ -279,7 +285,18 @@ export class LiveNode {
     void this.#mailbox.put({ kind: 'start' });
     this.#inform(restored, null);
     this.#tellRoster();
+    this.#transport.begin?.();
     void this.#device?.watch();
+  }
+
+  #transportHost(): TransportHost {
+    return {
+      specification: this.#options.specification,
+      signer: this.#options.signer,
+      blobsOf: (kind) => this.#hosted.blobsOf(kind),
+      operate: (...operation) => this.operate(...operation),
+      observed: (kind, data) => this.#journal.observed(kind, data),
+    };
   }
 
   #tellRoster(): void {
@@ -406,6 +423,7 @@ export class LiveNode {
 
   /** Leaves the network: tells the actor, takes no input but the answers to its saves, and stops after the last. */
   async leave(): Promise<void> {
+    if (this.#windDown() !== undefined) await this.#windingDown;
     const hears = this.#mailbox.admits === undefined && hearsOfLeaving(this.#hosted.role);
     this.#mailbox.admits = (pending) => pending.kind === 'host' && reachesLeavingNode(pending.event);
     if (hears) this.#inform({ type: 'leaving' }, null);
@@ -418,8 +436,14 @@ export class LiveNode {
    * that is done.
    */
   async stop(how: 'finished' | 'stopped' = 'stopped'): Promise<void> {
+    if (how === 'stopped' && this.#windDown() !== undefined) await this.#windingDown;
     if (!this.#ended) this.#leaving = this.#leave(how);
     await this.#leaving;
+  }
+
+  /** A carrier first sends the last frames of its passengers. */
+  #windDown(): Promise<void> | undefined {
+    return this.#ended ? undefined : (this.#windingDown ??= this.#transport?.windDown?.());
   }
 
   async #leave(how: 'finished' | 'stopped'): Promise<void> {

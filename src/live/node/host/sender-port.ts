@@ -7,7 +7,14 @@
  */
 import { alter } from '../../../faults/alter.ts';
 import type { NetworkEnvironment } from '../../../faults/environment.ts';
-import { judgeFrame, lossOf, type Judgement, type NamedFrame } from '../../../faults/rules.ts';
+import {
+  judgeFrame,
+  lossOf,
+  messageRules,
+  type FrameRule,
+  type Judgement,
+  type NamedFrame,
+} from '../../../faults/rules.ts';
 import type { Frame } from '../../../host/frames.ts';
 import { pow } from '../../../kernel/arithmetic.ts';
 import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
@@ -24,6 +31,8 @@ export interface SenderWorld {
   readonly now: () => Micros;
   /** Whether there is a connection to a peer. */
   readonly isConnected: (peer: NodeId) => boolean;
+  /** Whether frames to a peer use a link; all do by default. Others meet only the faults that name messages. */
+  readonly isDirect?: ((peer: NodeId) => boolean) | undefined;
   readonly launch: (frame: Frame) => void;
   readonly refuse: (frame: Frame, reason: string) => void;
   readonly disconnect: (peer: NodeId) => void;
@@ -74,9 +83,17 @@ export class SenderPort {
     const before = this.#cuts;
     this.#faults = faults;
     this.#named = new Map(faults.named);
-    this.#cuts = new Map(faults.cuts);
+    this.#cuts = new Map(faults.cuts.filter(([peer]) => this.#isDirect(peer)));
     for (const [peer, fault] of this.#cuts) if (!before.has(peer)) this.#watchSilence(peer, fault);
     for (const fault of new Set(before.values())) this.release(fault);
+  }
+
+  #isDirect(peer: NodeId): boolean {
+    return this.#world.isDirect?.(peer) !== false;
+  }
+
+  #rulesFor({ to }: Frame): readonly FrameRule[] {
+    return this.#isDirect(to) ? this.#faults.rules : messageRules(this.#faults.rules);
   }
 
   /** Sends the frames that a fault held, in order, unless another fault holds them now. */
@@ -130,7 +147,7 @@ export class SenderPort {
     const cut = this.#cuts.get(frame.to);
     // Without a connection no frame can stall: the transport fails to connect.
     const isCut = cut !== undefined && this.#world.isConnected(frame.to);
-    const judgement = judgeFrame(this.#faults.rules, this.#named, frame);
+    const judgement = judgeFrame(this.#rulesFor(frame), this.#named, frame);
     const { verdict, fault } = judgement;
     if (isCut || verdict.kind === 'hold' || channel.held.length > 0) {
       const holder = isCut ? cut : verdict.kind === 'hold' ? fault : '';
@@ -168,7 +185,7 @@ export class SenderPort {
   /** The delay caused by injected packet loss: the k-th retransmission waits rto · 2^k. */
   #retransmissionWait(frame: Frame): Micros {
     const { loss, fault } = lossOf(this.#faults.rules, frame, 0);
-    if (loss === 0) return 0;
+    if (loss === 0 || !this.#isDirect(frame.to)) return 0;
     const losses = runLength(drawUniform(frame.drawKey, purposes.loss), loss, lossesMax);
     if (losses === 0) return 0;
     this.#world.hit(fault, 'loss');
@@ -183,12 +200,12 @@ export class SenderPort {
       this.#world.hit(cut, 'cut');
       return this.#world.fate(frame, 'lost');
     }
-    const { verdict, fault, delayUs, delayedBy, named } = judgeFrame(this.#faults.rules, this.#named, frame);
+    const { verdict, fault, delayUs, delayedBy, named } = judgeFrame(this.#rulesFor(frame), this.#named, frame);
     if (fault !== '') this.#world.hit(fault, verdict.kind);
     if (verdict.kind === 'drop' || verdict.kind === 'hold' || verdict.kind === 'break') {
       return this.#world.fate(frame, 'dropped');
     }
-    const { loss, fault: losing } = lossOf(this.#faults.rules, frame, 0);
+    const { loss, fault: losing } = lossOf(this.#rulesFor(frame), frame, 0);
     if (!named && drawUniform(frame.drawKey, purposes.loss) < loss) {
       this.#world.hit(losing, 'loss');
       return this.#world.fate(frame, 'lost');

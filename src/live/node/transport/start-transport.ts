@@ -265,7 +265,9 @@ function guardOf(options: TransportOptions, limits: TransportLimits, now: Clock)
   return new Guard({ ...limits, streamsOfPeer: { ...limits.streamsOfPeer, burst } }, peersMax, now);
 }
 
-export type StartedTransport = Required<Transport> & { readonly open: OpenNetwork | undefined };
+export type StartedTransport = Required<Omit<Transport, 'begin' | 'windDown'>> & {
+  readonly open: OpenNetwork | undefined;
+};
 
 /** Starts to listen; it connects to a peer when a frame is sent to it. */
 export async function startTransport(options: TransportOptions): Promise<StartedTransport> {

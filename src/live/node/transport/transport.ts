@@ -6,9 +6,12 @@
  * the order in which they were sent. When a connection breaks, an unknown number of the last frames is lost,
  * and they are not sent again. A transport does not deal with actors, faults and records.
  */
-import type { Frame } from '../../../host/frames.ts';
+import type { BlobBounds, Frame } from '../../../host/frames.ts';
+import type { NodeSpecification } from '../../../host/node.ts';
+import type { OperationOutcome } from '../../../host/operations.ts';
+import type { SignerPort } from '../../../host/ports.ts';
 import type { BlobRef } from '../../../kernel/blobs.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 
 /** A node as others know it. */
@@ -33,6 +36,10 @@ export interface Transport {
   readonly connected: readonly NodeId[];
   /** Those of them whose connection leads through a relay. */
   readonly relayed: readonly NodeId[];
+  /** The actor has started, and takes events from now on. */
+  begin?(): void;
+  /** The node is about to shut down. Its actor goes on until the promise, if there is one, has resolved. */
+  windDown?(): Promise<void> | undefined;
   /** Sends a frame to a peer, and connects first where necessary. Never throws. */
   send(frame: Frame): void;
   /**
@@ -93,6 +100,16 @@ export interface TransportEvents {
    * made room for another is `evicted`. Failures of a proxy are counted here too (`ProxyFailure`).
    */
   turnedAway(reason: string, peer: NodeId | undefined): void;
+}
+
+/** The node itself, for a transport that needs more than its frames. */
+export interface TransportHost {
+  readonly specification: NodeSpecification;
+  readonly signer: SignerPort;
+  blobsOf(kind: string): BlobBounds;
+  operate(name: string, input: ValueMap, privateFields: readonly string[]): Promise<OperationOutcome>;
+  /** Journals an observation of the world about the node. */
+  observed(kind: `world-${string}`, data: ValueMap): void;
 }
 
 /** Whether there may be a connection to a peer now: a partition forbids it, in both directions. */

@@ -1,0 +1,217 @@
+/**
+ * A node's end of its local or carried links to one peer. It greets the peer, and hands to the node what arrives, one
+ * at a time and in order: `linkUp`, frames, `linkDown`.
+ */
+import { sizeOf, type Parcel } from '../../../host/carriage/parcels.ts';
+import type { BlobRef, BlobStore } from '../../../kernel/blobs.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { TransportLimits } from '../transport/options.ts';
+import type { TransportEvents } from '../transport/transport.ts';
+import { behindOf, otherVersionWords } from '../transport/versions.ts';
+import { greetingOf, greetingProtocol, readGreeting, type Greeter, type Greeting } from './greeting.ts';
+
+/** What moves parcels between the ends of links. */
+export interface Conveyor {
+  /** Whether both ends are in this process, so that blobs need no check. */
+  readonly isLocal: boolean;
+  /** The longest time that a parcel may be under way, in ms. */
+  readonly travelMsMax: number;
+  /** Returns why the parcel is refused, if it is. */
+  send(node: NodeId, peer: NodeId, parcel: Parcel): string | undefined;
+  disconnect(node: NodeId, peer: NodeId): void;
+  /** A link that was full has room again. */
+  roomMade(): void;
+}
+
+export interface InnerLinkParts extends Greeter {
+  readonly id: NodeId;
+  readonly events: TransportEvents;
+  readonly blobs: BlobStore;
+  readonly limits: TransportLimits;
+  readonly hearsOfLinks: boolean;
+  readonly log: (line: string) => void;
+  /** Aborts when the node has ended. */
+  readonly over: AbortSignal;
+  /** Pending while the node is paused. */
+  readonly resumed: () => Promise<void> | undefined;
+  readonly isGreylisted: (peer: NodeId) => boolean;
+}
+
+/** One link, from `linkUp` to `linkDown`. */
+interface Session {
+  /** Frames that came before the greeting; undefined once that has come. */
+  early: Parcel[] | undefined;
+  isAccepted: boolean;
+  /** The protocols of which the peer speaks another version. */
+  readonly foreign: Set<string>;
+  /** The reason of `linkDown`, if this end has ended the link. */
+  ending?: string;
+  cutOff?: ReturnType<typeof setTimeout>;
+}
+
+/** With so many bytes that the node has not taken, a link is full. A local one holds no copies, and counts frames. */
+const waitingBytesMax = 4 * 1_048_576;
+
+/** A peer whose frames are ignored is cut off after this time, in which it gets the greeting that tells it why. */
+const ignoredMs = 1_000;
+
+export class InnerLink {
+  readonly #peer: NodeId;
+  readonly #parts: InnerLinkParts;
+  readonly #conveyor: Conveyor;
+  #session: Session | undefined;
+  #hasGreeted = false;
+  /** Settles when the node has taken all that has arrived. */
+  #taken: Promise<void> = Promise.resolve();
+  #waiting = 0;
+  #waitingBytes = 0;
+  /** The parcel that the node is taking. */
+  #current: Parcel | undefined;
+  readonly #behind = new Set<string>();
+
+  constructor(peer: NodeId, parts: InnerLinkParts, conveyor: Conveyor) {
+    this.#peer = peer;
+    this.#parts = parts;
+    this.#conveyor = conveyor;
+  }
+
+  get isUp(): boolean {
+    return this.#session !== undefined;
+  }
+
+  get isFull(): boolean {
+    const isHeavy = !this.#conveyor.isLocal && this.#waitingBytes >= waitingBytesMax;
+    return isHeavy || this.#waiting >= this.#parts.limits.sendQueueFramesMax;
+  }
+
+  /** Returns why the parcel is refused, if it is. */
+  send(parcel: Parcel): string | undefined {
+    if (this.#session?.foreign.has(parcel.label.protocol) === true) return void this.disconnect('version');
+    return this.#greet() ?? this.#conveyor.send(this.#parts.id, this.#peer, parcel);
+  }
+
+  #greet(): string | undefined {
+    if (this.#hasGreeted) return undefined;
+    this.#hasGreeted = true;
+    const refusal = this.#conveyor.send(this.#parts.id, this.#peer, greetingOf(this.#parts));
+    if (refusal !== undefined) this.#hasGreeted = false;
+    return refusal;
+  }
+
+  disconnect(reason: string): void {
+    if (this.#session === undefined) return;
+    this.#session.ending = reason;
+    this.#conveyor.disconnect(this.#parts.id, this.#peer);
+  }
+
+  opened(): void {
+    const { events, hearsOfLinks } = this.#parts;
+    this.#session = { early: [], isAccepted: false, foreign: new Set() };
+    if (hearsOfLinks) this.#next(() => events.linkUp(this.#peer));
+    this.#greet();
+  }
+
+  /** The link has ended, or none could be made. */
+  ended(reason: string): void {
+    const { events, hearsOfLinks } = this.#parts;
+    const told = this.#session?.ending ?? reason;
+    clearTimeout(this.#session?.cutOff);
+    for (const parcel of this.#session?.early?.splice(0) ?? []) this.#count(parcel, -1);
+    this.#session = undefined;
+    this.#hasGreeted = false;
+    if (hearsOfLinks) this.#next(() => events.linkDown(this.#peer, told));
+  }
+
+  arrived(parcel: Parcel): void {
+    const session = this.#session;
+    if (session === undefined) return;
+    const { early } = session;
+    if (parcel.label.protocol !== greetingProtocol) {
+      this.#count(parcel, 1);
+      if (early === undefined) return this.#queue(session, parcel);
+      early.push(parcel);
+      // The greeting is sent first, and could not come in any more.
+      if (this.isFull) this.#refusePeer();
+      return;
+    }
+    if (early === undefined) return;
+    const greeting = readGreeting(parcel.label.bytes);
+    if (greeting === undefined) return this.#refusePeer();
+    session.early = undefined;
+    this.#compareVersions(session, greeting);
+    this.#compareClocks(greeting);
+    const { settings } = this.#parts;
+    this.#next(async () => {
+      session.isAccepted = (await settings?.accepts(this.#peer, greeting.settings).catch(() => false)) ?? true;
+    });
+    for (const one of early) this.#queue(session, one);
+  }
+
+  #refusePeer(): void {
+    this.#parts.events.turnedAway('malformed', this.#peer);
+    this.disconnect('reset');
+  }
+
+  #compareVersions({ foreign }: Session, { versions }: Greeting): void {
+    for (const ours of this.#parts.protocols) {
+      const theirs = versions.get(ours.name) ?? ours.version;
+      if (theirs === ours.version) continue;
+      foreign.add(ours.name);
+      const behind = behindOf(this.#peer, { ours, theirs });
+      if (!this.#behind.has(behind)) this.#parts.log(otherVersionWords(this.#peer, { ours, theirs }));
+      this.#behind.add(behind);
+    }
+  }
+
+  /** The age of a greeting is unknown, so a clock that is behind by less than its longest journey counts as right. */
+  #compareClocks({ wallMs }: Greeting): void {
+    const { wallClock } = this.#parts;
+    if (wallClock === undefined || wallMs === undefined || this.#conveyor.isLocal) return;
+    const aheadMs = wallMs - wallClock.now();
+    wallClock.compared(this.#peer, aheadMs > 0 ? aheadMs : Math.min(0, aheadMs + this.#conveyor.travelMsMax));
+  }
+
+  #count(parcel: Parcel, sign: 1 | -1): void {
+    const wasFull = this.isFull;
+    this.#waiting += sign;
+    this.#waitingBytes += sign * sizeOf(parcel);
+    if (wasFull && !this.isFull) this.#conveyor.roomMade();
+  }
+
+  #queue(session: Session, parcel: Parcel): void {
+    this.#next(() => this.#deliver(session, parcel).finally(() => this.#count(parcel, -1)));
+  }
+
+  #next(turn: () => void | Promise<void>): void {
+    const { resumed, over } = this.#parts;
+    this.#taken = this.#taken.then(resumed).then(() => (over.aborted ? undefined : turn()));
+  }
+
+  async #deliver(session: Session, parcel: Parcel): Promise<void> {
+    const { events, over, isGreylisted } = this.#parts;
+    const { serial: _serial, signature, isData, ...label } = parcel.label;
+    if (!session.isAccepted || isGreylisted(this.#peer)) return this.#ignore(session, 'reset');
+    if (session.foreign.has(label.protocol)) {
+      events.turnedAway('version', this.#peer);
+      return this.#ignore(session, 'version');
+    }
+    this.#current = parcel;
+    const frame = { ...label, from: this.#peer, ...(signature !== null && { signature }), ...(isData && { isData }) };
+    await events.arrived(frame, over);
+    this.#current = undefined;
+  }
+
+  #ignore(session: Session, reason: string): void {
+    if (session === this.#session) session.cutOff ??= setTimeout(() => this.disconnect(reason), ignoredMs).unref();
+  }
+
+  /** Puts blobs of the frame that the node is taking into its store. Returns whether all are there and sound. */
+  unload(refs: readonly BlobRef[]): boolean {
+    const cargo = new Map(this.#current?.blobs.map(({ ref, content }) => [ref.blob, content]));
+    return refs.every((ref) => {
+      const content = cargo.get(ref.blob);
+      const digest = this.#conveyor.isLocal ? ref.blob : undefined;
+      return content !== undefined && this.#parts.blobs.putNamed(ref, content, digest);
+    });
+  }
+}

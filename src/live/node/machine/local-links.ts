@@ -1,0 +1,90 @@
+/** The links between the members of one machine. A parcel passes at once, and its blobs are not copied. */
+import type { Parcel } from '../../../host/carriage/parcels.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { limits } from '../../../kernel/limits.ts';
+import type { Conveyor } from './inner-link.ts';
+import type { Members } from './member.ts';
+
+/** Parcels for a member that is not up. */
+type Dial = { readonly node: NodeId; readonly peer: NodeId; readonly parcels: Parcel[]; timer: NodeJS.Timeout };
+
+const pairOf = (a: NodeId, b: NodeId): string => (a < b ? `${a} ${b}` : `${b} ${a}`);
+
+export class LocalLinks implements Conveyor {
+  readonly isLocal = true;
+  readonly travelMsMax = 0;
+  readonly #members: Members;
+  /** By pair, of which only one end is up. */
+  readonly #dials = new Map<string, Dial>();
+  /** By pair. While a link opens, its parcels wait until both ends know of it. */
+  readonly #open = new Map<string, { opening: [from: NodeId, to: NodeId, Parcel][] | undefined }>();
+
+  constructor(members: Members) {
+    this.#members = members;
+  }
+
+  send(node: NodeId, peer: NodeId, parcel: Parcel): string | undefined {
+    const receiver = this.#members.get(peer)?.linkTo(node);
+    if (receiver === undefined) return this.#dial(node, peer, parcel);
+    if (receiver.isFull) return 'queueFull';
+    const link = this.#open.get(pairOf(node, peer));
+    if (link === undefined) this.#connect(node, peer, [parcel]);
+    else if (link.opening === undefined) receiver.arrived(parcel);
+    else link.opening.push([node, peer, parcel]);
+    return undefined;
+  }
+
+  #dial(node: NodeId, peer: NodeId, parcel: Parcel): string | undefined {
+    const pair = pairOf(node, peer);
+    const sender = this.#members.get(node)!;
+    const giveUp = (): void => {
+      this.#dials.delete(pair);
+      sender.linkTo(peer).ended('refused');
+    };
+    const dial = this.#dials.get(pair) ?? { node, peer, parcels: [], timer: setTimeout(giveUp, sender.dialTimeoutMs) };
+    this.#dials.set(pair, dial);
+    if (dial.parcels.length >= limits.sendQueueFramesMax) return 'queueFull';
+    dial.parcels.push(parcel);
+    return undefined;
+  }
+
+  #connect(node: NodeId, peer: NodeId, parcels: readonly Parcel[]): void {
+    const opening = parcels.map((parcel): [NodeId, NodeId, Parcel] => [node, peer, parcel]);
+    this.#open.set(pairOf(node, peer), { opening });
+    this.#members.get(node)!.linkTo(peer).opened();
+    this.#members.get(peer)!.linkTo(node).opened();
+    this.#open.set(pairOf(node, peer), { opening: undefined });
+    for (const [from, to, parcel] of opening) this.#members.get(to)!.linkTo(from).arrived(parcel);
+  }
+
+  disconnect(node: NodeId, peer: NodeId): void {
+    if (!this.#open.delete(pairOf(node, peer))) return;
+    this.#members.get(node)!.linkTo(peer).ended('broken');
+    this.#members.get(peer)!.linkTo(node).ended('reset');
+  }
+
+  /** A sender has been refused, and waits for nothing. */
+  roomMade(): void {}
+
+  /** A node is among the members now. */
+  joined(member: NodeId): void {
+    for (const [pair, { node, peer, parcels, timer }] of this.#dials) {
+      if (peer !== member) continue;
+      clearTimeout(timer);
+      this.#dials.delete(pair);
+      this.#connect(node, peer, parcels);
+    }
+  }
+
+  /** A node is no longer among them. */
+  left(member: NodeId, reason: 'closed' | 'reset'): void {
+    for (const [pair, { node, timer }] of this.#dials) {
+      if (node !== member) continue;
+      clearTimeout(timer);
+      this.#dials.delete(pair);
+    }
+    for (const peer of this.#members.values()) {
+      if (this.#open.delete(pairOf(member, peer.id))) peer.linkTo(member).ended(reason);
+    }
+  }
+}

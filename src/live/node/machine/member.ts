@@ -1,0 +1,24 @@
+/** A running node, as the other parts of its machine know it. */
+import type { Value } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { TransportHost } from '../transport/transport.ts';
+import type { InnerLink } from './inner-link.ts';
+
+export interface Member {
+  readonly id: NodeId;
+  readonly host: TransportHost;
+  /** How long its frames wait for a member that is not up. */
+  readonly dialTimeoutMs: number;
+  /** Whether one of its carried links is full. */
+  readonly isFull: boolean;
+  /** Set once it has begun to shut down; settles when it has sent its last frame. */
+  readonly leaving: Promise<void> | undefined;
+  linkTo(peer: NodeId): InnerLink;
+  /** Counts a piece among its refusals. */
+  count(reason: string): void;
+  /** Rejects if it takes no such question. */
+  answer(peer: NodeId, name: string, question: Value): Promise<Value>;
+}
+
+/** The members of a machine that are up. */
+export type Members = ReadonlyMap<NodeId, Member>;

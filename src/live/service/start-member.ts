@@ -1,0 +1,53 @@
+/** Starts the transport of a node whose scenario has `machines` or `carry`. No other node loads this module. */
+import type { NodeId } from '../../kernel/ids.ts';
+import { Ways } from '../../kernel/machines.ts';
+import { figuresOf } from '../../scenario/carry.ts';
+import { LiveMachine } from '../node/machine/machine.ts';
+import { startMemberTransport } from '../node/machine/member-transport.ts';
+import type { TransportOptions } from '../node/transport/options.ts';
+import type { Transport, TransportHost } from '../node/transport/transport.ts';
+import type { LiveNetwork } from './live-network.ts';
+import { usesLinks, type MemberLinks } from './member-links.ts';
+import { NodeRefused } from './node-refused.ts';
+
+export interface MemberParts {
+  readonly links: MemberLinks | undefined;
+  readonly host: TransportHost;
+  readonly isDeployed: boolean;
+  readonly startDirect: (options: TransportOptions) => Promise<Transport>;
+}
+
+/** A run kills a process that takes 8 s to stop, and service managers wait 30 s or longer. */
+const drainMsMax = { inRun: 4_000, deployed: 20_000 };
+
+export function startMember(network: LiveNetwork, options: TransportOptions, parts: MemberParts): Promise<Transport> {
+  const { links, host, isDeployed, startDirect } = parts;
+  const ways = new Ways(network.scenario);
+  // A transport turns away every key that it does not know, and dials no such node.
+  const peers = options.peers.filter(({ id }) => ways.carrierOver(id) === undefined);
+  return startMemberTransport({
+    ...options,
+    ways,
+    host,
+    machine: machineOf(network, ways, options.id, links),
+    drainMsMax: isDeployed ? drainMsMax.deployed : drainMsMax.inRun,
+    observesLinks: network.scenario.carry !== undefined,
+    startDirect: usesLinks(network, options.id) ? (events) => startDirect({ ...options, peers, events }) : undefined,
+  });
+}
+
+function machineOf(network: LiveNetwork, ways: Ways, id: NodeId, links: MemberLinks | undefined): LiveMachine {
+  const { scenario, registry } = network;
+  const members = ways.machineOf(id);
+  if (links === undefined && members.length > 1) {
+    const others = members.filter((member) => member !== id).join(', ');
+    throw new NodeRefused(`${id} shares a machine with ${others}: start them together, in one \`orrery node\``);
+  }
+  const carriers = (scenario.carry ?? []).flatMap((rule) => {
+    const carrier = ways.carrierBeside(id, rule.over);
+    return carrier === undefined ? [] : [[carrier, figuresOf(rule, scenario, registry)] as const];
+  });
+  const machine = links?.machines.get(members[0]!) ?? new LiveMachine(ways, new Map(carriers));
+  links?.machines.set(members[0]!, machine);
+  return machine;
+}
