@@ -56,6 +56,8 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   betweenNodesUs?(effect: Effect): Micros | undefined;
   /** Ends it on a node; left out where nothing has to end. */
   relieve?(effect: Effect, node: NodeId, nodes: NodeFaults, fault: string): void;
+  /** It strikes only the selected nodes. By default it strikes all that share a machine with one of them. */
+  readonly sparesMates?: true;
   /** A hit ends the node's incarnation. */
   readonly endsLives?: true;
   frames?(effect: Effect): FrameFault;
@@ -132,6 +134,8 @@ export interface FaultReader {
    * draws none that are `taken`.
    */
   select(words: SelectorWords, keys?: Keys, name?: string, taken?: ReadonlySet<NodeId>): Selection;
+  /** The nodes, and all that share a machine with one of them. */
+  withMates(nodes: readonly NodeId[]): readonly NodeId[];
   /** The transport of the named messages, or of all messages if none are named. */
   transportsOf(messages: readonly string[] | undefined, keys: Keys): ReadonlySet<Transport>;
   /** How the frame of an identity travels; undefined where there can be none. */

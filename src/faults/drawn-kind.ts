@@ -1,6 +1,7 @@
-/** How chaos generates faults of one kind. */
 import type { DrawsVersion } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+/** How chaos generates faults of one kind. */
+import type { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FieldsOf } from './define.ts';
 import type { Selection } from './faults.ts';
@@ -53,6 +54,13 @@ export interface ChaosField {
   readonly version?: DrawsVersion;
   /** The nodes of each role, also of those that chaos spares. */
   readonly nodesByRole?: readonly (readonly NodeId[])[];
+  /** Which nodes share a machine; absent where none do. */
+  readonly ways?: Ways | undefined;
+}
+
+/** The nodes, and all that share a machine with one of them. */
+export function withMates(nodes: readonly NodeId[], { ways }: Pick<ChaosField, 'ways'>): readonly NodeId[] {
+  return ways?.withMates(nodes) ?? nodes;
 }
 
 /** Draws are keyed by name, so adding or removing one changes no other. */
@@ -83,7 +91,7 @@ export interface Strength {
 export function farSideOf({ name, who }: Pick<DrawnStrike, 'name' | 'who'>, field: ChaosField): readonly NodeId[] {
   const { draws, all, struck, nodesByRole = [], version = 1 } = field;
   if (version < 3) return othersThan(who, field);
-  const victims = new Set(who.kind === 'nodes' ? who.nodes : []);
+  const victims = new Set(who.kind === 'nodes' ? withMates(who.nodes, field) : []);
   const withoutVictims = (groups: readonly (readonly NodeId[])[]): NodeId[][] =>
     groups.map((nodes) => nodes.filter((node) => !victims.has(node))).filter((nodes) => nodes.length > 0);
   const roles = withoutVictims(nodesByRole);
@@ -92,8 +100,10 @@ export function farSideOf({ name, who }: Pick<DrawnStrike, 'name' | 'who'>, fiel
 }
 
 /** The nodes of the struck roles except the victims; all nodes except the victims where there are none. */
-export function othersThan(who: Selection, { struck, all }: ChaosField): readonly NodeId[] {
+export function othersThan(who: Selection, field: ChaosField): readonly NodeId[] {
+  const { struck, all } = field;
   if (who.kind === 'state') return struck;
-  const others = struck.filter((node) => !who.nodes.includes(node));
-  return others.length > 0 ? others : all.filter((node) => !who.nodes.includes(node));
+  const victims = withMates(who.nodes, field);
+  const others = struck.filter((node) => !victims.includes(node));
+  return others.length > 0 ? others : all.filter((node) => !victims.includes(node));
 }

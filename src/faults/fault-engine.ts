@@ -1,13 +1,14 @@
+import { assert } from '../kernel/assert.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
+import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
+import type { NodeId } from '../kernel/ids.ts';
 /**
  * Carries a scenario's faults out: waits for their triggers, applies and ends them, counts hits.
  *
  * An observation trigger is evaluated while the observing node's step is still handing over its commands,
  * so a fault can strike between two of them.
  */
-import { assert } from '../kernel/assert.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
-import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import type { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FrameFault, NodeFaults } from './define.ts';
 import { isOverAtOnce, selectionsOf, victimsOf } from './effects.ts';
@@ -50,10 +51,13 @@ export class FaultEngine {
   #rules: FrameRule[] = [];
   readonly #named = new Map<string, NamedFrame>();
   readonly #partitions = new Map<string, Map<NodeId, number>>();
+  /** Undefined where no nodes share a machine. */
+  readonly #ways: Ways | undefined;
   readonly #struck = new StruckNodes();
   #matches = new TriggerMatches();
 
-  constructor(world: FaultWorld, faults: readonly Fault[], standingRoot: DrawKey) {
+  constructor(world: FaultWorld, faults: readonly Fault[], standingRoot: DrawKey, ways?: Ways) {
+    this.#ways = ways;
     this.#world = world;
     this.#standingRoot = standingRoot;
     this.#faults = new Map(faults.map((fault) => [fault.id, fault]));
@@ -111,6 +115,11 @@ export class FaultEngine {
     return selection.kind === 'nodes' ? selection.nodes : this.#world.nodesInState(selection.role, selection.state);
   }
 
+  /** The nodes that a fault on these strikes: their whole machines. */
+  withMates(nodes: readonly NodeId[]): readonly NodeId[] {
+    return this.#ways?.withMates(nodes) ?? nodes;
+  }
+
   begin(id: string): void {
     const fault = this.#faults.get(id);
     assert(fault !== undefined, `fault "${id}" is unknown`);
@@ -140,16 +149,12 @@ export class FaultEngine {
     const { effect, id } = fault;
     const frames = faultKindOf(effect).frames?.(effect);
     switch (frames?.on) {
-      case undefined:
-        return this.#strikeNodes(
-          fault,
-          selectionsOf(effect).flatMap((who) => this.#select(who)),
-        );
+      case undefined: {
+        const selected = selectionsOf(effect).flatMap((who) => this.#select(who));
+        return this.#strikeNodes(fault, faultKindOf(effect).sparesMates ? selected : this.withMates(selected));
+      }
       case 'cut':
-        return this.#beginPartition(
-          id,
-          frames.sides.map((side) => this.#select(side)),
-        );
+        return this.#beginPartition(id, frames.sides);
       case 'link':
         return this.#beginRule(id, frames, this.#select(frames.from), this.#select(frames.to));
       case 'frame':
@@ -171,9 +176,15 @@ export class FaultEngine {
     }
   }
 
-  #beginPartition(id: string, sides: readonly (readonly NodeId[])[]): void {
+  #beginPartition(id: string, sides: readonly Selection[]): void {
     const sideOf = new Map<NodeId, number>();
-    for (const [side, nodes] of sides.entries()) for (const node of nodes) sideOf.set(node, side);
+    const selected = sides.map((who, side) => ({ side, nodes: this.#select(who), isByState: who.kind === 'state' }));
+    for (const { side, nodes } of selected) for (const node of nodes) sideOf.set(node, side);
+    // A machine is on one side. A node that is selected by its state takes its machine along.
+    for (const { side, nodes } of selected.toSorted((a, b) => Number(a.isByState) - Number(b.isByState))) {
+      const shared = nodes.map((node) => this.withMates([node])).filter(({ length }) => length > 1);
+      for (const node of shared.flat()) sideOf.set(node, side);
+    }
     this.#partitions.set(id, sideOf);
     this.#world.cutsChanged();
   }
@@ -185,6 +196,12 @@ export class FaultEngine {
 
   #ruleOf(id: string, { link, messages }: LinkRule, from: readonly NodeId[], to: readonly NodeId[]): FrameRule {
     const word = drawWord(childKey(this.#standingRoot, `fault ${id}`), purposes.rule);
+    const ways = this.#ways;
+    if (ways !== undefined && messages === undefined) {
+      const [senders, receivers] = [ways.withMates(from), ways.withMates(to)];
+      const machineOf = new Map([...senders, ...receivers].map((node) => [node, ways.firstOf(node)]));
+      return { fault: id, word, from: new Set(senders), to: new Set(receivers), link, machineOf };
+    }
     return {
       fault: id,
       word,

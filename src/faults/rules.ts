@@ -21,6 +21,8 @@ export interface FrameRule {
   readonly link: LinkFault;
   /** Message kinds that it concerns; absent: all. */
   readonly messages?: readonly string[];
+  /** For a rule about links: the first node of each node's machine. Frames within a machine cross no link. */
+  readonly machineOf?: ReadonlyMap<NodeId, NodeId>;
 }
 
 const pass: FrameVerdict = { kind: 'pass' };
@@ -30,8 +32,12 @@ export function concerns(rule: FrameRule, frame: Frame): boolean {
   return (
     rule.from.has(frame.from) &&
     rule.to.has(frame.to) &&
-    (rule.messages === undefined || rule.messages.includes(frame.kind))
+    (rule.messages === undefined ? crossesLink(rule, frame) : rule.messages.includes(frame.kind))
   );
+}
+
+function crossesLink({ machineOf }: FrameRule, { from, to }: Frame): boolean {
+  return machineOf === undefined || machineOf.get(from) !== machineOf.get(to);
 }
 
 /** The rules that strike a carried frame itself. All others are about links, and strike the frames of its carrier. */

@@ -1,5 +1,5 @@
 /** Which nodes share a machine, and which way a frame between two nodes takes. All worlds decide it here. */
-import type { NodeId } from './ids.ts';
+import { inIdOrder, type NodeId } from './ids.ts';
 
 /** Two or more nodes in one process, in id order. A node that is in no machine has one to itself. */
 export type Machine = readonly NodeId[];
@@ -48,6 +48,17 @@ export class Ways {
   /** The node itself, and those that share its machine. */
   machineOf(node: NodeId): Machine {
     return this.#machines.get(node) ?? [node];
+  }
+
+  /** The node by whose name a machine draws its clock, region, speed and charge. */
+  firstOf(node: NodeId): NodeId {
+    return this.#machines.get(node)?.[0] ?? node;
+  }
+
+  /** The nodes, and all that share a machine with one of them, each once. */
+  withMates(nodes: readonly NodeId[]): readonly NodeId[] {
+    if (this.#machines.size === 0 || !nodes.some((node) => this.#machines.has(node))) return nodes;
+    return inIdOrder(new Set(nodes.flatMap((node) => this.machineOf(node))));
   }
 
   areTogether(a: NodeId, b: NodeId): boolean {

@@ -150,6 +150,7 @@ export function worldOptionsOf(
     retriesDials: (scenario.draws ?? 1) >= 3,
     ownRoles: new Set(Object.keys(scenario.roles)),
     nodes: specifications,
+    machines: scenario.machines,
     tasks,
     primitives: scenario.cryptography === 'real' || hasAttacker(faults) ? primitives : undefined,
     pinned,

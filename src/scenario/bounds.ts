@@ -14,7 +14,7 @@ import { faultKindOf } from '../faults/registry.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
-import { allNodes, type ResolveContext } from './resolve-context.ts';
+import { allNodes, waysOf, type ResolveContext } from './resolve-context.ts';
 
 /** A clock that would stand still or run backwards; all rate errors of a clock together stay below. */
 const driftSumPpmMax = 1_000_000;
@@ -61,9 +61,10 @@ function heaviest(
   context: ResolveContext,
 ) {
   const ofNode = new Map<NodeId, Weight[]>();
+  const ways = waysOf(context);
   for (const weight of weights) {
     const { who } = weight;
-    for (const node of who.kind === 'nodes' ? who.nodes : (context.nodes.get(who.role) ?? [])) {
+    for (const node of ways.withMates(who.kind === 'nodes' ? who.nodes : (context.nodes.get(who.role) ?? []))) {
       ofNode.set(node, [...(ofNode.get(node) ?? []), weight]);
     }
   }

@@ -7,7 +7,7 @@ import { inIdOrder, type NodeId } from '../kernel/ids.ts';
 import { listOf } from '../protocols/define.ts';
 import { DurationUs, FlopsPerSecond, Off, Share, SizeBytes, described } from '../protocols/quantities.ts';
 import type { KeyPath } from './problems.ts';
-import type { ResolveContext } from './resolve-context.ts';
+import { waysOf, type ResolveContext } from './resolve-context.ts';
 import { resolveSelector } from './selectors.ts';
 import { shortSelector } from './short-words.ts';
 
@@ -171,7 +171,7 @@ function check({ speed, cooling, charge }: Partial<Settings>, path: KeyPath, { r
   }
 }
 
-/** One group for each distinct model, in the order of their first nodes. */
+/** One group for each distinct model, in the order of their first nodes. An entry covers whole machines. */
 export function resolveDevices(words: DevicesWords, topKey: string, context: ResolveContext): readonly DeviceGroup[] {
   const settings = new Map<NodeId, Settings>();
   for (const [index, { nodes, profile, ...given }] of words.entries()) {
@@ -181,7 +181,7 @@ export function resolveDevices(words: DevicesWords, topKey: string, context: Res
     if (selection.kind === 'state') {
       context.report(path, 'a device belongs to a node for the whole run: select by number, range or id');
     } else {
-      for (const node of selection.nodes) {
+      for (const node of waysOf(context).withMates(selection.nodes)) {
         settings.set(node, { ...(profile === undefined ? (settings.get(node) ?? bare) : profiles[profile]), ...given });
       }
     }

@@ -7,9 +7,9 @@
 import { checkSpan } from '../faults/bounds.ts';
 import type { FaultReader } from '../faults/define.ts';
 import { effectOf } from '../faults/effects.ts';
-import type { Fault, Selection } from '../faults/faults.ts';
+import type { Fault, FaultEffect, Selection } from '../faults/faults.ts';
 import { lateNodes, mayBeAbsentAt } from '../faults/members.ts';
-import { faultKinds, isMemberKind, type AnyFaultKind } from '../faults/registry.ts';
+import { faultKindOf, faultKinds, isMemberKind, type AnyFaultKind } from '../faults/registry.ts';
 import type { SelectorWords } from '../faults/selector-words.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
@@ -17,7 +17,7 @@ import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { FaultWords } from './fault-words.ts';
 import { checkFrameIdentity } from './frame-identity.ts';
 import type { KeyPath } from './problems.ts';
-import { reportUnknown, type ResolveContext } from './resolve-context.ts';
+import { reportUnknown, waysOf, type ResolveContext } from './resolve-context.ts';
 import { resolveSelector } from './selectors.ts';
 import { resolveTrigger } from './triggers.ts';
 
@@ -91,7 +91,21 @@ function resolveFault(
     words.at === undefined
       ? ({ kind: 'time', atUs: 0 } as const)
       : resolveTrigger(words.at, [...path, 'at'], virtualTimeMaxUs, context);
-  return { id: words.id, trigger, effect: effectOf(kind, fields, lasting), drawn: words.drawn ?? false };
+  const effect = effectOf(kind, fields, lasting);
+  if (words.drawn !== true) checkCrossesLink(effect, [...path, kind.name], context);
+  return { id: words.id, trigger, effect, drawn: words.drawn ?? false };
+}
+
+/** Reports a fault of links whose ends are all on one machine. */
+function checkCrossesLink(effect: FaultEffect, path: KeyPath, context: ResolveContext): void {
+  const frames = context.machines && faultKindOf(effect).frames?.(effect);
+  if (frames?.on !== 'link' || frames.messages !== undefined) return;
+  if (frames.from.kind === 'state' || frames.to.kind === 'state') return;
+  const ends = [...frames.from.nodes, ...frames.to.nodes];
+  const machine = context.machines!.find((nodes) => ends.every((node) => nodes.includes(node)));
+  if (machine === undefined || ends.length === 0) return;
+  const remedy = 'select another machine at one end, or use a link fault that names messages';
+  context.report(path, `does nothing: ${machine.join(', ')} share a machine, and no link is between them; ${remedy}`);
 }
 
 /** The one kind of a fault. `restart` beside a kind that stops nodes is its companion, and no kind. */
@@ -153,6 +167,10 @@ class Reader implements FaultReader {
   select(words: SelectorWords, keys: KeyPath = [], name = '', taken: ReadonlySet<NodeId> = new Set()): Selection {
     const drawName = name === '' ? this.#id : `${this.#id} ${name}`;
     return resolveSelector(words, { path: [...this.#path, ...keys], drawName, taken }, this.#context);
+  }
+
+  withMates(nodes: readonly NodeId[]): readonly NodeId[] {
+    return waysOf(this.#context).withMates(nodes);
   }
 
   transportsOf(messages: readonly string[] | undefined, keys: KeyPath): Set<Transport> {

@@ -3,7 +3,7 @@ import type { Latency } from '../faults/environment.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import type { Machine } from '../kernel/machines.ts';
+import { Ways, type Machine } from '../kernel/machines.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath, ReportProblem } from './problems.ts';
 import type { Registry } from './registry.ts';
@@ -36,6 +36,11 @@ export function reportUnknown(
   known: Iterable<string>,
 ): void {
   context.report(path, `unknown ${what} "${word}" in this scenario`, nearestWord(word, known));
+}
+
+/** Which nodes share a machine. */
+export function waysOf({ machines }: Pick<ResolveContext, 'machines'>): Ways {
+  return new Ways({ machines });
 }
 
 /** All nodes, in id order. */

@@ -13,7 +13,7 @@ import { compareNodeIds, inIdOrder, parseNodeId, type NodeId } from '../kernel/i
 import { regionKey, regionOf } from '../simulator/links.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath } from './problems.ts';
-import { allNodes, reportUnknown, type ResolveContext } from './resolve-context.ts';
+import { allNodes, reportUnknown, waysOf, type ResolveContext } from './resolve-context.ts';
 import { versionsOf } from './role-versions.ts';
 
 export interface SelectorPlace {
@@ -64,8 +64,9 @@ function inRegion(region: string, path: KeyPath, context: ResolveContext): reado
     reportUnknown(context, path, 'region', region, latency.regions);
     return [];
   }
+  const ways = waysOf(context);
   const nodes = allNodes(context).filter(
-    (node) => latency.regions[regionOf(latency, regionKey(startKey, node))] === region,
+    (node) => latency.regions[regionOf(latency, regionKey(startKey, ways.firstOf(node)))] === region,
   );
   if (nodes.length === 0) context.report(path, `matches nothing: no node is in ${region} with this seed`);
   return nodes;

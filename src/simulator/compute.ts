@@ -1,10 +1,3 @@
-/**
- * Computation in virtual time.
- *
- * A task's duration comes from a device model, not from the machine at hand; its result is not
- * needed before its due time, so it is begun at once on the threads of the pool and joined when it
- * is due. The order of events never depends on which thread was faster.
- */
 import type { DeviceEnvironment } from '../faults/environment.ts';
 import { taskAskedFor, type Job, type TaskRunner } from '../host/task-runner.ts';
 import { assert } from '../kernel/assert.ts';
@@ -13,6 +6,14 @@ import type { ComputeCommand } from '../kernel/contract.ts';
 import { drawUniform, logNormal, purposes } from '../kernel/draws.ts';
 import { inIdOrder, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
+/**
+ * Computation in virtual time.
+ *
+ * A task's duration comes from a device model, not from the machine at hand; its result is not
+ * needed before its due time, so it is begun at once on the threads of the pool and joined when it
+ * is due. The order of events never depends on which thread was faster.
+ */
+import type { Ways } from '../kernel/machines.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import { microsPerSecond, type Micros } from '../kernel/time.ts';
@@ -29,6 +30,7 @@ export class SimCompute {
   readonly #chance: Chance;
   readonly #taskOf: (node: NodeId, name: string) => TaskDefinition | undefined;
   readonly #runner: TaskRunner;
+  readonly #ways: Ways | undefined;
   /** By node; a node has few at a time. */
   readonly #underWay = new Map<NodeId, UnderWay[]>();
   /** What the names of tasks mean, by node. */
@@ -41,7 +43,9 @@ export class SimCompute {
     tasks: ReadonlyMap<string, TaskDefinition>,
     runner: TaskRunner,
     versionOf: (node: NodeId) => string | undefined = () => undefined,
+    ways?: Ways,
   ) {
+    this.#ways = ways;
     this.#taskOf = (node, name) => taskAskedFor(tasks, node, name, versionOf(node));
     this.#environment = environment;
     this.#chance = chance;
@@ -53,7 +57,8 @@ export class SimCompute {
     const { sigma } = this.#environment;
     let speed = this.#speeds.get(node);
     if (speed === undefined) {
-      speed = logNormal(drawUniform(this.#chance.standing(`${node} device`), purposes.device), flopsPerSecond, sigma);
+      const key = this.#chance.standing(`${this.#ways?.firstOf(node) ?? node} device`);
+      speed = logNormal(drawUniform(key, purposes.device), flopsPerSecond, sigma);
       this.#speeds.set(node, speed);
     }
     return speed;

@@ -1,5 +1,6 @@
-/** Datagrams: each is independently lost, duplicated, reordered or corrupted, and limited by an MTU. */
 import { alter } from '../faults/alter.ts';
+/** Datagrams: each is independently lost, duplicated, reordered or corrupted, and limited by an MTU. */
+import type { NetworkEnvironment } from '../faults/environment.ts';
 import type { Strike } from '../faults/faults.ts';
 import { judgeFrame, lossOf, reorderOf, type Judgement } from '../faults/rules.ts';
 import type { Frame } from '../host/frames.ts';
@@ -16,6 +17,10 @@ interface Lateness {
 }
 
 const inTime: Lateness = { lateUs: 0, fault: '' };
+
+type Hazards = Pick<NetworkEnvironment, 'loss' | 'corrupt' | 'duplicate' | 'reorder'>;
+
+const withinMachine: Hazards = { loss: 0, corrupt: 0, duplicate: 0, reorder: 0 };
 
 /** Whether an event of some probability happens to a frame. */
 function happens({ drawKey }: Frame, purpose: number, chance: number): boolean {
@@ -51,6 +56,7 @@ export class Datagrams {
       warnOfSize(frame, 'a datagram', 'use a protocol over streams');
       return refuse(this.#parts, frame, 'tooLargeForDatagram');
     }
+    if (world.isLocal(frame)) return this.#sendByRules(frame);
     // Most datagrams only have a latency. Asking no rule about them takes 0.98 of the ring's time.
     if (!this.#onlyLoses || !world.isUnhindered || happens(frame, purposes.loss, environment.loss)) {
       return this.#sendByRules(frame);
@@ -66,7 +72,7 @@ export class Datagrams {
 
   #sendByRules(frame: Frame): void {
     const { world } = this.#parts;
-    if (world.radio?.transmits(frame) === false) return refuse(this.#parts, frame, 'noLink');
+    if (!world.isLocal(frame) && world.radio?.transmits(frame) === false) return refuse(this.#parts, frame, 'noLink');
     const judgement = judgeFrame(world.rules, world.named, frame);
     const { verdict, fault, named } = judgement;
     if (fault !== '') world.hit(fault, frame, verdict.kind);
@@ -79,8 +85,13 @@ export class Datagrams {
     this.#travel(frame, judgement);
   }
 
+  #hazardsOf(frame: Frame): Hazards {
+    return this.#parts.world.isLocal(frame) ? withinMachine : this.#parts.environment;
+  }
+
   #isLost(frame: Frame): boolean {
-    const { world, environment } = this.#parts;
+    const { world } = this.#parts;
+    const environment = this.#hazardsOf(frame);
     const { loss, fault } = lossOf(world.rules, frame, environment.loss);
     if (loss === 0) return false;
     const u = drawUniform(frame.drawKey, purposes.loss);
@@ -92,7 +103,8 @@ export class Datagrams {
   }
 
   #travel(frame: Frame, { verdict, fault, delayUs, delayedBy, named }: Judgement): void {
-    const { world, environment } = this.#parts;
+    const { world } = this.#parts;
+    const environment = this.#hazardsOf(frame);
     if (delayedBy.length > 0) for (const delaying of delayedBy) world.hit(delaying, frame, 'delay');
     const byRule = verdict.kind === 'tamper' || verdict.kind === 'corrupt';
     const altered = byRule || (!named && happens(frame, purposes.corrupt, environment.corrupt));
@@ -132,7 +144,8 @@ export class Datagrams {
 
   /** How much later than its latency a reordered frame comes, up to three times as much; 0 for all others. */
   #lateness(frame: Frame, latencyUs: Micros): Lateness {
-    const { world, environment } = this.#parts;
+    const { world } = this.#parts;
+    const environment = this.#hazardsOf(frame);
     const { reorder, fault } = reorderOf(world.rules, frame, environment.reorder);
     if (reorder === 0) return inTime;
     const u = drawUniform(frame.drawKey, purposes.reorder);
@@ -149,7 +162,7 @@ export class Datagrams {
     const { world } = this.#parts;
     const fault = world.cutBy(frame.from, frame.to);
     if (fault !== '') world.hit(fault, frame, 'cut');
-    else if (world.radio?.receives(frame) !== false) return false;
+    else if (world.isLocal(frame) || world.radio?.receives(frame) !== false) return false;
     world.fate(frame, 'lost');
     return true;
   }

@@ -147,6 +147,12 @@ export class Device {
     this.#state.tasks = [];
   }
 
+  /** One of its nodes starts or stops while another one runs. The tasks whose names begin with `prefix` end. */
+  endTasks(now: Micros, prefix: string): void {
+    this.#settle(now);
+    this.#state.tasks = this.#state.tasks.filter(([name]) => !name.startsWith(prefix));
+  }
+
   beginTask(now: Micros, name: string, durationUs: Micros): void {
     this.#settle(now);
     this.#state.tasks = [...this.#state.tasks, [name, durationUs]];

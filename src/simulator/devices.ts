@@ -1,12 +1,13 @@
-/**
- * The devices of a run (device.ts). At every step they heat or cool, an empty battery stops its node, and roles that
- * sense their device learn what has changed. A run without the scenario key `devices` has none of this.
- */
 import type { DeviceFault, DeviceGroup } from '../faults/device-model.ts';
 import type { Value } from '../kernel/codec.ts';
 import { isSameReading, plainDevice, type DeviceReading } from '../kernel/device.ts';
 import { drawUniform, purposes } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+/**
+ * The devices of a run (device.ts). At every step they heat or cool, an empty battery stops its node, and roles that
+ * sense their device learn what has changed. A run without the scenario key `devices` has none of this.
+ */
+import type { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import { Device, type DeviceState } from './device.ts';
@@ -23,6 +24,7 @@ export interface DevicesParts {
   readonly byIndex: readonly SimNode[];
   readonly recorder: Recorder;
   readonly intake: Intake;
+  readonly ways?: Ways | undefined;
   powerOff(node: NodeId): void;
 }
 
@@ -41,8 +43,10 @@ export function tellDevice(
 
 export class Devices {
   readonly #parts: DevicesParts;
-  /** By the index of their node; undefined for a node that no group names. */
+  /** By the index of their node; undefined for a node that no group names. The nodes of a machine share one. */
   readonly #devices: readonly (Device | undefined)[];
+  /** The indices of the nodes of each device. */
+  readonly #users = new Map<Device, number[]>();
   /** The last reading of each node that is up. */
   #told: (DeviceReading | null)[];
   #hasEnded = false;
@@ -51,9 +55,15 @@ export class Devices {
   constructor(groups: readonly DeviceGroup[], ids: readonly NodeId[], parts: DevicesParts) {
     const models = new Map(groups.flatMap(({ nodes, model }) => nodes.map((node) => [node, model] as const)));
     this.#parts = parts;
-    this.#devices = ids.map((id) => {
-      const model = models.get(id);
-      return model && new Device(model, drawUniform(parts.chance.standing(`${id} charge`), purposes.device));
+    const made = new Map<NodeId, Device>();
+    this.#devices = ids.map((id, index) => {
+      const [model, first] = [models.get(id), parts.ways?.firstOf(id) ?? id];
+      if (model === undefined) return undefined;
+      const device =
+        made.get(first) ?? new Device(model, drawUniform(parts.chance.standing(`${first} charge`), purposes.device));
+      made.set(first, device);
+      this.#users.set(device, [...(this.#users.get(device) ?? []), index]);
+      return device;
     });
     this.#told = ids.map(() => null);
   }
@@ -76,22 +86,36 @@ export class Devices {
 
   step(): void {
     const { byIndex, recorder, timeline } = this.#parts;
-    for (const [index, device] of this.#devices.entries()) {
-      if (device === undefined) continue;
-      const node = byIndex[index]!;
+    for (const [device, users] of this.#users) {
       device.step(timeline.now, stepUs);
-      if (node.up && device.isEmpty) {
-        recorder.observe(node.id, 'world-battery-emptied', {}, true);
-        this.#parts.powerOff(node.id);
+      if (device.isEmpty) {
+        const running = users.map((index) => byIndex[index]!).filter(({ up }) => up);
+        for (const { id } of running) recorder.observe(id, 'world-battery-emptied', {}, true);
+        for (const { id } of running) this.#parts.powerOff(id);
       }
-      this.tell(node);
+      for (const index of users) this.tell(byIndex[index]!);
     }
     this.#scheduleStep();
   }
 
-  turn({ index }: SimNode, isOn: boolean): void {
-    this.#devices[index]?.turn(this.#parts.timeline.now, isOn);
-    this.#told[index] = null;
+  /** A node starts or stops. A device is on while any of its nodes runs. */
+  turn(node: SimNode, isOn: boolean): void {
+    const { byIndex, timeline } = this.#parts;
+    const device = this.#devices[node.index];
+    this.#told[node.index] = null;
+    if (device === undefined) return;
+    const staysOn = this.#users.get(device)!.some((index) => index !== node.index && byIndex[index]!.up);
+    if (staysOn) device.endTasks(timeline.now, this.#nameOf(node, ''));
+    else device.turn(timeline.now, isOn);
+  }
+
+  /** The name by which a device knows a task of a node. */
+  #nameOf({ id }: SimNode, task: string): string {
+    return this.#parts.ways === undefined ? task : `${id} ${task}`;
+  }
+
+  beginTask(node: SimNode, task: string, durationUs: Micros): void {
+    this.#devices[node.index]?.beginTask(this.#parts.timeline.now, this.#nameOf(node, task), durationUs);
   }
 
   /** Observes the reading of a node's device and tells the node, unless it is the same as the last. */
@@ -109,9 +133,9 @@ export class Devices {
    * When to look again at a task that throttling has lengthened; undefined if it has ended. Speed may change at the
    * next step.
    */
-  postponed({ index }: SimNode, task: string): Micros | undefined {
+  postponed(node: SimNode, task: string): Micros | undefined {
     const { now } = this.#parts.timeline;
-    const leftUs = this.#devices[index]?.continueTask(now, task) ?? 0;
+    const leftUs = this.#devices[node.index]?.continueTask(now, this.#nameOf(node, task)) ?? 0;
     return leftUs === 0 ? undefined : now + Math.min(leftUs, stepUs - (now % stepUs));
   }
 
@@ -123,15 +147,13 @@ export class Devices {
     return device !== undefined;
   }
 
-  /** The run is over: observes what each device has used. */
+  /** The run is over: the first node of each device observes what it has used. */
   end(): void {
     const { byIndex, recorder, timeline } = this.#parts;
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    for (const [index, device] of this.#devices.entries()) {
-      if (device !== undefined) {
-        recorder.observe(byIndex[index]!.id, 'world-device-used', device.useUntil(timeline.now), true);
-      }
+    for (const [device, [first]] of this.#users) {
+      recorder.observe(byIndex[first!]!.id, 'world-device-used', device.useUntil(timeline.now), true);
     }
   }
 

@@ -42,7 +42,7 @@ export class Dialing {
     connection.dialStartedAt = world.now;
     connection.attempt += 1;
     const { a, b, attempt } = connection;
-    world.floods?.dialed(`${a}|${b}`, frame.from, frame.to);
+    if (!world.isLocal(frame)) world.floods?.dialed(`${a}|${b}`, frame.from, frame.to);
     const { key, spanUs } = this.#handshake(connection);
     const last = spanUs > environment.dialTimeoutUs;
     world.push(world.now + Math.min(spanUs, environment.dialTimeoutUs), key, { kind: 'connect', a, b, attempt, last });

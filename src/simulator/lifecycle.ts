@@ -1,9 +1,3 @@
-/**
- * Incarnations of nodes: starts, stops, pauses, saves and tasks.
- *
- * It owns what happens between an actor's command and its answer on one node; the network owns what
- * happens between two nodes.
- */
 import { fromBackup, ruleFor, storedAfter } from '../faults/backups.ts';
 import type { FaultWorld } from '../faults/fault-engine.ts';
 import type { DiskFault, Fault, RestoreFault } from '../faults/faults.ts';
@@ -15,6 +9,14 @@ import type { ComputeCommand, SaveCommand } from '../kernel/contract.ts';
 import { drawUniform, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
+import { acknowledgeSave } from './acknowledge-save.ts';
+/**
+ * Incarnations of nodes: starts, stops, pauses, saves and tasks.
+ *
+ * It owns what happens between an actor's command and its answer on one node; the network owns what
+ * happens between two nodes.
+ */
+import type { Ways } from '../kernel/machines.ts';
 import { deviceFailed } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import { vaultRecord } from '../kernel/vault.ts';
@@ -39,6 +41,7 @@ export interface LifecycleParts {
   readonly network: Pick<Network, 'nodeStopped'>;
   readonly compute: SimCompute;
   readonly devices: Devices | undefined;
+  readonly ways?: Ways | undefined;
   readonly recorder: Recorder;
   readonly intake: Intake;
   readonly timers: SimTimers;
@@ -74,6 +77,7 @@ export class Lifecycle {
       kill: (id, restartAfterUs) => {
         this.#end(get(id), 'closed', 'kill');
         this.#restartAfter(get(id), restartAfterUs);
+        this.#restartMates(id, restartAfterUs);
       },
       stop: (id) => this.#beginLeaving(get(id)),
       dismiss: (id) => this.#dismiss(get(id)),
@@ -83,10 +87,10 @@ export class Lifecycle {
 
   /** Queues the first starts of the nodes that do not join later. */
   begin(staggerUs: Micros): void {
-    const { nodes, timeline, chance, playback } = this.#parts;
-    for (const { id, index } of nodes.values()) {
+    const { nodes, timeline, chance, playback, ways } = this.#parts;
+    for (const { id } of nodes.values()) {
       if (this.isAbsent(id)) continue;
-      const at = playback?.startOf(id) ?? index * staggerUs;
+      const at = playback?.startOf(id) ?? nodes.get(ways?.firstOf(id) ?? id)!.index * staggerUs;
       timeline.push(at, chance.ofNode(id, 0, 'start', 0), { kind: 'start', node: id, incarnation: 0 });
     }
   }
@@ -277,27 +281,16 @@ export class Lifecycle {
     const { key, ticket, failed } = event;
     if (key === vaultRecord && node.secrets !== undefined) return this.#vaultWritten(node, event);
     if (failed !== '') return intake.inform(node, { type: 'saveFailed', key, ticket, reason: failed }, drawKey);
-    this.#acknowledge(node, event);
+    acknowledgeSave(this.#parts.recorder, node, event);
     intake.inform(node, { type: 'saved', key, ticket }, drawKey);
   }
 
   /** The vault has answered a failed write at once. */
   #vaultWritten(node: SimNode, event: SavedEvent): void {
     if (event.failed !== '') return;
-    this.#acknowledge(node, event);
+    acknowledgeSave(this.#parts.recorder, node, event);
     node.secrets!.written();
     this.#parts.intake.carryOn(node);
-  }
-
-  #acknowledge(node: SimNode, { revision }: SavedEvent): void {
-    const { recorder } = this.#parts;
-    const [lie = ''] = node.diskFaultsThat((disk) => disk.lyingSync === true);
-    const { writes } = node.disk.acknowledge(revision, lie);
-    if (!recorder.watches('world-save-acknowledged')) return;
-    for (const { key, value } of writes) {
-      const data = { key, revision, ...(value === null ? { removed: true } : {}) };
-      recorder.observe(node.id, 'world-save-acknowledged', data, true);
-    }
   }
 
   compute(node: SimNode, command: ComputeCommand): void {
@@ -308,10 +301,11 @@ export class Lifecycle {
     const what = sourceOfTask(task, key);
     const occurrence = node.uses.next('task', what);
     const playback = node.slowedBy.size > 0 ? undefined : this.#parts.playback;
-    const device = this.#parts.devices?.of(node.index);
+    const { devices } = this.#parts;
+    const device = devices?.of(node.index);
     const doneAt =
       now + compute.begin(node.id, incarnation, command, node.slowFactor, device?.model.flopsPerSecond ?? undefined);
-    device?.beginTask(now, what, doneAt - now);
+    devices?.beginTask(node, what, doneAt - now);
     const at = playback?.momentOf(node, what, occurrence, now, doneAt) ?? doneAt;
     timeline.push(at, chance.ofNode(node.id, incarnation, what, occurrence), {
       kind: 'computed',
@@ -354,6 +348,37 @@ export class Lifecycle {
 
   // What faults do to nodes.
 
+  #kill(node: SimNode, how: 'kill' | 'powerOff', restartAfterUs: Micros | undefined): boolean {
+    const [wasUp, status] = [node.up, how === 'kill' ? 'closed' : 'dark'] as const;
+    if (wasUp) this.#end(node, status, how);
+    else if (this.#cancelsStart(node)) node.status = status;
+    else return false;
+    if (restartAfterUs !== undefined) this.#restartAfter(node, restartAfterUs);
+    return wasUp;
+  }
+
+  /** The nodes of a machine start within one microsecond. A kill between two of these starts stops the later one. */
+  #cancelsStart({ id }: SimNode): boolean {
+    const { ways, timeline } = this.#parts;
+    if (ways === undefined || ways.machineOf(id).length === 1) return false;
+    if (!timeline.cancelDue((event) => event.kind === 'start' && event.node === id)) return false;
+    this.#restarting.delete(id);
+    this.#changes += 1;
+    return true;
+  }
+
+  /** The battery of a node's machine is empty. */
+  powerOff(id: NodeId): void {
+    const { ways, nodes } = this.#parts;
+    for (const member of ways?.machineOf(id) ?? [id]) this.#kill(nodes.get(member)!, 'powerOff', undefined);
+  }
+
+  /** An upgrade or a restore of one node ends the process of its machine. */
+  #restartMates(id: NodeId, afterUs: Micros): void {
+    const { ways, nodes } = this.#parts;
+    for (const mate of ways?.machineOf(id) ?? []) if (mate !== id) this.#kill(nodes.get(mate)!, 'kill', afterUs);
+  }
+
   faultPorts(): Omit<FaultWorld, 'now' | 'schedule' | 'cutsChanged' | 'release' | 'hit'> {
     const { nodes, timeline } = this.#parts;
     const get = (id: NodeId): SimNode => nodes.get(id)!;
@@ -363,13 +388,7 @@ export class Lifecycle {
         [...nodes.values()]
           .filter((node) => node.up && node.hosted.role.name === role && node.isIn(state))
           .map((node) => node.id),
-      killNode: (id, how, restartAfterUs) => {
-        const node = get(id);
-        if (!node.up) return false;
-        this.#end(node, how === 'kill' ? 'closed' : 'dark', how);
-        if (restartAfterUs !== undefined) this.#restartAfter(node, restartAfterUs);
-        return true;
-      },
+      killNode: (id, how, restartAfterUs) => this.#kill(get(id), how, restartAfterUs),
       restartNode: (id) => {
         const node = get(id);
         if (node.status === 'left' || node.status === 'waiting' || this.isAbsent(id)) return false;
@@ -439,6 +458,7 @@ export class Lifecycle {
     disk.replace(stored.records);
     secrets?.vault.load(Object.entries(stored.vault).map(([handle, value]) => ({ handle, value, keep: 'disk' })));
     this.#restartAfter(node, restore.down ?? 1);
+    this.#restartMates(node.id, restore.down ?? 1);
   }
 
   #restartAfter(node: SimNode, delayUs: Micros): void {

@@ -1,3 +1,8 @@
+import type { Latency, NetworkEnvironment } from '../faults/environment.ts';
+import type { Frame } from '../host/frames.ts';
+import type { Value } from '../kernel/codec.ts';
+import { childKey, drawUniform, drawWord, exponential, logNormal, purposes, type DrawKey } from '../kernel/draws.ts';
+import type { NodeId } from '../kernel/ids.ts';
 /**
  * Links: how long a frame takes from one node to another.
  *
@@ -7,11 +12,7 @@
  * As on live nodes, blobs travel in chunks on their own streams. A frame's message (`words`) is sent between two chunks
  * and waits only for other messages. Its transmission time delays the blobs queued after the current one.
  */
-import type { Latency, NetworkEnvironment } from '../faults/environment.ts';
-import type { Frame } from '../host/frames.ts';
-import type { Value } from '../kernel/codec.ts';
-import { childKey, drawUniform, drawWord, exponential, logNormal, purposes, type DrawKey } from '../kernel/draws.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import type { Ways } from '../kernel/machines.ts';
 import { unboxed, type Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';
 import type { Proxying } from './proxying.ts';
@@ -59,6 +60,7 @@ export class Links {
   readonly #environment: NetworkEnvironment;
   readonly #chance: Chance;
   readonly #proxying: Proxying | undefined;
+  readonly #ways: Ways | undefined;
   readonly #wires: Float64Array;
   /** Pairs whose bandwidth a fault has narrowed, by `from>to`. */
   readonly #pairs = new Map<string, Float64Array>();
@@ -72,7 +74,9 @@ export class Links {
     nodes: number,
     indexOf: (node: NodeId) => number,
     proxying?: Proxying,
+    ways?: Ways,
   ) {
+    this.#ways = ways;
     this.#indexOf = indexOf;
     this.#proxying = proxying;
     this.#wires = new Float64Array(4 * nodes);
@@ -83,9 +87,9 @@ export class Links {
 
   #regionOf(node: NodeId, index = this.#indexOf(node)): number {
     const known = this.#regions[index]!;
-    return known >= 0
-      ? known
-      : (this.#regions[index] = regionOf(this.#environment.latency, regionKey(this.#chance.standingRoot, node)));
+    if (known >= 0) return known;
+    const key = regionKey(this.#chance.standingRoot, this.#ways?.firstOf(node) ?? node);
+    return (this.#regions[index] = regionOf(this.#environment.latency, key));
   }
 
   /**
@@ -93,6 +97,7 @@ export class Links {
    * has them.
    */
   latency(key: DrawKey, from: NodeId, to: NodeId, sender?: number, receiver?: number): Micros {
+    if (this.#ways?.areTogether(from, to) === true) return 1;
     if (this.#proxying?.carries(from, to) !== true) {
       const { latency } = this.#environment;
       return latency.kind === 'regions'
@@ -112,11 +117,18 @@ export class Links {
     const words = unboxed(this.#wires[egressOf(frame.sender!)]!);
     // A pair with the bandwidth of the egress never makes a frame wait longer than the egress did.
     if (pairBitsPerSecond >= this.#environment.bandwidthBitsPerSecond) return { words, whole };
+    const crossed = this.leavePair(frame, blobBytes, now, pairBitsPerSecond);
+    return { words: Math.max(words, crossed.words), whole: Math.max(whole, crossed.whole) };
+  }
+
+  /** Queues a frame at its pair, which takes no time unless a fault has narrowed it. */
+  leavePair(frame: Frame, blobBytes: number, now: Micros, pairBitsPerSecond: number): Carriage {
+    if (pairBitsPerSecond >= this.#environment.bandwidthBitsPerSecond) return { words: now, whole: now };
     const name = `${frame.from}>${frame.to}`;
     let pair = this.#pairs.get(name);
     if (pair === undefined) this.#pairs.set(name, (pair = new Float64Array(2)));
     const crossed = carry(pair, 0, frame.sizeBytes - frame.blobBytes, blobBytes, pairBitsPerSecond, now, now);
-    return { words: Math.max(words, unboxed(pair[0]!)), whole: Math.max(whole, crossed) };
+    return { words: unboxed(pair[0]!), whole: crossed };
   }
 
   leaveEgress({ sender, sizeBytes, blobBytes: named }: Frame, blobBytes: number, now: Micros): Micros {

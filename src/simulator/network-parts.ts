@@ -1,4 +1,3 @@
-/** What the parts of the simulated network share: the loop, the environment, chance, and the pairs. */
 import type { NetworkEnvironment } from '../faults/environment.ts';
 import type { FaultEngine } from '../faults/fault-engine.ts';
 import type { Strike } from '../faults/faults.ts';
@@ -8,6 +7,8 @@ import { InvariantViolation } from '../kernel/assert.ts';
 import type { InputEvent } from '../kernel/contract.ts';
 import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+/** What the parts of the simulated network share: the loop, the environment, chance, and the pairs. */
+import type { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { SimCarriage } from './carriage.ts';
 import type { Chance } from './chance.ts';
@@ -39,6 +40,7 @@ export interface AroundNetwork {
   readonly devices: Devices | undefined;
   readonly floods?: Floods | undefined;
   readonly carriage?: SimCarriage | undefined;
+  readonly ways?: Ways | undefined;
 }
 
 /**
@@ -52,6 +54,8 @@ export class NetworkWorld {
   readonly devices: Devices | undefined;
   readonly floods: Floods | undefined;
   readonly carriage: SimCarriage | undefined;
+  /** Undefined where no nodes share a machine. */
+  readonly ways: Ways | undefined;
 
   constructor(parts: AroundNetwork) {
     this.#parts = parts;
@@ -60,6 +64,12 @@ export class NetworkWorld {
     this.devices = parts.devices;
     this.floods = parts.floods;
     this.carriage = parts.carriage;
+    this.ways = parts.ways;
+  }
+
+  /** Whether a frame stays within a machine. It crosses no link then, and only faults that name it can harm it. */
+  isLocal(frame: Frame): boolean {
+    return this.ways !== undefined && this.ways.areTogether(frame.from, frame.to);
   }
 
   get now(): Micros {
@@ -197,6 +207,7 @@ export function informLink(
 export function leaveSender({ world, environment, links }: NetworkParts, frame: Frame, blobBytes: number): Carriage {
   const { bitsPerSecond, fault } = bandwidthOf(world.rules, frame, environment.bandwidthBitsPerSecond);
   if (fault !== '') world.hit(fault, frame, 'bandwidth');
+  if (world.isLocal(frame)) return links.leavePair(frame, blobBytes, world.now, bitsPerSecond);
   world.devices?.of(frame.sender!)?.carry(frame.sizeBytes - frame.blobBytes + blobBytes, 'sendJoulesPerByte');
   return links.leave(frame, blobBytes, world.now, bitsPerSecond);
 }

@@ -71,7 +71,7 @@ export class Network implements TransportPort {
       environment,
       chance,
       connections,
-      links: new Links(environment, chance, nodes, indexOf, world.proxying),
+      links: new Links(environment, chance, nodes, indexOf, world.proxying, world.ways),
     };
     this.#taps = taps;
     this.#datagrams = new Datagrams(this.#parts);
@@ -90,7 +90,8 @@ export class Network implements TransportPort {
 
   /** Takes a frame from a sender's port. */
   send(frame: Frame): void {
-    this.#parts.world.floods?.sent(frame);
+    const { world } = this.#parts;
+    if (world.floods !== undefined && !world.isLocal(frame)) world.floods.sent(frame);
     if (frame.receiver! < 0) this.refuse(frame, 'unknownPeer');
     else if (!takeRecorded(this.#parts, frame)) this.#carry(frame);
     this.#taps.overhear(frame);
@@ -161,7 +162,8 @@ export class Network implements TransportPort {
     ) {
       return;
     }
-    if (!event.admitted) {
+    const isLocal = world.isLocal(frame);
+    if (!event.admitted && !isLocal) {
       const { now } = world;
       world.devices
         ?.of(frame.receiver!)
@@ -175,8 +177,10 @@ export class Network implements TransportPort {
       direction.delivered = Math.max(direction.delivered, event.order); // Channels overtake each other.
       world.proxying?.arrived(event);
     }
-    world.carriage?.sawOnLink(frame);
-    this.#taps.sight(frame, event.left);
+    if (!isLocal) {
+      world.carriage?.sawOnLink(frame);
+      this.#taps.sight(frame, event.left);
+    }
     world.deliver(frame);
   }
 

@@ -1,3 +1,7 @@
+import type { FaultEngine } from '../faults/fault-engine.ts';
+import type { NodeSpecification } from '../host/node.ts';
+import type { Value } from '../kernel/codec.ts';
+import type { NodeId } from '../kernel/ids.ts';
 /**
  * A simulated proxy: every connection of its clients, in either direction, leads through its node, as with Tor and an
  * onion service.
@@ -5,10 +9,7 @@
  * Such a connection has the latency of both legs. It stalls while a leg is partitioned or the proxy is paused, and ends
  * with the proxy.
  */
-import type { FaultEngine } from '../faults/fault-engine.ts';
-import type { NodeSpecification } from '../host/node.ts';
-import type { Value } from '../kernel/codec.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import type { Ways } from '../kernel/machines.ts';
 import type { Recorder } from './recorder.ts';
 import type { SimNode } from './sim-node.ts';
 import type { FrameEvent } from './timeline.ts';
@@ -17,6 +18,7 @@ export interface ProxyingParts {
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly faults: FaultEngine;
   readonly recorder: Recorder;
+  readonly ways?: Ways | undefined;
 }
 
 const pairOf = (a: NodeId, b: NodeId): string => (a < b ? `${a} ${b}` : `${b} ${a}`);
@@ -45,6 +47,7 @@ export class Proxying {
 
   /** Whether a pair is meant to talk through the proxy. */
   serves(a: NodeId, b: NodeId): boolean {
+    if (this.#parts.ways?.areTogether(a, b) === true) return false;
     return (this.#clients.has(a) || this.#clients.has(b)) && a !== this.node && b !== this.node;
   }
 

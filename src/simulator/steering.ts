@@ -60,7 +60,8 @@ export function changeFault(
   delayed: readonly number[],
 ): void {
   const { id, effect } = before;
-  const stopped = 'restartAfterUs' in effect && effect.who.kind === 'nodes' ? effect.who.nodes : [];
+  const stopped =
+    'restartAfterUs' in effect && effect.who.kind === 'nodes' ? parts.faults.withMates(effect.who.nodes) : [];
   const isEnd = (event: SimEvent): boolean =>
     event.kind === 'start' ? stopped.includes(event.node) : event.kind === 'faultEnd' && event.fault === id;
   const isDelayed = (event: SimEvent): boolean => event.kind === 'frame' && delayed.includes(event.frame.number!);

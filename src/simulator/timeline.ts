@@ -45,6 +45,14 @@ export class Timeline {
     this.#queue.take(slot);
   }
 
+  /** Takes out the events that are due now and match. Returns whether there were any. */
+  cancelDue(matches: (event: SimEvent) => boolean): boolean {
+    const due = this.entries().filter(({ at, value }) => at === this.now && matches(value));
+    const slots = [...this.waiting()].filter(([, event]) => due.some(({ value }) => value === event));
+    for (const [slot] of slots) this.take(slot);
+    return slots.length > 0;
+  }
+
   /** All events that are yet to happen, with their slots. */
   waiting(): Generator<readonly [slot: number, event: SimEvent]> {
     return this.#queue.waiting();

@@ -1,4 +1,3 @@
-/** What a simulated world is made of. */
 import type { Primitives } from '../crypto/primitives.ts';
 import type { Environment } from '../faults/environment.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
@@ -7,6 +6,8 @@ import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
+/** What a simulated world is made of. */
+import type { Machine } from '../kernel/machines.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { CallParts, SimCalls } from './calls.ts';
@@ -37,6 +38,8 @@ export interface SimWorldOptions {
   /** The share of buggify points that are enabled (see kernel/buggify); none by default. */
   readonly buggify?: number | undefined;
   readonly nodes: readonly NodeSpecification[];
+  /** The nodes that share a process, a clock, a region and a device. */
+  readonly machines?: readonly Machine[] | undefined;
   readonly environment: Environment;
   readonly faults: readonly Fault[];
   /** Makes the owner of the nodes, in a run that calls operations. */

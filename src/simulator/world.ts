@@ -1,10 +1,3 @@
-/**
- * The simulated world: a value that advances.
- *
- * `advance` pops events in order, gives inputs to actors and carries their commands out. It never
- * awaits: when a task's result is due and not there yet it says so, and its caller waits. Where it
- * is sliced leaves no mark on the trace. `checkpoint` gives the whole world as canonical bytes.
- */
 import { standInPrimitives } from '../crypto/stand-in-primitives.ts';
 import { isAwaited } from '../faults/calls/plan.ts';
 import { drawnClock } from '../faults/clocks.ts';
@@ -18,6 +11,7 @@ import { decode, encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import { seedKey, type DrawKey } from '../kernel/draws.ts';
 import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
+import { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import { Attackers, hasAttacker } from './attackers.ts';
 import type { SimCalls } from './calls.ts';
@@ -27,6 +21,14 @@ import { innermostStates, statesOfRoles } from './chart-states.ts';
 import { checkpointOf, restoreCheckpoint, type WorldParts } from './checkpoint.ts';
 import { SimCompute } from './compute.ts';
 import { Devices } from './devices.ts';
+/**
+ * The simulated world: a value that advances.
+ *
+ * `advance` pops events in order, gives inputs to actors and carries their commands out. It never
+ * awaits: when a task's result is due and not there yet it says so, and its caller waits. Where it
+ * is sliced leaves no mark on the trace. `checkpoint` gives the whole world as canonical bytes.
+ */
+import { faultWorldOf } from './fault-world.ts';
 import { Floods } from './floods.ts';
 import { Intake } from './intake.ts';
 import { Lifecycle } from './lifecycle.ts';
@@ -55,6 +57,8 @@ export class SimWorld {
   readonly #options: SimWorldOptions;
   readonly #timeline = new Timeline();
   readonly #chance: Chance;
+  /** Undefined where no nodes share a machine. */
+  readonly #ways: Ways | undefined;
   readonly #nodes = new Map<NodeId, SimNode>();
   readonly #byIndex: SimNode[] = [];
   readonly #concluding: readonly SimNode[];
@@ -88,45 +92,35 @@ export class SimWorld {
     const specifications = [...options.nodes].sort((a, b) => compareNodeIds(a.id, b.id));
     assert(specifications.length <= limits.nodesMax, `more than ${limits.nodesMax} nodes`);
     this.#chance = new Chance(options.seed, options.salt, options.buggify);
+    const ways = (this.#ways = options.machines && new Ways({ machines: options.machines }));
     const index = specifications.map(({ id, role }) => ({ id, role: role.name }));
     this.#recorder = new Recorder(options.watcher, index, 'follow from the seed', this.#timeline);
     const versionOf = (id: NodeId): string | undefined => this.#node(id).hosted.role.versionFile;
-    this.#compute = new SimCompute(options.environment.device, this.#chance, options.tasks, options.runner, versionOf);
+    const { device } = options.environment;
+    this.#compute = new SimCompute(device, this.#chance, options.tasks, options.runner, versionOf, ways);
     const [timeline, nodes, byIndex, recorder] = [this.#timeline, this.#nodes, this.#byIndex, this.#recorder];
     const [playback, chance, compute] = [this.#playback, this.#chance, this.#compute];
-    const { serviceUs } = options.environment.device;
+    const { serviceUs } = device;
     const { wire } = options;
     const onFinished = (node: SimNode): void => this.#lifecycle.leave(node);
     const intake = (this.#intake = new Intake({ timeline, byIndex, recorder, serviceUs, wire, onFinished, playback }));
     const timers = (this.#timers = new SimTimers({ timeline, chance, byIndex, recorder, intake, playback }));
-    const powerOff = (node: NodeId): void => void this.#lifecycle.faultPorts().killNode(node, 'powerOff', undefined);
+    const powerOff = (node: NodeId): void => this.#lifecycle.powerOff(node);
     // The devices of a re-created run were real, and its recording has their readings.
     const groups = playback === undefined ? options.environment.devices : undefined;
     const ids = index.map(({ id }) => id);
     const devices = (this.#devices =
-      groups && new Devices(groups, ids, { timeline, chance, byIndex, recorder, intake, powerOff }));
+      groups && new Devices(groups, ids, { timeline, chance, byIndex, recorder, intake, powerOff, ways }));
     // Faults, lifecycle and network depend on each other, so the two parts built last are looked up lazily.
+    const early = { timeline, chance, nodes, compute, recorder, intake, timers, serviceUs, playback, devices, ways };
     this.#lifecycle = new Lifecycle({
-      timeline,
-      chance,
-      nodes,
-      compute,
-      recorder,
-      intake,
-      timers,
-      serviceUs,
-      playback,
-      devices,
+      ...early,
       faults: options.faults,
       network: { nodeStopped: (node, how) => this.#nodeStopped(node, how) },
       told: playback && { inform: (node, restored, key) => this.#told!.inform(node, restored, key) },
     });
-    this.#faults = new FaultEngine(
-      this.#faultWorld(),
-      options.faults,
-      seedKey((options.branch ?? options).seed, options.salt),
-    );
-    this.#proxying = Proxying.of(specifications, { nodes, recorder, faults: this.#faults });
+    this.#faults = this.#makeFaults();
+    this.#proxying = Proxying.of(specifications, { nodes, recorder, faults: this.#faults, ways });
     const [faults, lifecycle] = [this.#faults, this.#lifecycle];
     const cutBy: FaultEngine['cutBy'] = (a, b) => faults.cutBy(a, b);
     const aroundRadio = { timeline, chance, byIndex, recorder, intake, devices, powerOff, cutBy };
@@ -140,7 +134,7 @@ export class SimWorld {
       ...shared,
       chance,
     }));
-    const around = new NetworkWorld({ ...shared, ...optional, carriage });
+    const around = new NetworkWorld({ ...shared, ...optional, carriage, ways });
     const taps = new Taps(specifications, timeline);
     this.#network = new Network(around, options.environment.network, chance, specifications.length, taps);
     this.#told = playback && new RecordedEvents({ playback, timeline, chance, nodes, network: this.#network, intake });
@@ -153,6 +147,15 @@ export class SimWorld {
     this.#calls = options.calls?.({ timeline, chance, nodes, recorder, intake, lifecycle, world: this });
     this.#concluding = [...this.#nodes.values()].filter(({ hosted }) => isAwaited(hosted, options.calls !== undefined));
     options.steer?.({ timeline, chance, faults, nodes: byIndex });
+  }
+
+  #makeFaults(): FaultEngine {
+    const { faults, branch, seed, salt } = this.#options;
+    const [timeline, chance, recorder, lifecycle] = [this.#timeline, this.#chance, this.#recorder, this.#lifecycle];
+    const world = faultWorldOf({ timeline, chance, recorder, lifecycle }, () => {
+      return { network: this.#network, proxying: this.#proxying, attackers: this.#attackers, floods: this.#floods };
+    });
+    return new FaultEngine(world, faults, seedKey(branch?.seed ?? seed, salt), this.#ways);
   }
 
   #makeFloods(): Floods | undefined {
@@ -206,7 +209,8 @@ export class SimWorld {
         (this.#options.calls ?? this.#carriage) && ((id) => ({ answered: (...end) => this.#answered(id, ...end) })),
     };
     for (const specification of specifications) {
-      const clock = drawnClock(this.#chance.standing(`${specification.id} clock`), environment.clock);
+      const first = this.#ways?.firstOf(specification.id) ?? specification.id;
+      const clock = drawnClock(this.#chance.standing(`${first} clock`), environment.clock);
       const disk = new Disk(environment.disk, hasVault(specification));
       const node = new SimNode(specification, this.#byIndex.length, clock, disk, surroundings);
       this.#nodes.set(node.id, node);
@@ -261,30 +265,6 @@ export class SimWorld {
   #nodeStopped(...[node, how]: Parameters<Network['nodeStopped']>): void {
     this.#network.nodeStopped(node, how);
     this.#calls?.driver.nodeStopped(node);
-  }
-
-  #faultWorld(): ConstructorParameters<typeof FaultEngine>[0] {
-    const timeline = this.#timeline;
-    const ports = this.#lifecycle.faultPorts();
-    // A paused proxy holds up the connections that it carries.
-    const rerouted = <Result>(node: NodeId, result: Result): Result => {
-      if (node === this.#proxying?.node) this.#network.cutsChanged();
-      return result;
-    };
-    return {
-      get now() {
-        return timeline.now;
-      },
-      schedule: (at, fault, kind) => timeline.push(at, this.#chance.named(`fault ${fault} ${kind}`), { kind, fault }),
-      ...ports,
-      pauseNode: (node, fault) => rerouted(node, ports.pauseNode(node, fault)),
-      resumeNode: (node, fault) => rerouted(node, ports.resumeNode(node, fault)),
-      attack: (node, fault) => this.#attackers?.of(fault)?.strike?.(node) === true,
-      flood: (node, fault, flood) => this.#floods!.fault(node, fault, flood),
-      cutsChanged: () => this.#network.cutsChanged(),
-      release: (fault) => this.#network.release(fault),
-      hit: (fault, what, node) => this.#recorder.hit(fault, what, node),
-    };
   }
 
   #node(id: NodeId): SimNode {

@@ -43,7 +43,26 @@ export async function assumedChaos(
   const unitUs = untilUs < untilUsMin ? 100 * microsPerMs : microsPerSecond;
   return {
     until: writeQuantity(Math.floor(untilUs / unitUs) * unitUs, dimensions.duration),
-    atOnce: Object.fromEntries(struck.map(([role, { length }]) => [role, Math.max(1, Math.floor((length - 1) / 2))])),
+    atOnce: atOnceFor(
+      struck.map(([role]) => role),
+      scenario,
+    ),
     kinds: ['kill', 'powerOff', 'pause', 'partition', 'gate', 'link'],
   };
+}
+
+/** A minority of each role. If all nodes of a role share machines, the limits grow until each of these may be struck. */
+function atOnceFor(roles: readonly string[], { nodes, machines = [] }: ResolvedScenario): Record<string, number> {
+  const minorityOf = (role: string): number => Math.max(1, Math.floor((nodes[role]!.length - 1) / 2));
+  const atOnce = Object.fromEntries(roles.map((role) => [role, minorityOf(role)]));
+  const rolesOn = machines.map((machine) => machine.map((node) => parseNodeId(node)!.role));
+  for (const role of roles) {
+    if (rolesOn.flat().filter((other) => other === role).length < nodes[role]!.length) continue;
+    for (const machine of rolesOn.filter((one) => one.includes(role))) {
+      for (const [mate, { length }] of Map.groupBy(machine, (other) => other)) {
+        atOnce[mate] = Math.max(atOnce[mate] ?? minorityOf(mate), length);
+      }
+    }
+  }
+  return atOnce;
 }

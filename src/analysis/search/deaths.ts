@@ -12,7 +12,10 @@ const deathChance = 0.75;
 
 /** The node that was struck last dies as soon as all strikes are over, so that it never really comes back. */
 export function deathAfter(point: Point, bounds: Bounds, choices: Choices): Fault | undefined {
-  const mortal = bounds.roles.flatMap(({ nodes, deadMax }) => (deadMax > 0 ? nodes : []));
+  const { fate } = bounds;
+  const mortal = bounds.roles
+    .flatMap(({ nodes, deadMax }) => (deadMax > 0 ? nodes : []))
+    .filter((node) => fate?.mayDie(fate.ways.machineOf(node)) !== false);
   const kind = bounds.kinds.find(stopsNodes);
   if (mortal.length === 0 || kind === undefined || !choices.chance(deathChance)) return undefined;
   const strikes = movesBefore(point).filter(({ victim }) => victim !== undefined);

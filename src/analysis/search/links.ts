@@ -1,4 +1,5 @@
 /** Link faults within the bounds: those that hit the frame that is being sent, and those that divide a role. */
+import { withMates } from '../../faults/drawn-kind.ts';
 import type { LinkFault } from '../../faults/faults.ts';
 import { concerns } from '../../faults/rules.ts';
 import type { Frame } from '../../host/frames.ts';
@@ -55,10 +56,14 @@ export class Links {
     const { bounds, schedule } = this.#parts;
     const { from } = hindrance;
     const isOfAllKinds = hindrance.isOfAllKinds && bounds.field.transports.size === 1;
+    // A fault of whole links concerns whole machines.
+    const reach = (nodes: readonly NodeId[]): readonly NodeId[] =>
+      isOfAllKinds ? withMates(nodes, bounds.field) : nodes;
+    const senders = reach(from);
     const gone = this.#recent().filter(
-      (sent) => from.includes(sent.from) && (isOfAllKinds || sent.kind === frame.kind),
+      (sent) => senders.includes(sent.from) && (isOfAllKinds || sent.kind === frame.kind),
     );
-    const to = hindrance.to.filter((node) => gone.every((sent) => sent.to !== node));
+    const to = hindrance.to.filter((node) => gone.every((sent) => !reach([node]).includes(sent.to)));
     const harm = this.#harmOf(frame, hindrance);
     if (!to.includes(frame.to) || harm === undefined || harm.forUs < 2) return;
     const kinds = isOfAllKinds ? {} : { messages: [frame.kind] };

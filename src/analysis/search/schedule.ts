@@ -1,8 +1,10 @@
-/** The faults of the run under way. Every change goes to both its path and its world, and stays within the bounds. */
+import { withMates } from '../../faults/drawn-kind.ts';
 import type { FaultEffect } from '../../faults/faults.ts';
 import type { LinkEffect } from '../../faults/kinds/link.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
+/** The faults of the run under way. Every change goes to both its path and its world, and stays within the bounds. */
+import type { StruckRole } from '../../scenario/chaos/read.ts';
 import {
   addBegunFault,
   addFault,
@@ -95,19 +97,31 @@ export class Schedule {
   /** Strikes a node if the bounds allow it. Earlier strikes are ended where that makes room. */
   strike(victim: NodeId, atUs: Micros, effect: FaultEffect, origin: Origin): boolean {
     const { roles, strikesMax } = this.#bounds;
-    const { nodes, atOnceMax } = roles.find((role) => role.nodes.includes(victim))!;
-    const rivals = (): Move[] =>
-      this.path.moves.filter((move) => nodes.includes(move.victim ?? '') && overAt(move, this.#bounds) >= atUs);
+    const machine = withMates([victim], this.#bounds.field);
     const isAlike = (move: Move): boolean =>
-      move.victim === victim && (isCrash(move) || move.fault.effect.kind === effect.kind);
-    if (!this.#stage.nodes.get(victim)!.up || rivals().some(isAlike)) return false;
+      machine.includes(move.victim ?? '') &&
+      overAt(move, this.#bounds) >= atUs &&
+      (isCrash(move) || move.fault.effect.kind === effect.kind);
+    if (!this.#stage.nodes.get(victim)!.up || this.path.moves.some(isAlike)) return false;
     if (strikesMax < Infinity && this.#strikes() >= strikesMax) return false;
-    const down = nodes.filter((node) => this.#isDownByScenario(node));
-    const hasRoom = (): boolean => new Set([victim, ...down, ...rivals().map((move) => move.victim)]).size <= atOnceMax;
-    for (const move of rivals()) if (move.victim !== victim && !hasRoom()) this.endAt(move, this.soonUs);
-    if (!hasRoom()) return false;
+    const struck = roles.filter(({ nodes }) => machine.some((node) => nodes.includes(node)));
+    if (!struck.every((role) => this.#makeRoom(role, machine, atUs))) return false;
     addFault(this.#stage.parts, this.#note(atUs, effect, origin, victim));
     return true;
+  }
+
+  /** Whether the limit of a role allows a strike at a machine, after other strikes have been ended for it. */
+  #makeRoom({ role, atOnceMax }: StruckRole, machine: readonly NodeId[], atUs: Micros): boolean {
+    const nodes = this.#bounds.nodesByRole.get(role)!;
+    const ofRole = (node: NodeId): boolean => nodes.includes(node);
+    const struckBy = ({ victim }: Move): NodeId[] =>
+      victim === undefined ? [] : withMates([victim], this.#bounds.field).filter(ofRole);
+    const rivals = (): Move[] =>
+      this.path.moves.filter((move) => overAt(move, this.#bounds) >= atUs && struckBy(move).length > 0);
+    const known = [...machine.filter(ofRole), ...nodes.filter((node) => this.#isDownByScenario(node))];
+    const hasRoom = (): boolean => new Set([...known, ...rivals().flatMap(struckBy)]).size <= atOnceMax;
+    for (const move of rivals()) if (!machine.includes(move.victim!) && !hasRoom()) this.endAt(move, this.soonUs);
+    return hasRoom();
   }
 
   #strikes(): number {
@@ -117,7 +131,10 @@ export class Schedule {
   #isDownByScenario(node: NodeId): boolean {
     const { status } = this.#stage.nodes.get(node)!;
     if (status !== 'dark' && status !== 'closed') return false;
-    return !this.path.moves.some((move) => move.victim === node && isCrash(move) && healedAt(move) >= this.soonUs - 1);
+    const machine = withMates([node], this.#bounds.field);
+    return !this.path.moves.some(
+      (move) => machine.includes(move.victim ?? '') && isCrash(move) && healedAt(move) >= this.soonUs - 1,
+    );
   }
 
   isDelaying({ fault }: Delayed): boolean {

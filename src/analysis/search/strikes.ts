@@ -1,5 +1,5 @@
 /** Faults that strike one node, within the bounds. */
-import type { StrikeDraws } from '../../faults/drawn-kind.ts';
+import { withMates, type StrikeDraws } from '../../faults/drawn-kind.ts';
 import { effectOf } from '../../faults/effects.ts';
 import type { Selection } from '../../faults/faults.ts';
 import { isMemberKind } from '../../faults/registry.ts';
@@ -49,12 +49,10 @@ export function strike(
 }
 
 /** Cuts a node off from all others, from its peers but not its clients, or from a single node. */
-function sides(
-  { field: { all, struck } }: Bounds,
-  victim: NodeId,
-  choices: Choices,
-): { sides: Selection[] } | undefined {
-  const others = (struck.length > 1 && choices.chance(0.7) ? struck : all).filter((node) => node !== victim);
+function sides({ field }: Bounds, victim: NodeId, choices: Choices): { sides: Selection[] } | undefined {
+  const { all, struck } = field;
+  const machine = withMates([victim], field);
+  const others = (struck.length > 1 && choices.chance(0.7) ? struck : all).filter((node) => !machine.includes(node));
   if (others.length === 0) return undefined;
   return { sides: [only([victim]), only(choices.chance(0.25) ? [choices.pick(others)] : others)] };
 }

@@ -62,6 +62,7 @@ export const flood = defineFault({
   }),
   concerns: ['who'],
   lasts: 'open',
+  sparesMates: true,
   strike: (effect, node, nodes, fault) =>
     nodes.flood?.(node, fault, { with: effect.with, perSecond: effect.perSecond, sources: effect.sources }) === true,
   relieve: (_effect, node, nodes, fault) => void nodes.flood?.(node, fault, null),

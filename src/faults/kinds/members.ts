@@ -5,9 +5,15 @@ import { isModulePath } from '../../kernel/modules.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { DurationUs, described } from '../../protocols/quantities.ts';
 import { checkSpan } from '../bounds.ts';
-import { defineFault, type BasicEffect } from '../define.ts';
+import { defineFault, type BasicEffect, type FaultReader } from '../define.ts';
 import type { Selection } from '../faults.ts';
-import { selectorWordsOf } from '../selector-words.ts';
+import { selectorWordsOf, type SelectorWords } from '../selector-words.ts';
+
+/** Machines join and leave as a whole. The effect names all their nodes, since it decides which run at the start. */
+function machinesOf(words: SelectorWords, reader: FaultReader): Selection {
+  const who = reader.select(words);
+  return who.kind === 'nodes' ? { kind: 'nodes', nodes: reader.withMates(who.nodes) } : who;
+}
 
 export interface JoinEffect {
   readonly kind: 'join';
@@ -20,7 +26,7 @@ export const join = defineFault({
   schema: ({ who }) =>
     who.annotate({ description: 'Starts nodes that do not run before this fault, or brings back nodes that left.' }),
   read: (words, reader) => {
-    const who = reader.select(words);
+    const who = machinesOf(words, reader);
     if (who.kind === 'state') reader.report([], 'an absent node has no state: select by id, range or number');
     return { who };
   },
@@ -44,7 +50,7 @@ export const leave = defineFault({
     who.annotate({
       description: 'Stops nodes gracefully. Only a `join`, or `restart` beside this key, brings them back.',
     }),
-  read: (words, reader) => ({ who: reader.select(words) }),
+  read: (words, reader) => ({ who: machinesOf(words, reader) }),
   write: ({ who }: LeaveEffect) => selectorWordsOf(who),
   concerns: ['who'],
   lasts: 'restart',
@@ -83,6 +89,7 @@ export const upgrade = defineFault({
   write: ({ who, version, pace }: UpgradeEffect) => ({ nodes: selectorWordsOf(who), to: version, ...pace }),
   concerns: ['who'],
   lasts: 'none',
+  sparesMates: true, // They keep their versions. The world restarts them with the process.
   betweenNodesUs: ({ pace }) => pace.every,
   strike: ({ version, pace }, node, nodes) => nodes.members?.upgrade(node, version, pace.down ?? 1) === true,
   endsLives: true,

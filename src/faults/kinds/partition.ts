@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { defineFault, type FaultReader } from '../define.ts';
-import { farSideOf, type ChaosField, type DrawnStrike } from '../drawn-kind.ts';
+import { farSideOf, withMates, type ChaosField, type DrawnStrike } from '../drawn-kind.ts';
 import type { Selection } from '../faults.ts';
 import { selectorWordsOf, type SelectorWords } from '../selector-words.ts';
 
@@ -35,17 +35,24 @@ function readSides(words: readonly SelectorWords[], reader: FaultReader): Select
     const selection = reader.select(side, [index], `side ${index}`, taken);
     const nodes = selection.kind === 'nodes' ? selection.nodes : [];
     const twice = nodes.find((node) => taken.has(node));
-    if (twice !== undefined) reader.report([index], `${twice} is on two sides`);
+    if (twice !== undefined) reader.report([index], whyNotOnTwoSides(twice, sides, reader));
     if (side === 'rest' && nodes.length === 0) {
       reader.report([index], 'matches nothing: the other sides hold every node');
     }
-    for (const node of nodes) taken.add(node);
+    for (const node of reader.withMates(nodes)) taken.add(node);
     sides[index] = selection;
   }
   if (words.length < 2) reader.report([], 'expected at least two sides, such as [{worker: 0..9}, rest]');
   if (!words.includes('rest') || !sides.some(({ kind }) => kind === 'state')) return sides;
   // The last side that names a node is its side, so a side by state takes its nodes from the rest before it.
   return restLast.toSorted(([, left], [, right]) => isRest(right) - isRest(left)).map(([index]) => sides[index]!);
+}
+
+function whyNotOnTwoSides(node: NodeId, sides: readonly Selection[], reader: FaultReader): string {
+  const placed = new Set(sides.flatMap((side) => (side.kind === 'nodes' ? side.nodes : [])));
+  if (placed.has(node)) return `${node} is on two sides`;
+  const mate = reader.withMates([node]).find((other) => placed.has(other));
+  return `${node} and ${mate} share a machine, which a partition cannot divide: put them on one side`;
 }
 
 /** The probability that another node joins an isolated node. */
@@ -62,8 +69,14 @@ function drawnPartition(
     return { sides: [{ kind: 'nodes', nodes: farSideOf({ name, who }, field) }, who] };
   }
   const free = new Set(roles.filter(({ atOnceMax }) => atOnceMax === Infinity).flatMap(({ nodes }) => nodes));
+  const limited = new Set(
+    withMates(
+      struck.filter((node) => !free.has(node)),
+      field,
+    ),
+  );
   const company = new Set(
-    struck.filter((node) => free.has(node) && draws.chance(`${name} with ${node}`, companyChance)),
+    struck.filter((node) => !limited.has(node) && draws.chance(`${name} with ${node}`, companyChance)),
   );
   const side = struck.filter((node) => who.nodes.includes(node) || company.has(node));
   const others = farSideOf({ name, who: { kind: 'nodes', nodes: side } }, field);

@@ -11,7 +11,7 @@ import { effectOf } from '../../faults/effects.ts';
 import type { Fault, FaultEffect, Selection, Trigger } from '../../faults/faults.ts';
 import { assert } from '../../kernel/assert.ts';
 import { childKey, drawUniform, purposes, type DrawKey, type DrawsVersion } from '../../kernel/draws.ts';
-import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
+import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { allNodes, type ResolveContext } from '../resolve-context.ts';
 import { rankedByHash } from '../selectors.ts';
@@ -55,8 +55,9 @@ export function drawChaos(
 }
 
 /** The nodes and links that a plan may strike. */
-export function chaosFieldOf({ strength, roles }: ChaosPlan, context: ResolveContext): Omit<ChaosField, 'draws'> {
+export function chaosFieldOf({ strength, roles, fate }: ChaosPlan, context: ResolveContext): Omit<ChaosField, 'draws'> {
   return {
+    ...(fate && { ways: fate.ways }),
     strength,
     roles,
     struck: inIdOrder(roles.flatMap(({ nodes }) => nodes)),
@@ -123,17 +124,43 @@ class Drawing {
 
   /** The nodes of a role that this seed strikes over and over: as many as may be struck at one time. */
   #same({ role, nodes, atOnceMax }: StruckRole): readonly NodeId[] {
-    const same =
-      this.#sameNodes.get(role) ??
-      rankedByHash(nodes, childKey(this.#draws.key, `the same ${role}`)).slice(0, atOnceMax);
+    const known = this.#sameNodes.get(role);
+    if (known !== undefined) return known;
+    const together = this.#isCoupled(role) ? this.#sameMachines() : undefined;
+    const same = together?.filter((node) => nodes.includes(node)) ?? this.#ranked(role, nodes).slice(0, atOnceMax);
     this.#sameNodes.set(role, same);
     return same;
   }
 
+  #ranked(role: string, nodes: readonly NodeId[]): NodeId[] {
+    return rankedByHash(nodes, childKey(this.#draws.key, `the same ${role}`));
+  }
+
+  #isCoupled(role: string): boolean {
+    return this.#plan.fate?.coupled.has(role) === true;
+  }
+
+  /** The nodes of as many machines of the coupled roles as may be struck at one time. */
+  #sameMachines(): readonly NodeId[] {
+    const fate = this.#plan.fate!;
+    const candidates = this.#plan.roles.flatMap(({ role, nodes }) => (this.#isCoupled(role) ? nodes : []));
+    let same: readonly NodeId[] = [];
+    for (const node of this.#ranked('machines', candidates)) {
+      const more = same.includes(node) ? same : fate.ways.withMates([...same, node]);
+      if (fate.fits(more)) same = more;
+    }
+    return same;
+  }
+
   #mannerOf({ role, atOnceMax, aim }: StruckRole): Manner {
-    if (atOnceMax === Infinity && aim === null) return 'anybody';
+    if (atOnceMax === Infinity && aim === null && !this.#isCoupled(role)) return 'anybody';
     // A lying disk may lose records at any later time, so this kind strikes only the same few nodes.
     if (this.#kinds.some(({ sameNodes }) => sameNodes === true)) return 'the same';
+    if (this.#isCoupled(role)) {
+      // Strikes at observations stay within the limits only if all these roles keep to the same machines.
+      if (this.#draws.chance('the same machines', 0.5)) return 'the same';
+      return aim !== null && this.#draws.chance(`manner of ${role}`, 0.5) ? 'by state' : 'anybody';
+    }
     const byState: readonly Manner[] =
       this.#plan.records.length === 0 ? ['by state'] : ['by state', 'by state at observations'];
     const aimed = aim === null ? [] : byState;
@@ -147,6 +174,7 @@ class Drawing {
     if (kinds.length === 0) return [];
     const role = this.#draws.pick(`${name} role`, this.#plan.roles);
     const manner = this.#mannerOf(role);
+    if (manner === 'the same' && this.#same(role).length === 0) return [];
     const awaiting = this.#awaits(name, role, manner, kinds);
     const kind = this.#draws.pick(`${name} kind`, awaiting ? kinds.filter(mayAwait) : kinds);
     const who = this.#victim(name, role, manner);
@@ -169,10 +197,11 @@ class Drawing {
   /**
    * Whether a strike begins at an observation: its time is unknown, so not where others of the role may be struck then.
    */
-  #awaits(name: string, { atOnceMax }: StruckRole, manner: Manner, kinds: readonly ChaosKind[]): boolean {
+  #awaits(name: string, { role, atOnceMax }: StruckRole, manner: Manner, kinds: readonly ChaosKind[]): boolean {
     if (this.#plan.records.length === 0 || !kinds.some(mayAwait)) return false;
     if (manner === 'by state at observations') return true;
-    if (manner === 'by state' || (manner === 'anybody' && atOnceMax < Infinity)) return false;
+    const isLimited = atOnceMax < Infinity || this.#isCoupled(role);
+    if (manner === 'by state' || (manner === 'anybody' && isLimited)) return false;
     return this.#draws.chance(`${name} awaits`, awaitingChance[manner]);
   }
 
@@ -198,15 +227,32 @@ class Drawing {
     const forUs = this.#lasting(name, untilUs - atUs);
     const trigger: Trigger = { kind: 'time', atUs };
     if (kind.strikesLinks === true) return { trigger, forUs, dies: false };
-    // The nodes in a state may be others at the next strike.
-    const names = who.kind === 'nodes' ? who.nodes : [`${name}: in the state`, `${name}: in the state before`];
-    const dead = this.#dead.get(role.role) ?? 0;
-    const dies =
-      stopsNodes(kind) && dead + names.length <= role.deadMax && this.#draws.chance(`${name} dies`, deathChance);
+    const struck = this.#plan.roles
+      .map((one) => ({ ...one, names: this.#namesOf(name, who, role.role, one.role) }))
+      .filter(({ names }) => names.length > 0);
+    const deadWith = (one: (typeof struck)[number]): number => (this.#dead.get(one.role) ?? 0) + one.names.length;
+    const mayDie = stopsNodes(kind) && struck.every((one) => deadWith(one) <= one.deadMax);
+    const dies = mayDie && this.#draws.chance(`${name} dies`, deathChance);
     const toUs = dies ? Infinity : atUs + forUs + (stopsNodes(kind) ? recoveryUs : 0);
-    if (!this.#occupied.get(role.role)!.take(names, kind.name, { fromUs: atUs, toUs })) return undefined;
-    if (dies) this.#dead.set(role.role, dead + names.length);
+    const span = { fromUs: atUs, toUs };
+    if (!struck.every((one) => this.#occupied.get(one.role)!.hasRoom(one.names, kind.name, span))) return undefined;
+    for (const one of struck) {
+      this.#occupied.get(one.role)!.take(one.names, kind.name, span);
+      if (dies) this.#dead.set(one.role, deadWith(one));
+    }
     return { trigger, forUs, dies };
+  }
+
+  /** The names that a strike at one role holds among the nodes of a role, be it the same or one on its machines. */
+  #namesOf(name: string, who: Selection, aimedAt: string, role: string): readonly string[] {
+    const { fate } = this.#plan;
+    if (fate === undefined && role !== aimedAt) return [];
+    if (who.kind === 'nodes') {
+      return fate?.ways.withMates(who.nodes).filter((node) => parseNodeId(node)!.role === role) ?? who.nodes;
+    }
+    // The nodes in a state may be others at the next strike.
+    const count = 2 * (fate?.mostBeside(aimedAt, role) ?? 1);
+    return Array.from({ length: count }, (_, index) => `${name}: in the state ${index}`);
   }
 
   /** A strike at an observation, unless none is left to await. */
@@ -311,14 +357,16 @@ export class Occupancy {
 
   /** Takes names for a span, unless that would be too many, or the same kind twice on one of them. */
   take(names: readonly string[], kind: string, span: Span): boolean {
+    return this.hasRoom(names, kind, span) && this.#held.push({ names, kind, ...span }) > 0;
+  }
+
+  hasRoom(names: readonly string[], kind: string, span: Span): boolean {
     const beside = this.#held.filter(({ fromUs, toUs }) => fromUs < span.toUs && span.fromUs < toUs);
     if (beside.some((other) => other.kind === kind && other.names.some((name) => names.includes(name)))) return false;
     // The most are struck at the moment in which some strike begins.
     const moments = [span.fromUs, ...beside.map(({ fromUs }) => fromUs).filter((fromUs) => fromUs > span.fromUs)];
     const most = Math.max(...moments.map((moment) => new Set([...names, ...namesAt(beside, moment)]).size));
-    if (most > this.#atOnceMax) return false;
-    this.#held.push({ names, kind, ...span });
-    return true;
+    return most <= this.#atOnceMax;
   }
 }
 

@@ -1,7 +1,3 @@
-/**
- * Reads `chaos` for the nodes of a scenario: defaults filled in, and everything that could not be
- * drawn told at its place. Draws nothing.
- */
 import { checkDrift, checkSpan, networkSpanUsMax } from '../../faults/bounds.ts';
 import type { Strength } from '../../faults/drawn-kind.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -10,11 +6,17 @@ import type { Micros } from '../../kernel/time.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import { reportUnknown, type ResolveContext } from '../resolve-context.ts';
 import { resolveSelector } from '../selectors.ts';
+/**
+ * Reads `chaos` for the nodes of a scenario: defaults filled in, and everything that could not be
+ * drawn told at its place. Draws nothing.
+ */
+import { SharedFate } from './shared-fate.ts';
 import { chaosKinds, chaosKindsDefault, type ChaosKind, type ChaosWords, type Range } from './words.ts';
 
 /** One role that chaos strikes. */
 export interface StruckRole {
   readonly role: string;
+  /** Without those on machines that chaos must spare. */
   readonly nodes: readonly NodeId[];
   /** Infinity for all. */
   readonly atOnceMax: number;
@@ -42,6 +44,8 @@ export interface ChaosPlan {
   readonly records: readonly string[];
   readonly rounds: AwaitedRounds | null;
   readonly strength: Strength;
+  /** Absent where no nodes share a machine. */
+  readonly fate?: SharedFate;
 }
 
 /** Later rounds than this many are seldom opened before chaos is over. */
@@ -68,11 +72,13 @@ export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: 
   }
   const { progress, recordBounds } = context.vocabulary;
   const rounds = recordBounds.get(progress?.opened ?? '')?.(context.sections) ?? null;
+  const fate = context.machines && new SharedFate(words, context);
   return {
+    ...(fate && { fate }),
     untilUs: words.until,
     roles: Object.keys(words.atOnce)
       .sort()
-      .map((role) => struckRole(role, words, context)),
+      .map((role) => struckRole(role, words, fate?.struckOf(role) ?? context.nodes.get(role) ?? [])),
     kinds,
     swarm: words.swarm,
     strikes: words.strikes,
@@ -155,11 +161,11 @@ function checkRoles({ atOnce, dead = {}, aim = {} }: ChaosWords, context: Resolv
   }
 }
 
-function struckRole(role: string, { atOnce, dead = {}, aim = {} }: ChaosWords, context: ResolveContext): StruckRole {
+function struckRole(role: string, { atOnce, dead = {}, aim = {} }: ChaosWords, nodes: readonly NodeId[]): StruckRole {
   const limit = atOnce[role]!;
   return {
     role,
-    nodes: context.nodes.get(role) ?? [],
+    nodes,
     atOnceMax: limit === 'all' ? Infinity : limit,
     deadMax: dead[role] ?? 0,
     aim: aim[role] ?? null,

@@ -51,7 +51,7 @@ function excessesOf(move: Move, moves: readonly Move[], limits: Limits, bounds: 
   const drops = link.hold === true && !('messages' in effect) && bounds.field.transports.has('datagram');
   const excesses = {
     until: healedAt(move) > limits.untilUs,
-    atOnce: new Set(beside.map(({ victim }) => victim)).size > limits.atOnce,
+    atOnce: new Set(beside.map(({ victim }) => bounds.field.ways?.firstOf(victim!) ?? victim)).size > limits.atOnce,
     kinds: bounds.kinds.every(({ name }) => name !== effect.kind),
     strikes: strikes.length > limits.strikesMax,
     lasting: spanUs > bounds.lastingUs.max || (strikes.includes(move) && spanUs < limits.strikeUsMin),
@@ -133,4 +133,17 @@ expect: [{ sometimes: heard }]
 `;
   const subject = await subjectOfText(text, [chatterOver(ofQuestions, ofReplies)]);
   expect(await checkBranches(subject, limits)).toBeGreaterThan(1);
+});
+
+test.each<Transport>(['stream', 'datagram'])('the branches of three machines, by %s', async (transport) => {
+  const text = `name: machines
+draws: 3
+nodes: { chatter: 6 }
+machines: [[chatter-00, chatter-01], [chatter-02, chatter-03], [chatter-04, chatter-05]]
+chaos: { until: 2s, atOnce: { chatter: 3 } }
+limits: { virtualTime: 3s }
+expect: [{ sometimes: heard }]
+`;
+  const subject = await subjectOfText(text, [chatterOver(transport, transport)]);
+  expect(await checkBranches(subject, usualLimits)).toBeGreaterThan(1);
 });

@@ -1,0 +1,52 @@
+/** The simulated world as the fault engine sees it. */
+import type { FaultWorld } from '../faults/fault-engine.ts';
+import type { NodeId } from '../kernel/ids.ts';
+import type { Attackers } from './attackers.ts';
+import type { Chance } from './chance.ts';
+import type { Floods } from './floods.ts';
+import type { Lifecycle } from './lifecycle.ts';
+import type { Network } from './network.ts';
+import type { Proxying } from './proxying.ts';
+import type { Recorder } from './recorder.ts';
+import type { Timeline } from './timeline.ts';
+
+interface EarlierParts {
+  readonly timeline: Timeline;
+  readonly chance: Chance;
+  readonly recorder: Recorder;
+  readonly lifecycle: Lifecycle;
+}
+
+/** The parts that are built after the engine. */
+interface LaterParts {
+  readonly network: Network;
+  readonly proxying: Proxying | undefined;
+  readonly attackers: Attackers | undefined;
+  readonly floods: Floods | undefined;
+}
+
+export function faultWorldOf(
+  { timeline, chance, recorder, lifecycle }: EarlierParts,
+  later: () => LaterParts,
+): FaultWorld {
+  const ports = lifecycle.faultPorts();
+  // A paused proxy holds up the connections that it carries.
+  const rerouted = <Result>(node: NodeId, result: Result): Result => {
+    if (node === later().proxying?.node) later().network.cutsChanged();
+    return result;
+  };
+  return {
+    get now() {
+      return timeline.now;
+    },
+    schedule: (at, fault, kind) => timeline.push(at, chance.named(`fault ${fault} ${kind}`), { kind, fault }),
+    ...ports,
+    pauseNode: (node, fault) => rerouted(node, ports.pauseNode(node, fault)),
+    resumeNode: (node, fault) => rerouted(node, ports.resumeNode(node, fault)),
+    attack: (node, fault) => later().attackers?.of(fault)?.strike?.(node) === true,
+    flood: (node, fault, flood) => later().floods!.fault(node, fault, flood),
+    cutsChanged: () => later().network.cutsChanged(),
+    release: (fault) => later().network.release(fault),
+    hit: (fault, what, node) => recorder.hit(fault, what, node),
+  };
+}
