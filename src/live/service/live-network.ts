@@ -28,6 +28,8 @@ export interface LiveNetwork {
   readonly membership?: Membership | undefined;
   /** Where trainings follow each other. Frames and signatures count only within the training of this id. */
   readonly trainingId?: string;
+  /** In a deployment, the folder of the scenario file. */
+  readonly sharedFolder?: string;
   readonly medium: Medium;
   /** In a run, the nodes that train through WebGPU. */
   readonly webGpu?: readonly NodeId[];

@@ -3,7 +3,7 @@
  * read and checked against each other. Errors are returned as problems, before the node listens.
  */
 import { mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import { BlobStore, largestBlobBytesIn } from '../../kernel/blobs.ts';
@@ -137,7 +137,15 @@ export async function loadNodeOf(
       membership: read.membership,
     };
     const attached = attachedFor(casting, [id], data.files);
-    const network: LiveNetwork = { ...casting, attached, medium: 'tcp', now: wallClock(), code: codeId() };
+    const sharedFolder = dirname(file);
+    const network: LiveNetwork = {
+      ...casting,
+      attached,
+      sharedFolder,
+      medium: 'tcp',
+      now: wallClock(),
+      code: codeId(),
+    };
     const limited = withOwnersLimits(specificationOf(network, id), configuration);
     const specification = { ...limited, config: { ...limited.config, ...(trainingRun && { trainingRun }) } };
     const unfit = (await whyUnfit(loaded, specification)) ?? whyUnwilling(specification, configuration);

@@ -19,6 +19,7 @@ import type { Transport } from '../node/transport/transport.ts';
 import { spokenWith } from '../node/transport/versions.ts';
 import { newLiveBlobStore, startIncarnation } from './incarnation.ts';
 import { startingBlobsOf, type LiveNetwork } from './live-network.ts';
+import { liveServices, type TransportRequest } from './live-services.ts';
 import type { MemberLinks } from './member-links.ts';
 import type { Membership } from './membership/membership.ts';
 import { changingRosterOf } from './membership/roster-exchange.ts';
@@ -102,6 +103,8 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           ...transportOptions,
           ...(trainingId !== undefined && { settings: withinTraining(trainingId, transportOptions.settings) }),
         };
+        const startDirect = (direct: TransportOptions): Promise<Transport> =>
+          startOwnTransport({ network, specification, folder: path, isDeployed, options: direct, startLibp2p });
         if (ways === undefined) return startDirect(all);
         const { startMember } = await import('./start-member.ts');
         return startMember(network, all, { links, host, isDeployed, startDirect });
@@ -115,8 +118,17 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
   }
 }
 
+/** A system may have a transport for its roles. */
+function startOwnTransport(request: TransportRequest): Promise<Transport> {
+  for (const { transport } of liveServices) {
+    const started = transport?.(request);
+    if (started !== undefined) return started;
+  }
+  return startLibp2p(request.options);
+}
+
 /** A process whose nodes need no links never loads libp2p. */
-async function startDirect(options: TransportOptions): Promise<Transport> {
+async function startLibp2p(options: TransportOptions): Promise<Transport> {
   const { startTransport } = await import('../node/transport/start-transport.ts');
   return startTransport(options);
 }

@@ -1,0 +1,50 @@
+/** What a system adds to its services (scenario/services.ts) for live nodes: a transport, and the files that it needs. */
+import type { NodeSpecification } from '../../host/node.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import type { SystemServices } from '../../scenario/services.ts';
+import { systemServices } from '../../scenario/system-services.ts';
+import type { TransportOptions } from '../node/transport/options.ts';
+import type { Transport } from '../node/transport/transport.ts';
+import type { LiveNetwork } from './live-network.ts';
+
+export interface LiveServices extends SystemServices {
+  /**
+   * Starts what takes a node's frames in place of libp2p, except the local and carried ones. Undefined for a node that
+   * uses libp2p. Rejects with `NodeRefused`.
+   */
+  readonly transport?: (request: TransportRequest) => Promise<Transport> | undefined;
+  /** What `orrery deploy` adds for this scenario, if anything. Rejects with `SectionRefused`. */
+  readonly deployed?: (request: DeploymentRequest) => Promise<SystemDeployment> | undefined;
+}
+
+export interface TransportRequest {
+  readonly network: LiveNetwork;
+  readonly specification: NodeSpecification;
+  /** The node's own folder. */
+  readonly folder: string;
+  readonly isDeployed: boolean;
+  /** What libp2p would get. */
+  readonly options: TransportOptions;
+  /** For a transport that leaves some peers to libp2p. */
+  readonly startLibp2p: (options: TransportOptions) => Promise<Transport>;
+}
+
+export interface DeploymentRequest {
+  readonly scenario: ResolvedScenario;
+  /** The seed of a node's key; undefined if a site keeps it. */
+  readonly secretOf: (node: NodeId) => Uint8Array | undefined;
+  /** One of the `files` as the deployment's folder has it now. */
+  readonly present: (name: string) => string | undefined;
+}
+
+export interface SystemDeployment {
+  /** Texts by their names, which every node finds beside its scenario. They hold no secret. */
+  readonly files: ReadonlyMap<string, string>;
+  /** Where its transports listen. */
+  readonly ports: readonly { readonly protocol: 'TCP' | 'UDP'; readonly port: number }[];
+  /** Lines for the user. */
+  readonly words: readonly string[];
+}
+
+export const liveServices: readonly LiveServices[] = systemServices;
