@@ -354,6 +354,14 @@ entries:
     purpose: They open packets.
     retention: Until their epoch is over.
     deletion: The node removes them.
+  - kind: vault
+    names: [private/mixnet/inbox/*]
+    roles: [mix-client]
+    holds: The texts of the messages that have arrived for the node's owner, without their senders
+    personal: yes
+    purpose: An acknowledged message outlasts a restart.
+    retention: Until the owner confirms the message. No backup holds it.
+    deletion: Call the operation receive with the message's id as after.
 
   - kind: file
     names: [settings.json, control.json, settings.json.*, control.json.*]

@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input e64035e774c0868de8400f0cac890acf6c465a7271e7f5fff4ab9942b5b37334.
+// Written by `npm run freeze` from the input 17d9a33dc36fe96972ad488a24739185b86bec2aab6d406c0b898db167ae91cd.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -3781,6 +3781,12 @@ type ReceiptsStatus200JSONResponseBody_Result struct {
 	union json.RawMessage
 }
 
+// ReceiveJSONBody defines body for Receive for application/json ContentType.
+type ReceiveJSONBody struct {
+	After  any `json:"after,omitempty"`
+	WaitMs any `json:"waitMs,omitempty"`
+}
+
 // RosterInviteJSONBody defines body for RosterInvite for application/json ContentType.
 type RosterInviteJSONBody struct {
 	Role         string `json:"role"`
@@ -3796,6 +3802,23 @@ type RosterList200JSONResponseBodyResultNodesStanding string
 // RosterRemoveJSONBody defines body for RosterRemove for application/json ContentType.
 type RosterRemoveJSONBody struct {
 	Node string `json:"node"`
+}
+
+// SendJSONBody defines body for Send for application/json ContentType.
+type SendJSONBody struct {
+	Text SendJSONBody_Text `json:"text"`
+	To   any               `json:"to,omitempty"`
+}
+
+// SendJSONBodyText0 defines model for SendJSONBody.Text.0.
+type SendJSONBodyText0 = string
+
+// SendJSONBodyText1 defines model for SendJSONBody.Text.1.
+type SendJSONBodyText1 = Bytes
+
+// SendJSONBody_Text defines model for SendJSONBody.Text.
+type SendJSONBody_Text struct {
+	union json.RawMessage
 }
 
 // TrainingListJSONBody defines body for TrainingList for application/json ContentType.
@@ -3936,6 +3959,9 @@ type ReceiptsPardonJSONRequestBody ReceiptsPardonJSONBody
 // ReceiptsStatusJSONRequestBody defines body for ReceiptsStatus for application/json ContentType.
 type ReceiptsStatusJSONRequestBody = ReceiptsStatusJSONBody
 
+// ReceiveJSONRequestBody defines body for Receive for application/json ContentType.
+type ReceiveJSONRequestBody ReceiveJSONBody
+
 // RosterInviteJSONRequestBody defines body for RosterInvite for application/json ContentType.
 type RosterInviteJSONRequestBody RosterInviteJSONBody
 
@@ -3944,6 +3970,9 @@ type RosterListJSONRequestBody = RosterListJSONBody
 
 // RosterRemoveJSONRequestBody defines body for RosterRemove for application/json ContentType.
 type RosterRemoveJSONRequestBody RosterRemoveJSONBody
+
+// SendJSONRequestBody defines body for Send for application/json ContentType.
+type SendJSONRequestBody SendJSONBody
 
 // TrainingListJSONRequestBody defines body for TrainingList for application/json ContentType.
 type TrainingListJSONRequestBody = TrainingListJSONBody
@@ -7419,6 +7448,68 @@ func (t *ReceiptsStatus200JSONResponseBody_Result) UnmarshalJSON(b []byte) error
 	return err
 }
 
+// AsSendJSONBodyText0 returns the union data inside the SendJSONBody_Text as a SendJSONBodyText0
+func (t SendJSONBody_Text) AsSendJSONBodyText0() (SendJSONBodyText0, error) {
+	var body SendJSONBodyText0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromSendJSONBodyText0 overwrites any union data inside the SendJSONBody_Text as the provided SendJSONBodyText0
+func (t *SendJSONBody_Text) FromSendJSONBodyText0(v SendJSONBodyText0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeSendJSONBodyText0 performs a merge with any union data inside the SendJSONBody_Text, using the provided SendJSONBodyText0
+func (t *SendJSONBody_Text) MergeSendJSONBodyText0(v SendJSONBodyText0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsSendJSONBodyText1 returns the union data inside the SendJSONBody_Text as a SendJSONBodyText1
+func (t SendJSONBody_Text) AsSendJSONBodyText1() (SendJSONBodyText1, error) {
+	var body SendJSONBodyText1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromSendJSONBodyText1 overwrites any union data inside the SendJSONBody_Text as the provided SendJSONBodyText1
+func (t *SendJSONBody_Text) FromSendJSONBodyText1(v SendJSONBodyText1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeSendJSONBodyText1 performs a merge with any union data inside the SendJSONBody_Text, using the provided SendJSONBodyText1
+func (t *SendJSONBody_Text) MergeSendJSONBodyText1(v SendJSONBodyText1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t SendJSONBody_Text) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *SendJSONBody_Text) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
 // RequestEditorFn is the function signature for the RequestEditor callback function
 type RequestEditorFn func(ctx context.Context, req *http.Request) error
 
@@ -7975,6 +8066,20 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/receipts.status (the `ReceiptsStatus` operationId).
 	ReceiptsStatus(ctx context.Context, body ReceiptsStatusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ReceiveWithBody Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/receive (the `Receive` operationId).
+	ReceiveWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// Receive Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/receive (the `Receive` operationId).
+	Receive(ctx context.Context, body ReceiveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// RosterInviteWithBody Has the registrar make a secret invitation for a role, or replace that of a node that has not joined.
 	//
 	// Takes any type of body and a specified content type.
@@ -8016,6 +8121,20 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /v1/operations/roster.remove (the `RosterRemove` operationId).
 	RosterRemove(ctx context.Context, body RosterRemoveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SendWithBody Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/send (the `Send` operationId).
+	SendWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// Send Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/send (the `Send` operationId).
+	Send(ctx context.Context, body SendJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// TrainingListWithBody All trainings of the network, and the nodes of the next one.
 	//
@@ -9309,6 +9428,40 @@ func (c *Client) ReceiptsStatus(ctx context.Context, body ReceiptsStatusJSONRequ
 	return c.Client.Do(req)
 }
 
+// ReceiveWithBody Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/receive (the `Receive` operationId).
+func (c *Client) ReceiveWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReceiveRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// Receive Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/receive (the `Receive` operationId).
+func (c *Client) Receive(ctx context.Context, body ReceiveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReceiveRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // RosterInviteWithBody Has the registrar make a secret invitation for a role, or replace that of a node that has not joined.
 //
 // Takes any type of body and a specified content type.
@@ -9401,6 +9554,40 @@ func (c *Client) RosterRemoveWithBody(ctx context.Context, contentType string, b
 // Corresponds with POST /v1/operations/roster.remove (the `RosterRemove` operationId).
 func (c *Client) RosterRemove(ctx context.Context, body RosterRemoveJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRosterRemoveRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SendWithBody Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/send (the `Send` operationId).
+func (c *Client) SendWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSendRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// Send Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/send (the `Send` operationId).
+func (c *Client) Send(ctx context.Context, body SendJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSendRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -11118,6 +11305,46 @@ func NewReceiptsStatusRequestWithBody(server string, contentType string, body io
 	return req, nil
 }
 
+// NewReceiveRequest calls the generic Receive builder with application/json body
+func NewReceiveRequest(server string, body ReceiveJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewReceiveRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewReceiveRequestWithBody constructs an http.Request for the Receive method, with any body, and a specified content type
+func NewReceiveRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/receive"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewRosterInviteRequest calls the generic RosterInvite builder with application/json body
 func NewRosterInviteRequest(server string, body RosterInviteJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -11219,6 +11446,46 @@ func NewRosterRemoveRequestWithBody(server string, contentType string, body io.R
 	}
 
 	operationPath := "/v1/operations/roster.remove"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewSendRequest calls the generic Send builder with application/json body
+func NewSendRequest(server string, body SendJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewSendRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewSendRequestWithBody constructs an http.Request for the Send method, with any body, and a specified content type
+func NewSendRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/send"
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}
@@ -12147,6 +12414,20 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /v1/operations/receipts.status (the `ReceiptsStatus` operationId).
 	ReceiptsStatusWithResponse(ctx context.Context, body ReceiptsStatusJSONRequestBody, reqEditors ...RequestEditorFn) (*ReceiptsStatusResponse, error)
 
+	// ReceiveWithBodyWithResponse Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/receive (the `Receive` operationId).
+	ReceiveWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ReceiveResponse, error)
+
+	// ReceiveWithResponse Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/receive (the `Receive` operationId).
+	ReceiveWithResponse(ctx context.Context, body ReceiveJSONRequestBody, reqEditors ...RequestEditorFn) (*ReceiveResponse, error)
+
 	// RosterInviteWithBodyWithResponse Has the registrar make a secret invitation for a role, or replace that of a node that has not joined.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -12188,6 +12469,20 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/operations/roster.remove (the `RosterRemove` operationId).
 	RosterRemoveWithResponse(ctx context.Context, body RosterRemoveJSONRequestBody, reqEditors ...RequestEditorFn) (*RosterRemoveResponse, error)
+
+	// SendWithBodyWithResponse Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/send (the `Send` operationId).
+	SendWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SendResponse, error)
+
+	// SendWithResponse Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/send (the `Send` operationId).
+	SendWithResponse(ctx context.Context, body SendJSONRequestBody, reqEditors ...RequestEditorFn) (*SendResponse, error)
 
 	// TrainingListWithBodyWithResponse All trainings of the network, and the nodes of the next one.
 	//
@@ -14491,6 +14786,63 @@ func (r ReceiptsStatusResponse) ContentType() string {
 	return ""
 }
 
+type ReceiveResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Messages []struct {
+				From any    `json:"from,omitempty"`
+				Id   string `json:"id"`
+				Text Bytes  `json:"text"`
+			} `json:"messages"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ReceiveResponse) GetJSON200() *struct {
+	Result struct {
+		Messages []struct {
+			From any    `json:"from,omitempty"`
+			Id   string `json:"id"`
+			Text Bytes  `json:"text"`
+		} `json:"messages"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r ReceiveResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ReceiveResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ReceiveResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ReceiveResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type RosterInviteResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -14654,6 +15006,55 @@ func (r RosterRemoveResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r RosterRemoveResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type SendResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Id string `json:"id"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r SendResponse) GetJSON200() *struct {
+	Result struct {
+		Id string `json:"id"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r SendResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r SendResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r SendResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r SendResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -16063,6 +16464,32 @@ func (c *ClientWithResponses) ReceiptsStatusWithResponse(ctx context.Context, bo
 	return ParseReceiptsStatusResponse(rsp)
 }
 
+// ReceiveWithBodyWithResponse Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/receive (the `Receive` operationId).
+func (c *ClientWithResponses) ReceiveWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ReceiveResponse, error) {
+	rsp, err := c.ReceiveWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReceiveResponse(rsp)
+}
+
+// ReceiveWithResponse Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/receive (the `Receive` operationId).
+func (c *ClientWithResponses) ReceiveWithResponse(ctx context.Context, body ReceiveJSONRequestBody, reqEditors ...RequestEditorFn) (*ReceiveResponse, error) {
+	rsp, err := c.Receive(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReceiveResponse(rsp)
+}
+
 // RosterInviteWithBodyWithResponse Has the registrar make a secret invitation for a role, or replace that of a node that has not joined.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -16139,6 +16566,32 @@ func (c *ClientWithResponses) RosterRemoveWithResponse(ctx context.Context, body
 		return nil, err
 	}
 	return ParseRosterRemoveResponse(rsp)
+}
+
+// SendWithBodyWithResponse Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/send (the `Send` operationId).
+func (c *ClientWithResponses) SendWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SendResponse, error) {
+	rsp, err := c.SendWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSendResponse(rsp)
+}
+
+// SendWithResponse Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/send (the `Send` operationId).
+func (c *ClientWithResponses) SendWithResponse(ctx context.Context, body SendJSONRequestBody, reqEditors ...RequestEditorFn) (*SendResponse, error) {
+	rsp, err := c.Send(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSendResponse(rsp)
 }
 
 // TrainingListWithBodyWithResponse All trainings of the network, and the nodes of the next one.
@@ -17650,6 +18103,40 @@ func ParseReceiptsStatusResponse(rsp *http.Response) (*ReceiptsStatusResponse, e
 	return response, nil
 }
 
+// ParseReceiveResponse parses an HTTP response from a ReceiveWithResponse call
+func ParseReceiveResponse(rsp *http.Response) (*ReceiveResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ReceiveResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Messages []struct {
+					From any    `json:"from,omitempty"`
+					Id   string `json:"id"`
+					Text Bytes  `json:"text"`
+				} `json:"messages"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseRosterInviteResponse parses an HTTP response from a RosterInviteWithResponse call
 func ParseRosterInviteResponse(rsp *http.Response) (*RosterInviteResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -17739,6 +18226,36 @@ func ParseRosterRemoveResponse(rsp *http.Response) (*RosterRemoveResponse, error
 			Result struct {
 				Version        int64 `json:"version"`
 				WasInCommittee bool  `json:"wasInCommittee"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseSendResponse parses an HTTP response from a SendWithResponse call
+func ParseSendResponse(rsp *http.Response) (*SendResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &SendResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Id string `json:"id"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {

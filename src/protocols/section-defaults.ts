@@ -8,4 +8,6 @@ export interface DefaultsInput {
   readonly beside: ValueMap;
   /** That of the scenario's simulated network. */
   readonly bandwidthBitsPerSecond: number;
+  /** Whether the scenario is read for a deployed node. */
+  readonly isDeployed?: boolean;
 }

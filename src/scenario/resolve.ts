@@ -66,6 +66,8 @@ export interface ResolveOptions {
   readonly strangerRole?: string | undefined;
   /** Whether the scenario only configures nodes, so that it needs no `expect`. */
   readonly isUnjudged?: boolean;
+  /** Whether the scenario is read for a deployed node. Some defaults of sections differ there. */
+  readonly isDeployed?: boolean;
   /** Where the file does not say after how long a run is stalled: the default if left out, or null for never. */
   readonly stalledAfterUs?: null;
   /** Is told what the section `chaos` permits, and which faults the file has beside it. */
@@ -365,7 +367,12 @@ class Resolver {
 
   #addDefaults(sections: Record<string, ValueMap>, bandwidthBitsPerSecond: number): void {
     const isWritten = (path: KeyPath): boolean => nodeAt(this.#root, path) !== undefined;
-    const input = { isWritten, beside: sections, bandwidthBitsPerSecond };
+    const input = {
+      isWritten,
+      beside: sections,
+      bandwidthBitsPerSecond,
+      isDeployed: this.#options.isDeployed === true,
+    };
     for (const [key, section] of Object.entries(sections)) {
       sections[key] = this.#registry.sections.get(key)!.withDefaults?.(section, input) ?? section;
     }

@@ -70,10 +70,11 @@ class Types {
     }));
     const declare = (own: string, some: typeof fields, base: string): string => {
       if (some.some(({ key }) => keywords.has(key))) {
-        if (base !== 'TypedDict') {
-          throw new Error(`${name} has optional fields, and one that is named like a keyword of Python`);
+        if (!base.startsWith('TypedDict')) {
+          throw new Error(`${name} has optional fields, and a required one that is named like a keyword of Python`);
         }
-        return `${own} = TypedDict("${own}", {\n${some.map(({ key, type }) => `    "${key}": ${type},\n`).join('')}})\n`;
+        const entries = some.map(({ key, type }) => `    "${key}": ${type},\n`).join('');
+        return `${own} = TypedDict("${own}", {\n${entries}}${base.slice('TypedDict'.length)})\n`;
       }
       const lines = some.map(({ key, type, about }) => `${about ? `    #: ${about}\n` : ''}    ${key}: ${type}\n`);
       return `class ${own}(${base}):\n${lines.join('') || '    pass\n'}`;

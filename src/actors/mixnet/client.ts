@@ -1,7 +1,7 @@
 /**
- * A client of a mixnet. It sends at the times of a Poisson process: a queued message or reply if there is one, and
- * otherwise drop cover to a random client. Loops are a second process. So its link looks the same whether or not it has
- * anything to say.
+ * A client of a mixnet. It sends at the times of a Poisson process: a queued message or reply if there is one,
+ * else a piece of its passengers, else drop cover to a random client. Loops are a second process. So its link looks the
+ * same whether or not it has anything to say.
  *
  * Each attempt of a message is a new packet on a new route, with a new reply block. The reply is also the
  * acknowledgement.
@@ -10,10 +10,9 @@ import { toHex } from '../../kernel/bytes.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { StartInput } from '../../kernel/contract.ts';
 import { choose } from '../../kernel/draws.ts';
-import type { NodeId } from '../../kernel/ids.ts';
 import { Step } from '../../kernel/step.ts';
+import type { PrivateRef } from '../../kernel/vault.ts';
 import { keyName, sphinxKeyRecovery, turnKeys, verifyKeys } from '../../protocols/mixnet/key-acts.ts';
-import type { Pieces } from '../../protocols/mixnet/messages.ts';
 import { workloadSection, type Workload } from '../../protocols/mixnet/options.ts';
 import {
   forgetReplies,
@@ -23,13 +22,19 @@ import {
   type Letter,
   type Opened,
 } from '../../protocols/mixnet/packet-acts.ts';
+import { privateActs, type Joined, type Listed } from '../../protocols/mixnet/private-acts.ts';
 import { mixnetProtocol } from '../../protocols/mixnet/protocol.ts';
-import { appendTag, emptyLog, keepKeys, type TagLog } from '../../protocols/mixnet/tag-log.ts';
+import { appendTag, emptyLog, keepKeys } from '../../protocols/mixnet/tag-log.ts';
+import { ownMessageOperations } from '../../protocols/own-messages.ts';
 import { repeating } from '../alarms.ts';
+import { carryReceive, carrySend, isCarrying } from '../carrier.ts';
 import { defineRole, roleSetup } from '../define.ts';
 import { periodMs } from '../delays.ts';
 import { without } from '../handlers/node.ts';
 import { stepActions } from '../step-actions.ts';
+import { awaitPieces, mixnetCarrier, offerPiece, pieceKept, sendPiece, sendUnpaced, takePiece } from './carrying.ts';
+import { birthsOf, type Client, type ClientStep, type ClientTicket, type LetterOpened } from './client-state.ts';
+import { endWaits, beginReceive, inboxRead, partJoined, partNamed, takePart, waitTimer } from './inbox.ts';
 import {
   ask,
   countRefusal,
@@ -44,30 +49,12 @@ import {
   routeTo,
   sendLoop,
   settleProbe,
-  startProbe,
   takeAnswer,
   turn,
-  type Member,
-  type Ticket,
 } from './member.ts';
-import type { EventOf, MixnetEvent, MixnetStep } from './step.ts';
-
-/** `born` is 0 before the first attempt. */
-type Unanswered = { readonly to: NodeId; readonly text: Uint8Array; readonly born: number; readonly attempts: number };
-
-/** The id of a message, or a reply with the block that it takes. */
-type Queued = string | { readonly letter: Letter; readonly block: Pieces };
-
-interface Client extends Member {
-  readonly workload: Workload;
-  readonly contacts: readonly NodeId[];
-  written: number;
-  outbox: Readonly<Record<string, Unanswered>>;
-  queue: readonly Queued[];
-  /** The tags of message packets by key, and the ids of messages by the epoch of their birth. Neither is saved. */
-  tags: TagLog;
-  received: TagLog;
-}
+import { close, enqueue, sendNext } from './outbox.ts';
+import { abandonOld, beginSend, partAnswered, textMeasured } from './sends.ts';
+import type { EventOf, MixnetEvent } from './step.ts';
 
 const textBytes = 16;
 
@@ -79,15 +66,20 @@ function clientOf(input: StartInput): Client {
     { length: Math.min(workload.contacts, others.length) },
     (_, index) => others.splice(choose(input.dice, `contact ${index}`, others.length), 1)[0]!,
   );
-  return { ...member, workload, contacts, written: 0, outbox: {}, queue: [], tags: emptyLog, received: emptyLog };
+  const client = {
+    ...member,
+    workload,
+    contacts,
+    written: 0,
+    outbox: {},
+    queue: [],
+    tags: emptyLog,
+    received: emptyLog,
+  };
+  return isCarrying(input.config) ? { ...client, cargo: { leaving: null, arrived: [], reader: null } } : client;
 }
 
-function enqueue(step: MixnetStep<Client>, item: Queued): void {
-  step.set({ queue: [...step.state.queue, item] });
-  if (step.state.options.sendEvery === null) sendNext(step);
-}
-
-function write(step: MixnetStep<Client>): void {
+function write(step: ClientStep): void {
   const { state } = step;
   step.set({ written: state.written + 1 });
   if (Object.keys(state.outbox).length >= state.options.queueMax) return step.reject('outboxFull');
@@ -98,47 +90,8 @@ function write(step: MixnetStep<Client>): void {
   enqueue(step, id);
 }
 
-/** False if there is no route. The message then waits as if the attempt were lost, but no mix is blamed. */
-function attempt(step: MixnetStep<Client>, id: string): boolean {
-  const { state } = step;
-  const {
-    self,
-    geometry,
-    epoch,
-    options: { patience, sendEvery },
-  } = state;
-  const before = state.outbox[id]!;
-  const [route, back] = [routeTo(step, before.to, `${id} out`), routeTo(step, self, `${id} back`)];
-  if (route === undefined || back === undefined) {
-    startProbe(step, id, [], 0);
-    return false;
-  }
-  const message = { ...before, born: before.born || epoch, attempts: before.attempts + 1 };
-  step.set({ outbox: { ...state.outbox, [id]: message } });
-  // The reply waits for its turn in the receiver's stream. Patience grows, so that a long queue there is not fed with
-  // copies.
-  startProbe(step, id, [route, back], (patience + 4 * (sendEvery ?? 0)) * Math.min(1 + before.attempts / 4, 4));
-  const letter: Letter = { kind: 'message', id, born: message.born, text: message.text };
-  const call = wrapLetter.call({ geometry, route, letter, back: { route: back, attempt: message.attempts } });
-  ask(step, { for: 'sending', carries: 'message', attempt: message.attempts }, call);
-  return true;
-}
-
-/** Sends the first item of the queue that can be sent, and says whether there was one. */
-function sendNext(step: MixnetStep<Client>): boolean {
-  const { state } = step;
-  for (let [item] = state.queue; item !== undefined; [item] = state.queue) {
-    step.set({ queue: state.queue.slice(1) });
-    if (typeof item !== 'string') {
-      ask(step, { for: 'sending', carries: 'reply' }, wrapAnswer.call({ geometry: state.geometry, ...item }));
-    }
-    if (typeof item !== 'string' || attempt(step, item)) return true;
-  }
-  return false;
-}
-
-function takeTurn(step: MixnetStep<Client>): void {
-  if (sendNext(step)) return;
+function takeTurn(step: ClientStep): void {
+  if (sendNext(step) || sendPiece(step)) return;
   const { clients, published, geometry, epoch } = step.state;
   const listed = clients.filter((client) => published[client] !== undefined);
   const route =
@@ -148,13 +101,9 @@ function takeTurn(step: MixnetStep<Client>): void {
   ask(step, { for: 'sending', carries: 'drop' }, wrapLetter.call({ geometry, route, letter }));
 }
 
-function close(step: MixnetStep<Client>, id: string): void {
-  step.set({ outbox: without(step.state.outbox, id), queue: step.state.queue.filter((item) => item !== id) });
-  ask(step, { for: 'forgetting' }, forgetReplies.call({ id }));
-}
-
-function retransmit(step: MixnetStep<Client>): void {
+function retransmit(step: ClientStep): void {
   const { state } = step;
+  abandonOld(step);
   for (const id of keepUp(step)) {
     const message = state.outbox[id];
     if (message === undefined) continue;
@@ -168,27 +117,29 @@ function retransmit(step: MixnetStep<Client>): void {
 }
 
 /** New keys may give a route to the messages that had none. */
-function resume(step: MixnetStep<Client>): void {
+function resume(step: ClientStep): void {
   const { state } = step;
   const withoutRoute = Object.keys(state.probes).filter((id) => state.probes[id]!.mixes.length === 0);
   for (const id of withoutRoute.sort()) {
     step.set({ probes: without(state.probes, id) });
     enqueue(step, id);
   }
+  sendUnpaced(step);
 }
 
-/** The epochs whose messages are accepted. The sender may be one epoch ahead. */
-const birthsOf = ({ epoch, options: { lifetime } }: Client): string[] =>
-  epoch === 0 ? [] : Array.from({ length: lifetime + 2 }, (_, age) => String(epoch + 1 - age));
-
 /** Every new packet is answered, since the earlier reply may be lost. Only the first one of a message is delivered. */
-function receive(step: MixnetStep<Client>, { key, tag, letter, block }: Extract<Opened, { kind: 'letter' }>): void {
+function receive(step: ClientStep, opened: LetterOpened): void {
   const { state } = step;
+  const { key, tag, letter, block } = opened;
   const { tagsMax, queueMax } = state.options;
   if (!birthsOf(state).includes(String(letter.born))) return step.reject('messageExpired');
   if (state.queue.length >= queueMax) return step.reject('queueFull');
   const tags = appendTag(state.tags, key, tag, tagsMax);
   if (typeof tags === 'string') return step.reject(tags);
+  if (letter.kind === 'part') {
+    step.set({ tags: { ...tags, changed: {} } });
+    return takePart(step, opened);
+  }
   const received = appendTag(state.received, String(letter.born), letter.id, tagsMax);
   if (received === 'tagsFull') return step.reject(received);
   step.set({ tags: { ...tags, changed: {} } });
@@ -199,25 +150,34 @@ function receive(step: MixnetStep<Client>, { key, tag, letter, block }: Extract<
   enqueue(step, { letter: { ...letter, kind: 'reply' }, block });
 }
 
-function read(step: MixnetStep<Client>, opened: Opened): void {
+function read(step: ClientStep, opened: Opened): void {
   const { state } = step;
   if (opened.kind === 'forward') return step.reject('badNextHop');
   const { kind, id, text } = opened.letter;
   const isOwnMessage = Object.hasOwn(state.outbox, id);
-  if (kind === 'message') receive(step, opened);
+  if (kind === 'message' || kind === 'part') receive(step, opened);
+  if (kind === 'piece') takePiece(step, opened);
   if (kind === 'loop' && !isOwnMessage) settleProbe(step, id, 'returned');
   if (kind !== 'reply') return;
-  step.observe('mix-message-answered', { id, text: toHex(text.subarray(0, textBytes)) });
+  const message = state.outbox[id];
+  const partOf = message !== undefined && 'of' in message ? message.of : undefined;
+  if (partOf === undefined) step.observe('mix-message-answered', { id, text: toHex(text.subarray(0, textBytes)) });
   // A reply to an earlier attempt says nothing about the mixes of the latest.
-  if (state.outbox[id]?.attempts === 1) settleProbe(step, id, 'returned');
+  if (message?.attempts === 1) settleProbe(step, id, 'returned');
   else step.set({ probes: without(state.probes, id) });
   close(step, id);
+  if (partOf !== undefined) partAnswered(step, partOf, text);
 }
 
-function answered(step: MixnetStep<Client>, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
+function answered(step: ClientStep, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
   const { state } = step;
-  const asked = ticket as Ticket;
+  const asked = ticket as ClientTicket;
   if (asked.for === 'opening') return read(step, result as Opened);
+  if (asked.for === 'keeping') return pieceKept(step, result as PrivateRef);
+  if (asked.for === 'measuring') return textMeasured(step, asked, result as number);
+  if (asked.for === 'naming') return partNamed(step, asked, result as string);
+  if (asked.for === 'joining') return partJoined(step, asked, result as Joined);
+  if (asked.for === 'reading') return inboxRead(step, asked, result as readonly Listed[]);
   takeAnswer(step, asked, result as Value);
   if (asked.for === 'verifying') resume(step);
   if (asked.for !== 'keys') return;
@@ -227,9 +187,22 @@ function answered(step: MixnetStep<Client>, { ticket, results: [result] }: Event
   });
 }
 
-const { actions } = stepActions(
-  (state: Client, event: MixnetEvent): MixnetStep<Client> => new Step({ ...state }, event),
-);
+function refused(step: ClientStep, event: EventOf<'vaultRefused'>): void {
+  const asked = event.ticket as ClientTicket;
+  if ('operation' in asked) step.decline(asked.operation, event.reason);
+  else countRefusal(step, event);
+}
+
+function operate(step: ClientStep, event: EventOf<'operation'>): void {
+  const isCarrier = step.state.cargo !== undefined;
+  if (event.name === 'send') beginSend(step, event);
+  else if (event.name === 'receive') beginReceive(step, event);
+  else if (event.name === carrySend && isCarrier) offerPiece(step, event);
+  else if (event.name === carryReceive && isCarrier) awaitPieces(step, event);
+  else step.decline(event.id, 'unknownOperation');
+}
+
+const { actions } = stepActions((state: Client, event: MixnetEvent): ClientStep => new Step({ ...state }, event));
 
 const machine = roleSetup<Client, MixnetEvent>()
   .extend({
@@ -247,7 +220,9 @@ const machine = roleSetup<Client, MixnetEvent>()
       takeTurn,
       open: (step, { message }: EventOf<'MixPacket'>) => openPacket(step, message.packet),
       hearDirectory,
-      countRefusal,
+      refused,
+      operate,
+      endWaits,
       loop: (step) => sendLoop(step, step.state.layers),
       retransmit,
     }),
@@ -264,7 +239,9 @@ const machine = roleSetup<Client, MixnetEvent>()
           MixPacket: { actions: 'open' },
           MixKeysPublished: { actions: 'hearDirectory' },
           vaultDone: { actions: 'answered' },
-          vaultRefused: { actions: 'countRefusal' },
+          vaultRefused: { actions: 'refused' },
+          operation: { actions: 'operate' },
+          [waitTimer]: { actions: 'endWaits' },
         },
         states: {
           stream: repeating('turn', 'takeTurn'),
@@ -279,14 +256,16 @@ const machine = roleSetup<Client, MixnetEvent>()
 export const mixClient = defineRole({
   name: 'mix-client',
   about:
-    'Sends messages among cover traffic through a mixnet until they are answered, and echoes those that it receives.',
+    "Sends and receives its owner's messages, made-up ones and those of passengers through a mixnet, among cover traffic.",
   machine,
   protocols: [mixnetProtocol],
   section: workloadSection,
   knows: ['mix', 'mix-client', 'mix-directory'],
   tasks: [],
   recovery: sphinxKeyRecovery,
-  acts: [turnKeys, verifyKeys, unwrapPacket, wrapLetter, wrapAnswer, forgetReplies],
+  acts: [turnKeys, verifyKeys, unwrapPacket, wrapLetter, wrapAnswer, forgetReplies, ...privateActs],
+  operations: ownMessageOperations,
+  carrier: mixnetCarrier,
   ticks: true,
   confidential: true,
 });

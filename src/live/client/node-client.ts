@@ -11,6 +11,7 @@ import { leaseOperations } from '../../protocols/market/data-leases/operations.t
 import { memberOperations, walletOperations } from '../../protocols/market/exchange/party-operations.ts';
 import { ownerOperations } from '../../protocols/market/home/operations.ts';
 import { requesterOperations } from '../../protocols/market/posting/operations.ts';
+import { ownMessageOperations } from '../../protocols/own-messages.ts';
 import { revocationOperations } from '../../protocols/personal-data/revocation.ts';
 import { workFields } from '../node/control/answers.ts';
 import { rosterOperations } from '../node/control/roster-operations.ts';
@@ -48,6 +49,7 @@ export const shippedOperations = {
   ...walletOperations,
   ...memberOperations,
   ...ownerOperations,
+  ...ownMessageOperations,
 };
 
 const trainingSchema = Schema.Struct({ ...workFields, accuracy: Schema.NullOr(Schema.Finite) });

@@ -98,7 +98,7 @@ export async function loadOwnScenario(
 ): Promise<Loaded> {
   if (file === '') return { kind: 'refused', problems: [noScenario] };
   const request = { file, overrides, systems, variables, givenRoles, strangerRole: strangerRoleOf(id) };
-  return loadScenario({ ...request, ...(seed === undefined ? {} : { seed }) });
+  return loadScenario({ ...request, isDeployed: true, ...(seed === undefined ? {} : { seed }) });
 }
 
 /** Prepares the node for a scenario, which need not be that of its configuration. */

@@ -5,6 +5,7 @@ import { statementBytes } from '../../crypto/statements.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
 import { epochMax, type Announcement } from './messages.ts';
+import { inboxPrefix } from './parts.ts';
 
 type Entry = { readonly secret: Uint8Array; readonly announcement: Announcement };
 
@@ -12,11 +13,11 @@ const prefix = 'mixnet/key/';
 
 /**
  * With an old key and old replay tags a mix would forward a packet twice. A key in a backup would also outlive its
- * epoch.
+ * epoch, and an old inbox would deliver its messages again.
  */
 export const sphinxKeyRecovery: RecoveryRule = {
   about: 'makes new keys, and cannot open packets under its former ones',
-  omits: [prefix],
+  omits: [prefix, inboxPrefix],
 };
 
 /**

@@ -59,7 +59,11 @@ const Options = Schema.Struct({
 export type MixnetOptions = typeof Options.Type;
 
 const Workload = Schema.Struct({
-  messages: key(between(0, 1_000_000), 10, 'How many messages each client writes after it starts.'),
+  messages: key(
+    between(0, 1_000_000),
+    10,
+    'How many messages each client makes up after it starts. Without this section: 0 if deployed, or beside carry.',
+  ),
   writeEvery: key(Period, '1s', 'The mean gap between them.'),
   contacts: key(between(1, membersMax), 1, 'To how many other clients it writes. They are drawn when it starts.'),
 });
@@ -96,8 +100,12 @@ export const mixnetSection: SectionDefinition = {
 
 export const workloadSection: SectionDefinition = {
   key: 'mix-client',
-  about: 'The messages that the clients of a mixnet write to each other.',
+  about: 'The messages that the clients of a mixnet make up for each other.',
   schema: Workload,
+  withDefaults(section, { isWritten, isDeployed }) {
+    const hasRealWork = isDeployed === true || isWritten(['carry']);
+    return hasRealWork && !isWritten(['mix-client']) ? { ...section, messages: 0 } : section;
+  },
   sizes: ['messages'],
   idleKeys: [notWith('messages', 0, ['writeEvery', 'contacts'])],
 };

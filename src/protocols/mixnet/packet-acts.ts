@@ -14,7 +14,12 @@ import { geometryOf, idBytes, replyIdBytes, type Geometry } from './sphinx/geome
 import { makeReplyBlock, openReply, unwrap, wrap, wrapReply, type Hop, type Unwrapped } from './sphinx/packet.ts';
 import { tagBytes } from './tag-log.ts';
 
-const letterKinds = ['drop', 'loop', 'message', 'reply'] as const;
+/** A `message` is made up, a `part` belongs to a message of the client's owner, and a `piece` to a carriage. */
+const letterKinds = ['drop', 'loop', 'message', 'reply', 'part', 'piece'] as const;
+
+/** Holds the text of the latest part or piece with the tag of its packet, until the client has it moved on. */
+export const arrivedHandle: Handle = 'mixnet/arrived';
+export type Arrived = { readonly tag: string; readonly text: Uint8Array };
 
 /**
  * What only the last hop reads. It names no sender. `id` has 16 hexadecimal digits, and `born` is the epoch of the
@@ -61,7 +66,8 @@ function letterIn(
   const end = start + view.getUint16(13);
   if (kind === undefined || end > payload.length) throw new ActRefused('badLetter');
   const letter = { kind, id: toHex(payload.subarray(1, 9)), born: view.getUint32(9), text: payload.slice(start, end) };
-  return { letter, block: kind === 'message' ? inPieces(payload.subarray(letterHeadBytes, start)) : [] };
+  const hasBlock = kind === 'message' || kind === 'part';
+  return { letter, block: hasBlock ? inPieces(payload.subarray(letterHeadBytes, start)) : [] };
 }
 
 /** A node's Sphinx id is its name, padded with zeros. */
@@ -97,7 +103,7 @@ const replyIdOf = (id: string, attempt: number): Uint8Array =>
 /** Of so many attempts of a message, a late reply can still be read. */
 const blocksKept = 4;
 
-type Wrapping = {
+export type Wrapping = {
   readonly geometry: Geometry;
   readonly route: Route;
   readonly letter: Letter;
@@ -154,7 +160,9 @@ export const unwrapPacket = defineAct('mixnet/unwrap', ({ geometry, keys, packet
     if (layer === undefined) continue;
     const tag = toHex(vault.primitives.mac('SHA256', secret!, layer.tag).subarray(0, tagBytes));
     const known = { key, tag, name: nameOf(geometry, packet) };
-    if (layer.kind !== 'forward') return { ...known, kind: 'letter', ...letterOf(vault, geometry, layer) };
+    if (layer.kind !== 'forward') {
+      return { ...known, kind: 'letter', ...withheld(vault, tag, letterOf(vault, geometry, layer)) };
+    }
     return {
       ...known,
       kind: 'forward',
@@ -164,6 +172,14 @@ export const unwrapPacket = defineAct('mixnet/unwrap', ({ geometry, keys, packet
   }
   throw new ActRefused('badMac');
 });
+
+/** The text of a part or piece is private, so the actor gets the letter without it. */
+function withheld(vault: ActContext, tag: string, read: ReturnType<typeof letterIn>): ReturnType<typeof letterIn> {
+  const { kind, text } = read.letter;
+  if (kind !== 'part' && kind !== 'piece') return read;
+  vault.put(arrivedHandle, { tag, text } satisfies Arrived, 'memory');
+  return { ...read, letter: { ...read.letter, text: new Uint8Array(0) } };
+}
 
 function unwrapUnder(
   { primitives }: ActContext,

@@ -26,7 +26,7 @@ export const mixnetProtocol = defineProtocol({
       'a node sent a `packet` of its own `to` a mix; `carries` says what, and `attempt` counts those of a message',
     'mix-forwarded': 'a `packet` left a mix `as` another, `to` a node',
     'mix-disclosed': 'a corrupt mix told the observer that a `packet` left it `as` another',
-    'mix-message-written': 'a client queued the message `id` with a `text`, `to` another client',
+    'mix-message-written': 'a client queued the message `id` `to` another client; `text` is empty unless it is made up',
     'mix-message-received': 'a client received the message `id` for the first time, with its `text`',
     'mix-message-answered': 'a client received the reply to its message `id`, with its `text`',
     'mix-message-abandoned': 'the message `id` had no reply within its lifetime',

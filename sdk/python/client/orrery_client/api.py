@@ -1270,6 +1270,24 @@ class MarketOffersResult(TypedDict):
     products: List[MarketOffersResultProductsItem]
 
 
+class SendResult(TypedDict):
+    id: str
+
+
+_ReceiveResultMessagesItem = TypedDict("_ReceiveResultMessagesItem", {
+    "from": str,
+}, total=False)
+
+
+class ReceiveResultMessagesItem(_ReceiveResultMessagesItem):
+    id: str
+    text: bytes
+
+
+class ReceiveResult(TypedDict):
+    messages: List[ReceiveResultMessagesItem]
+
+
 class NodeClient(Connection):
     """A live node of Orrery. Every method raises `NodeApiError`."""
 
@@ -1628,4 +1646,18 @@ class NodeClient(Connection):
     def market_offers(self) -> MarketOffersResult:
         """The owner's data products. Roles: owner."""
         result: MarketOffersResult = self._operate(MarketOffersResult, "market.offers", {})
+        return result
+
+    def send(self, *, to: Optional[str] = None, text: Union[str, bytes]) -> SendResult:
+        """Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit. Roles: mix-client."""
+        result: SendResult = self._operate(SendResult, "send", {**({} if to is None else {"to": to}), "text": text})
+        return result
+
+    def receive(self, *, after: Optional[str] = None, wait_ms: Optional[int] = None) -> ReceiveResult:
+        """Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`. Roles: mix-client."""
+        result: ReceiveResult = self._operate(
+            ReceiveResult,
+            "receive",
+            {**({} if after is None else {"after": after}), **({} if wait_ms is None else {"waitMs": wait_ms})},
+        )
         return result

@@ -91,6 +91,7 @@ async function scenarioOf(role: RoleDefinition, ids: readonly NodeId[], options:
     overrides: [],
     systems: [],
     isUnjudged: true,
+    isDeployed: true,
   });
   if (loaded.kind === 'refused') refuse(loaded.problems);
   const problems = deploymentProblems(loaded);

@@ -1,0 +1,132 @@
+/** The acts of a client on texts that its actor never sees: the messages of its owner, and the pieces of a carriage. */
+import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../crypto/acts.ts';
+import { privateHandle, type Handle, type PrivateRef } from '../../kernel/vault.ts';
+import { arrivedHandle, wrapLetter, type Arrived, type Outgoing, type Wrapping } from './packet-acts.ts';
+import { cutPart, inboxPrefix, partCount, readPart, startOfPart, withIndex, type Part } from './parts.ts';
+
+/** How many messages wait for the owner. Each write of the vault's file has them all. */
+export const inboxMax = 256;
+/** How many messages are being joined. The sender of one that is pushed out sends it again. */
+export const joiningMax = 256;
+/** How many messages one `receive` gives. With their texts in hexadecimal, they fit into what a client reads. */
+export const listedMax = 64;
+
+const contentOf = (vault: ActContext, text: PrivateRef): Uint8Array => vault.get(text.private) as Uint8Array;
+
+export const measureText = defineAct(
+  'mixnet/measure',
+  ({ text }: { readonly text: PrivateRef }, vault): number => contentOf(vault, text).length,
+);
+
+type PrivateWrapping = Wrapping & {
+  readonly content: PrivateRef;
+  /** Without it, the letter has all of the content. */
+  readonly part?: { readonly index: number; readonly size: number };
+};
+
+/** `wrapLetter`, with the text from the vault. */
+export const wrapPrivate = defineAct(
+  'mixnet/wrap-private',
+  ({ content, part, ...wrapping }: PrivateWrapping, vault): Outgoing => {
+    const whole = contentOf(vault, content);
+    const text = part === undefined ? whole : cutPart(whole, part.index, part.size);
+    return wrapLetter.run({ ...wrapping, letter: { ...wrapping.letter, text } }, vault);
+  },
+);
+
+function takeArrived(vault: ActContext, tag: string): Uint8Array {
+  const arrived = vault.get(arrivedHandle) as Arrived | undefined;
+  if (arrived?.tag !== tag) throw new ActRefused('badLetter');
+  vault.forget(arrivedHandle);
+  return arrived.text;
+}
+
+export const keepPiece = defineAct('mixnet/keep-piece', ({ tag }: { readonly tag: string }, vault): PrivateRef => {
+  const handle = privateHandle(`mixnet/piece/${tag}`);
+  vault.put(handle, takeArrived(vault, tag), 'memory');
+  return { private: handle };
+});
+
+// The inbox, and the messages that are being joined, are lists of entries with the handles `PREFIX/PLACE/ID`.
+
+const joiningPrefix = 'mixnet/joining/';
+
+const idOf = (handle: Handle): string => handle.slice(handle.lastIndexOf('/') + 1);
+
+function handleAfter(handles: readonly Handle[], prefix: string, id: string): Handle {
+  const place = Number.parseInt(handles.at(-1)?.slice(prefix.length) ?? '0', 10) + 1;
+  return `${prefix}${String(place).padStart(15, '0')}/${id}`;
+}
+
+/** `held` has a 1 for each part that has arrived. */
+type Unjoined = { readonly born: number; readonly text: Uint8Array; readonly held: Uint8Array };
+
+type Joining = {
+  readonly tag: string;
+  readonly size: number;
+  /** Of the part's letter. */
+  readonly id: string;
+  readonly born: number;
+  /** Messages born earlier have expired. */
+  readonly oldest: number;
+};
+
+/** The id of the message of the part that has just arrived. */
+export const nameMessage = defineAct('mixnet/name-message', ({ id, size }: Pick<Joining, 'id' | 'size'>, vault) => {
+  const { text } = vault.get(arrivedHandle) as Arrived;
+  return withIndex(id, partIn(text, size).index);
+});
+
+function partIn(text: Uint8Array, size: number): Part {
+  const part = readPart(text, size);
+  if (part === undefined) throw new ActRefused('badLetter');
+  return part;
+}
+
+function withPart(before: Unjoined | undefined, part: Part, { born, size }: Joining): Unjoined {
+  const text = before?.text.slice() ?? new Uint8Array(part.messageBytes);
+  if (text.length !== part.messageBytes) throw new ActRefused('badLetter');
+  text.set(part.share, startOfPart(part.index, size));
+  const held = before?.held ?? new Uint8Array(partCount(part.messageBytes, size));
+  return { born, text, held: held.with(part.index, 1) };
+}
+
+/** `stored`: this part has completed the message. `known`: the inbox had it already. */
+export type Joined = 'held' | 'stored' | 'known';
+
+/** Adds the part that has just arrived to its message. A whole message is durable when the actor hears of it. */
+export const joinPart = defineAct('mixnet/join', (joining: Joining, vault): Joined => {
+  const part = partIn(takeArrived(vault, joining.tag), joining.size);
+  const id = withIndex(joining.id, part.index);
+  const inbox = vault.list(inboxPrefix);
+  if (inbox.some((handle) => idOf(handle) === id)) return 'known';
+  for (const handle of vault.list(joiningPrefix)) {
+    if ((vault.get(handle) as Unjoined).born < joining.oldest) vault.forget(handle);
+  }
+  const unjoined = vault.list(joiningPrefix);
+  const own = unjoined.find((handle) => idOf(handle) === id);
+  const message = withPart(own === undefined ? undefined : (vault.get(own) as Unjoined), part, joining);
+  if (own !== undefined) vault.forget(own);
+  if (message.held.includes(0)) {
+    if (own === undefined && unjoined.length >= joiningMax) vault.forget(unjoined[0]!);
+    vault.put(handleAfter(unjoined, joiningPrefix, id), message, 'memory');
+    return 'held';
+  }
+  if (inbox.length >= inboxMax) throw new ActRefused('inboxFull');
+  vault.put(handleAfter(inbox, inboxPrefix, id), message.text, 'disk');
+  return 'stored';
+});
+
+export type Listed = { readonly id: string; readonly text: PrivateRef };
+
+/** Erases the message `after` and all before it, and lists the oldest of the others. */
+export const readInbox = defineAct('mixnet/read-inbox', ({ after }: { readonly after?: string }, vault): Listed[] => {
+  const inbox = vault.list(inboxPrefix);
+  const confirmed = inbox.findIndex((handle) => idOf(handle) === after) + 1;
+  for (const handle of inbox.slice(0, confirmed)) vault.forget(handle);
+  return inbox
+    .slice(confirmed, confirmed + listedMax)
+    .map((handle) => ({ id: idOf(handle), text: { private: handle } }));
+});
+
+export const privateActs: readonly AnyAct[] = [measureText, wrapPrivate, keepPiece, nameMessage, joinPart, readInbox];
