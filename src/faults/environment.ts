@@ -83,6 +83,8 @@ export interface RadioEnvironment {
   readonly scanOnUs: Micros;
   readonly scanOffUs: Micros;
   readonly stepUs: Micros;
+  /** What differs from the network. With any of it, datagrams over the radio have wires of their own. */
+  readonly link?: Partial<Pick<NetworkEnvironment, 'latency' | 'loss' | 'bandwidthBitsPerSecond'>>;
   /** Null for unlimited power. */
   readonly battery: {
     readonly leastJoules: number;

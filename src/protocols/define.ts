@@ -21,6 +21,7 @@ import { acceptanceOf } from './acceptance.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
 import type { DeliveryDefinition } from './delivery.ts';
 import type { IdleKeys } from './idle-keys.ts';
+import type { RadioUse } from './radio-use.ts';
 import type { DefaultsInput } from './section-defaults.ts';
 import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
 import type { SiteDefinition } from './sites.ts';
@@ -421,6 +422,8 @@ export interface ProtocolDefinition {
   readonly isUsed?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
   /** Ordered and reliable up to a break, or best effort within an MTU. */
   readonly transport: 'stream' | 'datagram';
+  /** Set if its datagrams travel over a short-range radio, also where other nodes have the internet. */
+  readonly radio?: RadioUse;
   /** Which failures it survives, in words; a scenario with worse ones must expect a broken property. */
   readonly tolerates: {
     readonly crash: string;

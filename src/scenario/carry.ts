@@ -11,6 +11,7 @@ import { grouped } from '../kernel/plain-words.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { listOf, SectionRefused } from '../protocols/define.ts';
 import { described } from '../protocols/quantities.ts';
+import { radioUseOf } from '../protocols/radio-use.ts';
 import type { CarriedCount, TimedTransfer } from '../protocols/timed-transfers.ts';
 import { resolveMachines, type MachinesWords } from './machines.ts';
 import { nearestWord } from './nearest-word.ts';
@@ -180,9 +181,10 @@ const countsOf = ({ nodes }: ResolvedScenario): Record<string, number> =>
 
 /** What the carrier of a rule can do in a scenario. */
 export function figuresOf({ carriers }: CarryRule, scenario: ResolvedScenario, { roles }: Registry): CarrierFigures {
-  const { bandwidthBitsPerSecond } = scenario.weather.network;
-  const { carrier } = roles.get(parseNodeId(carriers[0]!)!.role)!;
-  return carrier!.figures(scenario.sections, { bandwidthBitsPerSecond, counts: countsOf(scenario) });
+  const role = roles.get(parseNodeId(carriers[0]!)!.role)!;
+  const { network, radio } = scenario.weather;
+  const { bandwidthBitsPerSecond } = { ...network, ...(radioUseOf(role) && radio?.link) };
+  return role.carrier!.figures(scenario.sections, { bandwidthBitsPerSecond, counts: countsOf(scenario) });
 }
 
 /** What a piece adds to its share of a message, about (host/carriage/pieces.ts). */

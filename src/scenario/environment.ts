@@ -26,7 +26,7 @@ const Sigma = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 3 })).
   description: 'Standard deviation of the logarithm.',
 });
 
-const LatencyWords = Schema.Union([
+export const LatencyWords = Schema.Union([
   DurationUs,
   Schema.Struct({
     constant: described(optional(DurationUs), 'The same latency for every frame.'),
@@ -177,7 +177,10 @@ export function resolveEnvironment(words: EnvironmentWords, report: Report): Env
   if (network.retransmit === 0) report(['network', 'retransmit'], 'the retransmission timeout must be longer than 0us');
   return {
     network: {
-      latency: network.latency === undefined ? standard.latency : resolveLatency(network.latency, report),
+      latency:
+        network.latency === undefined
+          ? standard.latency
+          : resolveLatency(network.latency, ['network', 'latency'], report),
       loss: network.loss ?? standard.loss,
       bandwidthBitsPerSecond: network.bandwidth ?? standard.bandwidthBitsPerSecond,
       duplicate: network.duplicate ?? standard.duplicate,
@@ -217,8 +220,7 @@ function longestSpan(words: LatencyForm): number {
   return (regions?.median.flat() ?? []).reduce((longest, us) => Math.max(longest, us), Math.max(...single));
 }
 
-function resolveLatency(words: LatencyForm, report: Report): Latency {
-  const path = ['network', 'latency'];
+export function resolveLatency(words: LatencyForm, path: KeyPath, report: Report): Latency {
   checkSpan(longestSpan(words), networkSpanUsMax, path, report);
   if (typeof words === 'number') return { kind: 'constant', valueUs: words };
   const { constant, uniform, exponential, logNormal, regions } = words;
@@ -271,7 +273,7 @@ export function environmentWordsOf({ network, device, disk, clock, startStaggerU
   };
 }
 
-function latencyWordsOf(latency: Latency): LatencyForm {
+export function latencyWordsOf(latency: Latency): LatencyForm {
   switch (latency.kind) {
     case 'constant':
       return { constant: latency.valueUs };

@@ -1,6 +1,7 @@
 /** Rules for the keys of every scenario that have no effect beside certain other values. */
 import { idleIf, notWith, onlyBeside, type IdleKeys, type Settings } from '../protocols/idle-keys.ts';
 import { chaosKindsDefault } from './chaos/words.ts';
+import { hasFixedLinks } from './radio.ts';
 import { youngerKey, type Registry } from './registry.ts';
 import type { ResolvedScenario } from './resolved.ts';
 
@@ -14,9 +15,13 @@ function onlyIfDrawn(kinds: readonly string[], keys: readonly string[]): IdleKey
 }
 
 /** The paths of these rules begin at the top of the file, and their values are as written. */
-export function idleFrameworkKeys({ weather, faults }: ResolvedScenario, registry: Registry): readonly IdleKeys[] {
+export function idleFrameworkKeys(
+  { weather, faults, sections }: ResolvedScenario,
+  registry: Registry,
+): readonly IdleKeys[] {
   const transports = new Set([...registry.protocols.values()].map(({ transport }) => transport));
   const radio = youngerKey('radio', registry);
+  const fixing = [...registry.protocols.values()].find((protocol) => hasFixedLinks(protocol, sections));
   const warm = youngerKey('warm', registry);
   const devices = weather.devices?.map(({ model }) => model) ?? [];
   const ofDevices = (keys: readonly string[], isUsed: boolean, because: string, remedy: string): IdleKeys => ({
@@ -38,6 +43,11 @@ export function idleFrameworkKeys({ weather, faults }: ResolvedScenario, registr
     onlyIfDrawn(['disk'], ['strength.slowDisk']),
     onlyIfDrawn(['clock'], ['strength.drift', 'strength.jump']),
     onlyIfDrawn(['kill', 'powerOff'], ['recovery']),
+    idleIf(
+      ['width', 'height', 'range', 'places', 'strays', 'walk', 'links', 'opens'].map((key) => `${radio}.${key}`),
+      () => fixing !== undefined,
+      `${fixing?.radio?.fixedBy} fixes the links`,
+    ),
     onlyBeside(`${radio}.places`, [`${radio}.strays`]),
     notWith(
       `${radio}.walk.share`,

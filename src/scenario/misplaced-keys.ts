@@ -14,7 +14,9 @@ export function isUsable(section: string, key: string, root: SourceNode, registr
   const transports = new Set([...protocols.values()].map(({ transport }) => transport));
   if (registry.sections.has(section)) return sections.has(section);
   if (section === 'wrap') return roles.includes(key);
-  if (section === youngerKey('radio', registry)) return !transports.has('stream');
+  if (section === youngerKey('radio', registry)) {
+    return !transports.has('stream') || [...protocols.values()].some(({ radio }) => radio !== undefined);
+  }
   const needsDatagrams = section === 'network' && ['duplicate', 'reorder', 'corrupt', 'mtu'].includes(key);
   return !needsDatagrams || transports.has('datagram');
 }

@@ -155,6 +155,8 @@ export function specificationsOf(
     });
   };
   return Object.entries(supplies.only ?? all).flatMap(([name, nodes]) => {
+    // The sections of a role without nodes are not prepared.
+    if (nodes.length === 0) return [];
     const [first, ...later] = versionsOf(registry, name).map((role) => running(role, nodes));
     const specifications = present(first, `the role "${name}"`);
     if (later.length === 0) return specifications;

@@ -1,9 +1,14 @@
 /** The key `radio` of a scenario: its schema, the environment that it means, and the words of a given one. */
 import * as Schema from 'effect/Schema';
 import type { RadioEnvironment } from '../faults/environment.ts';
-import { between, listOf } from '../protocols/define.ts';
-import { described, DurationUs, Share, switchable, withDefault } from '../protocols/quantities.ts';
+import { between, listOf, type ProtocolDefinition } from '../protocols/define.ts';
+import { valueAt } from '../protocols/idle-keys.ts';
+import { BitsPerSecond, described, DurationUs, Share, switchable, withDefault } from '../protocols/quantities.ts';
+import { radioUseOf } from '../protocols/radio-use.ts';
+import { LatencyWords, latencyWordsOf, resolveLatency } from './environment.ts';
 import type { KeyPath } from './problems.ts';
+import type { Registry } from './registry.ts';
+import type { ResolvedScenario } from './resolved.ts';
 
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 const Meters = number(0, 1_000_000);
@@ -54,12 +59,22 @@ export const radioWords = Schema.Struct({
   scanFor: described(withDefault(DurationUs, '5s'), 'How long a device scans. It opens links only then, one a step.'),
   restFor: described(withDefault(DurationUs, '10s'), 'Time between two scans.'),
   step: described(withDefault(DurationUs, '1s'), 'How often positions, links and batteries are updated.'),
+  latency: described(
+    Schema.optionalKey(LatencyWords),
+    'Latency of a link, in the forms of `network.latency`, which is the default.',
+  ),
+  loss: described(Schema.optionalKey(Share), 'Probability that a datagram is lost; `network.loss` by default.'),
+  bandwidth: described(
+    Schema.optionalKey(BitsPerSecond),
+    'Bandwidth into and out of each device; `network.bandwidth` by default.',
+  ),
   battery: described(
     Schema.optionalKey(switchable(Battery)),
-    'Batteries; an empty one stops its node. Power is unlimited when it is left out.',
+    'Batteries; an empty one stops its machine. Power is unlimited when it is left out.',
   ),
 }).annotate({
-  description: 'A short-range radio: datagrams cross only the links between devices in range. Simulator only.',
+  description:
+    'A short-range radio: datagrams cross only the links between devices in range. With `machines` or `carry`, only phones are such devices. Simulator only.',
 });
 
 export type RadioWords = typeof radioWords.Type;
@@ -76,6 +91,12 @@ export function resolveRadio(words: RadioWords, report: (path: KeyPath, message:
   for (const [index, { x, y }] of places.entries()) {
     if (x > width || y > height) report(['places', index], `lies outside the area of ${width} by ${height} metres`);
   }
+  if (words.bandwidth === 0) report(['bandwidth'], 'a bandwidth must be greater than 0');
+  const link = {
+    ...(words.latency !== undefined && { latency: resolveLatency(words.latency, ['latency'], report) }),
+    ...(words.loss !== undefined && { loss: words.loss }),
+    ...(words.bandwidth !== undefined && { bandwidthBitsPerSecond: words.bandwidth }),
+  };
   return {
     widthMeters: width,
     heightMeters: height,
@@ -87,6 +108,7 @@ export function resolveRadio(words: RadioWords, report: (path: KeyPath, message:
     scanOnUs: scanFor,
     scanOffUs: restFor,
     stepUs: step,
+    ...(Object.keys(link).length > 0 && { link }),
     walk:
       walk === undefined
         ? null
@@ -110,7 +132,35 @@ export function resolveRadio(words: RadioWords, report: (path: KeyPath, message:
   };
 }
 
-export function radioWordsOf({ walk, battery, ...radio }: RadioEnvironment): RadioWords {
+/** Whether the section of a protocol that uses the radio fixes its links. */
+export const hasFixedLinks = ({ radio }: ProtocolDefinition, sections: ResolvedScenario['sections']): boolean =>
+  radio !== undefined && valueAt(sections, radio.fixedBy) !== undefined;
+
+/** Reports a radio that the scenario's protocols cannot use, and a carrier that lacks one. */
+export function checkRadioUse(
+  { weather, sections, machines, carry }: ResolvedScenario,
+  { protocols, roles }: Registry,
+  report: (message: string) => void,
+): void {
+  const all = [...protocols.values()];
+  const isFixed = all.some((protocol) => hasFixedLinks(protocol, sections));
+  if (weather.radio === undefined) {
+    const carriers = [...roles.values()].filter(({ carrier }) => carry?.some(({ over }) => over === carrier?.name));
+    const use = carriers.map(radioUseOf).find((one) => one !== undefined);
+    if (use !== undefined && !isFixed) report(`is missing, so the carrier has no links: add it, or set ${use.fixedBy}`);
+    return;
+  }
+  const hasUsers = all.some(({ radio }) => radio !== undefined);
+  const stream = all.find(({ transport }) => transport === 'stream');
+  if ((machines ?? carry) !== undefined) {
+    if (!hasUsers) report('has no effect: beside machines or carry only phones use it, and the scenario has none');
+  } else if (stream !== undefined && !isFixed) {
+    const remedy = hasUsers ? ': put the phones under machines, and other nodes keep the network' : '';
+    report(`carries only datagrams, but the protocol ${stream.name} uses streams${remedy}`);
+  }
+}
+
+export function radioWordsOf({ walk, battery, link = {}, ...radio }: RadioEnvironment): RadioWords {
   return {
     width: radio.widthMeters,
     height: radio.heightMeters,
@@ -122,6 +172,9 @@ export function radioWordsOf({ walk, battery, ...radio }: RadioEnvironment): Rad
     scanFor: radio.scanOnUs,
     restFor: radio.scanOffUs,
     step: radio.stepUs,
+    ...(link.latency && { latency: latencyWordsOf(link.latency) }),
+    ...(link.loss !== undefined && { loss: link.loss }),
+    ...(link.bandwidthBitsPerSecond !== undefined && { bandwidth: link.bandwidthBitsPerSecond }),
     ...(walk && {
       walk: {
         share: walk.share,

@@ -28,7 +28,7 @@ import { modelFilesOf, resolveLinearizable } from './linearizable.ts';
 import { isUsable } from './misplaced-keys.ts';
 import { withOverride, withSeed } from './overrides.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
-import { resolveRadio, type RadioWords } from './radio.ts';
+import { checkRadioUse, resolveRadio, type RadioWords } from './radio.ts';
 import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import type { ResolvedScenario, WarmStart } from './resolved.ts';
@@ -147,7 +147,7 @@ class Resolver {
     this.#checkOutcomes(vocabulary);
     const sections = this.#sections(words, vocabulary);
     const virtualTimeMaxUs = this.#virtualTime(words);
-    const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words, vocabulary) };
+    const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
     this.#addDefaults(sections, environment.network.bandwidthBitsPerSecond);
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const unplaced: ResolveContext = {
@@ -197,6 +197,7 @@ class Resolver {
       stalledAfterUs: this.#stalledAfter(words),
     };
     this.#checkDatagrams(scenario, vocabulary);
+    checkRadioUse(scenario, vocabulary, (message) => this.#report([youngerKey('radio', this.#registry)], message));
     checkTogether(environment, scenario.faults, virtualTimeMaxUs, context);
     if (scenario.reseed.some(({ atUs }) => atUs > virtualTimeMaxUs)) {
       this.#report(['reseed'], 'names a moment after the end of the run');
@@ -223,17 +224,10 @@ class Resolver {
     return version === 2 || version === 3 ? version : 1;
   }
 
-  #radio(
-    words: Readonly<Record<string, unknown>>,
-    { protocols }: Registry,
-  ): Pick<ResolvedScenario['weather'], 'radio'> {
+  #radio(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario['weather'], 'radio'> {
     const key = youngerKey('radio', this.#registry);
     const given = words[key] as RadioWords | undefined;
     if (given === undefined) return {};
-    const stream = [...protocols.values()].find(({ transport }) => transport === 'stream');
-    if (stream !== undefined && words[youngerKey('carry', this.#registry)] === undefined) {
-      this.#report([key], `carries only datagrams, but the protocol ${stream.name} uses streams`);
-    }
     return { radio: resolveRadio(given, (path, message) => this.#report([key, ...path], message)) };
   }
 

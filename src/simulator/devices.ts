@@ -25,6 +25,8 @@ export interface DevicesParts {
   readonly recorder: Recorder;
   readonly intake: Intake;
   readonly ways?: Ways | undefined;
+  /** The battery of the radio on a node's machine. */
+  readonly radioReading?: (node: SimNode) => DeviceReading | undefined;
   powerOff(node: NodeId): void;
 }
 
@@ -32,12 +34,13 @@ type Saved = { devices: (DeviceState | null)[]; told: (DeviceReading | null)[]; 
 
 /** Gives a reading to a node whose role asks for it. */
 export function tellDevice(
-  { chance, intake, timeline }: Pick<DevicesParts, 'chance' | 'intake' | 'timeline'>,
+  { chance, intake, timeline, radioReading }: Pick<DevicesParts, 'chance' | 'intake' | 'timeline' | 'radioReading'>,
   node: SimNode,
-  device: DeviceReading = plainDevice,
+  reading: DeviceReading = plainDevice,
 ): void {
   const { role, config, incarnation } = node.hosted;
   if (role.sensesDevice?.(config) !== true) return;
+  const device = (reading === plainDevice ? radioReading?.(node) : undefined) ?? reading;
   intake.inform(node, { type: 'deviceRead', device }, chance.ofNode(node.id, incarnation, 'device', timeline.now));
 }
 

@@ -22,7 +22,7 @@ import type { Micros } from '../kernel/time.ts';
 import { vaultRecord } from '../kernel/vault.ts';
 import type { Chance } from './chance.ts';
 import type { SimCompute } from './compute.ts';
-import { tellDevice, type Devices } from './devices.ts';
+import { tellDevice, type Devices, type DevicesParts } from './devices.ts';
 import type { Intake } from './intake.ts';
 import type { Network } from './network.ts';
 import type { Playback } from './playback.ts';
@@ -42,6 +42,7 @@ export interface LifecycleParts {
   readonly compute: SimCompute;
   readonly devices: Devices | undefined;
   readonly ways?: Ways | undefined;
+  readonly radioReading: Required<DevicesParts>['radioReading'];
   readonly recorder: Recorder;
   readonly intake: Intake;
   readonly timers: SimTimers;

@@ -55,6 +55,8 @@ const admitted = ({ kind, frame, connection, order, blobBytes, left }: FrameEven
 
 const holdsFrames = ({ channels }: Direction): boolean => channels.values().some(({ held }) => held.length > 0);
 
+type Air = { readonly links: Links; readonly datagrams: Datagrams };
+
 export class Network implements TransportPort {
   readonly #parts: NetworkParts;
   readonly #datagrams: Datagrams;
@@ -62,6 +64,8 @@ export class Network implements TransportPort {
   readonly #streams: Streams;
   readonly #dialing: Dialing;
   readonly #taps: Taps;
+  /** Set if the radio has links of its own. */
+  readonly #air: Air | undefined;
 
   constructor(world: NetworkWorld, environment: NetworkEnvironment, chance: Chance, nodes: number, taps: Taps) {
     const indexOf = (id: NodeId): number => world.node(id).index;
@@ -75,6 +79,11 @@ export class Network implements TransportPort {
     };
     this.#taps = taps;
     this.#datagrams = new Datagrams(this.#parts);
+    if (world.radio?.link !== undefined) {
+      const own = { ...environment, ...world.radio.link };
+      const links = new Links(own, chance, nodes, indexOf);
+      this.#air = { links, datagrams: new Datagrams({ ...this.#parts, environment: own, links }) };
+    }
     this.#breaks = new Breaks(this.#parts);
     this.#streams = new Streams(this.#parts, this.#breaks);
     this.#dialing = new Dialing(this.#parts, this.#breaks, (frame) => this.#sendStream(frame));
@@ -112,10 +121,16 @@ export class Network implements TransportPort {
       });
     } else if (frame.transport === 'datagram') {
       if (world.proxying?.serves(frame.from, frame.to) === true) this.refuse(frame, 'proxyRefused'); // As Tor, it carries no datagrams.
-      else if (!world.hasVersions || this.#negotiate(frame)) this.#datagrams.send(frame);
+      else if (!world.hasVersions || this.#negotiate(frame)) {
+        (this.#airOf(frame)?.datagrams ?? this.#datagrams).send(frame);
+      }
     } else {
       this.#sendStream(frame);
     }
+  }
+
+  #airOf(frame: Frame): Air | undefined {
+    return this.#air !== undefined && this.#parts.world.radio!.carries(frame) ? this.#air : undefined;
   }
 
   /** Tells a sender why its frame was not taken. */
@@ -168,7 +183,7 @@ export class Network implements TransportPort {
       world.devices
         ?.of(frame.receiver!)
         ?.carry(frame.sizeBytes - frame.blobBytes + event.blobBytes, 'receiveJoulesPerByte');
-      const entered = links.enter(frame, event.blobBytes, now);
+      const entered = (this.#airOf(frame)?.links ?? links).enter(frame, event.blobBytes, now);
       const at = connection === undefined ? entered : inTurn(connection, frame, entered);
       if (at > now) return world.push(at, frame.drawKey, admitted(event));
     }
@@ -239,7 +254,9 @@ export class Network implements TransportPort {
     this.#parts.world.floods?.stopped(node);
     this.#parts.world.carriage?.nodeStopped(node, how);
     for (const connection of this.#parts.connections.of(node)) this.#breaks.nodeStopped(connection, node, how);
-    if (how !== 'leave') this.#parts.links.clearEgress(this.#parts.world.node(node).index);
+    if (how !== 'leave') {
+      for (const links of [this.#parts.links, this.#air?.links]) links?.clearEgress(this.#parts.world.node(node).index);
+    }
     const {
       world: { proxying },
       connections,
@@ -265,11 +282,13 @@ export class Network implements TransportPort {
   }
 
   save(): Value {
-    return { connections: this.#parts.connections.save(), links: this.#parts.links.save() };
+    const air = this.#air && { air: this.#air.links.save() };
+    return { connections: this.#parts.connections.save(), links: this.#parts.links.save(), ...air };
   }
 
   load(saved: Value): void {
-    const { connections, links } = saved as { connections: Value; links: Value };
+    const { connections, links, air } = saved as { connections: Value; links: Value; air: Value };
+    this.#air?.links.load(air);
     this.#parts.connections.load(connections);
     this.#parts.links.load(links);
   }

@@ -1,3 +1,4 @@
+/** What a simulated world is made of. */
 import type { Primitives } from '../crypto/primitives.ts';
 import type { Environment } from '../faults/environment.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
@@ -6,7 +7,6 @@ import type { SignerPort } from '../host/ports.ts';
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-/** What a simulated world is made of. */
 import type { Machine } from '../kernel/machines.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';

@@ -106,15 +106,18 @@ export class SimWorld {
     const intake = (this.#intake = new Intake({ timeline, byIndex, recorder, serviceUs, wire, onFinished, playback }));
     const timers = (this.#timers = new SimTimers({ timeline, chance, byIndex, recorder, intake, playback }));
     const powerOff = (node: NodeId): void => this.#lifecycle.powerOff(node);
+    const radioReading = (node: SimNode) => this.#radio?.readingAt(node);
     // The devices of a re-created run were real, and its recording has their readings.
     const groups = playback === undefined ? options.environment.devices : undefined;
     const ids = index.map(({ id }) => id);
     const devices = (this.#devices =
-      groups && new Devices(groups, ids, { timeline, chance, byIndex, recorder, intake, powerOff, ways }));
+      groups &&
+      new Devices(groups, ids, { timeline, chance, byIndex, recorder, intake, powerOff, ways, radioReading }));
     // Faults, lifecycle and network depend on each other, so the two parts built last are looked up lazily.
     const early = { timeline, chance, nodes, compute, recorder, intake, timers, serviceUs, playback, devices, ways };
     this.#lifecycle = new Lifecycle({
       ...early,
+      radioReading,
       faults: options.faults,
       network: { nodeStopped: (node, how) => this.#nodeStopped(node, how) },
       told: playback && { inform: (node, restored, key) => this.#told!.inform(node, restored, key) },
@@ -123,8 +126,8 @@ export class SimWorld {
     this.#proxying = Proxying.of(specifications, { nodes, recorder, faults: this.#faults, ways });
     const [faults, lifecycle] = [this.#faults, this.#lifecycle];
     const cutBy: FaultEngine['cutBy'] = (a, b) => faults.cutBy(a, b);
-    const aroundRadio = { timeline, chance, byIndex, recorder, intake, devices, powerOff, cutBy };
-    this.#radio = options.environment.radio && new Radio(options.environment.radio, aroundRadio);
+    const aroundRadio = { timeline, chance, byIndex, recorder, intake, devices, powerOff, cutBy, ways };
+    this.#radio = Radio.of(options, specifications, aroundRadio);
     this.#floods = this.#makeFloods();
     const optional = { playback, proxying: this.#proxying, radio: this.#radio, devices, floods: this.#floods };
     const shared = { timeline, nodes, recorder, intake, faults };

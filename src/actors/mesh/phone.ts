@@ -3,19 +3,24 @@ import type { StartInput } from '../../kernel/contract.ts';
 import { uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { Step } from '../../kernel/step.ts';
-import { begin, meshActs, type Written } from '../../protocols/mesh/acts.ts';
+import { meshActs, type Written } from '../../protocols/mesh/acts.ts';
 import { fullBuckets } from '../../protocols/mesh/bounds.ts';
-import { meshOptionsOf } from '../../protocols/mesh/options.ts';
+import { begin } from '../../protocols/mesh/keys.ts';
+import { meshOptionsOf, phonesOf } from '../../protocols/mesh/options.ts';
 import type { Packet } from '../../protocols/mesh/packet.ts';
 import { meshProtocol, type MeshFrame } from '../../protocols/mesh/protocol.ts';
 import { jitterUs, nothingShown, restoreShown } from '../../protocols/mesh/rules.ts';
 import { delayUntilMs, repeatingWhile } from '../alarms.ts';
+import { carryReceive, carrySend } from '../carrier.ts';
 import { defineRole, roleSetup, type RoleEvent } from '../define.ts';
 import { stepActions, type EventOf } from '../step-actions.ts';
+import { makeKeys, takeBegun, takeCard } from './cards.ts';
 import { retry } from './couriers.ts';
+import { awaitPieces, pace, paceAgain, paceTimer, sendPiece, takeOpened, takeSealed } from './ferry.ts';
+import { meshCarrier } from './figures.ts';
 import { sendRelays } from './flooding.ts';
 import { finishShowing, receiveFrame, takeChecked } from './receiving.ts';
-import { transmit, type Phone, type PhoneStep } from './step.ts';
+import { takeOwnAnnounce, transmit, type Answer, type Errand, type Phone, type PhoneStep } from './step.ts';
 import { forgetExpired, requestSync } from './sync.ts';
 import { drawPlan, sendWritten, writeNext } from './workload.ts';
 
@@ -26,29 +31,52 @@ const upkeepEveryUs = 15_000_000;
 
 function restore(step: PhoneStep, { records, damaged }: EventOf<'restored'>): void {
   step.set({ shown: restoreShown(records, damaged, step.wallMs) });
-  step.vault('begin', begin.call({ self: step.state.self, nowMs: step.wallMs }));
+  if (step.state.options.neighbours !== undefined) makeKeys(step, 'disk');
+  else step.vault('begin', begin.call({ self: step.state.self, nowMs: step.wallMs }));
 }
 
-function takeAnswer(step: PhoneStep, event: EventOf<'vaultDone' | 'vaultRefused'>): void {
-  const { checking, options } = step.state;
+function finishErrand(step: PhoneStep, errand: Errand, answer: Answer): void {
+  switch (errand.kind) {
+    case 'begun':
+      return takeBegun(step, answer);
+    case 'card':
+      return takeCard(step, errand, answer);
+    case 'sealed':
+      return takeSealed(step, errand, answer);
+    case 'opened':
+      return takeOpened(step, errand, answer);
+  }
+}
+
+function takeAnswer(step: PhoneStep, event: Answer): void {
+  const ticket = event.ticket as Errand | { readonly to: NodeId | null } | 'begin' | 'check';
+  if (typeof ticket === 'object' && 'kind' in ticket) return finishErrand(step, ticket, event);
+  const { checking } = step.state;
   step.set({ checking: null });
   if (event.type === 'vaultRefused') return step.reject(event.reason);
   const result = event.results[0]!;
-  if (checking !== null) return takeChecked(step, checking, result);
-  if (event.ticket !== 'begin') return sendWritten(step, (event.ticket as { to: NodeId | null }).to, result as Written);
-  const announce = result as Packet;
-  step.set({ announce });
-  step.observe('phone-started', { id: announce.sender, ttl: options.ttl, carries: options.carries });
+  if (ticket === 'check') takeChecked(step, checking!, result);
+  else if (ticket === 'begin') takeOwnAnnounce(step, result as Packet);
+  else sendWritten(step, ticket.to, result as Written);
+}
+
+function operate(step: PhoneStep, { id, name, input }: EventOf<'operation'>): void {
+  if (name === carrySend) sendPiece(step, id, input);
+  else if (name === carryReceive) awaitPieces(step, id);
+  else step.decline(id, 'unknownOperation');
 }
 
 function changeLink(step: PhoneStep, { type, peer }: EventOf<'linkUp' | 'linkDown'>): void {
   const { neighbours, options, announce } = step.state;
   const others = neighbours.filter(({ node }) => node !== peer);
-  if (type === 'linkDown') return step.set({ neighbours: others });
-  const neighbour = { node: peer, buckets: fullBuckets, assemblies: [], tags: [], tagsDay: null };
-  step.set({ neighbours: [...others, neighbour] });
-  if (options.syncEvery === null) transmit(step, [peer], announce!);
-  requestSync(step, [neighbour]);
+  step.set({ neighbours: others });
+  if (type === 'linkUp') {
+    const neighbour = { node: peer, buckets: fullBuckets, assemblies: [], tags: [], tagsDay: null };
+    step.set({ neighbours: [...others, neighbour] });
+    if (options.syncEvery === null) transmit(step, [peer], announce!);
+    requestSync(step, [neighbour]);
+  }
+  if (step.state.ferry !== undefined) pace(step);
 }
 
 function keepUp(step: PhoneStep): void {
@@ -83,6 +111,7 @@ function firstContext(input: StartInput): Phone {
     showing: [],
     checking: null,
     plan: drawPlan(input, options),
+    phones: phonesOf(input.config),
   };
 }
 
@@ -111,6 +140,8 @@ const machine = roleSetup<Phone, PhoneEvent>()
       restore,
       takeAnswer,
       changeLink,
+      operate,
+      paceAgain,
       keepUp,
       sendRelays,
       retry,
@@ -130,6 +161,8 @@ const machine = roleSetup<Phone, PhoneEvent>()
       vaultRefused: { actions: 'takeAnswer' },
       linkUp: { actions: 'changeLink' },
       linkDown: { actions: 'changeLink' },
+      operation: { actions: 'operate' },
+      [paceTimer]: { actions: 'paceAgain' },
       saved: { actions: 'finishShowing' },
       saveFailed: { actions: 'finishShowing' },
     },
@@ -155,5 +188,6 @@ export const phone = defineRole({
   knows: ['phone'],
   tasks: [],
   acts: meshActs,
+  carrier: meshCarrier,
   ticks: true,
 });

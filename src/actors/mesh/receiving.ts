@@ -11,7 +11,9 @@ import { assemble, framesOf } from '../../protocols/mesh/fragments.ts';
 import { decodePacket, packetId, packetTypes, ttlMax, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf, findSeen, lastShownRecord, withShown } from '../../protocols/mesh/rules.ts';
 import { rememberedByIdentity } from '../../protocols/remembered.ts';
+import { receiveCard } from './cards.ts';
 import { carry, handOver, receiptPacket, store, takeReceipt } from './couriers.ts';
+import { receivePiece } from './ferry.ts';
 import { flood, noteDuplicate, onwardTtl, takeFlood } from './flooding.ts';
 import {
   admits,
@@ -33,6 +35,7 @@ const idOf = rememberedByIdentity(packetId);
 export function receiveFrame(step: PhoneStep, from: NodeId, bytes: Uint8Array): void {
   const neighbour = neighbourOf(step, from);
   if (neighbour === undefined) return step.reject('notANeighbour');
+  if (bytes[1] === packetTypes.piece) return receivePiece(step, from, bytes);
   if (!admits(step, from, 'frames')) return;
   const packet = decoded(bytes);
   if (typeof packet === 'string') return step.reject(packet);
@@ -47,6 +50,7 @@ export function receiveFrame(step: PhoneStep, from: NodeId, bytes: Uint8Array): 
 function receivePacket(step: PhoneStep, from: NodeId, packet: Packet, isFragmented: boolean): void {
   const { type, recipient, payload } = packet;
   if (type === packetTypes.sync) return answerSync(step, neighbourOf(step, from)!, packet);
+  if (type === packetTypes.card) return receiveCard(step, from, packet);
   if (type === packetTypes.receipt && payload.length !== receiptBytes) return step.reject('badReceipt');
   if (type === packetTypes.receipt && recipient === null) return takeReceipt(step, payload, 'courier');
   const arrival = { from, id: idOf(packet), packet, isFragmented };

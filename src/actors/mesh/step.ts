@@ -3,7 +3,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Step } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { VaultCall } from '../../kernel/vault.ts';
+import type { PrivateRef, VaultCall } from '../../kernel/vault.ts';
 import type { Read } from '../../protocols/mesh/acts.ts';
 import { takeTokens, type Buckets } from '../../protocols/mesh/bounds.ts';
 import { filterKey } from '../../protocols/mesh/filter.ts';
@@ -13,6 +13,7 @@ import type { MeshOptions } from '../../protocols/mesh/options.ts';
 import type { Packet, PeerId } from '../../protocols/mesh/packet.ts';
 import type { MeshFrame } from '../../protocols/mesh/protocol.ts';
 import type { Seen, Shown } from '../../protocols/mesh/rules.ts';
+import type { EventOf } from '../step-actions.ts';
 
 export type Neighbour = {
   readonly node: NodeId;
@@ -57,6 +58,36 @@ export type Arrival = {
 /** A message of the workload; `to` is null for a post. */
 export type Planned = { readonly at: Micros; readonly to: NodeId | null; readonly bytes: number };
 
+/** A card that the vault has accepted, or the phone's own. */
+export type KnownCard = Stored & { readonly node: NodeId };
+
+/** The pieces that wait for one neighbour. Its allowance is whole again at `freeAt`. */
+export type Lane = {
+  readonly node: NodeId;
+  readonly freeAt: Micros;
+  readonly queue: readonly { readonly bytes: Uint8Array; readonly isOwn: boolean }[];
+};
+
+/** What a phone knows of pieces. */
+export type Ferry = {
+  readonly lanes: readonly Lane[];
+  /** When the timer of the lanes fires; null while it is off. */
+  readonly paceAt: Micros | null;
+  /** The latest pieces, each with how far it was passed on. */
+  readonly seen: readonly { readonly key: number; readonly reach: number }[];
+  /** The neighbour from which the latest piece of each sender came. */
+  readonly ways: readonly { readonly sender: PeerId; readonly via: NodeId }[];
+  /** When the latest genuine piece of a phone arrived here. */
+  readonly heardAt: Readonly<Record<NodeId, Micros>>;
+  /** The `carry.send` under way, with its piece until that is in the lanes. */
+  readonly sending: { readonly id: string; readonly packet: Packet | null } | null;
+  /** The id of the `carry.receive` under way. */
+  readonly receiving: string | null;
+  readonly arrived: readonly PrivateRef[];
+  /** Where the vault puts the next content. */
+  readonly slot: number;
+};
+
 export interface Phone {
   readonly self: NodeId;
   readonly options: MeshOptions;
@@ -74,6 +105,14 @@ export interface Phone {
   /** What the vault is checking; its answer is the next input. */
   checking: Arrival | null;
   plan: readonly Planned[];
+  /** All phones of the network. */
+  readonly phones?: readonly NodeId[];
+  /** Left out where keys follow from names. */
+  cards?: readonly KnownCard[];
+  /** When it last asked its neighbours for a card that it lacks. */
+  askedAt?: Micros;
+  /** Left out until the first piece. */
+  ferry?: Ferry;
 }
 
 export type PhoneStep = Step<Phone, MeshFrame, MeshData & Record<string, ValueMap>>;
@@ -82,6 +121,12 @@ export type PhoneStep = Step<Phone, MeshFrame, MeshData & Record<string, ValueMa
 export function findStored(entries: readonly Stored[], id: string): Stored | undefined {
   const key = filterKey(id);
   return entries.findLast((one) => one.key === key && one.id === id);
+}
+
+export function takeOwnAnnounce(step: PhoneStep, announce: Packet): void {
+  const { ttl, carries } = step.state.options;
+  step.set({ announce });
+  step.observe('phone-started', { id: announce.sender, ttl, carries });
 }
 
 export const ownId = (step: PhoneStep): PeerId => step.state.announce!.sender;
@@ -103,14 +148,28 @@ export function changeNeighbour(step: PhoneStep, node: NodeId, changes: Partial<
   step.set({ neighbours: step.state.neighbours.map((one) => (one.node === node ? { ...one, ...changes } : one)) });
 }
 
+const overRate = { frames: 'tooManyFrames', floods: 'tooManyFloods', syncs: 'tooManySyncs', pieces: 'tooManyPieces' };
+
 /** Whether the rate of a link allows `count` more; if not, that is counted. */
 export function admits(step: PhoneStep, from: NodeId, bucket: keyof Buckets, count = 1): boolean {
   const buckets = takeTokens(neighbourOf(step, from)!.buckets, bucket, step.mono, count);
   if (buckets === undefined) {
-    step.reject({ frames: 'tooManyFrames', floods: 'tooManyFloods', syncs: 'tooManySyncs' }[bucket]);
+    step.reject(overRate[bucket]);
   } else changeNeighbour(step, from, { buckets });
   return buckets !== undefined;
 }
+
+/** A command to the vault whose answer goes to the handler of its `kind` in phone.ts. */
+export type Errand =
+  | { readonly kind: 'begun' }
+  | { readonly kind: 'card'; readonly from: NodeId; readonly packet: Packet }
+  | { readonly kind: 'sealed'; readonly id: string; readonly to: NodeId }
+  | { readonly kind: 'opened'; readonly from: NodeId };
+
+export type ErrandOf<Kind extends Errand['kind']> = Extract<Errand, { readonly kind: Kind }>;
+export type Answer = EventOf<'vaultDone' | 'vaultRefused'>;
+
+export const askVault = (step: PhoneStep, errand: Errand, call: VaultCall): void => step.vault(errand, call);
 
 export function check(step: PhoneStep, arrival: Arrival, call: VaultCall): void {
   step.set({ checking: arrival });

@@ -1,7 +1,7 @@
 /**
- * Sync: a phone sends a filter of what it holds, and its neighbour answers with the posts, envelopes and receipts that
- * are not in it. The payload of a request is one byte, 1 if the sender wants an announce, and the filter. The timestamp
- * is the filter's salt.
+ * Sync: a phone sends a filter of what it holds, and its neighbour answers with the cards, posts, envelopes and
+ * receipts that are not in it. The payload of a request is one byte, 1 if the sender wants an announce, and the filter.
+ * The timestamp is the filter's salt.
  */
 import { concatBytes } from '../../kernel/bytes.ts';
 import { responseFramesMax } from '../../protocols/mesh/bounds.ts';
@@ -24,7 +24,7 @@ export function forgetExpired(step: PhoneStep): void {
 export function requestSync(step: PhoneStep, neighbours: readonly Neighbour[]): void {
   const { state } = step;
   if (state.options.syncEvery === null || neighbours.length === 0) return;
-  const keys = [...state.posts, ...state.carried].map(({ key }) => key);
+  const keys = [...state.posts, ...state.carried, ...(state.cards ?? [])].map(({ key }) => key);
   for (const { receipt, lockKey } of state.carried) if (receipt !== null) keys.push(lockKey);
   const filter = buildFilter(keys, step.wallMs);
   for (const wants of [0, 1]) {
@@ -47,6 +47,9 @@ export function answerSync(step: PhoneStep, neighbour: Neighbour, { payload, tim
   if (holds === undefined) return step.reject('badFilter');
   forgetExpired(step);
   let frames = payload[0] === 1 ? transmit(step, to, state.announce!) : 0;
+  for (const { key, packet } of state.cards ?? []) {
+    if (frames < responseFramesMax && !holds(key)) frames += transmit(step, to, packet);
+  }
   for (const entry of state.carried) {
     if (frames >= responseFramesMax) break;
     if (entry.receipt === null) frames += holds(entry.key) ? 0 : handOver(step, entry, neighbour);

@@ -4,7 +4,7 @@ import { choose, uniform } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { write, type Written } from '../../protocols/mesh/acts.ts';
 import { bounds } from '../../protocols/mesh/bounds.ts';
-import type { MeshOptions } from '../../protocols/mesh/options.ts';
+import { phonesOf, type MeshOptions } from '../../protocols/mesh/options.ts';
 import { packetId } from '../../protocols/mesh/packet.ts';
 import { attempt } from './couriers.ts';
 import { flood } from './flooding.ts';
@@ -13,7 +13,7 @@ import type { Planned, PhoneStep } from './step.ts';
 
 /** A phone's share of the workload, in the order of time. A restarted phone sends nothing. */
 export function drawPlan({ self, incarnation, config, dice }: StartInput, options: MeshOptions): Planned[] {
-  const { phone: phones = [] } = config['known'] as { readonly phone?: readonly NodeId[] };
+  const phones = phonesOf(config);
   const { messages, posts, sendFrom, sendUntil } = options;
   const own = phones.indexOf(self);
   const plan: Planned[] = [];

@@ -1,8 +1,6 @@
 /**
- * What a phone does with its keys. Its id is a hash of its two public keys, and signed packets carry both, so any phone
- * can verify them without having met the sender.
+ * How a phone writes and reads messages with its keys (keys.ts).
  *
- *     signed payload   Noise key 32 | signing key 32 | content
  *     letter           lock 16 | Noise X message of (signing key 32 | receipt 16 | time 8 | text)
  *     envelope         a signed packet whose content is: recipient's tag 16 | letter
  *
@@ -11,54 +9,34 @@
 import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';
 import { readMessage, startHandshake, writeMessage, type Suite } from '../../crypto/noise.ts';
 import type { Primitives } from '../../crypto/primitives.ts';
-import { scenarioKey } from '../../crypto/scenario-keys.ts';
 import { concatBytes, fromHex, toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import {
-  packetOf,
-  packetTypes,
-  peerIdBytes,
-  readNumber,
-  shortDigest,
-  signedBytes,
-  writeNumber,
-  type Packet,
-  type PeerId,
-} from './packet.ts';
+  begin,
+  beginWithCards,
+  idOf,
+  keepCard,
+  keysBytes,
+  noiseKeyIn,
+  ownKeys,
+  publicKeysOf,
+  signed,
+  signingKeyIn,
+  verify,
+} from './keys.ts';
+import { packetTypes, readNumber, shortDigest, writeNumber, type Packet, type PeerId } from './packet.ts';
+import { openPiece, sealPiece } from './pieces.ts';
 import { dayOf } from './rules.ts';
 
+export { begin };
+
 const suite: Suite = { pattern: 'X', cipher: 'ChaChaPoly', hash: 'SHA256' };
-const handle = 'mesh/keys';
-const keysBytes = 64;
 const tagBytes = 16;
 export const receiptBytes = 16;
 /** Where the parts of a letter, and of its plaintext, begin. */
 const letterAt = { ephemeral: 16, sealedKey: 48, payload: 96 } as const;
 const plainAt = { receipt: 32, time: 48, text: 56 } as const;
 
-type Keys = {
-  readonly id: PeerId;
-  readonly noiseSecret: Uint8Array;
-  readonly signingSecret: Uint8Array;
-  readonly both: Uint8Array;
-};
-
-const idOf = (primitives: Primitives, both: Uint8Array): PeerId =>
-  toHex(primitives.hash('SHA256', both).subarray(0, peerIdBytes));
-
-/**
- * Keys follow from names, which stands for contacts that were exchanged before. Only the public half of another's keys
- * is used.
- */
-function keysOf(primitives: Primitives, node: NodeId): Keys {
-  const [noiseSecret, signingSecret] = [scenarioKey(primitives, node), scenarioKey(primitives, `${node} signing`)];
-  const both = concatBytes(primitives.publicKey(noiseSecret), primitives.verifyingKey(signingSecret));
-  return { id: idOf(primitives, both), noiseSecret, signingSecret, both };
-}
-
-const ownKeys = (vault: ActContext): Keys => vault.get(handle) as Keys;
-const noiseKeyIn = (keys: Uint8Array): Uint8Array => keys.subarray(0, 32);
-const signingKeyIn = (keys: Uint8Array): Uint8Array => keys.subarray(32, keysBytes);
 const timeBytes = (time: number): Uint8Array => writeNumber(new Uint8Array(8), 0, 8, Math.max(0, time));
 
 /** Names the recipient of an envelope to those who know its key. It changes daily. */
@@ -88,19 +66,6 @@ function readOf(
   return { message: toHex(digest.subarray(0, 16)), author, sentAtMs, receipt };
 }
 
-function signed(vault: ActContext, type: number, nowMs: number, content: Uint8Array): Packet {
-  const { id, both, signingSecret } = ownKeys(vault);
-  const packet = packetOf(type, id, nowMs, concatBytes(both, content));
-  return { ...packet, signature: vault.primitives.sign(signingSecret, signedBytes(packet)) };
-}
-
-function verify({ primitives }: ActContext, packet: Packet): void {
-  const { payload, signature, sender } = packet;
-  if (signature === null || payload.length < keysBytes) throw new ActRefused('unsigned');
-  if (idOf(primitives, payload.subarray(0, keysBytes)) !== sender) throw new ActRefused('wrongSender');
-  if (!primitives.verify(signingKeyIn(payload), signedBytes(packet), signature)) throw new ActRefused('badSignature');
-}
-
 function handshake(vault: ActContext, lock: Uint8Array, peerKey?: Uint8Array) {
   const { noiseSecret, both } = ownKeys(vault);
   const own = { secret: noiseSecret, publicKey: noiseKeyIn(both) };
@@ -125,12 +90,6 @@ function open(vault: ActContext, letter: Uint8Array): Read {
   );
 }
 
-/** Makes the keys, and returns the phone's announce. */
-export const begin = defineAct('mesh/begin', ({ self, nowMs }: { self: NodeId; nowMs: number }, vault): Packet => {
-  vault.put(handle, keysOf(vault.primitives, self), 'memory');
-  return signed(vault, packetTypes.announce, nowMs, new Uint8Array(0));
-});
-
 type Draft = { readonly to: NodeId | null; readonly text: Uint8Array; readonly nowMs: number };
 export type Written = { readonly message: string; readonly packet: Packet; readonly recipient: PeerId | null };
 
@@ -142,7 +101,8 @@ export const write = defineAct('mesh/write', ({ to, text, nowMs }: Draft, vault)
   const { primitives } = vault;
   const { message } = readOf(primitives, ownKeys(vault).id, nowMs, text, null);
   if (to === null) return { message, packet: signed(vault, packetTypes.post, nowMs, text), recipient: null };
-  const { id: recipient, both } = keysOf(primitives, to);
+  const both = publicKeysOf(vault, to);
+  const recipient = idOf(primitives, both);
   const receipt = vault.random(receiptBytes);
   const lock = fromHex(shortDigest(receipt));
   const plaintext = concatBytes(signingKeyIn(ownKeys(vault).both), receipt, timeBytes(nowMs), text);
@@ -182,4 +142,4 @@ export const read = defineAct('mesh/read', ({ packet }: { packet: Packet }, vaul
     : null;
 });
 
-export const meshActs = [begin, write, checkAnnounce, read];
+export const meshActs = [begin, beginWithCards, keepCard, write, checkAnnounce, read, sealPiece, openPiece];

@@ -1,15 +1,21 @@
 /** What a scenario may set under `mesh`. Durations decode to microseconds, sizes to bytes, `off` to null. */
 import * as Schema from 'effect/Schema';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { between, SectionRefused, type SectionDefinition } from '../define.ts';
 import { idleIf, notWith } from '../idle-keys.ts';
 import { described, DurationUs, DurationUsOrOff, Off, Share, SizeBytes, withDefault } from '../quantities.ts';
 import { textBytesMax } from './bounds.ts';
+import { checkNeighbours, neighboursIn, NeighbourWords } from './neighbours.ts';
 import { ttlMax } from './packet.ts';
 
 const TextSize = SizeBytes.check(Schema.isBetween({ minimum: 32, maximum: textBytesMax }));
 
 const MeshWords = Schema.Struct({
+  neighbours: described(
+    Schema.optionalKey(NeighbourWords),
+    'Fixed links, which live phones need: line, ring, all, or a list for each phone, as in { phone-00: [phone-01] }.',
+  ),
   ttl: described(withDefault(between(1, ttlMax), ttlMax), 'Links that a flooded packet may cross.'),
   lifetime: described(withDefault(DurationUs, '24h'), 'How long a message is carried and accepted; 24h at most.'),
   attempts: described(
@@ -32,9 +38,12 @@ const MeshWords = Schema.Struct({
   ),
   messages: described(
     withDefault(between(0, 100_000), 20),
-    'Workload: private messages in all, each to a random phone.',
+    'Workload: private messages in all, each to a random phone. 0 by default beside neighbours, machines or carry.',
   ),
-  posts: described(withDefault(between(0, 100_000), 2), 'Workload: public messages in all.'),
+  posts: described(
+    withDefault(between(0, 100_000), 2),
+    'Workload: public messages in all. 0 by default where messages is.',
+  ),
   sendFrom: described(withDefault(DurationUs, '20s'), 'Workload: the earliest time of sending.'),
   sendUntil: described(withDefault(DurationUs, '1m'), 'Workload: the latest time of sending. Times are uniform.'),
   size: described(withDefault(TextSize, '100 B'), 'Workload: the length of a text, from 32 B to 16 KiB.'),
@@ -49,8 +58,20 @@ export const meshSection: SectionDefinition = {
   about: 'How phones flood, carry and sync messages over a radio, and which messages they send.',
   schema: MeshWords,
   sizes: ['messages'],
-  prepare(section) {
-    const { lifetime, retryAfter, syncEvery, sendFrom, sendUntil } = section as MeshOptions;
+  withDefaults(section, { isWritten }) {
+    const hasUsers = section['neighbours'] !== undefined || isWritten(['machines']) || isWritten(['carry']);
+    const unwritten = hasUsers ? ['messages', 'posts'].filter((key) => !isWritten(['mesh', key])) : [];
+    return { ...section, ...Object.fromEntries(unwritten.map((key) => [key, 0])) };
+  },
+  prepare(section, { indices }) {
+    const { neighbours, lifetime, retryAfter, syncEvery, sendFrom, sendUntil } = section as MeshOptions;
+    const phones = indices?.['phone']?.map((index) => makeNodeId('phone', index));
+    if (neighbours !== undefined && phones !== undefined) checkNeighbours(neighbours, phones);
+    if (neighbours !== undefined && syncEvery === null) {
+      throw new SectionRefused("cannot be off beside neighbours: phones learn each other's keys by sync", [
+        'syncEvery',
+      ]);
+    }
     if (lifetime > 86_400_000_000) {
       throw new SectionRefused('may be 24h at most: the tags of recipients change daily', ['lifetime']);
     }
@@ -76,3 +97,13 @@ export const meshSection: SectionDefinition = {
 };
 
 export const meshOptionsOf = (config: ValueMap): MeshOptions => config[meshSection.key] as MeshOptions;
+
+/** In id order. */
+export const phonesOf = (config: ValueMap): readonly NodeId[] =>
+  (config['known'] as { readonly phone?: readonly NodeId[] }).phone ?? [];
+
+/** Undefined where links follow from positions. */
+export function fixedNeighboursOf(config: ValueMap, self: NodeId): NodeId[] | undefined {
+  const { neighbours } = meshOptionsOf(config);
+  return neighbours && neighboursIn(neighbours, phonesOf(config), self);
+}

@@ -7,7 +7,7 @@
 import { sha256Pure } from '../../crypto/digest.ts';
 import { fromHex, toHex } from '../../kernel/bytes.ts';
 
-/** BitChat's numbers, but for `receipt`, which it lacks. */
+/** BitChat's numbers, but for the last three, which it lacks. */
 export const packetTypes = {
   announce: 0x01,
   post: 0x02,
@@ -16,6 +16,8 @@ export const packetTypes = {
   fragment: 0x20,
   sync: 0x21,
   receipt: 0x30,
+  card: 0x31,
+  piece: 0x32,
 } as const;
 
 /** The TTL with which BitChat sends, and the highest that a flooded packet may have. */
@@ -34,7 +36,7 @@ export type Packet = {
   /** How many links it may still cross, this one included. Of an envelope: the copies that are handed over. */
   readonly ttl: number;
   readonly timestampMs: number;
-  /** Whether it answers a request to sync. */
+  /** Whether it answers a request to sync. Of a piece: whether it follows the way on which its recipient was heard. */
   readonly isResponse: boolean;
   readonly sender: PeerId;
   readonly recipient: PeerId | null;

@@ -7,7 +7,7 @@ import { defineMessage, defineProtocol, type Writable } from '../define.ts';
 import { frameBytesMax } from './bounds.ts';
 import { allArrive, meshInvariants, meshPhrases } from './invariants.ts';
 import { meshMeasures } from './measures.ts';
-import { meshSection } from './options.ts';
+import { fixedNeighboursOf, meshSection } from './options.ts';
 
 /** The bytes of one packet or fragment (packet.ts). */
 export type MeshFrame = Writable<typeof meshFrame.Type>;
@@ -20,6 +20,7 @@ export const meshProtocol = defineProtocol({
   about: 'Messages travel from phone to phone without internet: by flooding, by couriers, and by sync.',
   version: 1,
   transport: 'datagram',
+  radio: { neighboursOf: fixedNeighboursOf, fixedBy: 'mesh.neighbours' },
   tolerates: {
     crash: 'any phones; one that stops loses its outbox and what it carries, and remembers what it has shown',
     byzantine: 'any phones, as long as honest ones connect sender and recipient',

@@ -1,0 +1,28 @@
+/** What the mesh promises as a carrier. */
+import { frameBytesMax, piecePace } from '../../protocols/mesh/bounds.ts';
+import type { MeshOptions } from '../../protocols/mesh/options.ts';
+import { pieceBytesMax } from '../../protocols/mesh/pieces.ts';
+import type { CarrierDefinition } from '../carrier.ts';
+
+/** A full frame with its envelope and the head of its message. */
+const bitsOfPiece = 8 * (frameBytesMax + 96);
+
+/** The longest latency of the profile `bluetooth`. The carriage measures longer ones. */
+const hopUs = 33_000;
+
+export const meshCarrier: CarrierDefinition = {
+  name: 'mesh',
+  figures(sections, { bandwidthBitsPerSecond, counts }) {
+    const { ttl, neighbours } = sections['mesh'] as MeshOptions;
+    const hops = neighbours === 'all' ? 1 : Math.max(1, Math.min(ttl, counts['phone']! - 1));
+    const everyUs = Math.max(piecePace.everyUs, Math.ceil((bitsOfPiece * 1_000_000) / bandwidthBitsPerSecond));
+    const roundTripUs = 2 * hops * (hopUs + everyUs);
+    return {
+      pieceBytesMax,
+      bytesPerSecond: Math.floor((pieceBytesMax * 1_000_000) / everyUs),
+      roundTripUs,
+      // Twice the time in which a device with the default scans finds a new link.
+      patienceUs: Math.max(30_000_000, 16 * roundTripUs),
+    };
+  },
+};
