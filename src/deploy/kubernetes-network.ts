@@ -219,9 +219,9 @@ function nodeContainer(plan: KubernetesPlan, role: string): Fields {
 }
 
 /** Allows traffic only between nodes of the network, and to the name server. */
-function networkPolicy({ name }: KubernetesPlan): Fields {
+function networkPolicy({ name, added }: KubernetesPlan): Fields {
   const others = [{ podSelector: { matchLabels: labelsOf(name) } }];
-  const ports = [{ protocol: 'TCP', port: nodePort }];
+  const ports = [{ protocol: 'TCP', port: nodePort }, ...(added?.ports ?? [])];
   const names = [
     { protocol: 'UDP', port: 53 },
     { protocol: 'TCP', port: 53 },

@@ -9,6 +9,7 @@ import type { RoleDuties } from '../actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { addressAt, addressOfPeer, type NodePlace } from '../live/node/node-address.ts';
 import { summaryFile } from '../live/service/data-summary.ts';
+import type { SystemDeployment } from '../live/service/live-services.ts';
 import type { WrittenNodeWords } from '../live/service/node-words.ts';
 import { nodeIdsOf, rosterText } from '../live/service/roster.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -28,6 +29,8 @@ export interface NetworkPlan extends ImageUse {
   /** The roles with operations. Their nodes get a token, and their control servers can be reached. */
   readonly operated?: readonly string[];
   readonly publicKeys: ReadonlyMap<NodeId, Uint8Array>;
+  /** What systems add, once the keys are known. */
+  readonly added?: SystemDeployment;
   /** For a network that sites join. `nodes` then lacks the invited ones. */
   readonly signed?:
     | {
@@ -57,8 +60,11 @@ export const controlPort = 7070;
 export const configurationFolder = '/etc/orrery';
 export const sharedFiles = ['node.yaml', 'scenario.yaml', 'roster.json'] as const;
 
-export const mountedFiles = ({ mountsSummary = false }: NetworkPlan): readonly string[] =>
-  mountsSummary ? [...sharedFiles, summaryFile] : sharedFiles;
+export const mountedFiles = ({ mountsSummary = false, added }: NetworkPlan): readonly string[] => [
+  ...sharedFiles,
+  ...(mountsSummary ? [summaryFile] : []),
+  ...(added?.files.keys() ?? []),
+];
 
 /** Whether a node's container gets a writable cache, and the settings of the hub. */
 export const mayDownload = ({ fetchingNodes = [], hasProgram = false }: NetworkPlan, node: NodeId): boolean =>

@@ -68,6 +68,10 @@ export class NodeProcess {
     return this.#exited;
   }
 
+  get pid(): number {
+    return this.#child.pid!;
+  }
+
   /** The exit code of a process that ends by itself. */
   get exited(): Promise<number | null> {
     return this.#exited;

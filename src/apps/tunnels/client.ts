@@ -1,26 +1,17 @@
 /** The client of a tunnel: it listens on a loopback port, and gives each connection a flow. */
-import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { tunnelClient } from '../../actors/tunnels/client.ts';
-import type { ValueMap } from '../../kernel/codec.ts';
-import { observing } from '../../kernel/properties.ts';
 import { policyText } from '../../protocols/tunnels/htx/ticket-text.ts';
 import { ticketPadding } from '../../protocols/tunnels/htx/tickets.ts';
-import type { TunnelData } from '../../protocols/tunnels/tunnel/observations.ts';
 import type { ClientStatus, RouteStatus } from '../../protocols/tunnels/tunnel/operations.ts';
 import { batteryLevel } from './battery.ts';
-import { CarrierFailure, parseAddress, ticketPlaces, type CarrierName, type TicketPlace } from './carriers/carrier.ts';
-import { dial } from './carriers/dial.ts';
 import { endpointOf, endpointText, type ClientConfiguration } from './configuration.ts';
-import { shaperOf } from './disguise/shaping.ts';
+import { Dialer } from './dialer.ts';
 import { Connections } from './forward.ts';
 import { readChain, readKey } from './key-files.ts';
 import { describeRoute, startEnd, type Log, type RouteDescription, type RunningEnd } from './live-end.ts';
 import { refuseListening } from './refused.ts';
-import type { Dial } from './transport.ts';
-
-const { isKind } = observing<TunnelData>();
 
 export type ClientView = Omit<ClientStatus, 'routes'> & {
   readonly end: 'client';
@@ -35,86 +26,6 @@ export type ClientView = Omit<ClientStatus, 'routes'> & {
 
 const batteryEveryMs = 30_000;
 
-function drawPlace({ profile, ticketPlaces: weights }: ClientConfiguration, carrier: CarrierName): TicketPlace {
-  if (profile === '1.2') return 'header';
-  const places = ticketPlaces.filter((place) => weights[place] > 0 && (place !== 'body' || carrier !== 'websocket'));
-  let left = (randomInt(1e9) / 1e9) * places.reduce((sum, place) => sum + weights[place], 0);
-  return places.find((place) => (left -= weights[place]) < 0) ?? places[0]!;
-}
-
-const closeWords = {
-  admitted:
-    'The server took the ticket but gave no session. Check server.key, and that the server lists this client and has room',
-  ready: 'Its link has ended',
-};
-
-/** Dials routes, and remembers why each failed. A route that keeps failing in one way is logged once. */
-class Dialer {
-  readonly problems = new Map<string, { readonly reason: string; readonly message: string }>();
-  /** How far the present link of each route has come. */
-  readonly #stages = new Map<string, 'failed' | 'admitted' | 'ready'>();
-  readonly #configuration: ClientConfiguration;
-  readonly #trust: string | undefined;
-  readonly #log: Log;
-
-  constructor(configuration: ClientConfiguration, trust: string | undefined, log: Log) {
-    this.#configuration = configuration;
-    this.#trust = trust;
-    this.#log = log;
-  }
-
-  readonly dial: Dial = async (address, ticket, signal) => {
-    const { name, shaping, looksLike } = this.#configuration.routes.find((route) => route.address === address)!;
-    const { carrier } = parseAddress(address);
-    const ticketPlace = drawPlace(this.#configuration, carrier);
-    try {
-      const shaper = shaperOf(shaping, carrier, 'client', ticket);
-      const pipe = await dial(address, { ticket, ticketPlace, trust: this.#trust, looksLike, shaper, signal });
-      this.#stages.set(name, 'admitted');
-      return pipe;
-    } catch (error) {
-      if (!(error instanceof CarrierFailure)) throw error;
-      if (error.reason === 'aborted') return undefined;
-      const advice =
-        error.reason === 'refused'
-          ? ' Compare server.ticketKey, the profile and the clock with those of the server.'
-          : '';
-      this.#stages.set(name, 'failed');
-      this.#note(name, error.reason, error.message + advice);
-      return error.reason === 'refused' ? 'refused' : undefined;
-    }
-  };
-
-  observed(kind: string, data: ValueMap): void {
-    const seen = { kind, data };
-    if (isKind(seen, 'tunnel-link-ready')) {
-      const { route } = seen.data;
-      this.#stages.set(route, 'ready');
-      this.problems.delete(route);
-    } else if (isKind(seen, 'tunnel-link-closed')) {
-      const { route, reason } = seen.data;
-      const stage = this.#stages.get(route);
-      this.#stages.delete(route);
-      if (stage === 'failed' || reason === 'surplus' || reason === 'sessionEnded') return;
-      const words =
-        reason === 'noAnswer' || stage === undefined ? 'It gave no answer within giveUpAfter' : closeWords[stage];
-      this.#note(route, `${stage} ${reason}`, `${words} (${reason}).`);
-    } else if (isKind(seen, 'tunnel-moved')) {
-      const { from, to, why } = seen.data;
-      this.#log(
-        (from ?? to) === to ? `The session uses ${to}.` : `The session has moved from ${from} to ${to} (${why}).`,
-      );
-    } else if (isKind(seen, 'tunnel-session-ended')) {
-      this.#log(`The session has ended (${seen.data.reason}); its connections are reset.`);
-    }
-  }
-
-  #note(route: string, reason: string, message: string): void {
-    if (this.problems.get(route)?.reason !== reason) this.#log(`Route ${route}: ${message}`);
-    this.problems.set(route, { reason, message });
-  }
-}
-
 /** Throws `TunnelRefused`, and then leaves nothing open. It does not wait for the server. */
 export async function connectTunnel(configuration: ClientConfiguration, log: Log): Promise<RunningEnd<ClientView>> {
   const {
@@ -123,7 +34,9 @@ export async function connectTunnel(configuration: ClientConfiguration, log: Log
     routes,
   } = configuration;
   const secret = readKey(folder, configuration.keyFile);
-  const dialer = new Dialer(configuration, certificateFile && (await readChain(folder, certificateFile)).pem, log);
+  const trust = certificateFile && (await readChain(folder, certificateFile)).pem;
+  const whenRefused = 'Compare server.ticketKey, the profile and the clock with those of the server.';
+  const dialer = new Dialer({ ...configuration, whenRefused }, trust, log);
   const end = await startEnd({
     role: tunnelClient,
     configuration,

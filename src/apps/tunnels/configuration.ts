@@ -72,6 +72,8 @@ const common = {
   ...actorOptions,
 };
 
+export const usualTicketPlaces = { cookie: 0.5, query: 0.3, body: 0.2 };
+
 const ClientRoute = Schema.Struct({
   ...Route.fields,
   name: Name,
@@ -90,11 +92,7 @@ const ClientFile = Schema.Struct({
    * Each dial draws the place of its ticket by these weights, among those that its carrier has. The profile 1.2 has a
    * header instead.
    */
-  ticketPlaces: withDefault(Schema.Struct({ cookie: Weight, query: Weight, body: Weight }), {
-    cookie: 0.5,
-    query: 0.3,
-    body: 0.2,
-  }),
+  ticketPlaces: withDefault(Schema.Struct({ cookie: Weight, query: Weight, body: Weight }), usualTicketPlaces),
 });
 
 const ServerFile = Schema.Struct({

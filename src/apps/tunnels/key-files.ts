@@ -46,7 +46,7 @@ export async function readCertificate({
   throw fileRefused(file, `does not hold the private key of ${certificateFile}: expected PEM without a passphrase`);
 }
 
-function isKeyOf(certificate: X509Certificate, pem: string): boolean {
+export function isKeyOf(certificate: X509Certificate, pem: string): boolean {
   try {
     return certificate.checkPrivateKey(createPrivateKey(pem));
   } catch {

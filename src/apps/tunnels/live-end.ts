@@ -12,7 +12,7 @@ import { actorKeys, stateFolderOf, type TunnelConfiguration } from './configurat
 import { carrierLabel } from './disguise/labels.ts';
 import type { Shaping } from './disguise/shaping.ts';
 import { Declined, type Operate } from './forward.ts';
-import { CarrierTransport, type CarrierTransportOptions } from './transport.ts';
+import { CarrierTransport, queueBytesFor, type CarrierTransportOptions } from './transport.ts';
 
 export interface LiveEndOptions extends Pick<CarrierTransportOptions, 'dial'> {
   readonly role: RoleDefinition;
@@ -52,9 +52,6 @@ export type Log = (line: string) => void;
 
 const privateFields = ['secret', 'ticketSecret', 'content'];
 
-/** What a link may hold besides the session's buffer: headers, acknowledgements and probes. */
-const queueSlackBytes = 1_048_576;
-
 function refuseSave(): never {
   throw new InvariantViolation('the end of a tunnel has no records');
 }
@@ -88,7 +85,7 @@ export async function startEnd({ role, configuration, routes, observed, dial }: 
     folder: folderInMemory(stateFolderOf(configuration.file)),
     isDeployed: true,
     startTransport: (events) => {
-      const queueBytesMax = 2 * configuration.buffer + queueSlackBytes;
+      const queueBytesMax = queueBytesFor(configuration.buffer);
       transport.resolve(new CarrierTransport({ protocol: role.protocols[0]!.name, events, queueBytesMax, dial }));
       return transport.promise;
     },

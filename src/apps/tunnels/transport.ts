@@ -48,6 +48,9 @@ interface Link {
   judged?: (isAdmitted: boolean) => void;
 }
 
+/** Besides the session's buffer, a link holds headers, acknowledgements and probes. */
+export const queueBytesFor = (bufferBytes: number): number => 2 * bufferBytes + 1_048_576;
+
 /** How long a closed link may take to send its last bytes. On a silent route it would never finish. */
 const lingerMs = 1_000;
 

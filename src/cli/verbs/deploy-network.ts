@@ -7,7 +7,6 @@
  */
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { RoleDuties } from '../../actors/system.ts';
-import type { Content } from '../../deploy/edited-files.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
 import { deploymentProblems } from '../../live/service/honoured.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
@@ -31,6 +30,7 @@ import type { DeployFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { codeOverrides } from './deployed-code.ts';
 import { dataWordsOf, findData } from './deployment-data.ts';
 import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
+import { addedBySystems, withAddedFiles } from './deployment-systems.ts';
 import { networkTarget } from './network-targets.ts';
 import { signedDeployment } from './signed-deployment.ts';
 
@@ -85,7 +85,8 @@ export async function deployNetwork(
   const target = networkTarget(plan, flags, { file: file!, loaded, data, paths: [] });
   const record = readRecord(flags.out);
   const keys: ChosenKeys = chooseKeys(flags.out, record, nodeIdsOf(plan.nodes), target.keyCopies);
-  const files = new Map<string, Content>([...target.otherFiles, ...target.files(keys.publicKeys)]);
+  const added = await addedBySystems(loaded, keys, flags.out);
+  const files = withAddedFiles(new Map([...target.otherFiles, ...target.files(keys.publicKeys, added)]), added);
   const changed = changeFolder(flags.out, { ...record, keys: keys.history }, files, () => {
     keepSecretsOutOfGit(flags.out);
     keys.save();
@@ -94,7 +95,7 @@ export async function deployNetwork(
   });
   return reportDeployment(
     files.size,
-    [...keys.words, ...changed, ...(signed?.words ?? []), ...target.words, ...dataWords],
+    [...keys.words, ...changed, ...(signed?.words ?? []), ...target.words, ...added.words, ...dataWords],
     flags,
     surroundings,
   );

@@ -16,6 +16,7 @@ import { dataFolderOf, nodePlaces, systemdFiles } from '../../deploy/systemd-tar
 import type { NodeId } from '../../kernel/ids.ts';
 import { summaryFile } from '../../live/service/data-summary.ts';
 import { keyFileOf, makeTokenFile, newToken, tokenFile } from '../../live/service/key-files.ts';
+import type { SystemDeployment } from '../../live/service/live-services.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
 import { keepFileOutOfGit, keepPathsOutOfGit } from '../../platform/git-ignore.ts';
 import { namedProgram } from '../../scenario/programs.ts';
@@ -28,7 +29,7 @@ import { imageContents, type ImagedScenario } from './image-contents.ts';
 export type PlanWithoutKeys = Omit<NetworkPlan, 'publicKeys'>;
 
 export interface NetworkTarget {
-  files(publicKeys: NetworkPlan['publicKeys']): DeploymentFiles;
+  files(publicKeys: NetworkPlan['publicKeys'], added: SystemDeployment): DeploymentFiles;
   /** Tarballs, the summary of the data, and copies of the token. */
   readonly otherFiles: ReadonlyMap<string, Content>;
   /** The file from which each node reads its key, where that is not in the folder `keys`. */
@@ -96,7 +97,7 @@ function composeTarget(
     );
   }
   return {
-    files: (publicKeys) => composeFiles({ ...target, publicKeys }),
+    files: (publicKeys, added) => composeFiles({ ...target, publicKeys, added }),
     prepareSecrets() {
       const keys = join(out, 'keys');
       makeTokenFile(keys);
@@ -117,8 +118,8 @@ function kubernetesTarget(plan: PlanWithoutKeys, { storage, out }: DeployFlags):
     throw new CommandRefused(`${words}: use --set nodes.${role}=${indices.length}`);
   }
   return {
-    files(publicKeys) {
-      const files = kubernetesNetworkFiles({ ...plan, storage, publicKeys });
+    files(publicKeys, added) {
+      const files = kubernetesNetworkFiles({ ...plan, storage, publicKeys, added });
       const why = tooLargeForCluster(files);
       if (why !== undefined) throw new CommandRefused(why);
       return files;

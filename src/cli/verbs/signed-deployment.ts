@@ -4,7 +4,6 @@
  * From then on only the running registrar signs, because two signers could give one version two contents. A repeated
  * command keeps the roster, and refuses what would change it.
  */
-import { createPrivateKey } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RoleDuties } from '../../actors/system.ts';
@@ -15,6 +14,7 @@ import { toHex } from '../../kernel/bytes.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { counted, printable } from '../../kernel/plain-words.ts';
 import { addressAt } from '../../live/node/node-address.ts';
+import { seedOf } from '../../live/service/key-files.ts';
 import {
   invitationFileOf,
   invitationSecondsDefault,
@@ -181,7 +181,7 @@ function secretOf(registrar: NodeId, pem: string | undefined): Uint8Array {
   if (pem === undefined) {
     throw new CommandRefused(`${registrar} signs the roster, so the folder keys needs its secret key`);
   }
-  return new Uint8Array(Buffer.from(createPrivateKey(pem).export({ format: 'jwk' }).d!, 'base64url'));
+  return seedOf(pem);
 }
 
 const rolesOf = ({ scenario, registry }: Request) =>

@@ -53,6 +53,10 @@ export function newKey(): { readonly publicKey: Uint8Array; readonly pem: string
   return { publicKey: bytesOf(publicKey), pem: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() };
 }
 
+/** The seed of a key in PEM. */
+export const seedOf = (pem: string): Uint8Array =>
+  new Uint8Array(Buffer.from(createPrivateKey(pem).export({ format: 'jwk' }).d!, 'base64url'));
+
 /** Makes the folder of keys, and adds these. A file that another process made in the meantime stays as it is. */
 export function saveKeyFiles(folder: string, pems: ReadonlyMap<NodeId, string>): void {
   mkdirSync(dirname(folder), { recursive: true });

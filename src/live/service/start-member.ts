@@ -1,6 +1,7 @@
 /** Starts the transport of a node whose scenario has `machines` or `carry`. No other node loads this module. */
 import type { NodeId } from '../../kernel/ids.ts';
 import { Ways } from '../../kernel/machines.ts';
+import { openSocketsOf } from '../../platform/open-sockets.ts';
 import { figuresOf } from '../../scenario/carry.ts';
 import { LiveMachine } from '../node/machine/machine.ts';
 import { startMemberTransport } from '../node/machine/member-transport.ts';
@@ -9,6 +10,7 @@ import type { Transport, TransportHost } from '../node/transport/transport.ts';
 import type { LiveNetwork } from './live-network.ts';
 import { usesLinks, type MemberLinks } from './member-links.ts';
 import { NodeRefused } from './node-refused.ts';
+import { straySockets } from './stray-sockets.ts';
 
 export interface MemberParts {
   readonly links: MemberLinks | undefined;
@@ -25,6 +27,11 @@ export function startMember(network: LiveNetwork, options: TransportOptions, par
   const ways = new Ways(network.scenario);
   // A transport turns away every key that it does not know, and dials no such node.
   const peers = options.peers.filter(({ id }) => ways.carrierOver(id) === undefined);
+  const observeSockets = (): void => {
+    const hosted = [...(links?.machines.keys() ?? [])].flatMap((first) => ways.machineOf(first));
+    for (const use of straySockets(network, hosted, openSocketsOf(process.pid))) host.observed('world-link-used', use);
+  };
+  const isWatched = !isDeployed && network.medium === 'tcp' && ways.carrierOver(options.id) !== undefined;
   return startMemberTransport({
     ...options,
     ways,
@@ -32,6 +39,7 @@ export function startMember(network: LiveNetwork, options: TransportOptions, par
     machine: machineOf(network, ways, options.id, links),
     drainMsMax: isDeployed ? drainMsMax.deployed : drainMsMax.inRun,
     observesLinks: network.scenario.carry !== undefined,
+    closing: isWatched ? observeSockets : undefined,
     startDirect: usesLinks(network, options.id) ? (events) => startDirect({ ...options, peers, events }) : undefined,
   });
 }

@@ -1,13 +1,22 @@
 /** Makes a server's own certificate, which clients pin with `trust`. */
+import { createPublicKey } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { Certificate } from './carrier.ts';
 
 const dayMs = 86_400_000;
 
-/** A self-signed P-256 certificate for these host names and IP addresses, valid from yesterday for `days`. */
-export async function makeCertificate(hosts: readonly string[], days = 825): Promise<Certificate> {
+/**
+ * A self-signed P-256 certificate for these host names and IP addresses, valid from yesterday for `days`. Without a `key`
+ * in PEM, it gets a new one.
+ */
+export async function makeCertificate(hosts: readonly string[], days = 825, key?: string): Promise<Certificate> {
   const { generate } = await import('selfsigned');
+  const keyPair = key && {
+    privateKey: key,
+    publicKey: String(createPublicKey(key).export({ type: 'spki', format: 'pem' })),
+  };
   const made = await generate([{ name: 'commonName', value: hosts[0] ?? 'localhost' }], {
+    ...(keyPair && { keyPair }),
     keyType: 'ec',
     algorithm: 'sha256',
     notBeforeDate: new Date(Date.now() - dayMs),

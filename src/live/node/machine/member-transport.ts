@@ -44,6 +44,8 @@ export interface MemberOptions extends Pick<TransportOptions, Shared> {
   readonly drainMsMax: number;
   /** Whether the first frame to each peer over a link is observed, for `nothing goes around the carrier`. */
   readonly observesLinks: boolean;
+  /** Is called before a graceful end. */
+  readonly closing?: (() => void) | undefined;
   /** Left out for a node that needs no links. */
   readonly startDirect?: ((events: TransportEvents) => Promise<Transport>) | undefined;
 }
@@ -245,6 +247,7 @@ class MemberTransport implements Transport, Member {
   }
 
   async close(): Promise<void> {
+    this.#options.closing?.();
     this.#leave('closed');
     const docks = [...this.#options.machine.docks.values()];
     const drained = within(this.#limits.closeTimeoutMs, async (late) => {

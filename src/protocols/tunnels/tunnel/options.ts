@@ -31,7 +31,7 @@ export const Route = Schema.Struct({
   name: described(Name, 'What reports call the route.'),
   address: described(
     Schema.optionalKey(Name),
-    'The node that carries it; by default the gateway with the same place in id order.',
+    'A gateway, by default the one with the same place in id order; or for a deployed carrier an address such as h2://example.org:443/feed.',
   ),
   costPerMb: option(Amount, 0, 'The price of a million bytes, in any one currency.'),
   joulesPerMb: option(Amount, 1, 'The energy for a million bytes, sent or received.'),
@@ -44,6 +44,10 @@ export const Route = Schema.Struct({
   needsInternet: option(Schema.Boolean, true, 'False for a local radio or cable.'),
 });
 export type Route = typeof Route.Type;
+
+/** Whether a route leads to a server's socket, and not to a gateway. */
+export const isRealRoute = (route: Route): route is Route & { readonly address: string } =>
+  route.address?.includes('://') === true;
 
 export const defaultRoute: Route = Schema.decodeSync(Route)({ name: 'route' });
 
@@ -143,7 +147,16 @@ export function checkedOptions(section: ValueMap, { counts }: Pick<PrepareInput,
 }
 
 export function adviceOn(section: ValueMap): readonly string[] {
-  const { routes, policy, policyOf, privacyFloor } = section as TunnelOptions;
+  const options = section as TunnelOptions;
+  const real = options.owner === 'workload' ? options.routes.filter(isRealRoute) : [];
+  const closed = real.map(
+    ({ name }) =>
+      `the route "${name}" has a real address: a deployment with carry dials it, but in a run it stays closed`,
+  );
+  return [...adviceOnPrivacy(options), ...closed];
+}
+
+function adviceOnPrivacy({ routes, policy, policyOf, privacyFloor }: TunnelOptions): readonly string[] {
   const isStuck =
     [policy, ...Object.values(policyOf)].includes('privacy-first') &&
     !routes.some(({ privacy }) => privacy >= privacyFloor);

@@ -1,0 +1,68 @@
+/** What `orrery deploy` adds for real routes: the certificate of the tunnel-server, which its clients pin. */
+import { X509Certificate } from 'node:crypto';
+import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { DeploymentRequest, SystemDeployment } from '../../../live/service/live-services.ts';
+import { SectionRefused } from '../../../protocols/define.ts';
+import { makeCertificate } from '../carriers/certificate.ts';
+import { isKeyOf } from '../key-files.ts';
+import {
+  certificateFile,
+  certificateKeyFile,
+  certificateKeyOf,
+  hostsOf,
+  realRoutesOf,
+  whyUnfit,
+} from './real-routes.ts';
+
+/** Clients pin it, and a new one has to reach all of them at once. */
+const validDays = 3_650;
+
+export async function deployRoutes(request: DeploymentRequest): Promise<SystemDeployment> {
+  const { scenario } = request;
+  const routes = realRoutesOf(scenario);
+  const server = makeNodeId('tunnel-server', scenario.nodes['tunnel-server']![0]!);
+  const ports = routes.map(({ protocol, port }) => ({ protocol, port }));
+  const words = routes.map(
+    ({ name, host, protocol, port }) =>
+      `The route ${name} needs ${protocol} port ${port} of ${host} to lead to ${server}.`,
+  );
+  const hosts = hostsOf(routes);
+  if (hosts.length === 0) return { files: new Map(), ports, words };
+  const { pem, news } = await chooseCertificate(server, hosts, request);
+  return { files: new Map([[certificateFile, pem]]), ports, words: [...words, ...news] };
+}
+
+/** Keeps the present one while it fits. One with another key is the user's own, and is never replaced. */
+async function chooseCertificate(
+  server: NodeId,
+  hosts: readonly string[],
+  { secretOf, present }: DeploymentRequest,
+): Promise<{ readonly pem: string; readonly news: readonly string[] }> {
+  const [secret, pem] = [secretOf(server), present(certificateFile)];
+  const key = secret && certificateKeyOf(secret);
+  const keyPlace = `${certificateKeyFile} in the data folder of ${server}`;
+  if (pem !== undefined) {
+    const found = certificateIn(pem);
+    const unfit = found === undefined ? 'holds no certificate' : whyUnfit(found, hosts);
+    const isMadeHere = found !== undefined && key !== undefined && isKeyOf(found, key);
+    const news = isMadeHere ? [] : [`Kept your own ${certificateFile}. Its private key must be ${keyPlace}.`];
+    if (unfit === undefined) return { pem, news };
+    if (!isMadeHere) throw refusal(`${certificateFile} ${unfit}: replace it, or delete it to have one made`);
+  }
+  if (key === undefined) {
+    const remedy = `put one for ${hosts.join(', ')} into ${certificateFile}, and its key into ${keyPlace}`;
+    throw refusal(`a site keeps the key of ${server}, so no certificate can be made: ${remedy}`);
+  }
+  const news = pem === undefined ? [] : [`${certificateFile} is new: restart ${server} and all its clients with it.`];
+  return { pem: (await makeCertificate(hosts, validDays, key)).cert, news };
+}
+
+const refusal = (message: string): SectionRefused => new SectionRefused(message, ['tunnels', 'routes']);
+
+function certificateIn(pem: string): X509Certificate | undefined {
+  try {
+    return new X509Certificate(pem);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,141 @@
+/** Opens the real routes of an end that carries other nodes in a deployment. */
+import { existsSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
+import { join } from 'node:path';
+import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { Ways } from '../../../kernel/machines.ts';
+import { isLoopback } from '../../../live/node/control/loopback.ts';
+import type { Transport } from '../../../live/node/transport/transport.ts';
+import type { TransportRequest } from '../../../live/service/live-services.ts';
+import { NodeRefused } from '../../../live/service/node-refused.ts';
+import { readSecret } from '../../../live/service/secret-file.ts';
+import { SectionRefused } from '../../../protocols/define.ts';
+import type { TunnelOptions } from '../../../protocols/tunnels/tunnel/options.ts';
+import { problemText } from '../../../scenario/problems.ts';
+import { CarrierFailure, defaultCarrierLimits, formatAddress, type Certificate } from '../carriers/carrier.ts';
+import { listen } from '../carriers/listen.ts';
+import { usualTicketPlaces } from '../configuration.ts';
+import { Dialer } from '../dialer.ts';
+import { isKeyOf, readChain } from '../key-files.ts';
+import { TunnelRefused } from '../refused.ts';
+import { CarrierTransport, queueBytesFor, type Dial } from '../transport.ts';
+import {
+  certificateFile,
+  certificateKeyFile,
+  certificateKeyOf,
+  hostsOf,
+  realRoutesOf,
+  whyUnfit,
+  type RealRoute,
+} from './real-routes.ts';
+import { RoutedTransport } from './routed-transport.ts';
+
+type Chain = Awaited<ReturnType<typeof readChain>>;
+
+const optionsOf = ({ network }: TransportRequest): TunnelOptions =>
+  network.scenario.sections['tunnels'] as TunnelOptions;
+
+/** Rejects with `NodeRefused`, and then leaves nothing open. */
+export async function startRoutes(request: TransportRequest): Promise<Transport> {
+  try {
+    return await start(request);
+  } catch (error) {
+    if (error instanceof SectionRefused) throw new NodeRefused(`${error.path.join('.')}: ${error.message}`);
+    throw error instanceof TunnelRefused || error instanceof CarrierFailure ? new NodeRefused(error.message) : error;
+  }
+}
+
+async function start(request: TransportRequest): Promise<Transport> {
+  const { network, specification, options, startLibp2p } = request;
+  const isServer = specification.role.name === 'tunnel-server';
+  if (!isServer && options.proxy !== undefined) {
+    throw new NodeRefused(`${options.id} dials its real routes itself, and cannot use a proxy: leave out the proxy`);
+  }
+  const routes = realRoutesOf(network.scenario);
+  const chain = await chainOf(request, routes);
+  const real = new CarrierTransport({
+    protocol: specification.role.protocols[0]!.name,
+    events: options.events,
+    queueBytesMax: queueBytesFor(optionsOf(request).buffer),
+    dial: isServer ? undefined : dialOf(request, routes, chain?.pem),
+  });
+  const gateways = directGatewaysOf(request);
+  const transport = new RoutedTransport(real, new Set(gateways));
+  try {
+    if (isServer) await listenOn(routes, chain && certificateOf(request, chain), request, transport);
+    if (gateways.length > 0) transport.libp2p = await startLibp2p(options);
+  } catch (error) {
+    await transport.abort();
+    throw error;
+  }
+  return transport;
+}
+
+/** The gateways of routes that are neither on this machine nor carried. */
+function directGatewaysOf(request: TransportRequest): NodeId[] {
+  const { scenario } = request.network;
+  const ways = new Ways(scenario);
+  const all = (scenario.nodes['gateway'] ?? []).map((index) => makeNodeId('gateway', index));
+  const used = new Set(optionsOf(request).routes.map(({ address }, index) => address ?? all[index]));
+  return all.filter((gateway) => used.has(gateway) && ways.between(request.options.id, gateway).kind === 'direct');
+}
+
+/** Undefined if no route uses TLS. */
+async function chainOf({ network }: TransportRequest, routes: readonly RealRoute[]): Promise<Chain | undefined> {
+  const [hosts, folder] = [hostsOf(routes), network.sharedFolder ?? '.'];
+  if (hosts.length === 0) return undefined;
+  const file = join(folder, certificateFile);
+  const remedy = 'run `orrery deploy` again, and bring that file to every machine';
+  if (!existsSync(file)) throw new NodeRefused(`${file} is missing, which the real routes of tunnels need: ${remedy}`);
+  const chain = await readChain(folder, certificateFile);
+  const unfit = whyUnfit(chain.first, hosts);
+  if (unfit !== undefined) throw new NodeRefused(`${file} ${unfit}: ${remedy}`);
+  return chain;
+}
+
+function certificateOf({ folder, options }: TransportRequest, { pem, first }: Chain): Certificate {
+  const file = join(folder, certificateKeyFile);
+  const given = existsSync(file) ? readSecret(file) : undefined;
+  if (given?.kind === 'refused') throw new NodeRefused(problemText(given.problem));
+  const key = given?.text ?? certificateKeyOf(options.secret);
+  if (isKeyOf(first, key)) return { cert: pem, key };
+  const remedy = `put its private key into ${file}, or delete it and run \`orrery deploy\` again`;
+  throw new NodeRefused(`${options.id} does not have the key of ${certificateFile}: ${remedy}`);
+}
+
+function dialOf(request: TransportRequest, real: readonly RealRoute[], trust: string | undefined): Dial {
+  const routes = real.map(({ name, address }) => ({ name, address, shaping: 'none', looksLike: 'node' }) as const);
+  const whenRefused = "Compare the roster, the scenario and the clock with those of the server's machine.";
+  const settings = { routes, profile: optionsOf(request).profile, ticketPlaces: usualTicketPlaces, whenRefused };
+  const dialer = new Dialer(settings, trust, request.options.log ?? (() => {}));
+  return async (address, ticket, signal) => {
+    const route = routes.find((one) => one.address === address);
+    const pipe = route && (await dialer.dial(address, ticket, signal));
+    if (typeof pipe === 'object') dialer.problems.delete(route!.name); // Its next failure is logged again.
+    return pipe;
+  };
+}
+
+async function listenOn(
+  routes: readonly RealRoute[],
+  certificate: Certificate | undefined,
+  { network, options }: TransportRequest,
+  transport: RoutedTransport,
+): Promise<void> {
+  // All clients may be in one network, and each may hold a link while it opens the next.
+  const links = 2 * (network.scenario.nodes['tunnel-client']?.length ?? 0);
+  const { sessionsMax, sessionsOfNetworkMax, connectionsMax, connectionsOfNetworkMax } = defaultCarrierLimits;
+  const limits = {
+    sessionsMax: sessionsMax + links,
+    sessionsOfNetworkMax: sessionsOfNetworkMax + links,
+    connectionsMax: connectionsMax + 2 * links,
+    connectionsOfNetworkMax: connectionsOfNetworkMax + 2 * links,
+  };
+  const refused = (reason: string): void => options.events.turnedAway(reason, undefined);
+  for (const route of routes) {
+    // The host may be a public name, a resolver or a router's address, which this machine does not have.
+    const host = isLoopback(route.host) ? route.host : isIPv6(route.host) ? '::' : '0.0.0.0';
+    const address = formatAddress({ ...route, host });
+    transport.listeners.push(await listen(address, { certificate, admit: transport.admit, refused, limits }));
+  }
+}
