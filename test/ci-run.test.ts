@@ -23,6 +23,8 @@ afterEach(() => {
 
 /** Programs that some tests need, which .ci/run installs where they are missing. */
 const needed = {
+  cc: '',
+  'c++': '',
   chromium: 'exit 0',
   initdb: 'exit 0',
   nft: 'exit 0',
@@ -203,6 +205,14 @@ describe.each([
     package: 'openssh-client',
     there: 'releases: there is OpenSSH',
     tests: 'tests of signed releases',
+  },
+  {
+    about: 'clients',
+    name: 'GCC',
+    program: 'cc',
+    package: 'g++',
+    there: 'clients: there is a C compiler',
+    tests: 'tests of the C client',
   },
 ] as const)('$about: what some tests need', ({ about, name, program, package: wanted, there, tests }) => {
   const aptGet = 'echo "apt-get $*"';

@@ -23,6 +23,8 @@ import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { pageFiles } from '../src/explorer/page-files.ts';
 import { formerPaths } from '../src/scenario/former-paths.ts';
+import { hasCompilers } from './api/c/compiler.ts';
+import { expectExampleToCarryMessages } from './api/c/example.ts';
 import { readPromises } from './compatibility/promises.ts';
 import { brokenLinks, readPages } from './docs/pages.ts';
 import { writeEmbeddingProject } from './support/embedding-project.ts';
@@ -206,6 +208,10 @@ describe('the packed package', () => {
     const ended = spawnSync(process.execPath, words, { cwd: writeEmbeddingProject(project, type), encoding: 'utf8' });
     expect(ended).toMatchObject({ stdout: 'Mars\n', stderr: '', status: 0 });
   });
+
+  test.skipIf(!hasCompilers)('brings a C client whose example sends and receives a message (needs a C compiler)', () =>
+    expectExampleToCarryMessages(installed),
+  );
 
   test('embeds nodes under vitest', () => {
     const cwd = writeEmbeddingProject(project, 'module');

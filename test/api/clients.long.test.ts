@@ -17,6 +17,7 @@ import { freePorts, freeRange } from '../support/ports.ts';
 import { previousRelease } from '../support/previous-release.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
+import { compile, hasCompilers } from './c/compiler.ts';
 import { needsGo, runGo } from './go.ts';
 import { needsPython, outputOf, runPython } from './python.ts';
 
@@ -209,4 +210,10 @@ it('the examples of the manual print what their comments say, and both clients r
   expect(await runPython(`from orrery_client import NodeClient\n${signatures}`)).toBe(
     `${Buffer.from(certificate!.signatures[0]!).toString('hex')}\n`,
   );
+});
+
+it.skipIf(!hasCompilers)('the C example of the manual prints what its comments say (needs a C compiler)', async () => {
+  const [example, folder] = [exampleIn('c', await lonelyValidator()), temporaryFolder()];
+  writeFileSync(join(folder, 'main.c'), example);
+  expect(await outputOf(compile(repositoryRoot, join(folder, 'main.c'), folder))).toBe(promisedBy(example));
 });
