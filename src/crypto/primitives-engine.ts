@@ -19,7 +19,10 @@ export interface Aead {
   readonly open: Transform;
 }
 
-export interface Engine extends Pick<Primitives, 'hash' | 'mac' | 'keystream' | 'counterStream' | 'publicKey'> {
+type Shortcut = 'hashesAfter' | 'xorKeystream';
+type Unchecked = 'hash' | 'mac' | 'keystream' | 'counterStream' | 'publicKey' | Shortcut;
+
+export interface Engine extends Pick<Primitives, Unchecked> {
   readonly chaChaPoly: Aead;
   readonly aesGcm: Aead;
   /** Throws for a public key of low order. */
@@ -55,6 +58,18 @@ function ciphersOf(engine: Engine): Readonly<Record<CipherName, Aead>> {
       open: (key, nonce, bound, sealed) =>
         obfuscate(sha256, nonce, open(passwordKey(sha256, key), nonce, bound, sealed)),
     },
+  };
+}
+
+function shortcutsOf({ hashesAfter, xorKeystream }: Engine): Pick<Primitives, Shortcut> {
+  return {
+    ...(hashesAfter && { hashesAfter }),
+    ...(xorKeystream && {
+      xorKeystream(key, target) {
+        assert(key.length === keyBytes, 'the key of a stream has 32 bytes');
+        xorKeystream(key, target);
+      },
+    }),
   };
 }
 
@@ -120,5 +135,6 @@ export function primitivesOf(engine: Engine): Primitives {
     sign: (secret, bytes) => engine.signatures.signerOf(secret).sign(bytes),
     verify: (verifyingKey, bytes, signature) => engine.signatures.verify(signature, bytes, verifyingKey),
     ...rsaOf(engine.rsa),
+    ...shortcutsOf(engine),
   };
 }

@@ -29,6 +29,8 @@ export interface Primitives {
   /** Set on the simulator's stand-ins, so that cryptography outside this interface can use its own (crypto/bls). */
   readonly isStandIn?: boolean;
   hash(hash: HashName, bytes: Uint8Array): Uint8Array;
+  /** The SHA-256 of `head` and each tail, which have at most 1 KiB. It is there only where it is faster than `hash`. */
+  hashesAfter?(head: Uint8Array, tails: readonly Uint8Array[]): Uint8Array[];
   /** HMAC (RFC 2104). */
   mac(hash: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array;
   /** Compares in constant time. */
@@ -49,6 +51,8 @@ export interface Primitives {
    * nothing.
    */
   keystream(key: Uint8Array, length: number): Uint8Array;
+  /** XORs `keystream` into `target`. It is there only where that is faster than making the stream. */
+  xorKeystream?(key: Uint8Array, target: Uint8Array): void;
   /**
    * The AES-256 stream in counter mode (SP 800-38A §6.5), from a block of 16 bytes. The result shares its buffer with
    * nothing.

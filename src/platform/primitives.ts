@@ -20,6 +20,7 @@ import {
   type KeyObject,
 } from 'node:crypto';
 import { joinCiphertext } from '../crypto/ciphertext.ts';
+import { sha256sAfter } from '../crypto/digest.ts';
 import { primitivesOf, type Aead, type Engine } from '../crypto/primitives-engine.ts';
 import { chaChaPolyPure } from '../crypto/primitives-pure.ts';
 import { keyBytes, tagBytes, type HashName, type Primitives } from '../crypto/primitives.ts';
@@ -224,6 +225,7 @@ const rsa: RsaEngine = {
 
 export const engineNode: Engine = {
   hash: digestOf,
+  hashesAfter: sha256sAfter,
   mac: macOf,
   chaChaPoly: { seal: chaChaPoly('seal'), open: chaChaPoly('open') },
   aesGcm: aeadOf('aes-256-gcm'),

@@ -12,6 +12,7 @@ interface Sodium {
   crypto_scalarmult(product: Uint8Array, scalar: Uint8Array, point: Uint8Array): void;
   crypto_scalarmult_base(product: Uint8Array, scalar: Uint8Array): void;
   crypto_stream_chacha20_ietf(stream: Uint8Array, nonce: Uint8Array, key: Uint8Array): void;
+  crypto_stream_chacha20_ietf_xor(output: Uint8Array, input: Uint8Array, nonce: Uint8Array, key: Uint8Array): void;
 }
 
 /**
@@ -23,7 +24,7 @@ const slot = (index: number): Uint8Array => scratch.subarray(index * keyBytes, (
 const [secretSpace, pointSpace, productSpace] = [slot(0), slot(1), slot(2)];
 const nonce = new Uint8Array(12);
 
-function withSecret(secret: Uint8Array, work: () => Uint8Array): Uint8Array {
+function withSecret<Result>(secret: Uint8Array, work: () => Result): Result {
   secretSpace.set(secret);
   try {
     return work();
@@ -59,5 +60,7 @@ export function primitivesSodium(): Primitives | undefined {
         sodium.crypto_stream_chacha20_ietf(stream, nonce, secretSpace);
         return stream === productSpace ? stream.slice() : stream;
       }),
+    xorKeystream: (key, target) =>
+      withSecret(key, () => sodium.crypto_stream_chacha20_ietf_xor(target, target, nonce, secretSpace)),
   });
 }

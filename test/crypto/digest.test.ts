@@ -1,8 +1,9 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { sha256Pure } from '../../src/crypto/digest.ts';
-import { toHex } from '../../src/kernel/bytes.ts';
+import { sha256Pure, sha256sAfter } from '../../src/crypto/digest.ts';
+import { concatBytes, toHex } from '../../src/kernel/bytes.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
+import { randomBytes } from '../support/random.ts';
 
 const text = (ascii: string) => Uint8Array.from(ascii, (letter) => letter.charCodeAt(0));
 
@@ -46,5 +47,23 @@ describe('SHA-256', () => {
     const whole = text('xxabcxx');
     expect(sha256Node(whole.subarray(2, 5))).toEqual(sha256Node(text('abc')));
     expect(sha256Pure(whole.subarray(2, 5))).toEqual(sha256Node(text('abc')));
+  });
+});
+
+describe('SHA-256 of several tails after one head', () => {
+  it('is that of the joined bytes, wherever the blocks end', () => {
+    const tails = [1, 0, 55, 1_024, 56, 64, 32].map((length) => randomBytes(length));
+    for (const length of [...Array.from({ length: 130 }, (_, index) => index), 1_023, 1_024]) {
+      const head = randomBytes(length);
+      expect(sha256sAfter(head, tails).map(toHex)).toEqual(
+        tails.map((tail) => toHex(sha256Node(concatBytes(head, tail)))),
+      );
+    }
+  });
+
+  it('refuses more than 1 KiB', () => {
+    const long = new Uint8Array(1_025);
+    expect(() => sha256sAfter(long, [])).toThrow('at most 1 KiB');
+    expect(() => sha256sAfter(text(''), [long])).toThrow('at most 1 KiB');
   });
 });

@@ -38,6 +38,16 @@ it('is equal in all real implementations', () => {
   }
 });
 
+it('is added in place to its target, and to no byte beside it', () => {
+  for (const length of [0, 1, 32, 63, 64, 65, 1_024, 20_001]) {
+    const whole = new Uint8Array(length + 2).fill(0x5a);
+    sodium.xorKeystream!(key, whole.subarray(1, -1));
+    const added = primitivesPure.keystream(key, length).map((byte) => byte ^ 0x5a);
+    expect(toHex(whole)).toBe(`5a${toHex(added)}5a`);
+  }
+  expect(() => sodium.xorKeystream!(key.subarray(1), new Uint8Array(1))).toThrow('32 bytes');
+});
+
 describe.each(Object.entries({ primitivesPure, primitivesNode, sodium, standInPrimitives }))(
   '%s',
   (_, { keystream }) => {

@@ -1,7 +1,7 @@
 /**
  * What a mix spends on a Sphinx packet, without input and output: against its scalar multiplications by processor time,
- * and in packets a second by the clock, on one thread and on two. Each packet is new to the library, so that no
- * imported key is used again.
+ * and in packets a second by the clock, on one thread and on two, beside the rate of two threads that only multiply.
+ * Each packet is new to the library, so that no imported key is used again.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -26,9 +26,11 @@ const libraries: Readonly<Record<Case['library'], Primitives | undefined>> = {
 };
 const random = (bytes: number): Uint8Array => new Uint8Array(randomBytes(bytes));
 const warmUpCalls = 3_000;
-const spanMs = 1_000;
+const spanMs = 500;
 
-function workOf({ format, library }: Case): Readonly<Record<'wrap' | 'unwrap' | 'multiply', () => unknown>> {
+type Task = 'wrap' | 'unwrap' | 'multiply';
+
+function workOf({ format, library }: Case): Readonly<Record<Task, () => unknown>> {
   const primitives = libraries[library]!;
   const geometry = geometryOf({ format, hops: 5, payloadBytes: 1_024 });
   const secret = random(32);
@@ -51,16 +53,16 @@ function workOf({ format, library }: Case): Readonly<Record<'wrap' | 'unwrap' | 
   return work;
 }
 
-function packetsPerSecond(work: () => unknown): number {
+function callsPerSecond(work: () => unknown): number {
   const start = performance.now();
-  let packets = 0;
-  for (; performance.now() - start < spanMs; packets += 1) work();
-  return (1_000 * packets) / (performance.now() - start);
+  let calls = 0;
+  for (; performance.now() - start < spanMs; calls += 1) work();
+  return (1_000 * calls) / (performance.now() - start);
 }
 
-async function rateOf(workers: readonly Worker[]): Promise<number> {
+async function rateOf(task: Task, workers: readonly Worker[]): Promise<number> {
   const answers = workers.map((worker) => once(worker, 'message'));
-  for (const worker of workers) worker.postMessage(null, []);
+  for (const worker of workers) worker.postMessage(task, []);
   return (await Promise.all(answers)).reduce((sum, [rate]) => sum + Number(rate), 0);
 }
 
@@ -68,8 +70,8 @@ async function figuresOf(one: Case, repeat: number): Promise<Figure[]> {
   const work = workOf(one);
   const multiplications = one.format === 'nike' ? 2 : 1;
   const workers = [0, 1].map(() => new Worker(new URL(import.meta.url), { workerData: one }));
-  const runs: Record<'time' | 'ratio' | 'wrap' | 'one' | 'two', number>[] = [];
-  await rateOf(workers);
+  const runs: Record<'time' | 'ratio' | 'wrap' | 'one' | 'two' | 'allowed', number>[] = [];
+  await rateOf('unwrap', workers);
   while (runs.length < repeat) {
     const time = microseconds(work.unwrap);
     const ratio = time / (multiplications * microseconds(work.multiply));
@@ -77,8 +79,9 @@ async function figuresOf(one: Case, repeat: number): Promise<Figure[]> {
       time,
       ratio,
       wrap: microseconds(work.wrap),
-      one: await rateOf(workers.slice(0, 1)),
-      two: await rateOf(workers),
+      one: await rateOf('unwrap', workers.slice(0, 1)),
+      two: await rateOf('unwrap', workers),
+      allowed: (await rateOf('multiply', workers)) / multiplications,
     });
   }
   await Promise.all(workers.map((worker) => worker.terminate()));
@@ -94,6 +97,7 @@ async function figuresOf(one: Case, repeat: number): Promise<Figure[]> {
     figure('ratio', 'an unwrap against its scalar multiplications', '×', 2),
     figure('one', 'one thread', 'packets/s', 0),
     figure('two', 'two threads', 'packets/s', 0),
+    figure('allowed', 'two threads, scalar multiplications alone', 'packets/s', 0),
     figure('wrap', 'wrapping 5 hops', 'µs', 0),
   ];
 }
@@ -110,5 +114,5 @@ export async function sphinxFigures(repeat: number): Promise<readonly Figure[]> 
 
 if (!isMainThread && import.meta.main) {
   const work = workOf(workerData as Case);
-  parentPort?.on('message', () => parentPort?.postMessage(packetsPerSecond(work.unwrap), []));
+  parentPort?.on('message', (task: Task) => parentPort?.postMessage(callsPerSecond(work[task]), []));
 }

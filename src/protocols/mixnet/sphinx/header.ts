@@ -10,7 +10,7 @@ import { concatBytes } from '../../../kernel/bytes.ts';
 import { readCommands, writeCommands, type Commands } from './commands.ts';
 import { commandBytes, elementBytes, idBytes, macBytes, versionBytes, type Geometry } from './geometry.ts';
 import { blinded, keysOfMix, type HopKeys } from './keys.ts';
-import { xorInto } from './lioness.ts';
+import { xorInto } from './shortcuts.ts';
 
 /** Only the last hop has a recipient or the id of a reply. */
 export type Hop = Omit<Commands, 'next'> & { readonly id: Uint8Array; readonly publicKey: Uint8Array };
@@ -89,7 +89,8 @@ export function openHeader(
       versionBytes,
     );
     routing.copyWithin(0, hopBytes).set(stream.subarray(-hopBytes), routing.length - hopBytes);
-    packet.set(commands.next.subarray(idBytes), macAt);
+    // A view would first have this small array moved off the heap.
+    packet.set(commands.next.slice(idBytes), macAt);
   }
   return { keys, commands };
 }

@@ -3,6 +3,7 @@ import { ActRefused } from '../../../crypto/acts.ts';
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
 import { concatBytes } from '../../../kernel/bytes.ts';
 import { payloadKeyBytes, type Geometry } from './geometry.ts';
+import { hashesAfter } from './shortcuts.ts';
 
 export type Random = (bytes: number) => Uint8Array;
 
@@ -54,10 +55,8 @@ function nikeKeys(primitives: Primitives, streamBytes: number, element: Uint8Arr
  */
 function kemKeys(primitives: Primitives, streamBytes: number, element: Uint8Array, shared: Uint8Array): HopKeys {
   const streamAt = 2 * keyBytes + payloadKeyBytes;
-  const all = primitives.keystream(
-    primitives.hash('SHA256', concatBytes(kemInfo, shared, element)),
-    streamAt + streamBytes,
-  );
+  const [seed] = hashesAfter(primitives, concatBytes(kemInfo, shared), [element]);
+  const all = primitives.keystream(seed!, streamAt + streamBytes);
   const [mac, tag] = [all.subarray(0, keyBytes), all.slice(keyBytes, 2 * keyBytes)];
   return { element, mac, tag, payload: all.subarray(2 * keyBytes, streamAt), stream: all.subarray(streamAt) };
 }

@@ -4,37 +4,23 @@
  * place.
  */
 import { keyBytes, type Primitives } from '../../../crypto/primitives.ts';
-import { concatBytes } from '../../../kernel/bytes.ts';
+import { hashesAfter, xorInto, xorStream } from './shortcuts.ts';
 
-const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+export { xorInto };
 
-/** The mask may be longer than the target. */
-export function xorInto(target: Uint8Array, mask: Uint8Array): Uint8Array {
-  let at = 0;
-  // By words, a payload takes a fifth of the time. A view of a small array would cost more than it saves.
-  if (target.length > 64) {
-    const [words, masks] = [viewOf(target), viewOf(mask)];
-    for (const last = target.length - 4; at <= last; at += 4) {
-      words.setInt32(at, words.getInt32(at, true) ^ masks.getInt32(at, true), true);
-    }
-  }
-  for (; at < target.length; at += 1) target[at]! ^= mask[at]!;
-  return target;
-}
+const forwards = [1, 2, 3, 4].map((round) => Uint8Array.of(round));
+const backwards = forwards.toReversed();
 
-function applyRounds(primitives: Primitives, key: Uint8Array, block: Uint8Array, rounds: readonly number[]): void {
+function applyRounds(primitives: Primitives, key: Uint8Array, block: Uint8Array, rounds: readonly Uint8Array[]): void {
   const [left, right] = [block.subarray(0, keyBytes), block.subarray(keyBytes)];
-  const seed = concatBytes(key, Uint8Array.of(0));
-  for (const round of rounds) {
-    seed[key.length] = round;
-    const roundKey = primitives.hash('SHA256', seed);
-    if (round % 2 === 1) xorInto(right, primitives.keystream(xorInto(roundKey, left), right.length));
+  hashesAfter(primitives, key, rounds).forEach((roundKey, place) => {
+    if (rounds[place]![0]! % 2 === 1) xorStream(primitives, xorInto(roundKey, left), right);
     else xorInto(left, primitives.mac('SHA256', roundKey, right));
-  }
+  });
 }
 
 export const encryptBlock = (primitives: Primitives, key: Uint8Array, block: Uint8Array): void =>
-  applyRounds(primitives, key, block, [1, 2, 3, 4]);
+  applyRounds(primitives, key, block, forwards);
 
 export const decryptBlock = (primitives: Primitives, key: Uint8Array, block: Uint8Array): void =>
-  applyRounds(primitives, key, block, [4, 3, 2, 1]);
+  applyRounds(primitives, key, block, backwards);

@@ -81,12 +81,15 @@ export function wrap(
 export function unwrap(primitives: Primitives, geometry: Geometry, secret: Uint8Array, arrived: Uint8Array): Unwrapped {
   if (arrived.length !== geometry.packetBytes) throw new ActRefused('badLength');
   const packet = new Uint8Array(arrived);
-  const {
-    keys: { payload: key, tag },
-    commands: { next, replyId, ...others },
-  } = openHeader(primitives, geometry, secret, packet);
+  const { keys, commands } = openHeader(primitives, geometry, secret, packet);
+  const { tag } = keys;
   const block = packet.subarray(geometry.headerBytes);
-  decryptBlock(primitives, key, block);
+  decryptBlock(primitives, keys.payload, block);
+  // What a mix does most has a literal of its own, because the rest of an object is slow to copy.
+  if (commands.next !== undefined && commands.delay !== undefined && commands.recipient === undefined) {
+    return { kind: 'forward', tag, next: commands.next.slice(0, idBytes), packet, delay: commands.delay };
+  }
+  const { next, replyId, ...others } = commands;
   if (next !== undefined) return { kind: 'forward', tag, next: next.slice(0, idBytes), packet, ...others };
   if (replyId !== undefined) return { kind: 'reply', tag, replyId, payload: block.slice(), ...others };
   return { kind: 'deliver', tag, payload: payloadOf(block), ...others };

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ActRefused } from '../../../../src/crypto/acts.ts';
+import { primitivesPure } from '../../../../src/crypto/primitives-pure.ts';
 import { standInPrimitives } from '../../../../src/crypto/stand-in-primitives.ts';
 import { concatBytes, fromHex, toHex } from '../../../../src/kernel/bytes.ts';
 import { primitivesNode } from '../../../../src/platform/primitives.ts';
@@ -179,6 +180,22 @@ it.each(
   }),
 )('refuses %s', (_, commands) => {
   expect(() => readCommands(fromHex(commands.padEnd(4 * commandBytes, '0')))).toThrow(new ActRefused('badCommands'));
+});
+
+// The digests are those of commit e3e424ab, so nodes of both versions understand each other.
+it.for([
+  ['nike', '6d82a875e1ff3940a20cb357597a6c8777249c44b61bd69e794410207672d91b'],
+  ['kem', '12723c3cb0c78b6678ebd6c3aebc50407d90f5fc6e19e90b7c9fb01db10e5f34'],
+] as const)('a forwarded packet of %s has the same bytes with every library', ([format, digest]) => {
+  for (const primitives of [primitivesPure, primitivesNode, primitivesSodium()!]) {
+    const random = randomOf(new Uint8Array(32));
+    const geometry = geometryOf({ format, hops: 3, payloadBytes: 1_024 });
+    const secrets = [random(32), random(32)];
+    const path = secrets.map((secret) => ({ id: random(32), publicKey: primitives.publicKey(secret), delay: 50 }));
+    const step = unwrap(primitives, geometry, secrets[0]!, wrap(primitives, geometry, path, random(1_024), random));
+    const parts = step.kind === 'forward' ? [step.tag, step.next, step.packet] : [];
+    expect([step.delay, toHex(primitives.hash('SHA256', concatBytes(...parts)))]).toEqual([50, digest]);
+  }
 });
 
 it('LIONESS spreads a changed bit over its whole block, both ways', () => {
