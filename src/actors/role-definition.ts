@@ -78,7 +78,7 @@ export interface RoleDefinition {
   readonly publicOperations?: readonly string[];
   /** The kinds of messages that it takes from strangers in an open network; none by default. */
   readonly kindsOfStrangers?: readonly string[];
-  /** Operations that a program of the role's own serves, such as `orrery peer`. Scenarios can call them too. */
+  /** Operations that a program of the role's own serves, such as `orrery peer`. Scenarios and `orrery node` can too. */
   readonly hostedOperations?: Readonly<Record<string, HostedOperation>>;
   /** Lets a scenario's `carry` send the frames of other nodes on its machine over it. */
   readonly carrier?: CarrierDefinition;
@@ -142,6 +142,8 @@ export interface OperationDefinition {
 export interface HostedOperation extends OperationDefinition {
   /** Whether a call that was declined for this reason may have taken effect. Its outcome is then `unknown`. */
   readonly isInDoubt?: (reason: string) => boolean;
+  /** Turns a live result, whose private values are bytes, into what the control API of a node answers. */
+  readonly shown?: (result: Value) => Value;
 }
 
 export type OperationDefinitions = Readonly<Record<string, OperationDefinition>>;

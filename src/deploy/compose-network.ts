@@ -1,5 +1,5 @@
 /**
- * A live network as one Compose file: a service, a volume and a secret for each node.
+ * A live network as one Compose file: a service and a volume for each process, and a secret for each node.
  *
  * Services find each other by their names, which are those of the nodes. Only the control servers of clients and of
  * nodes with operations can be reached from outside the network, each at its own port on the loopback of the machine.
@@ -8,6 +8,7 @@
 import { Document, type YAMLMap } from 'yaml';
 import type { NodeId } from '../kernel/ids.ts';
 import { keyFileOf, tokenFile } from '../live/service/key-files.ts';
+import { membersLabel, mountedKeyOf } from '../live/service/machine/member-places.ts';
 import { nodeEnvironment } from '../live/service/node-environment.ts';
 import { nodeIdsOf } from '../live/service/roster.ts';
 import { cacheFolder, dataFolder } from './image.ts';
@@ -18,6 +19,8 @@ import {
   mountedFiles,
   nodesOf,
   nodesWith,
+  processesOf,
+  processOf,
   stopSeconds,
   type NetworkPlan,
 } from './network-plan.ts';
@@ -49,15 +52,15 @@ const literal = (text: string): string => text.replaceAll('$', () => '$$');
 
 /** The nodes that users ask, with their ports on this machine. */
 export function publishedPorts(plan: ComposePlan): ReadonlyMap<NodeId, number> {
-  const asked = new Set([...nodesWith('front', plan), ...nodesOf(plan.operated ?? [], plan.nodes)]);
-  return new Map([...asked].map((id, position) => [id, plan.firstControlPort + position]));
+  const asked = processesOf(plan, [...nodesWith('front', plan), ...nodesOf(plan.operated ?? [], plan.nodes)]);
+  return new Map(asked.map((id, position) => [id, plan.firstControlPort + position]));
 }
 
 /** The text of compose.yaml. */
 export function composeText(plan: ComposePlan): string {
-  const ids = nodeIdsOf(plan.nodes);
+  const ids = processesOf(plan);
   const ports = publishedPorts(plan);
-  const bootstraps = nodesWith('entrance', plan);
+  const bootstraps = processesOf(plan, nodesWith('entrance', plan));
   const isLaterThanBootstraps = bootstraps.length > 0 && bootstraps.length < ids.length;
   const afterBootstraps = Object.fromEntries(bootstraps.map((id) => [id, { condition: 'service_healthy' }]));
   const volumes = ids.some((id) => mayDownload(plan, id)) ? [...ids, cacheVolume] : ids;
@@ -70,7 +73,7 @@ export function composeText(plan: ComposePlan): string {
       volumes: Object.fromEntries(volumes.map((name) => [name, {}])),
       configs: Object.fromEntries(mountedFiles(plan).map((file) => [file, { file: `./${file}` }])),
       secrets: {
-        ...Object.fromEntries(ids.map((id) => [id, { file: `./keys/${keyFileOf(id)}` }])),
+        ...Object.fromEntries(nodeIdsOf(plan.nodes).map((id) => [id, { file: `./keys/${keyFileOf(id)}` }])),
         ...(ports.size > 0 ? { [tokenFile]: { file: `./keys/${tokenFile}` } } : {}),
       },
     },
@@ -119,25 +122,30 @@ function common(plan: ComposePlan) {
   };
 }
 
-/** The settings of one node; the token and a port only where it can be reached from outside. */
+/** The settings of one process; the token and a port only where it can be reached from outside. */
 function service(plan: ComposePlan, id: NodeId, port: number | undefined) {
-  const key = { source: id, target: `${dataFolder}/identity.pem` };
+  const members = processOf(plan, id);
+  const keys = members.map((source, position) => ({
+    source,
+    target: `${dataFolder}/${members.length === 1 ? 'identity.pem' : mountedKeyOf(position)}`,
+  }));
   const downloads = mayDownload(plan, id);
   const ofHub = downloads ? { XDG_CACHE_HOME: cacheFolder, ...hubVariables } : {};
   const data = (plan.mounts ?? [])
-    .filter(({ nodes }) => nodes.includes(id))
+    .filter(({ nodes }) => members.some((member) => nodes.includes(member)))
     .map(({ source, target }) => ({ type: 'bind', source: literal(source), target: literal(target), read_only: true }));
   const own = {
     environment: { ...nodeEnvironment, ORRERY_NODE_ID: id, ORRERY_VAULT_PASSPHRASE: null, ...ofHub },
     volumes: [`${id}:${dataFolder}`, ...(downloads ? [`${cacheVolume}:${cacheFolder}`] : []), ...data],
-    secrets: [key],
+    secrets: keys,
+    ...(members.length > 1 && { labels: { [membersLabel]: members.join(' ') } }),
   };
   if (port === undefined) return own;
   const token = `/run/secrets/${tokenFile}`;
   return {
     ...own,
     environment: { ...own.environment, ORRERY_NODE_CONTROL: `0.0.0.0:${controlPort}`, ORRERY_NODE_TOKEN_FILE: token },
-    secrets: [key, { source: tokenFile, target: token }],
+    secrets: [...keys, { source: tokenFile, target: token }],
     ports: [`127.0.0.1:${port}:${controlPort}`],
   };
 }

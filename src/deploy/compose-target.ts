@@ -1,11 +1,18 @@
 /** The target `compose` of a deployment: all of its files, as names and texts. The keys are made elsewhere. */
 import { parseNodeId } from '../kernel/ids.ts';
 import { shellWord } from '../kernel/plain-words.ts';
-import { nodeIdsOf } from '../live/service/roster.ts';
 import { composeText, publishedPorts, type ComposePlan } from './compose-network.ts';
 import { imageWords } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
-import { countWords, dataParagraph, filesOfContainers, keyWords, nodesWith } from './network-plan.ts';
+import {
+  countWords,
+  dataParagraph,
+  filesOfContainers,
+  keyWords,
+  machinesParagraph,
+  nodesWith,
+  processesOf,
+} from './network-plan.ts';
 
 /** All files of the target; services are found by the names of their nodes. */
 export function composeFiles(plan: ComposePlan): DeploymentFiles {
@@ -22,7 +29,7 @@ const containersMax = 1_023;
 
 function readme(plan: ComposePlan): string {
   const { folder, scenario, nodes } = plan;
-  const ids = nodeIdsOf(nodes);
+  const ids = processesOf(plan);
   const tooMany = `These are ${ids.length} containers, and one bridge of Linux takes ${containersMax}: give the network another driver.`;
   const lines = [
     `A live network of ${scenario} in containers of one machine: ${countWords(nodes)}.`,
@@ -30,6 +37,7 @@ function readme(plan: ComposePlan): string {
     '',
     ...imageWords(plan, false),
     ...dataParagraph(plan),
+    ...machinesParagraph(plan),
     '',
     nodesWith('entrance', plan).length === 0
       ? 'Start it:'

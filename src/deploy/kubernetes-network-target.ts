@@ -5,7 +5,6 @@
  * files, so no manifest holds a secret. The keys are made elsewhere.
  */
 import type { Value } from '../kernel/codec.ts';
-import { makeNodeId } from '../kernel/ids.ts';
 import { shellWord } from '../kernel/plain-words.ts';
 import { keyFileOf, tokenFile } from '../live/service/key-files.ts';
 import { nodeIdsOf } from '../live/service/roster.ts';
@@ -13,13 +12,12 @@ import { imageWords } from './image.ts';
 import {
   controlFolder,
   controlName,
-  hostOf,
   keysName,
   kubernetesNetwork,
-  podOf,
   sharedName,
   type KubernetesPlan,
 } from './kubernetes-network.ts';
+import { keyEntryOf, podSetsOf, podsOf } from './kubernetes-sets.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 import {
   controlPort,
@@ -27,6 +25,7 @@ import {
   dataParagraph,
   filesOfContainers,
   keyWords,
+  machinesParagraph,
   mountedFiles,
   sharedFiles,
 } from './network-plan.ts';
@@ -35,13 +34,14 @@ import { portableYaml } from './portable-yaml.ts';
 /** All files of the target. */
 export function kubernetesNetworkFiles(plan: KubernetesPlan): DeploymentFiles {
   const heading = '# Written by orrery deploy; README.txt beside it says what to do with it.\n';
+  const places = podsOf(plan);
   const objects = kubernetesNetwork(plan);
   // Probes come from outside of the pod, so the control server listens on all addresses; all other requests
   // need the token.
   const asked = { control: `0.0.0.0:${controlPort}`, tokenFile: `${controlFolder}/${tokenFile}` };
   const settings = { ...asked, journalMax: halfOf(plan.storage) };
   return new Map([
-    ...filesOfContainers(plan, (node) => hostOf(plan.name, node), settings),
+    ...filesOfContainers(plan, (node) => places.get(node)!.host, settings),
     ...objects.map(({ file, object }): [string, string] => [file, heading + portableYaml(object)]),
     [
       'kustomization.yaml',
@@ -74,17 +74,18 @@ export function tooLargeForCluster(files: DeploymentFiles): string | undefined {
 }
 
 function kustomization(plan: KubernetesPlan, resources: readonly string[]): Readonly<Record<string, Value>> {
-  const { name, nodes } = plan;
+  const { name } = plan;
   // The name of a Secret stays the same, so that adding nodes does not restart the running ones.
   const options = { disableNameSuffixHash: true };
-  const keys = Object.entries(nodes)
-    .filter(([, indices]) => indices.length > 0)
-    .map(([role, indices]) => {
-      const files = indices
-        .map((index) => makeNodeId(role, index))
-        .map((id) => `${podOf(name, id)}.pem=keys/${keyFileOf(id)}`);
-      return { name: keysName(name, role), files, options };
-    });
+  const places = podsOf(plan);
+  const keys = podSetsOf(plan).map(({ component, pods }) => {
+    const files = pods.flatMap((members) =>
+      members.map(
+        (id, position) => `${keyEntryOf(places.get(id)!.pod, position, members.length)}=keys/${keyFileOf(id)}`,
+      ),
+    );
+    return { name: keysName(name, component), files, options };
+  });
   return {
     apiVersion: 'kustomize.config.k8s.io/v1beta1',
     kind: 'Kustomization',
@@ -99,12 +100,13 @@ function readme(plan: KubernetesPlan): string {
   const selector = `-l app.kubernetes.io/instance=${name}`;
   const ids = nodeIdsOf(nodes);
   // The README's example uses a client, where there is one, because users send requests to clients.
-  const pod = podOf(name, ids.find((id) => id.startsWith('client-')) ?? ids[0]!);
+  const { pod } = podsOf(plan).get(ids.find((id) => id.startsWith('client-')) ?? ids[0]!)!;
   const lines = [
     `A live network of ${scenario} as StatefulSets of Kubernetes (1.33 or later): ${countWords(nodes)}.`,
     '',
     ...imageWords(plan, true),
     ...dataParagraph(plan),
+    ...machinesParagraph(plan),
     '',
     'Start it. The server has to merge, because the keys of many nodes are too long for an annotation:',
     `  kubectl apply --server-side -k ${shellWord(folder)}`,

@@ -1,22 +1,22 @@
 /**
- * A live network as objects of Kubernetes: a StatefulSet and a headless service for each role, as plain
- * values for YAML files.
+ * A live network as objects of Kubernetes: a StatefulSet and a headless service for each role
+ * (kubernetes-sets.ts), as plain values for YAML files.
  *
  * The pods of one StatefulSet share one template. So a node derives its number from its host name. An init
  * container gets only that node's key from the role's Secret and copies it into the node's own volume, so no
  * container ever sees the key of another node. Fields as in the API reference of Kubernetes 1.33.
  */
 import type { Value } from '../kernel/codec.ts';
-import { parseNodeId, type NodeId } from '../kernel/ids.ts';
+import { mountedKeyOf } from '../live/service/machine/member-places.ts';
 import { nodeEnvironment } from '../live/service/node-environment.ts';
 import { cacheFolder, dataFolder } from './image.ts';
 import { hubSettings, type KubernetesFile } from './kubernetes-job.ts';
+import { keyEntryOf, podSetsOf, type PodSet } from './kubernetes-sets.ts';
 import {
   configurationFolder,
   controlPort,
   mayDownload,
   nodePort,
-  nodesOf,
   sharedFiles,
   stopSeconds,
   type NetworkPlan,
@@ -38,28 +38,24 @@ export const sharedName = (name: string): string => `${name}-network`;
 export const controlName = (name: string): string => `${name}-control`;
 export const keysName = (name: string, role: string): string => `${name}-${role}-keys`;
 
-/** The name of a node's pod, as its StatefulSet assigns it. */
-export function podOf(name: string, node: NodeId): string {
-  const { role, index } = parseNodeId(node)!;
-  return `${name}-${role}-${index}`;
-}
-
-/** The host name of a node within its namespace. */
-export const hostOf = (name: string, node: NodeId): string => `${podOf(name, node)}.${name}-${parseNodeId(node)!.role}`;
-
 /** Files of the folder whose names a role could have. */
 const otherFiles = new Set([...sharedFiles, 'kustomization.yaml', 'network-policy.yaml', 'disruption-budget.yaml']);
 
 /** All objects except those that kustomize makes. */
 export function kubernetesNetwork(plan: KubernetesPlan): readonly KubernetesFile[] {
-  const roles = Object.keys(plan.nodes).filter((role) => plan.nodes[role]!.length > 0);
-  const files = roles.flatMap((role) => [
-    { file: `${role}-service.yaml`, object: headlessService(plan, role) },
-    { file: `${otherFiles.has(`${role}.yaml`) ? `${role}.set` : role}.yaml`, object: statefulSet(plan, role) },
-  ]);
+  const sets = podSetsOf(plan);
+  const roles = new Set(sets.flatMap((set) => set.roles));
+  const files = sets.flatMap((set) => {
+    const { component } = set;
+    const file = `${otherFiles.has(`${component}.yaml`) ? `${component}.set` : component}.yaml`;
+    return [
+      { file: `${component}-service.yaml`, object: headlessService(plan, component) },
+      { file, object: statefulSet(plan, set) },
+    ];
+  });
   const committee = plan.duties
     .map((duty) => duty.committee)
-    .filter((role) => roles.includes(role))
+    .filter((role) => roles.has(role))
     .map((role, index) => ({
       file: `${index === 0 ? '' : `${role}-`}disruption-budget.yaml`,
       object: disruptionBudget(plan, role),
@@ -88,23 +84,27 @@ function headlessService({ name }: KubernetesPlan, role: string): Fields {
   };
 }
 
-function statefulSet(plan: KubernetesPlan, role: string): Fields {
-  const { name, storage } = plan;
-  const labels = labelsOf(name, role);
-  const [first] = plan.nodes[role]!;
+/** With machines, the nodes of a role may be in several sets. This label marks their pods. */
+const runsLabel = (role: string): Record<string, string> => ({ [`orrery-runs/${role}`]: 'true' });
+
+function statefulSet(plan: KubernetesPlan, set: PodSet): Fields {
+  const { name, storage, machines } = plan;
+  const { component, roles, firstIndex, pods } = set;
+  const labels = labelsOf(name, component);
+  const runs = machines === undefined ? [] : roles.flatMap((role) => Object.entries(runsLabel(role)));
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
-    metadata: { name: `${name}-${role}`, labels },
+    metadata: { name: `${name}-${component}`, labels },
     spec: {
-      serviceName: `${name}-${role}`,
-      replicas: plan.nodes[role]!.length,
-      ...(first === 0 ? {} : { ordinals: { start: first! } }),
+      serviceName: `${name}-${component}`,
+      replicas: pods.length,
+      ...(firstIndex === 0 ? {} : { ordinals: { start: firstIndex } }),
       selector: { matchLabels: labels },
       // The members of a committee become ready only when all of them run, so they must start together.
       podManagementPolicy: 'Parallel',
-      updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: replacedAtOnce(role, plan) } },
-      template: { metadata: { labels }, spec: pod(plan, role) },
+      updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: replacedAtOnce(set, plan) } },
+      template: { metadata: { labels: { ...labels, ...Object.fromEntries(runs) } }, spec: pod(plan, set) },
       volumeClaimTemplates: [
         {
           metadata: { name: 'data', labels },
@@ -119,13 +119,13 @@ function statefulSet(plan: KubernetesPlan, role: string): Fields {
  * How many pods an upgrade replaces at one time. A committee must keep its majority, and bootstraps must stay
  * reachable; of other roles a tenth may be away. Before Kubernetes 1.35 pods are always replaced one by one.
  */
-const replacedAtOnce = (role: string, { duties }: KubernetesPlan): Value =>
-  duties.some(({ committee, entrance }) => role === committee || role === entrance) ? 1 : '10%';
+const replacedAtOnce = ({ roles }: PodSet, { duties }: KubernetesPlan): Value =>
+  duties.some(({ committee, entrance }) => roles.some((role) => role === committee || role === entrance)) ? 1 : '10%';
 
-const downloads = (plan: KubernetesPlan, role: string): boolean =>
-  nodesOf([role], plan.nodes).some((node) => mayDownload(plan, node));
+const downloads = (plan: KubernetesPlan, { pods }: PodSet): boolean =>
+  pods.some(([first]) => mayDownload(plan, first!));
 
-function pod(plan: KubernetesPlan, role: string): Fields {
+function pod(plan: KubernetesPlan, set: PodSet): Fields {
   const { name } = plan;
   return {
     // Kubernetes would set thousands of variables for services, which a node does not use.
@@ -141,14 +141,14 @@ function pod(plan: KubernetesPlan, role: string): Fields {
       // By default each mount opens all files to the group, and a node refuses such a vault.
       fsGroupChangePolicy: 'OnRootMismatch',
     },
-    initContainers: [ownKey(plan)],
-    containers: [nodeContainer(plan, role)],
+    initContainers: [ownKey(plan, set)],
+    containers: [nodeContainer(plan, set)],
     volumes: [
-      { name: 'keys', secret: { secretName: keysName(name, role), defaultMode: ownerAndGroup } },
+      { name: 'keys', secret: { secretName: keysName(name, set.component), defaultMode: ownerAndGroup } },
       { name: 'control', secret: { secretName: controlName(name), defaultMode: ownerAndGroup } },
       { name: 'network', configMap: { name: sharedName(name) } },
       { name: 'scratch', emptyDir: { sizeLimit: '1Gi' } },
-      ...(downloads(plan, role) ? [{ name: 'cache', emptyDir: {} }] : []),
+      ...(downloads(plan, set) ? [{ name: 'cache', emptyDir: {} }] : []),
     ],
   };
 }
@@ -166,9 +166,14 @@ const restricted: Value = {
  * Copies the node's key into its folder, and makes the files there private again: some storage drivers apply fsGroup
  * at every mount.
  */
-function ownKey({ image }: KubernetesPlan): Fields {
-  const copy = `install -m 0600 ${keyMount} ${dataFolder}/identity.pem`;
-  const close = `find ${dataFolder} -maxdepth 1 -type f -user "\`id -u\`" -exec chmod go= {} +`;
+function ownKey({ image }: KubernetesPlan, { roles: { length: count } }: PodSet): Fields {
+  const keys = Array.from({ length: count }, (_, position) => ({
+    mountPath: count === 1 ? keyMount : `${keyMount}.${position}`,
+    subPathExpr: keyEntryOf('$(POD_NAME)', position, count),
+    copy: `${dataFolder}/${count === 1 ? 'identity.pem' : mountedKeyOf(position)}`,
+  }));
+  const copy = keys.map((key) => `install -m 0600 ${key.mountPath} ${key.copy}`).join(' && ');
+  const close = `find ${dataFolder} -maxdepth ${count === 1 ? 1 : 2} -type f -user "\`id -u\`" -exec chmod go= {} +`;
   return {
     name: 'own-key',
     image,
@@ -177,22 +182,22 @@ function ownKey({ image }: KubernetesPlan): Fields {
     resources: { requests: { cpu: '10m', memory: '16Mi' }, limits: { memory: '64Mi' } },
     securityContext: restricted,
     volumeMounts: [
-      { name: 'keys', mountPath: keyMount, subPathExpr: '$(POD_NAME).pem', readOnly: true },
+      ...keys.map(({ mountPath, subPathExpr }) => ({ name: 'keys', mountPath, subPathExpr, readOnly: true })),
       { name: 'data', mountPath: dataFolder },
     ],
   };
 }
 
-function nodeContainer(plan: KubernetesPlan, role: string): Fields {
+function nodeContainer(plan: KubernetesPlan, set: PodSet): Fields {
   const { name, image, memoryMib } = plan;
-  const hasCache = downloads(plan, role);
+  const hasCache = downloads(plan, set);
   const variables = { ...nodeEnvironment, TMPDIR: '/scratch', ...(hasCache ? { XDG_CACHE_HOME: cacheFolder } : {}) };
   const memory = `${memoryMib}Mi`;
   const asked = (path: string): Value => ({ httpGet: { path, port: 'control' }, timeoutSeconds: 5 });
   return {
     name: 'node',
     image,
-    args: ['node', '--config', `${configurationFolder}/node.yaml`, '--role', role, '--index', 'hostname'],
+    args: ['node', '--config', `${configurationFolder}/node.yaml`, '--role', set.roles[0]!, '--index', 'hostname'],
     env: Object.entries(variables).map(([variable, value]) => ({ name: variable, value })),
     envFrom: [{ secretRef: { name: `${name}-vault`, optional: true } }, ...(hasCache ? [hubSettings(name)] : [])],
     ports: [
@@ -219,9 +224,13 @@ function nodeContainer(plan: KubernetesPlan, role: string): Fields {
 }
 
 /** Allows traffic only between nodes of the network, and to the name server. */
-function networkPolicy({ name, added }: KubernetesPlan): Fields {
+function networkPolicy({ machines = [], name, added }: KubernetesPlan): Fields {
+  const nodesOfPodMax = machines.reduce((most, { length }) => Math.max(most, length), 1);
   const others = [{ podSelector: { matchLabels: labelsOf(name) } }];
-  const ports = [{ protocol: 'TCP', port: nodePort }, ...(added?.ports ?? [])];
+  const ports = [
+    ...Array.from({ length: nodesOfPodMax }, (_, offset) => ({ protocol: 'TCP', port: nodePort + offset })),
+    ...(added?.ports ?? []),
+  ];
   const names = [
     { protocol: 'UDP', port: 53 },
     { protocol: 'TCP', port: 53 },
@@ -240,8 +249,12 @@ function networkPolicy({ name, added }: KubernetesPlan): Fields {
 }
 
 /** Lets the roles that download a model use HTTPS. A policy cannot name the hub's hosts. */
-function hubPolicies({ name, fetchingNodes = [] }: KubernetesPlan): KubernetesFile[] {
-  const roles = [...new Set(fetchingNodes.map((node) => parseNodeId(node)!.role))];
+function hubPolicies(plan: KubernetesPlan): KubernetesFile[] {
+  const { name, fetchingNodes = [] } = plan;
+  const sets = podSetsOf(plan);
+  const roles = [
+    ...new Set(fetchingNodes.map((node) => sets.find(({ pods }) => pods.flat().includes(node))!.component)),
+  ];
   if (roles.length === 0) return [];
   const ofRoles = { key: 'app.kubernetes.io/component', operator: 'In', values: roles };
   const spec = {
@@ -259,13 +272,14 @@ function hubPolicies({ name, fetchingNodes = [] }: KubernetesPlan): KubernetesFi
  * Only one member may be evicted at a time, so that the others stay a majority even when one of them fails
  * meanwhile.
  */
-function disruptionBudget({ name }: KubernetesPlan, role: string): Fields {
+function disruptionBudget({ name, machines }: KubernetesPlan, role: string): Fields {
   const labels = labelsOf(name, role);
+  const matchLabels = machines === undefined ? labels : { ...labelsOf(name), ...runsLabel(role) };
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
     metadata: { name: `${name}-${role}`, labels },
-    spec: { maxUnavailable: 1, selector: { matchLabels: labels } },
+    spec: { maxUnavailable: 1, selector: { matchLabels } },
   };
 }
 

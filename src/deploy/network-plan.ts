@@ -7,6 +7,7 @@
  */
 import type { RoleDuties } from '../actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import type { Machine } from '../kernel/machines.ts';
 import { addressAt, addressOfPeer, type NodePlace } from '../live/node/node-address.ts';
 import { summaryFile } from '../live/service/data-summary.ts';
 import type { SystemDeployment } from '../live/service/live-services.ts';
@@ -25,6 +26,10 @@ export interface NetworkPlan extends ImageUse {
   /** Memory of one node, in MiB. */
   readonly memoryMib: number;
   readonly nodes: ResolvedScenario['nodes'];
+  /** The nodes that share a process. It has the name of its first node. */
+  readonly machines?: readonly Machine[] | undefined;
+  /** The nodes that never listen, because all their frames are local or carried. */
+  readonly unlinked?: ReadonlySet<NodeId>;
   readonly duties: readonly RoleDuties[];
   /** The roles with operations. Their nodes get a token, and their control servers can be reached. */
   readonly operated?: readonly string[];
@@ -66,9 +71,20 @@ export const mountedFiles = ({ mountsSummary = false, added }: NetworkPlan): rea
   ...(added?.files.keys() ?? []),
 ];
 
+type Placing = Pick<NetworkPlan, 'nodes' | 'machines'>;
+
+/** The nodes of the process that runs a node, in id order. */
+export const processOf = ({ machines }: Placing, id: NodeId): Machine =>
+  machines?.find((machine) => machine.includes(id)) ?? [id];
+
+/** The processes of these nodes, each by the id of its first node. By default, those of all nodes. */
+export function processesOf(plan: Placing, nodes: readonly NodeId[] = nodeIdsOf(plan.nodes)): readonly NodeId[] {
+  return [...new Set(nodes.map((id) => processOf(plan, id)[0]!))];
+}
+
 /** Whether a node's container gets a writable cache, and the settings of the hub. */
-export const mayDownload = ({ fetchingNodes = [], hasProgram = false }: NetworkPlan, node: NodeId): boolean =>
-  hasProgram || fetchingNodes.includes(node);
+export const mayDownload = (plan: NetworkPlan, node: NodeId): boolean =>
+  plan.hasProgram === true || processOf(plan, node).some((member) => plan.fetchingNodes?.includes(member) === true);
 
 /** The grace period for a node's shutdown, in seconds. */
 export const stopSeconds = 30;
@@ -94,7 +110,7 @@ export function nodesWithToken({ operated = [], nodes, signed }: Omit<NetworkPla
 
 /** The configuration that all nodes share, except paths and ports. */
 export function commonWords(plan: NetworkPlan, placeOf: (node: NodeId) => NodePlace): WrittenNodeWords {
-  const bootstraps = nodesWith('entrance', plan);
+  const bootstraps = nodesWith('entrance', plan).filter((id) => plan.unlinked?.has(id) !== true);
   return {
     ...(plan.overrides.length === 0 ? {} : { set: plan.overrides }),
     bootstrap: bootstraps.map((id) => addressOfPeer(placeOf(id), plan.publicKeys.get(id)!)),
@@ -103,19 +119,21 @@ export function commonWords(plan: NetworkPlan, placeOf: (node: NodeId) => NodePl
 }
 
 /** The roster with the address of every node. */
-export function rosterOf({ nodes, publicKeys }: NetworkPlan, placeOf: (node: NodeId) => NodePlace): string {
-  return rosterText(
-    nodeIdsOf(nodes).map((id) => ({ id, publicKey: publicKeys.get(id)!, addresses: [addressAt(placeOf(id))] })),
-  );
+export function rosterOf({ nodes, publicKeys, unlinked }: NetworkPlan, placeOf: (node: NodeId) => NodePlace): string {
+  const addressesOf = (id: NodeId): string[] => (unlinked?.has(id) === true ? [] : [addressAt(placeOf(id))]);
+  return rosterText(nodeIdsOf(nodes).map((id) => ({ id, publicKey: publicKeys.get(id)!, addresses: addressesOf(id) })));
 }
 
-/** The files for every container, and those for building the image. */
+/** The files for every container, and those for building the image. `hostOf` is asked for the first node of a process. */
 export function filesOfContainers(
   plan: NetworkPlan,
   hostOf: (node: NodeId) => string,
   settings: WrittenNodeWords,
 ): DeploymentFiles {
-  const placeOf = (node: NodeId): NodePlace => ({ host: hostOf(node), port: nodePort });
+  const placeOf = (node: NodeId): NodePlace => {
+    const members = processOf(plan, node);
+    return { host: hostOf(members[0]!), port: nodePort + members.indexOf(node) };
+  };
   const words: WrittenNodeWords = {
     scenario: 'scenario.yaml',
     roster: 'roster.json',
@@ -145,6 +163,16 @@ export function countWords(nodes: NetworkPlan['nodes']): string {
     .filter(([, indices]) => indices.length > 0)
     .map(([role, { length }]) => `${length} ${role}`)
     .join(', ');
+}
+
+/** The paragraph on nodes that share a process, for README.txt. */
+export function machinesParagraph({ machines = [] }: NetworkPlan): string[] {
+  if (machines[0] === undefined) return [];
+  return [
+    '',
+    `Nodes that the scenario puts on one machine run in one process, named after the first: ${machines[0][0]} runs ${machines[0].join(', ')}.`,
+    'Its control server answers for all of them, and for each below /v1/nodes/ID.',
+  ];
 }
 
 /** The paragraph on data files, for README.txt. */

@@ -2,7 +2,7 @@
  * The target `systemd` of a deployment: a folder for each machine, with a folder for each of its nodes.
  *
  * Nodes are assigned to the machines in turn, so that a committee is spread over them. On one machine each
- * node has two ports of its own: one for its peers, and the next one for its control server. Nodes run as
+ * process has ports of its own: one for each of its nodes, and the next one for its control server. Nodes run as
  * services of a user, in the same folder on every machine; nothing needs root. The caller adds the keys.
  */
 import { hash } from 'node:crypto';
@@ -13,7 +13,6 @@ import { addressAt, type NodePlace } from '../live/node/node-address.ts';
 import { tokenFile } from '../live/service/key-files.ts';
 import { nodeEnvironment } from '../live/service/node-environment.ts';
 import type { NodeWords } from '../live/service/node-words.ts';
-import { nodeIdsOf } from '../live/service/roster.ts';
 import { yamlText } from '../scenario/yaml-text.ts';
 import { objectName, type DeploymentFiles } from './kubernetes-target.ts';
 import {
@@ -21,9 +20,12 @@ import {
   countWords,
   dataParagraph,
   keyWords,
+  machinesParagraph,
   nodePort,
   nodesOf,
   nodesWithToken,
+  processesOf,
+  processOf,
   rosterOf,
   stopSeconds,
   type NetworkPlan,
@@ -43,17 +45,28 @@ export interface SystemdPlan extends NetworkPlan {
   readonly node: string;
 }
 
+type Placing = Pick<SystemdPlan, 'nodes' | 'machines' | 'hosts' | 'firstPort'>;
+
 /** The address of each node. */
-export function nodePlaces(plan: Pick<SystemdPlan, 'nodes' | 'hosts' | 'firstPort'>): ReadonlyMap<NodeId, NodePlace> {
-  const { nodes, hosts, firstPort = nodePort } = plan;
-  const places = nodeIdsOf(nodes).map((id, position): [NodeId, NodePlace] => {
-    return [id, { host: hosts[position % hosts.length]!, port: firstPort + 2 * Math.floor(position / hosts.length) }];
-  });
-  return new Map(places);
+export function nodePlaces(plan: Placing): ReadonlyMap<NodeId, NodePlace> {
+  const { hosts, firstPort = nodePort } = plan;
+  const freePorts = hosts.map(() => firstPort);
+  const places = new Map<NodeId, NodePlace>();
+  for (const [position, first] of processesOf(plan).entries()) {
+    const [turn, members] = [position % hosts.length, processOf(plan, first)];
+    for (const [offset, id] of members.entries()) {
+      places.set(id, { host: hosts[turn]!, port: freePorts[turn]! + offset });
+    }
+    freePorts[turn]! += members.length + 1;
+  }
+  return places;
 }
 
 /** The folder for a node's own data, including its key, relative to that of the deployment. */
-export const dataFolderOf = (id: NodeId, { host }: NodePlace): string => `${host}/${id}/data`;
+export function dataFolderOf(plan: Pick<Placing, 'nodes' | 'machines'>, id: NodeId, { host }: NodePlace): string {
+  const members = processOf(plan, id);
+  return members.length === 1 ? `${host}/${id}/data` : `${host}/${members[0]}/data/${id}`;
+}
 
 /** All files of the target except the keys; their names include the folders of machines and nodes. */
 export function systemdFiles(plan: SystemdPlan): DeploymentFiles {
@@ -62,23 +75,28 @@ export function systemdFiles(plan: SystemdPlan): DeploymentFiles {
   const common = commonWords(plan, placeOf);
   const roster = plan.signed?.rosterText(plan.publicKeys, placeOf) ?? rosterOf(plan, placeOf);
   const used = [...new Set([...places.values()].map(({ host }) => host))];
-  const operated = new Set(nodesWithToken(plan));
+  const operated = new Set(processesOf(plan, nodesWithToken(plan)));
   return new Map([
     ...used.flatMap((host): [string, string][] => [
       [`${host}/scenario.yaml`, plan.scenarioText],
       [`${host}/roster.json`, roster],
       [`${host}/${unitName(plan)}@.service`, unit(plan, host)],
     ]),
-    ...[...places].map(([id, place]): [string, string] => {
+    ...processesOf(plan).map((id): [string, string] => {
+      const place = placeOf(id);
       const token = operated.has(id) ? { tokenFile: `../${tokenFile}` } : {};
-      const start = id === plan.signed?.registrar ? { start: 'stay' } : {};
-      return [`${place.host}/${id}/node.yaml`, yamlText({ ...ownWords(id, place), ...token, ...start, ...common })];
+      const start = processOf(plan, id).includes(plan.signed?.registrar ?? '') ? { start: 'stay' } : {};
+      return [
+        `${place.host}/${id}/node.yaml`,
+        yamlText({ ...ownWords(plan, id, place), ...token, ...start, ...common }),
+      ];
     }),
     ['README.txt', readme(plan, used, places)],
   ]);
 }
 
-function ownWords(id: NodeId, place: NodePlace): NodeWords {
+/** `id` is the first node of a process. */
+function ownWords(plan: SystemdPlan, id: NodeId, place: NodePlace): NodeWords {
   const isThisMachine = place.host.startsWith('127.');
   return {
     id,
@@ -87,7 +105,7 @@ function ownWords(id: NodeId, place: NodePlace): NodeWords {
     data: 'data',
     listen: [`/ip4/${isThisMachine ? place.host : '0.0.0.0'}/tcp/${place.port}`],
     announce: [addressAt(place)],
-    control: `127.0.0.1:${place.port + 1}`,
+    control: `127.0.0.1:${place.port + processOf(plan, id).length}`,
   };
 }
 
@@ -142,13 +160,13 @@ WantedBy=default.target
 }
 
 function callParagraph(plan: SystemdPlan, places: ReadonlyMap<NodeId, NodePlace>): string[] {
-  const [id = ''] = nodesOf(plan.operated ?? [], plan.nodes);
+  const [id = ''] = processesOf(plan, nodesOf(plan.operated ?? [], plan.nodes));
   const place = places.get(id);
   if (place === undefined) return [];
   const token = `$(cat ${shellWord(plan.folder)}/${place.host}/${tokenFile})`;
   return [
     `Call an operation of ${id} on its machine; each node has its address under "control" in its node.yaml:`,
-    `  curl --oauth2-bearer "${token}" --json '{}' ${ownWords(id, place).control}/v1/operations/NAME`,
+    `  curl --oauth2-bearer "${token}" --json '{}' ${ownWords(plan, id, place).control}/v1/operations/NAME`,
   ];
 }
 
@@ -183,6 +201,7 @@ function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap
   const lines = [
     `A live network of ${scenario} on ${hosts.join(', ')}: ${countWords(nodes)}.`,
     ...dataParagraph(plan),
+    ...machinesParagraph(plan),
     ...(others.length === 0 ? [] : travel),
     '',
     'Run one node in a terminal:',

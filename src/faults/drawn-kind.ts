@@ -1,6 +1,6 @@
+/** How chaos generates faults of one kind. */
 import type { DrawsVersion } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-/** How chaos generates faults of one kind. */
 import type { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FieldsOf } from './define.ts';

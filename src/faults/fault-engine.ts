@@ -1,13 +1,13 @@
-import { assert } from '../kernel/assert.ts';
-import type { Value, ValueMap } from '../kernel/codec.ts';
-import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
-import type { NodeId } from '../kernel/ids.ts';
 /**
  * Carries a scenario's faults out: waits for their triggers, applies and ends them, counts hits.
  *
  * An observation trigger is evaluated while the observing node's step is still handing over its commands,
  * so a fault can strike between two of them.
  */
+import { assert } from '../kernel/assert.ts';
+import type { Value, ValueMap } from '../kernel/codec.ts';
+import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import type { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FrameFault, NodeFaults } from './define.ts';

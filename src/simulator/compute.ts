@@ -1,3 +1,10 @@
+/**
+ * Computation in virtual time.
+ *
+ * A task's duration comes from a device model, not from the machine at hand; its result is not
+ * needed before its due time, so it is begun at once on the threads of the pool and joined when it
+ * is due. The order of events never depends on which thread was faster.
+ */
 import type { DeviceEnvironment } from '../faults/environment.ts';
 import { taskAskedFor, type Job, type TaskRunner } from '../host/task-runner.ts';
 import { assert } from '../kernel/assert.ts';
@@ -6,13 +13,6 @@ import type { ComputeCommand } from '../kernel/contract.ts';
 import { drawUniform, logNormal, purposes } from '../kernel/draws.ts';
 import { inIdOrder, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-/**
- * Computation in virtual time.
- *
- * A task's duration comes from a device model, not from the machine at hand; its result is not
- * needed before its due time, so it is begun at once on the threads of the pool and joined when it
- * is due. The order of events never depends on which thread was faster.
- */
 import type { Ways } from '../kernel/machines.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';

@@ -1,5 +1,5 @@
-import { alter } from '../faults/alter.ts';
 /** Datagrams: each is independently lost, duplicated, reordered or corrupted, and limited by an MTU. */
+import { alter } from '../faults/alter.ts';
 import type { NetworkEnvironment } from '../faults/environment.ts';
 import type { Strike } from '../faults/faults.ts';
 import { judgeFrame, lossOf, reorderOf, type Judgement } from '../faults/rules.ts';

@@ -1,12 +1,12 @@
+/**
+ * The devices of a run (device.ts). At every step they heat or cool, an empty battery stops its node, and roles that
+ * sense their device learn what has changed. A run without the scenario key `devices` has none of this.
+ */
 import type { DeviceFault, DeviceGroup } from '../faults/device-model.ts';
 import type { Value } from '../kernel/codec.ts';
 import { isSameReading, plainDevice, type DeviceReading } from '../kernel/device.ts';
 import { drawUniform, purposes } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-/**
- * The devices of a run (device.ts). At every step they heat or cool, an empty battery stops its node, and roles that
- * sense their device learn what has changed. A run without the scenario key `devices` has none of this.
- */
 import type { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';

@@ -1,3 +1,9 @@
+/**
+ * Incarnations of nodes: starts, stops, pauses, saves and tasks.
+ *
+ * It owns what happens between an actor's command and its answer on one node; the network owns what
+ * happens between two nodes.
+ */
 import { fromBackup, ruleFor, storedAfter } from '../faults/backups.ts';
 import type { FaultWorld } from '../faults/fault-engine.ts';
 import type { DiskFault, Fault, RestoreFault } from '../faults/faults.ts';
@@ -9,17 +15,11 @@ import type { ComputeCommand, SaveCommand } from '../kernel/contract.ts';
 import { drawUniform, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
-import { acknowledgeSave } from './acknowledge-save.ts';
-/**
- * Incarnations of nodes: starts, stops, pauses, saves and tasks.
- *
- * It owns what happens between an actor's command and its answer on one node; the network owns what
- * happens between two nodes.
- */
 import type { Ways } from '../kernel/machines.ts';
 import { deviceFailed } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import { vaultRecord } from '../kernel/vault.ts';
+import { acknowledgeSave } from './acknowledge-save.ts';
 import type { Chance } from './chance.ts';
 import type { SimCompute } from './compute.ts';
 import { tellDevice, type Devices, type DevicesParts } from './devices.ts';

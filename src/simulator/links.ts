@@ -1,8 +1,3 @@
-import type { Latency, NetworkEnvironment } from '../faults/environment.ts';
-import type { Frame } from '../host/frames.ts';
-import type { Value } from '../kernel/codec.ts';
-import { childKey, drawUniform, drawWord, exponential, logNormal, purposes, type DrawKey } from '../kernel/draws.ts';
-import type { NodeId } from '../kernel/ids.ts';
 /**
  * Links: how long a frame takes from one node to another.
  *
@@ -12,6 +7,11 @@ import type { NodeId } from '../kernel/ids.ts';
  * As on live nodes, blobs travel in chunks on their own streams. A frame's message (`words`) is sent between two chunks
  * and waits only for other messages. Its transmission time delays the blobs queued after the current one.
  */
+import type { Latency, NetworkEnvironment } from '../faults/environment.ts';
+import type { Frame } from '../host/frames.ts';
+import type { Value } from '../kernel/codec.ts';
+import { childKey, drawUniform, drawWord, exponential, logNormal, purposes, type DrawKey } from '../kernel/draws.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import type { Ways } from '../kernel/machines.ts';
 import { unboxed, type Micros } from '../kernel/time.ts';
 import type { Chance } from './chance.ts';

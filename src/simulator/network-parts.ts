@@ -1,3 +1,4 @@
+/** What the parts of the simulated network share: the loop, the environment, chance, and the pairs. */
 import type { NetworkEnvironment } from '../faults/environment.ts';
 import type { FaultEngine } from '../faults/fault-engine.ts';
 import type { Strike } from '../faults/faults.ts';
@@ -7,7 +8,6 @@ import { InvariantViolation } from '../kernel/assert.ts';
 import type { InputEvent } from '../kernel/contract.ts';
 import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-/** What the parts of the simulated network share: the loop, the environment, chance, and the pairs. */
 import type { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { SimCarriage } from './carriage.ts';

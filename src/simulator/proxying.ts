@@ -1,7 +1,3 @@
-import type { FaultEngine } from '../faults/fault-engine.ts';
-import type { NodeSpecification } from '../host/node.ts';
-import type { Value } from '../kernel/codec.ts';
-import type { NodeId } from '../kernel/ids.ts';
 /**
  * A simulated proxy: every connection of its clients, in either direction, leads through its node, as with Tor and an
  * onion service.
@@ -9,6 +5,10 @@ import type { NodeId } from '../kernel/ids.ts';
  * Such a connection has the latency of both legs. It stalls while a leg is partitioned or the proxy is paused, and ends
  * with the proxy.
  */
+import type { FaultEngine } from '../faults/fault-engine.ts';
+import type { NodeSpecification } from '../host/node.ts';
+import type { Value } from '../kernel/codec.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import type { Ways } from '../kernel/machines.ts';
 import type { Recorder } from './recorder.ts';
 import type { SimNode } from './sim-node.ts';

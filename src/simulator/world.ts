@@ -1,3 +1,10 @@
+/**
+ * The simulated world: a value that advances.
+ *
+ * `advance` pops events in order, gives inputs to actors and carries their commands out. It never
+ * awaits: when a task's result is due and not there yet it says so, and its caller waits. Where it
+ * is sliced leaves no mark on the trace. `checkpoint` gives the whole world as canonical bytes.
+ */
 import { standInPrimitives } from '../crypto/stand-in-primitives.ts';
 import { isAwaited } from '../faults/calls/plan.ts';
 import { drawnClock } from '../faults/clocks.ts';
@@ -21,13 +28,6 @@ import { innermostStates, statesOfRoles } from './chart-states.ts';
 import { checkpointOf, restoreCheckpoint, type WorldParts } from './checkpoint.ts';
 import { SimCompute } from './compute.ts';
 import { Devices } from './devices.ts';
-/**
- * The simulated world: a value that advances.
- *
- * `advance` pops events in order, gives inputs to actors and carries their commands out. It never
- * awaits: when a task's result is due and not there yet it says so, and its caller waits. Where it
- * is sliced leaves no mark on the trace. `checkpoint` gives the whole world as canonical bytes.
- */
 import { faultWorldOf } from './fault-world.ts';
 import { Floods } from './floods.ts';
 import { Intake } from './intake.ts';

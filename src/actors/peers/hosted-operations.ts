@@ -1,5 +1,6 @@
-/** The operations of a peer as a scenario calls them. */
+/** The operations of a peer as a scenario, or the control API of `orrery node`, calls them. */
 import * as Schema from 'effect/Schema';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { errorCodes } from '../../protocols/peers/requests/messages.ts';
 import type { HostedOperation } from '../role-definition.ts';
 import type { OperationDefinition } from './part.ts';
@@ -9,6 +10,14 @@ const isInDoubt = (reason: string): boolean => reason.includes(`(error ${errorCo
 
 const isFile = ({ ast }: Pick<Schema.Top, 'ast'>): boolean =>
   ast._tag === 'Objects' && ast.propertySignatures.some(({ name }) => name === 'blob');
+
+/** The messages of a chat are texts, which the vault keeps as bytes. */
+function withTexts(result: Value): Value {
+  const { messages, ...rest } = result as { readonly messages: readonly ValueMap[] };
+  const textOf = (bytes: Value | undefined): string =>
+    new TextDecoder().decode((bytes ?? undefined) as Uint8Array | undefined);
+  return { ...rest, messages: messages.map((message) => ({ ...message, text: textOf(message['text']) })) };
+}
 
 /**
  * Only `orrery peer` puts files into a node's store, so such fields are left out, with the operations that need one.
@@ -20,7 +29,14 @@ export function hostedOperationsOf(operations: readonly OperationDefinition[]): 
     if (files.some(({ ast }) => ast.context?.isOptional !== true)) continue;
     const others = Object.entries(whole.fields).filter(([, field]) => !isFile(field));
     const input = files.length === 0 ? whole : Schema.Struct(Object.fromEntries(others));
-    hosted[name] = { about, input, changes: !readOnly, privateFields, isInDoubt };
+    hosted[name] = {
+      about,
+      input,
+      changes: !readOnly,
+      privateFields,
+      isInDoubt,
+      ...(name === 'chat.receive' && { shown: withTexts }),
+    };
   }
   return hosted;
 }

@@ -1,9 +1,9 @@
+/** The faults of the run under way. Every change goes to both its path and its world, and stays within the bounds. */
 import { withMates } from '../../faults/drawn-kind.ts';
 import type { FaultEffect } from '../../faults/faults.ts';
 import type { LinkEffect } from '../../faults/kinds/link.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-/** The faults of the run under way. Every change goes to both its path and its world, and stays within the bounds. */
 import type { StruckRole } from '../../scenario/chaos/read.ts';
 import {
   addBegunFault,

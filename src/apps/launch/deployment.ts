@@ -3,14 +3,16 @@
  * writes nothing.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import type { SystemDefinition } from '../../actors/system.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import { isLoopback } from '../../live/node/control/loopback.ts';
 import type { Peer } from '../../live/node/transport/transport.ts';
 import { composeServices } from '../../live/service/control-addresses.ts';
 import { keyFileOf, tokenFile } from '../../live/service/key-files.ts';
+import { sharedMachineOf } from '../../live/service/machine/member-places.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
 import type { Environment } from '../../live/service/node-layers.ts';
 import { readRoster } from '../../live/service/roster.ts';
@@ -33,6 +35,8 @@ export interface DeployedNode {
   readonly tokenFile: string | undefined;
   /** Ports that Compose publishes, as `HOST:PORT:PORT`. */
   readonly published: readonly string[];
+  /** Whether it shares its process, and so its control server, with other nodes. */
+  readonly isMember?: boolean;
 }
 
 type ControlPort = { readonly isOpen: boolean; readonly address: string | undefined };
@@ -144,6 +148,14 @@ async function nodeOf({
   return { file, configuration, runsIn, published, ...secrets };
 }
 
+/** One node of the machine that a configuration runs. */
+function asMember(machine: DeployedNode, id: NodeId): DeployedNode {
+  const data = join(machine.configuration.data, id);
+  const keyFile =
+    machine.runsIn === 'process' ? join(data, 'identity.pem') : join(dirname(machine.keyFile), keyFileOf(id));
+  return { ...machine, configuration: { ...machine.configuration, id, data }, keyFile, isMember: true };
+}
+
 type Network = Pick<Deployment, 'loaded' | 'peers' | 'run'>;
 
 async function networkOf(
@@ -217,8 +229,12 @@ export async function readDeployment(
       problems.push(`${file} has another scenario, seed or roster than ${first.file}`);
     }
     if (!network.peers.some((peer) => peer.id === id)) problems.push(`${file}: ${roster} has no ${id}`);
-    if (nodes.has(id)) problems.push(`${file} and ${nodes.get(id)!.file} both configure ${id}`);
-    nodes.set(id, node);
+    const machine = sharedMachineOf(network.loaded.scenario.machines, id);
+    // The roster of a cluster has already named each node.
+    for (const member of machine === undefined || node.runsIn === 'kubernetes' ? [id] : machine) {
+      if (nodes.has(member)) problems.push(`${file} and ${nodes.get(member)!.file} both configure ${member}`);
+      nodes.set(member, machine === undefined ? node : asMember(node, member));
+    }
   }
   if (first === undefined || problems.length > 0) return refused(problems);
   const folders = places.filter((place) => statSync(place).isDirectory());

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { counted } from '../../kernel/plain-words.ts';
 import { ControlClient } from '../../live/client/control-client.ts';
 import { NodeApiError, TryLater, Unauthorized, Unwell } from '../../live/client/errors.ts';
-import type { NodeStatus } from '../../live/node/control/answers.ts';
+import { membersPath, type NodeStatus } from '../../live/node/control/answers.ts';
 import { isLoopback } from '../../live/node/control/loopback.ts';
 import { toleratedMs } from '../../live/service/clock-watch.ts';
 import { readControlAddresses } from '../../live/service/control-addresses.ts';
@@ -79,7 +79,10 @@ async function ask(address: string, tokenFile: string | undefined, token?: strin
 /** `further` are control addresses that the operator names, such as forwarded ports. */
 export async function survey({ nodes, peers, run, loaded }: Deployment, further: readonly string[]): Promise<Survey> {
   const places = new Map(
-    nodes.flatMap((node) => addressesOf(node).map((address) => [address, node.tokenFile] as const)),
+    nodes.flatMap((node) => {
+      const path = node.isMember === true ? membersPath + node.configuration.id : '';
+      return addressesOf(node).map((address) => [address + path, node.tokenFile] as const);
+    }),
   );
   for (const place of further) {
     const read = readControlAddresses(place);

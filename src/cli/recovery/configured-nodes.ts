@@ -4,10 +4,12 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { toHex } from '../../kernel/bytes.ts';
 import { compareText, isStrangerId, parseNodeId, type NodeId, type NodeKey } from '../../kernel/ids.ts';
+import type { Machine } from '../../kernel/machines.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
 import { identityFileName, openIdentity } from '../../live/node/storage/identity.ts';
 import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { configurationsIn } from '../../live/service/control-addresses.ts';
+import { machineFolderOf, sharedMachineOf } from '../../live/service/machine/member-places.ts';
 import { noScenario, readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
 import type { Environment } from '../../live/service/node-layers.ts';
 import { strangerRoleOf } from '../../live/service/open-node.ts';
@@ -37,11 +39,13 @@ const refusalOf = ({ problems }: { readonly problems: readonly Problem[] }): Err
 
 type ListedNode = Omit<ConfiguredNode, 'data'>;
 
+type ListedNetwork = { readonly nodes: readonly ListedNode[]; readonly machines?: readonly Machine[] | undefined };
+
 async function networkOf(
   { id, data, scenario: file, set, seed, roster }: NodeConfiguration,
   variables: Environment,
-): Promise<ListedNode[]> {
-  if (file === '') return joinedNetwork(roster);
+): Promise<ListedNetwork> {
+  if (file === '') return { nodes: await joinedNetwork(roster) };
   const loaded = await loadScenario({
     file,
     overrides: set,
@@ -54,7 +58,7 @@ async function networkOf(
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') throw refusalOf(read);
   const peers = isStrangerId(id) ? [{ id, publicKey: await refusingFiles(() => strangersKey(data)) }] : read.peers;
-  return listed(peers, loaded.scenario.name, loaded.available.roles);
+  return { nodes: listed(peers, loaded.scenario.name, loaded.available.roles), machines: loaded.scenario.machines };
 }
 
 /** No roster lists a stranger. Its key is empty if its folder is lost. */
@@ -96,21 +100,27 @@ export async function configuredNodes(
   only: readonly string[] | undefined,
   environment: Environment,
 ): Promise<readonly ConfiguredNode[]> {
-  const networks = new Map<string, readonly ListedNode[]>();
+  const networks = new Map<string, ListedNetwork>();
   const found = new Map<NodeId, ConfiguredNode>();
   for (const file of places.length === 0 ? [undefined] : places.flatMap(filesOf)) {
     const read = await readNodeConfiguration({ file, flags: {}, environment, hostname: hostname() });
     if (read.kind === 'refused') throw refusalOf(read);
     const { id, data, scenario, set, roster } = read.configuration;
-    if (only?.includes(id) === false) continue;
-    if (found.has(id)) {
-      throw new CommandRefused(`${file} configures ${id} a second time: name one deployment, and each node once`);
-    }
+    // Only the scenario shows which other nodes a file configures.
+    if (only?.every((wanted) => found.has(wanted)) === true && !only.includes(id)) continue;
     const key = JSON.stringify([scenario, set, roster, isStrangerId(id) && id]);
     if (!networks.has(key)) networks.set(key, await networkOf(read.configuration, environment));
-    const node = networks.get(key)!.find((one) => one.node === id);
-    if (node === undefined) throw new CommandRefused(`${roster} has no ${id}`);
-    found.set(id, { ...node, data });
+    const { nodes, machines } = networks.get(key)!;
+    const machine = sharedMachineOf(machines, id);
+    for (const member of (machine ?? [id]).filter((one) => only?.includes(one) !== false)) {
+      if (found.has(member)) {
+        throw new CommandRefused(`${file} configures ${member} a second time: name one deployment, and each node once`);
+      }
+      const node = nodes.find((one) => one.node === member);
+      if (node === undefined) throw new CommandRefused(`${roster} has no ${member}`);
+      const folder = machine === undefined ? data : join(machineFolderOf(read.configuration, machine), member);
+      found.set(member, { ...node, data: folder });
+    }
   }
   const missing = only?.find((id) => !found.has(id));
   if (missing !== undefined) {

@@ -7,8 +7,11 @@
  */
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { RoleDuties } from '../../actors/system.ts';
+import { componentLettersMore } from '../../deploy/kubernetes-sets.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
 import { deploymentProblems } from '../../live/service/honoured.ts';
+import { usesLinks } from '../../live/service/member-links.ts';
+import { hostedOf } from '../../live/service/role-operations.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
 import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
 import { readText } from '../../scenario/load.ts';
@@ -72,9 +75,13 @@ export async function deployNetwork(
     image: imageOf(flags, 'orrery-node:latest'),
     memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
     nodes: signed?.ownNodes ?? scenario.nodes,
+    machines: scenario.machines,
+    ...(scenario.carry && { unlinked: new Set(nodeIdsOf(scenario.nodes).filter((id) => !usesLinks(loaded, id))) }),
     duties,
     signed,
-    operated: [...registry.roles.values()].filter(isOperated).map(({ name }) => name),
+    operated: [...registry.roles.values()]
+      .filter((role) => isOperated(role) || hostedOf(role) !== undefined)
+      .map(({ name }) => name),
     scenarioText: withDrawsNamed(await textOf(file!), registry),
     overrides: [...flags.set, ...codeOverrides(loaded, file!, flags.target)],
     folder: flags.out,
@@ -106,12 +113,13 @@ const setLettersMax = 52;
 const roleLettersMax = 40;
 
 /** A name that is short enough for every object's name to be a DNS label, with any of the roles in it. */
-function nameOf({ name, nodes }: ResolvedScenario, { target }: DeployFlags): string {
+function nameOf({ name, nodes, machines }: ResolvedScenario, { target }: DeployFlags): string {
   const longest = Object.keys(nodes).reduce((one, other) => (other.length > one.length ? other : one), '');
-  if (longest.length > roleLettersMax) {
-    throw new CommandRefused(`the role ${longest} has a name of more than ${roleLettersMax} letters`);
+  const added = machines !== undefined && target === 'kubernetes' ? componentLettersMore : 0;
+  if (longest.length > roleLettersMax - added) {
+    throw new CommandRefused(`the role ${longest} has a name of more than ${roleLettersMax - added} letters`);
   }
-  const lettersMax = setLettersMax - 1 - longest.length;
+  const lettersMax = setLettersMax - 1 - longest.length - added;
   const label = objectName(name, lettersMax);
   // The name of a Service begins with a letter (RFC 1035).
   return target === 'kubernetes' && /^\d/u.test(label) ? objectName(`orrery-${label}`, lettersMax) : label;

@@ -2,8 +2,8 @@
  * The targets of `orrery deploy` for live networks: they turn flags into files, and say where nodes
  * read their secrets. Each target checks the flags before any key is made.
  */
-import { chownSync, existsSync } from 'node:fs';
-import { join, posix, resolve } from 'node:path';
+import { chownSync, existsSync, globSync } from 'node:fs';
+import { basename, dirname, join, posix, resolve } from 'node:path';
 import { publishedPorts } from '../../deploy/compose-network.ts';
 import { composeFiles } from '../../deploy/compose-target.ts';
 import { textOf, type Content } from '../../deploy/edited-files.ts';
@@ -11,12 +11,13 @@ import { entryOf, imageDataFolder } from '../../deploy/image.ts';
 import { kubernetesNetworkFiles, tooLargeForCluster } from '../../deploy/kubernetes-network-target.ts';
 import { roleWithGaps } from '../../deploy/kubernetes-network.ts';
 import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
-import { configurationFolder, nodesWithToken, type NetworkPlan } from '../../deploy/network-plan.ts';
+import { configurationFolder, nodesWithToken, processOf, type NetworkPlan } from '../../deploy/network-plan.ts';
 import { dataFolderOf, nodePlaces, systemdFiles } from '../../deploy/systemd-target.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { summaryFile } from '../../live/service/data-summary.ts';
 import { keyFileOf, makeTokenFile, newToken, tokenFile } from '../../live/service/key-files.ts';
 import type { SystemDeployment } from '../../live/service/live-services.ts';
+import { hasRunIn } from '../../live/service/machine/member-places.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
 import { keepFileOutOfGit, keepPathsOutOfGit } from '../../platform/git-ignore.ts';
 import { namedProgram } from '../../scenario/programs.ts';
@@ -128,6 +129,26 @@ function kubernetesTarget(plan: PlanWithoutKeys, { storage, out }: DeployFlags):
   };
 }
 
+/** A node that has run by itself must not begin anew in the folder of a machine, or the reverse: it could vote twice. */
+function refuseMovedNodes(plan: PlanWithoutKeys, places: ReturnType<typeof nodePlaces>, out: string): void {
+  const inMachines = Map.groupBy(globSync('*/*/data/*/records.sqlite', { cwd: out }).map(dirname), (path) =>
+    basename(path),
+  );
+  const alone = Map.groupBy(globSync('*/*/data/records.sqlite', { cwd: out }).map(dirname), (path) =>
+    basename(dirname(path)),
+  );
+  for (const [id, place] of places) {
+    const wanted = join(out, dataFolderOf(plan, id, place));
+    const isMember = processOf(plan, id).length > 1;
+    const [before] = [...(inMachines.get(id) ?? []), ...(isMember ? (alone.get(id) ?? []) : [])];
+    if (before === undefined || hasRunIn(wanted)) continue;
+    const remedy = `stop it, and move its files to ${wanted}, or name another --out`;
+    throw new CommandRefused(
+      `${id} has run in ${join(out, before)}, and the key machines now puts it elsewhere: ${remedy}`,
+    );
+  }
+}
+
 function systemdTarget(
   plan: PlanWithoutKeys,
   { host, out, port: firstPort }: DeployFlags,
@@ -137,7 +158,8 @@ function systemdTarget(
   const wrong = hosts.find((name) => !/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/iu.test(name));
   if (wrong !== undefined) throw new CommandRefused(`--host ${wrong} is not a host name or an IPv4 address`);
   if (new Set(hosts).size < hosts.length) throw new CommandRefused('--host names a machine twice');
-  const places = nodePlaces({ nodes: plan.nodes, hosts, firstPort });
+  const places = nodePlaces({ ...plan, hosts, firstPort });
+  refuseMovedNodes(plan, places, out);
   // A node's control server has the port after its own.
   const last = Math.max(...[...places.values()].map(({ port }) => port + 1));
   if (last > 65_535) {
@@ -167,7 +189,9 @@ function systemdTarget(
   return {
     files: (publicKeys) => systemdFiles({ ...plan, ...paths, hosts, firstPort, publicKeys }),
     otherFiles,
-    keyCopies: new Map([...places].map(([id, place]) => [id, join(out, dataFolderOf(id, place), 'identity.pem')])),
+    keyCopies: new Map(
+      [...places].map(([id, place]) => [id, join(out, dataFolderOf(plan, id, place), 'identity.pem')]),
+    ),
     words: hasSharedUnit ? [renamed] : [],
     prepareSecrets() {
       if (operated.length > 0) makeTokenFile(join(out, 'keys'), token);

@@ -1,5 +1,5 @@
 /**
- * `orrery node`: runs one node of a live network in this process.
+ * `orrery node`: runs one node of a live network in this process, or all nodes of its machine.
  *
  * The exit code is 0 when its actor has finished or it was told to leave, 21 when the actor crashed, and 2
  * for errors that the user can fix. All output goes to standard error.

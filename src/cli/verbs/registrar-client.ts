@@ -3,9 +3,11 @@ import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { answerBytesMax, ControlClient } from '../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, Refused } from '../../live/client/errors.ts';
+import { membersPath } from '../../live/node/control/answers.ts';
 import { rosterOperations } from '../../live/node/control/roster-operations.ts';
 import { trainingOperations } from '../../live/node/control/training-operations.ts';
 import { configurationsIn, readControlAddresses } from '../../live/service/control-addresses.ts';
+import { membersIn } from '../../live/service/machine/member-places.ts';
 import { readStoredRoster } from '../../live/service/membership/roster-store.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
 import { configVariable } from '../../live/service/node-keys.ts';
@@ -45,7 +47,9 @@ async function nodeAt(place: string, environment: Environment): Promise<NodeConf
     const read = await readStoredRoster(configuration);
     if (read.kind === 'refused') refusal = refusalOfProblems(read.problems);
     else if (read.stored === undefined) refusal = new CommandRefused(`${place} ${unsignedWords}`);
-    else if (read.stored.newest.registrar === configuration.id) return configuration;
+    else if ([configuration.id, ...membersIn(configuration.data)].includes(read.stored.newest.registrar)) {
+      return configuration;
+    }
   }
   throw refusal;
 }
@@ -53,6 +57,15 @@ async function nodeAt(place: string, environment: Environment): Promise<NodeConf
 function addressOf({ id, control }: NodeConfiguration): string {
   if (control === undefined) throw new CommandRefused(`${id} has no control server: give it one with the key control`);
   return `${control.host.includes(':') ? `[${control.host}]` : control.host}:${control.port}`;
+}
+
+/** All nodes of a machine answer for the roster, so a request names one: the registrar, if it is there. */
+async function pathWithin(node: NodeConfiguration): Promise<string> {
+  const members = membersIn(node.data);
+  if (members.length === 0) return '';
+  const read = await readStoredRoster(node);
+  const registrar = read.kind === 'refused' ? undefined : read.stored?.newest.registrar;
+  return membersPath + (members.find((member) => member === registrar) ?? node.id);
 }
 
 export async function registrarClient(flags: RegistrarFlags, environment: Environment): Promise<RegistrarClient> {
@@ -65,7 +78,12 @@ export async function registrarClient(flags: RegistrarFlags, environment: Enviro
   const tokenFile = flags.tokenFile ?? node?.tokenFile;
   const token = tokenFile === undefined ? undefined : readToken(tokenFile);
   if (token?.kind === 'refused') throw refusalOfProblems([token.problem]);
-  return new ControlClient(read.nodes[0]!.address, { operations, resultBytesMax: answerBytesMax, token: token?.text });
+  const path = node === undefined || flags.control !== undefined ? '' : await pathWithin(node);
+  return new ControlClient(read.nodes[0]!.address + path, {
+    operations,
+    resultBytesMax: answerBytesMax,
+    token: token?.text,
+  });
 }
 
 /** Runs requests to the node that the flags name. Throws `CommandRefused`. */

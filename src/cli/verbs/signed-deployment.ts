@@ -37,7 +37,8 @@ import {
   type SignedRoster,
 } from '../../live/service/membership/signed-roster.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
-import { workOf } from '../../live/service/work.ts';
+import { machinesWords } from '../../live/service/trainings/participant.ts';
+import { systemAskedBy, workOf } from '../../live/service/work.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { createFile } from '../../platform/whole-file.ts';
@@ -130,6 +131,7 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
   );
   const ownNodes = nodesWhere(scenario, (id) => !invited.includes(id));
   const registrar = registrarOf(request, ownNodes);
+  refuseMachines(request, registrar, invited);
   const folder = join(flags.out, 'invitations');
   const fileOf = (node: NodeId): string => join(folder, invitationFileOf(node));
   let invitations: readonly Invitation[] = [];
@@ -164,6 +166,18 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
       }
     },
   };
+}
+
+function refuseMachines(
+  { scenario: { machines }, registry }: Request,
+  registrar: NodeId,
+  invited: readonly NodeId[],
+): void {
+  if (machines === undefined) return;
+  if (systemAskedBy(registrar, registry) !== undefined) throw new CommandRefused(machinesWords);
+  const member = machines.flat().find((node) => invited.includes(node));
+  if (member === undefined) return;
+  throw new CommandRefused(`${member} shares a machine, and an invitation admits a single node: invite another role`);
 }
 
 /** A command that was killed before it wrote the roster may have left the invitation. */

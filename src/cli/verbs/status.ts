@@ -8,7 +8,7 @@ import { parseNodeId } from '../../kernel/ids.ts';
 import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { ControlClient } from '../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, TryLater, Unauthorized } from '../../live/client/errors.ts';
-import type { NodeStatus } from '../../live/node/control/answers.ts';
+import { machineStatusSchema, type MachineStatus, type NodeStatus } from '../../live/node/control/answers.ts';
 import type { LifeEnded } from '../../live/node/host/journal-entry.ts';
 import { readControlAddresses, type ControlledPlace } from '../../live/service/control-addresses.ts';
 import { readToken } from '../../live/service/secret-file.ts';
@@ -29,7 +29,7 @@ type EndedNode = {
 };
 
 type Answer =
-  | { readonly kind: 'status'; readonly status: NodeStatus }
+  | { readonly kind: 'status'; readonly status: MachineStatus }
   | { readonly kind: 'ended'; readonly end: EndedNode }
   | { readonly kind: 'none'; readonly words: string };
 
@@ -46,13 +46,25 @@ export async function status(
     const token = tokenIn(flags.tokenFile ?? read.tokenFile);
     return read.nodes.map((node) => answerOf(node, token));
   });
-  const answers = await Promise.all(questions);
+  const answers = (await Promise.all(questions)).flatMap(byNode);
   for (const answer of answers) {
     if (answer.kind === 'none') terminal.words(answer.words);
     else if (flags.json === true) terminal.result(printableJson(answer.kind === 'status' ? answer.status : answer.end));
     else terminal.result(answer.kind === 'status' ? statusLine(answer.status) : endLine(answer.end));
   }
   return answers.every(isHealthy) ? exitCodes.pass : exitCodes.fail;
+}
+
+/** A machine answers for all its nodes. */
+const byNode = (answer: Answer): readonly Answer[] =>
+  answer.kind === 'status' && answer.status.members !== undefined
+    ? answer.status.members.map((member) => ({ kind: 'status', status: member }))
+    : [answer];
+
+class StatusClient extends ControlClient {
+  override status(): Promise<MachineStatus> {
+    return this.request('GET', '/v1/status', machineStatusSchema);
+  }
 }
 
 /** A node that has finished counts as successful. */
@@ -73,7 +85,7 @@ async function answerOf(place: ControlledPlace, token: string | undefined): Prom
   const none = (words: string): Answer => ({ kind: 'none', words: `${who} ${words}` });
   if (!URL.canParse(address)) return none('has a malformed address');
   try {
-    return { kind: 'status', status: await new ControlClient(address, { token, ...patience }).status() };
+    return { kind: 'status', status: await new StatusClient(address, { token, ...patience }).status() };
   } catch (error) {
     if (!(error instanceof NodeApiError)) throw error;
     // The folder of one machine has no `keys`, but its nodes name their token.

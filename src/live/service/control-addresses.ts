@@ -5,11 +5,13 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { parse } from 'yaml';
+import { membersPath } from '../node/control/answers.ts';
+import { membersIn, membersLabel } from './machine/member-places.ts';
 import { controlAddressOf } from './node-words.ts';
 
 /** A control server, and what the deployment's files say about its node. */
 export interface ControlledPlace {
-  /** `http://127.0.0.1:7070` */
+  /** `http://127.0.0.1:7070`, or for a node of a machine `http://127.0.0.1:7070/v1/nodes/worker-03` */
   readonly address: string;
   /** The node's id, where the deployment's files have it. */
   readonly node?: string;
@@ -30,7 +32,10 @@ const configurationBytesMax = 1_048_576;
 
 /** Turns `127.0.0.1:7070` into `http://127.0.0.1:7070`, and a folder into the addresses of all nodes in it. */
 export function readControlAddresses(place: string): ControlAddressesRead {
-  if (/^https?:\/\//u.test(place) && URL.canParse(place)) return read([{ address: new URL(place).origin }]);
+  if (/^https?:\/\//u.test(place) && URL.canParse(place)) {
+    const { origin, pathname } = new URL(place);
+    return read([{ address: pathname.startsWith(membersPath) ? origin + pathname.replace(/\/$/u, '') : origin }]);
+  }
   if (statSync(place, { throwIfNoEntry: false })?.isDirectory() === true) return ofFolder(place);
   if (controlAddressOf(place) !== undefined && URL.canParse(`http://${place}`)) {
     return read([{ address: `http://${place}` }]);
@@ -69,29 +74,46 @@ function ofFolder(folder: string): ControlAddressesRead {
 type Words = Readonly<Record<string, unknown>> | null;
 
 interface ComposeWords {
-  readonly services?: Readonly<Record<string, { readonly ports?: readonly unknown[]; readonly environment?: Words }>>;
+  readonly services?: Readonly<
+    Record<string, { readonly ports?: readonly unknown[]; readonly environment?: Words; readonly labels?: Words }>
+  >;
 }
 
 type ComposeService = {
   readonly name: string;
   readonly ports: readonly string[];
+  /** The nodes of a machine; none for a single node. */
+  readonly members: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
 };
 
 /** The services of a Compose file. A port is published on this machine, as `127.0.0.1:7070:7070`. */
 export function composeServices(file: string): ComposeService[] {
   const { services = {} } = (parse(readFileSync(file, 'utf8'), { merge: true }) ?? {}) as ComposeWords;
-  return Object.entries(services).map(([name, { ports = [], environment }]) => ({
+  return Object.entries(services).map(([name, { ports = [], environment, labels }]) => ({
     name,
+    members: typeof labels?.[membersLabel] === 'string' ? labels[membersLabel].split(' ') : [],
     ports: ports.map(String),
     environment: Object.fromEntries(Object.entries(environment ?? {}).map(([key, one]) => [key, String(one)])),
   }));
 }
 
 const publishedIn = (file: string): ControlledPlace[] =>
-  composeServices(file).flatMap(({ name: node, ports }) =>
-    ports.map((port) => ({ address: `http://${port.replace(/:\d+$/u, '')}`, node })),
+  composeServices(file).flatMap(({ name: node, ports, members }) =>
+    ports.flatMap((port) => withMembers({ address: `http://${port.replace(/:\d+$/u, '')}`, node }, members)),
   );
+
+/** The place of a process, or those of its nodes if it runs a machine. */
+function withMembers(place: ControlledPlace, members: readonly string[]): ControlledPlace[] {
+  if (members.length === 0) return [place];
+  const { address, data } = place;
+  return members.map((node) => ({
+    ...place,
+    node,
+    address: `${address}${membersPath}${node}`,
+    ...(data !== undefined && { data: join(data, node) }),
+  }));
+}
 
 type Configured = { readonly path: string; readonly words: NonNullable<Words> };
 
@@ -105,7 +127,7 @@ function configurationsUnder(folder: string, depth: number): Configured[] {
   });
 }
 
-/** The files of a folder that configure one node each. */
+/** The files of a folder that configure one process each. */
 export const configurationsIn = (folder: string): string[] =>
   configurationsUnder(folder, depthMax)
     .filter(({ words }) => 'id' in words)
@@ -117,7 +139,7 @@ function configuredIn(place: string, depth: number): ControlledPlace[] {
     const folder = dirname(path);
     const { control, id, data, tokenFile } = words;
     if (typeof control !== 'string' || control === 'off') return [];
-    return [
+    return withMembers(
       {
         address: `http://${control}`,
         configuration: path,
@@ -125,7 +147,8 @@ function configuredIn(place: string, depth: number): ControlledPlace[] {
         ...(typeof id === 'string' ? { node: id } : {}),
         ...(typeof data === 'string' ? { data: resolve(folder, data) } : {}),
       },
-    ];
+      typeof data === 'string' ? membersIn(resolve(folder, data)) : [],
+    );
   });
 }
 

@@ -10,6 +10,7 @@ import type { NodeLog } from './node-log.ts';
 import { controlRefusalOf } from './node-refused.ts';
 import type { Embedding } from './node-service.ts';
 import type { ControlAddress } from './node-words.ts';
+import { operationsOfRole } from './role-operations.ts';
 import type { WatchedByMetrics, WatchedParts } from './watched-node.ts';
 
 export interface NodeControlOptions {
@@ -70,7 +71,10 @@ export class NodeControl {
       count: (reason: string) => this.#current.countRefusal(reason),
       log: (line: string) => log.say('warn', line),
     };
-    const operations = joinOperations([...(this.#options.operations ?? []), ...this.#operationsOfRole()]);
+    const ofRole = operationsOfRole(this.#current.loaded.specification, (...call) =>
+      this.#current.service.operate(...call),
+    );
+    const operations = joinOperations([...(this.#options.operations ?? []), ...ofRole]);
     try {
       const server = await serveControl(node, { ...address, token, work: this.#current.work, operations, gating });
       log.say('info', `status, health and metrics at ${server.address}`);
@@ -79,13 +83,6 @@ export class NodeControl {
     } catch (error) {
       throw controlRefusalOf(error, address) ?? error;
     }
-  }
-
-  #operationsOfRole(): ServedOperations[] {
-    const { role, isOwn } = this.#current.loaded.specification;
-    if (role.operations === undefined) return [];
-    const operate: ServedOperations['operate'] = (...request) => this.#current.service.operate(...request);
-    return [{ definitions: role.operations, takesLarge: isOwn === true || role.takesLarge === true, operate }];
   }
 
   async close(): Promise<void> {

@@ -17,7 +17,7 @@ export interface NodeKey {
 }
 
 export const nodeKeys = {
-  id: { form: 'text', about: 'which node of the scenario to run, such as worker-03' },
+  id: { form: 'text', about: 'which node of the scenario to run, such as worker-03, with all others on its machine' },
   role: { form: 'text', about: 'the role of the node; use with index instead of id' },
   index: { form: 'number', about: 'the index within the role; "hostname" takes it from the end of the host name' },
   scenario: { form: 'path', about: 'the scenario file, the same for all nodes; a site that has joined needs none' },

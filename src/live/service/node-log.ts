@@ -39,6 +39,11 @@ export class NodeLog {
     this.#options = options;
   }
 
+  /** The log of another node of this process, whose lines go to the same place. */
+  of(node: string): NodeLog {
+    return new NodeLog({ ...this.#options, node });
+  }
+
   /** Whether lines of a level are written. */
   takes(level: LogLevel): boolean {
     return weights[level] >= weights[this.#options.level];

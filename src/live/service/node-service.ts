@@ -306,7 +306,8 @@ export class NodeService {
 
   /** Gives an operation of the node's owner to the actor of the current incarnation. */
   async operate(name: string, input: ValueMap, signal: AbortSignal): Promise<OperationOutcome> {
-    return this.#incarnation?.node.operate(name, input, [], signal) ?? { declined: 'nodeStopped' };
+    const { privateFields = [] } = this.#parts.loaded.specification.role.hostedOperations?.[name] ?? {};
+    return this.#incarnation?.node.operate(name, input, privateFields, signal) ?? { declined: 'nodeStopped' };
   }
 
   /** Begins the next incarnation with the purpose of the current one. */

@@ -1,10 +1,13 @@
 /** Takes a live node from its settings to its end, for `orrery node` and for programs. */
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
-import { loadNode, type LoadNodeOptions } from './load-node.ts';
+import { loadNodeOf, loadOwnScenario, type LoadNodeOptions } from './load-node.ts';
+import type { LoadedMachine } from './machine/load-machine.ts';
+import { hasRunIn, sharedMachineOf } from './machine/member-places.ts';
 import { openMembership } from './membership/membership.ts';
 import { readNodeConfiguration, type NodeConfiguration, type NodeConfigurationRequest } from './node-configuration.ts';
 import type { Environment, NodeFlags } from './node-layers.ts';
@@ -78,14 +81,17 @@ export async function prepareNode(
   if (token?.kind === 'refused') return { kind: 'refused', problems: [token.problem] };
   const traces = readTraceSettings(environment);
   if (traces.kind === 'refused') throw new NodeRefused(traces.words);
-  const { node: loaded, participant } = loading;
+  const { node: loaded, participant, machine } = loading;
   const log = new NodeLog({ form, level, run: loaded.run, code: loaded.code, node: id, write });
-  logNotes(log, loaded.notes);
+  logNotes(log, [...new Set(machine?.members.flatMap((member) => member.loaded.notes) ?? loaded.notes)]);
+  if (participant === undefined && configuration.trainer !== undefined) {
+    log.say('warn', 'trainer has no effect, because this network takes no submitted trainings.');
+  }
   for (const warning of traces.warnings) log.say('warn', warning);
   const signal = options.signal ?? new AbortController().signal;
   return {
     kind: 'prepared',
-    node: { configuration, loaded, participant, log, token: token?.text, traces: traces.settings, signal },
+    node: { configuration, loaded, participant, machine, log, token: token?.text, traces: traces.settings, signal },
   };
 }
 
@@ -94,7 +100,7 @@ async function loadFirst(
   configuration: NodeConfiguration,
   request: NodeConfigurationRequest,
   options: LoadNodeOptions,
-): Promise<ParticipantLoaded> {
+): Promise<ParticipantLoaded & { readonly machine?: LoadedMachine }> {
   const opened = await openMembership(configuration);
   const membership = opened.kind === 'read' ? opened.membership : undefined;
   if (membership !== undefined) {
@@ -103,8 +109,15 @@ async function loadFirst(
     if (loading !== undefined) return loading;
   }
   if (opened.kind === 'refused' && configuration.scenario === '') return opened;
-  const loading = await loadNode(configuration, { ...options, membership });
-  if (loading.kind === 'refused' || configuration.trainer === undefined) return loading;
-  const note = 'warning: trainer has no effect, because this network takes no submitted trainings.';
-  return { kind: 'loaded', node: { ...loading.node, notes: [...loading.node.notes, note] } };
+  const scenario = await loadOwnScenario(configuration, options);
+  if (scenario.kind === 'refused') return scenario;
+  const { id, data } = configuration;
+  const machine = sharedMachineOf(scenario.scenario.machines, id);
+  if (machine !== undefined) {
+    const { loadMachine } = await import('./machine/load-machine.ts');
+    return loadMachine(scenario, configuration, machine, options);
+  }
+  if (!hasRunIn(join(data, id))) return loadNodeOf(scenario, configuration, { ...options, membership });
+  const message = `is the folder of a machine, but the scenario gives ${id} none: set data to ${join(data, id)}`;
+  return { kind: 'refused', problems: [{ at: { file: data }, path: '', message }] };
 }

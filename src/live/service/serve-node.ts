@@ -7,6 +7,8 @@ import { ClockWatch } from './clock-watch.ts';
 import { JournalLimit } from './journal-limit.ts';
 import type { LoadedNode } from './load-node.ts';
 import { LogWatcher, type LinkLog } from './log-watcher.ts';
+import type { LoadedMachine } from './machine/load-machine.ts';
+import type { MemberLinks } from './member-links.ts';
 import { serveAsMember } from './membership/serve-member.ts';
 import { NodeControl, type NodeControlOptions } from './node-control.ts';
 import { NodeService, type NodeEnd } from './node-service.ts';
@@ -20,6 +22,11 @@ export interface ServeNodeOptions extends NodeControlOptions {
   readonly loaded: LoadedNode;
   /** Set in a network that runs one training after another. */
   readonly participant?: Participant | undefined;
+  /** Set if the node shares a machine. All nodes of that run then. */
+  readonly machine?: LoadedMachine | undefined;
+  /** For a node of a machine: its way to the others, and whether any of them is confidential. */
+  readonly links?: MemberLinks;
+  readonly isConfidential?: boolean;
   readonly linkLog?: LinkLog;
   readonly watcher?: NodeWatcher | undefined;
   readonly traces: TraceSettings | undefined;
@@ -28,7 +35,11 @@ export interface ServeNodeOptions extends NodeControlOptions {
 }
 
 /** Runs a node until it has ended. Throws `NodeRefused` for errors that the user can fix. */
-export function serveNode(options: ServeNodeOptions): Promise<NodeEnd> {
+export async function serveNode(options: ServeNodeOptions): Promise<NodeEnd> {
+  if (options.machine !== undefined) {
+    const { serveMachine } = await import('./machine/serve-machine.ts');
+    return serveMachine(options, options.machine, serveScenario);
+  }
   const { membership } = options.loaded.network;
   return membership === undefined ? serveControlled(options) : serveAsMember(membership, options, serveControlled);
 }
@@ -46,17 +57,18 @@ async function serveControlled(options: ServeNodeOptions): Promise<NodeEnd> {
   }
 }
 
+export type ServeScenario = typeof serveScenario;
+
 /** Runs the node in one scenario. */
 async function serveScenario(options: ServeNodeOptions, control: Pick<NodeControl, 'show'>): Promise<NodeEnd> {
   const { configuration, log, traces, signal, embedding } = options;
   const { loaded, keeper } = await openProvenance(options.loaded, configuration.data, log);
-  const {
-    id,
-    role: { name, confidential = false, logged },
-  } = loaded.specification;
-  if (confidential) log.say('info', `the role ${name} is confidential: this node keeps no journal`);
+  const { id, role } = loaded.specification;
+  const confidential = role.confidential === true || options.isConfidential === true;
+  const secretive = role.confidential === true ? `the role ${role.name}` : 'its machine';
+  if (confidential) log.say('info', `${secretive} is confidential: this node keeps no journal`);
   // Watchers that are added later get all entries from then on.
-  const watchers: NodeWatcher[] = [new LogWatcher(log, id, confidential, logged, options.linkLog)];
+  const watchers: NodeWatcher[] = [new LogWatcher(log, id, confidential, role.logged, options.linkLog)];
   if (options.watcher !== undefined) watchers.push(options.watcher);
   const warn = (line: string): void => log.say('warn', line);
   const exporter = traces === undefined ? undefined : await exporterOf({ ...traces, warn }, loaded);
@@ -77,6 +89,7 @@ async function serveScenario(options: ServeNodeOptions, control: Pick<NodeContro
     reach,
     keeper,
     embedding,
+    links: options.links,
     watcher: watchersOf(watchers),
   });
   watchers.push(service.models);

@@ -1,13 +1,14 @@
 /**
  * Nodes of the world `tcp` as processes of this machine. With one node per process, a kill is SIGKILL and a pause is
  * SIGSTOP; a process with several nodes emulates these for one node. Only a power failure cannot be emulated, so a node
- * that may lose its power has a process of its own.
+ * that may lose its power has a process of its own. The nodes of a machine share one process with no other node.
  */
 import { selectionsOf } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { faultKindOf } from '../../faults/registry.ts';
 import { present } from '../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { Ways, type Machine } from '../../kernel/machines.ts';
 import type { NodeOrder, Standing } from '../../live/node/host/orders.ts';
 import type { HearReport, Launcher } from './fault-injection/launcher.ts';
 import { NodeChild } from './node-child.ts';
@@ -24,8 +25,9 @@ export interface ProcessLauncherOptions {
   /** Nodes in one process, at most. */
   readonly pack: number;
   readonly faults: readonly Fault[];
+  readonly machines?: readonly Machine[] | undefined;
   readonly hear: HearReport;
-  /** In a soak, where each node has its own process: receives the answers to `measure`. */
+  /** In a soak, where each machine has its own process: receives the answers to `measure`. */
   readonly measured?: (node: NodeId, answer: Extract<FromNodeProcess, { kind: 'measured' }>) => void;
 }
 
@@ -34,10 +36,14 @@ export class ProcessLauncher implements Launcher {
   /** The number of the process that hosts each node. */
   readonly #places: ReadonlyMap<NodeId, number>;
   readonly #children = new Map<number, NodeChild>();
+  readonly #ways: Ways;
+  /** For each process of one machine: the nodes that run or start in it, and its fork. */
+  readonly #lives = new Map<number, { readonly nodes: Set<NodeId>; readonly forked: Promise<void> }>();
   #isOver = false;
 
   constructor(options: ProcessLauncherOptions) {
     this.#options = options;
+    this.#ways = new Ways(options);
     this.#places = placesOf([...options.secrets.keys()], options);
   }
 
@@ -53,19 +59,37 @@ export class ProcessLauncher implements Launcher {
     return [...this.#places].filter(([, other]) => other === place).map(([node]) => node);
   }
 
+  /** Whether the machine of a node has its process to itself. */
   #isAlone(node: NodeId): boolean {
-    return this.#hosted(this.#place(node)).length === 1;
+    return this.#hosted(this.#place(node)).length === this.#ways.machineOf(node).length;
   }
 
   async start(node: NodeId, standing: Standing): Promise<void> {
     const place = this.#place(node);
-    const isAlone = this.#isAlone(node);
-    // After a power failure the process still exists, stopped.
-    if (isAlone) await this.#children.get(place)?.kill();
+    if (this.#isAlone(node)) {
+      const life = this.#lives.get(place) ?? { nodes: new Set<NodeId>(), forked: this.#forkAgain(place) };
+      this.#lives.set(place, life);
+      life.nodes.add(node);
+      await life.forked;
+    }
     if (this.#isOver) throw new Error(`${node} was to start when its run was over`);
-    if (isAlone || !this.#children.has(place)) this.#children.set(place, this.#fork(place));
+    if (!this.#children.has(place)) this.#children.set(place, this.#fork(place));
     const secret = present(this.#options.secrets.get(node), `the key of ${node}`);
     await this.#children.get(place)!.ask({ kind: 'start', node, secret, standing });
+  }
+
+  async #forkAgain(place: number): Promise<void> {
+    // After a power failure the process still exists, stopped.
+    await this.#children.get(place)?.kill();
+    if (!this.#isOver) this.#children.set(place, this.#fork(place));
+  }
+
+  /** The process of a machine is no longer needed once its last node has ended. */
+  #ended(node: NodeId, place: number): void {
+    const life = this.#lives.get(place);
+    if (life?.nodes.delete(node) !== true || life.nodes.size > 0) return;
+    this.#lives.delete(place);
+    void this.#children.get(place)?.leave();
   }
 
   #fork(place: number): NodeChild {
@@ -76,8 +100,7 @@ export class ProcessLauncher implements Launcher {
       {
         measured: (answer) => measured?.(hosted[0]!, answer),
         said: ({ node, report }) => {
-          // Its only node has ended, so the process is no longer needed.
-          if (report.kind === 'ended' && hosted.length === 1) void this.#children.get(place)?.leave();
+          if (report.kind === 'ended') this.#ended(node, place);
           hear(node, report);
         },
         died: (words) => {
@@ -99,6 +122,7 @@ export class ProcessLauncher implements Launcher {
   async kill(node: NodeId, how: 'kill' | 'powerOff'): Promise<void> {
     const child = this.#childOf(node);
     if (!this.#isAlone(node)) return child?.ask({ kind: 'kill', node });
+    this.#lives.delete(this.#place(node));
     // A power failure closes no connections: the process stays silent until its node starts again.
     if (how === 'powerOff') child?.darken();
     else await child?.kill();
@@ -126,12 +150,12 @@ export class ProcessLauncher implements Launcher {
 }
 
 /**
- * The number of the process that hosts each node: in order, `pack` nodes per process, except those that a fault
- * requires to run alone.
+ * The number of the process that hosts each node: in order, `pack` nodes per process, except machines and the
+ * nodes that a fault requires to run alone.
  */
 export function placesOf(
   nodes: readonly NodeId[],
-  { pack, faults }: Pick<ProcessLauncherOptions, 'pack' | 'faults'>,
+  { pack, faults, machines = [] }: Pick<ProcessLauncherOptions, 'pack' | 'faults' | 'machines'>,
 ): Map<NodeId, number> {
   const needsOwn = (node: NodeId): boolean =>
     faults.some(({ effect }) => {
@@ -140,11 +164,12 @@ export function placesOf(
         who.kind === 'nodes' ? who.nodes.includes(node) : who.role === parseNodeId(node)?.role,
       );
     });
-  const alone = nodes.filter(needsOwn);
-  const shared = nodes.filter((node) => !alone.includes(node));
+  const members = new Set(machines.flat());
+  const alone = [...nodes.filter((node) => !members.has(node) && needsOwn(node)).map((node) => [node]), ...machines];
+  const shared = nodes.filter((node) => !members.has(node) && !needsOwn(node));
   const sharedPlaces = Math.ceil(shared.length / pack);
   return new Map([
     ...shared.map((node, index): [NodeId, number] => [node, Math.floor(index / pack)]),
-    ...alone.map((node, index): [NodeId, number] => [node, sharedPlaces + index]),
+    ...alone.flatMap((together, index) => together.map((node): [NodeId, number] => [node, sharedPlaces + index])),
   ]);
 }

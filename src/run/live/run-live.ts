@@ -240,6 +240,7 @@ class LiveRun {
       nodes,
       concluding,
       faults: scenario.faults,
+      machines: scenario.machines,
       root,
       now,
       launcher,
@@ -368,6 +369,7 @@ function processesOf({ network, originNs, runFolder, folder, secrets, options, h
     secrets,
     pack: options.pack ?? 1,
     faults: network.scenario.faults,
+    machines: network.scenario.machines,
     hear,
     closed,
   });

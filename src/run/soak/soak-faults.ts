@@ -2,12 +2,13 @@
  * Draws the faults of a soak from its seed.
  *
  * Unlike those of `chaos`, they come at a steady rate and one at a time, so that every part of the soak is as hard as
- * every other and the parts can be compared. The first node of each role is never killed, because a restart would hide
+ * every other and the parts can be compared. The machine of each role's first node is never killed, because a restart would hide
  * its leaks.
  */
 import type { Fault, FaultEffect, Selection } from '../../faults/faults.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
+import { Ways } from '../../kernel/machines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { ChaosDraws } from '../../scenario/chaos/draw.ts';
 import type { Registry } from '../../scenario/registry.ts';
@@ -73,9 +74,13 @@ export function drawSoakFaults(
   const hasStreams = [...protocols.values()].some(({ transport }) => transport === 'stream');
   const draws = new ChaosDraws(childKey(seedKey(seed, salt), `soak ${name}`));
   const roles = Object.entries(cast).map(([role, indices]) => indices.map((index) => makeNodeId(role, index)));
-  const [all, mortal] = [roles.flat(), roles.flatMap((nodes) => nodes.slice(1))];
+  const ways = new Ways(scenario);
+  const spared = new Set(ways.withMates(roles.flatMap((nodes) => nodes.slice(0, 1))));
+  const all = roles.flat();
+  const mortal = all.filter((node) => !spared.has(node));
+  const hasPeers = all.some((node) => !ways.areTogether(node, all[0]!));
   const possible = kinds.filter(
-    ({ needs }) => needs === undefined || (needs === 'a peer' ? all.length > 1 : mortal.length > 0),
+    ({ needs }) => needs === undefined || (needs === 'a peer' ? hasPeers : mortal.length > 0),
   );
   const periodMs = Math.ceil(Math.max(everyUs, durationUs / faultsMax) / 1_000);
   const longestMs = Math.min(lastingUsMax / 1_000, Math.ceil(periodMs / 3));
@@ -88,7 +93,7 @@ export function drawSoakFaults(
     const forUs = draws.between(`${period} for`, Math.ceil(longestMs / 15), longestMs) * 1_000;
     const effect = kind.effect({
       who: chosen([victim]),
-      rest: chosen(all.filter((node) => node !== victim)),
+      rest: chosen(all.filter((node) => !ways.areTogether(node, victim))),
       forUs,
       hasStreams,
     });

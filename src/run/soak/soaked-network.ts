@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { dirname, join } from 'node:path';
 import { seedKey } from '../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { Ways } from '../../kernel/machines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { NodeReport } from '../../live/node/host/orders.ts';
 import type { LiveNetwork } from '../../live/service/live-network.ts';
@@ -35,6 +36,7 @@ export class SoakedNetwork {
   readonly #options: SoakedNetworkOptions;
   readonly #network: LiveNetwork;
   readonly #place: string;
+  readonly #ways: Ways;
   readonly #launcher: ProcessLauncher;
   readonly #incarnations = new Map<NodeId, number>();
   /** When each node was asked for the sample that it still owes. */
@@ -47,6 +49,7 @@ export class SoakedNetwork {
     const { network, secrets } = networkOnThisMachine(scenario, registry, { files }, ports, originNs);
     const place = join(folder, nodesFolder);
     [this.#options, this.#network, this.#place, this.nodes] = [options, network, place, [...secrets.keys()]];
+    this.#ways = new Ways(scenario);
     this.#keepInputs();
     const networkFile = join(place, networkFileName);
     const launcher = (this.#launcher = new ProcessLauncher({
@@ -54,6 +57,7 @@ export class SoakedNetwork {
       secrets,
       folder: place,
       pack: 1,
+      machines: scenario.machines,
       faults: scenario.faults,
       closed: writeNetwork(networkFile, network, join(folder, runFiles.scenario), originNs),
       hear: (node, report) => this.#hear(node, report),
@@ -63,6 +67,7 @@ export class SoakedNetwork {
     this.injector = new FaultInjector({
       launcher,
       nodes: this.nodes,
+      machines: scenario.machines,
       faults: scenario.faults,
       root: seedKey(scenario.seed, scenario.salt),
       now: network.now,
@@ -113,28 +118,23 @@ export class SoakedNetwork {
     this.injector.hear(node, report);
   }
 
-  /** Asks a node for a sample, unless it still owes one. */
+  /** Asks a node for a sample, unless it still owes one. The first node of a machine answers for its process. */
   measure(node: NodeId, collects: boolean): void {
-    if (this.#asked.has(node)) return;
+    if (this.#asked.has(node) || this.#ways.firstOf(node) !== node) return;
     this.#asked.set(node, this.#network.now());
     this.#launcher.measure(node, collects);
   }
 
-  #measured(node: NodeId, at: Micros, vitals: NodeVitals): void {
-    const [askedAt, incarnation] = [this.#asked.get(node), this.#incarnations.get(node)];
-    this.#asked.delete(node);
-    if (askedAt === undefined || incarnation === undefined || askedAt > at) return;
-    const diskBytes = bytesOfFiles(join(this.#place, node));
-    this.#options.write({
-      kind: 'node',
-      at,
-      network: this.name,
-      node,
-      incarnation,
-      ...vitals,
-      probeUs: at - askedAt,
-      diskBytes,
-    });
+  #measured(first: NodeId, at: Micros, vitals: NodeVitals): void {
+    const askedAt = this.#asked.get(first);
+    this.#asked.delete(first);
+    if (askedAt === undefined || askedAt > at) return;
+    for (const node of this.#ways.machineOf(first)) {
+      const incarnation = this.#incarnations.get(node);
+      if (incarnation === undefined) continue;
+      const own = { node, incarnation, probeUs: at - askedAt, diskBytes: bytesOfFiles(join(this.#place, node)) };
+      this.#options.write({ kind: 'node', at, network: this.name, ...vitals, ...own });
+    }
   }
 
   /** Stops all nodes and deletes their keys. */

@@ -1,3 +1,7 @@
+/**
+ * Reads `chaos` for the nodes of a scenario: defaults filled in, and everything that could not be
+ * drawn told at its place. Draws nothing.
+ */
 import { checkDrift, checkSpan, networkSpanUsMax } from '../../faults/bounds.ts';
 import type { Strength } from '../../faults/drawn-kind.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -6,10 +10,6 @@ import type { Micros } from '../../kernel/time.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import { reportUnknown, type ResolveContext } from '../resolve-context.ts';
 import { resolveSelector } from '../selectors.ts';
-/**
- * Reads `chaos` for the nodes of a scenario: defaults filled in, and everything that could not be
- * drawn told at its place. Draws nothing.
- */
 import { SharedFate } from './shared-fate.ts';
 import { chaosKinds, chaosKindsDefault, type ChaosKind, type ChaosWords, type Range } from './words.ts';
 

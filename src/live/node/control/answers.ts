@@ -57,6 +57,16 @@ export const statusSchema = Schema.Struct({
  */
 export type NodeStatus = (typeof statusSchema)['Type'];
 
+/** The id of a machine's node follows it, and then any path of that node's own API. */
+export const membersPath = '/v1/nodes/';
+
+/** The answer of a machine's `/v1/status`: the status of its main node, with those of all. */
+export const machineStatusSchema = Schema.Struct({
+  ...statusSchema.fields,
+  members: Schema.optionalKey(Schema.Array(statusSchema).annotate(about('Every node of this machine.'))),
+}).annotate({ identifier: 'MachineStatus' });
+export type MachineStatus = (typeof machineStatusSchema)['Type'];
+
 export const peersSchema = Schema.Struct({
   peers: Schema.Array(
     Schema.Struct({

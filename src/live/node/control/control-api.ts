@@ -9,7 +9,7 @@ import * as OpenApi from 'effect/http-api/OpenApi';
 import * as Schema from 'effect/Schema';
 import type { WorkDefinition } from '../../../actors/system.ts';
 import { capitalized } from '../../../kernel/plain-words.ts';
-import { healthSchema, peersSchema, statusSchema, workSchema } from './answers.ts';
+import { healthSchema, machineStatusSchema, peersSchema, statusSchema, workSchema } from './answers.ts';
 
 /** The error response when a health check fails; it lists all checks. */
 export class Unwell extends Schema.TaggedError<Unwell>()('Unwell', healthSchema.fields, { httpApiStatus: 503 }) {}
@@ -58,7 +58,7 @@ const probes = HttpApiGroup.make('probes').add(
  * @internal The unions of its inferred type come in another order in each build, so the package leaves its declaration
  * out.
  */
-export function controlApiOf(work: WorkDefinition) {
+export function controlApiOf(work: WorkDefinition, isMachine = false) {
   const {
     name,
     asker: { role },
@@ -71,9 +71,9 @@ export function controlApiOf(work: WorkDefinition) {
       HttpApiEndpoint.get('metrics', '/metrics', {
         success: Schema.String.pipe(HttpApiSchema.asText({ contentType: 'text/plain' })),
       }).annotateMerge(saying('Metrics in the text format of Prometheus')),
-      HttpApiEndpoint.get('status', '/v1/status', { success: statusSchema }).annotateMerge(
-        saying('The status of the node'),
-      ),
+      HttpApiEndpoint.get('status', '/v1/status', {
+        success: isMachine ? machineStatusSchema : statusSchema,
+      }).annotateMerge(saying('The status of the node')),
       HttpApiEndpoint.get('peers', '/v1/peers', { success: peersSchema }).annotateMerge(
         saying('All nodes of the roster, and which are connected'),
       ),

@@ -10,7 +10,7 @@ import type { WorkDefinition } from '../../../actors/system.ts';
 import { callerByToken } from '../../../platform/http/gated-server.ts';
 import { workAnswer, type ControlledNode, type Health } from './answers.ts';
 import { controlApiOf, NotPossible, OwnerCheck, ReaderCheck, Unauthorized, Unwell } from './control-api.ts';
-import { controlDescription } from './description.ts';
+import { controlDescription, type DescribedMembers } from './description.ts';
 import type { Guarding } from './operation-router.ts';
 
 export interface ControlHandler {
@@ -44,8 +44,9 @@ export function controlHandler(
   work: WorkDefinition,
   { token, guardsReading }: Guarding,
   operations?: OperationDefinitions,
+  members?: DescribedMembers,
 ): ControlHandler {
-  const controlApi = controlApiOf(work);
+  const controlApi = controlApiOf(work, members !== undefined);
   const standing = () => workAnswer(work, node.work());
   let description: object | undefined;
   const check = tokenCheck(token);
@@ -66,7 +67,9 @@ export function controlHandler(
       .handle('status', () => Effect.sync(() => node.status()))
       .handle('peers', () => Effect.sync(() => node.peers()))
       .handle('work', () => Effect.sync(standing))
-      .handle('description', () => Effect.sync(() => (description ??= controlDescription(work, operations)) as never)),
+      .handle('description', () =>
+        Effect.sync(() => (description ??= controlDescription(work, operations, members)) as never),
+      ),
   );
   const changing = HttpApiBuilder.group(controlApi, 'changing', (handlers) =>
     handlers

@@ -7,7 +7,7 @@ import * as Schema from 'effect/Schema';
 import type { OperationDefinitions } from '../../../actors/define.ts';
 import type { WorkDefinition } from '../../../actors/system.ts';
 import { refusalStatuses, type RefusalCode } from '../../../kernel/admission.ts';
-import { operationsPath, problemSchema } from './answers.ts';
+import { membersPath, operationsPath, problemSchema } from './answers.ts';
 import { controlApiOf } from './control-api.ts';
 import { describeValues, objectOf, opened, type JsonObject } from './json-schemas.ts';
 
@@ -131,8 +131,39 @@ function describeOperations(
   return { paths: Object.fromEntries(paths), schemas: { ...results.components, ...inputs.components } };
 }
 
-export function controlDescription(work: WorkDefinition, operations: OperationDefinitions = {}): Description {
-  const { openapi, info, paths, components } = opened<unknown>(OpenApi.fromApi(controlApiOf(work))) as Description;
+/** The operations of each node of a machine, by its id. */
+export type DescribedMembers = ReadonlyMap<string, OperationDefinitions>;
+
+/** For a machine, `operations` are those that only one of its `members` has. */
+export function controlDescription(
+  work: WorkDefinition,
+  operations: OperationDefinitions = {},
+  members?: DescribedMembers,
+): Description {
+  if (members === undefined) return describe(work, operations, false);
+  const whole = describe(work, operations, true);
+  const parts = [...members].map(([node, own]) => ({ node, ...describe(work, own, false) }));
+  const paths = parts.flatMap(({ node, paths: own }) =>
+    Object.entries(own).map(([path, methods]) => [
+      `${membersPath}${node}${path}`,
+      mapValues(methods, (request) => ({ ...request, operationId: `${node}.${request.operationId}` })),
+    ]),
+  );
+  const schemas = [...parts, whole].flatMap(({ components }) => Object.entries(components.schemas));
+  const description =
+    `This process runs ${[...members.keys()].join(', ')}. The API of each is below ${membersPath}ID. The usual paths ` +
+    'answer for the whole machine, and lead to an operation if only one of its nodes has it. ';
+  return {
+    ...whole,
+    info: { ...whole.info, description: `${description}${whole.info['description'] as string}` },
+    paths: { ...whole.paths, ...Object.fromEntries(paths) },
+    components: { ...whole.components, schemas: Object.fromEntries(schemas) },
+  };
+}
+
+function describe(work: WorkDefinition, operations: OperationDefinitions, isMachine: boolean): Description {
+  const api = controlApiOf(work, isMachine);
+  const { openapi, info, paths, components } = opened<unknown>(OpenApi.fromApi(api)) as Description;
   // `Problem` takes the place of these two.
   const { UnauthorizedEncoded: _, NotPossibleEncoded: __, ...answers } = components.schemas;
   const schemas = { ...answers, Problem: opened(describeValues({ problem: problemSchema }).schemas['problem']) };

@@ -61,8 +61,8 @@ function reply(status: number, body: ValueMap): Reply {
 
 const refusal = (status: number, message: string): Reply => reply(status, { message });
 
-/** `served` is undefined for a role without operations. */
-export function nodeRouter(served: ServedOperations | undefined, guarding: Guarding): OperationRouter {
+/** `served` is undefined for a role without operations. `advice` ends the refusal of an unknown one. */
+export function nodeRouter(served: ServedOperations | undefined, guarding: Guarding, advice = ''): OperationRouter {
   const names = Object.keys(served?.definitions ?? {}).join(', ');
   return new OperationRouter({
     ...guarding,
@@ -70,7 +70,7 @@ export function nodeRouter(served: ServedOperations | undefined, guarding: Guard
     bodyBytesMax: served?.takesLarge === true ? scannedBytesMax : bodyBytesMax,
     refusals: {
       unauthorized: () => reply(401, { _tag: 'Unauthorized', message: unauthorizedMessage(guarding.token) }),
-      unknown: () => refusal(404, `This node has no such operation. It has ${names || 'none'}.`),
+      unknown: () => refusal(404, `This node has no such operation. It has ${names || 'none'}.${advice}`),
       wrongMethod: () => refusal(405, 'An operation is a POST.'),
       tooLarge: () =>
         declinedInput(refusalAt([], `is larger than ${httpLimitsOf(served).bodyBytes} bytes`, 'tooLarge')),

@@ -73,7 +73,8 @@ function expectKey(secret: Uint8Array, publicKey: Uint8Array | undefined, what: 
   throw new OtherIdentity(`${words}; nothing was changed: ${advice}`, path);
 }
 
-function readKey(path: string): Uint8Array {
+/** The secret seed in a key file. Throws `IdentityRefused`. */
+export function readKey(path: string): Uint8Array {
   const text = orRefuseAs(IdentityRefused, 'read', path, () => readPrivately(path));
   try {
     const key = createPrivateKey(text);

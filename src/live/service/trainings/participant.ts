@@ -30,6 +30,9 @@ export type ParticipantLoaded =
   | { readonly kind: 'loaded'; readonly node: LoadedNode; readonly participant?: Participant }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
+export const machinesWords =
+  'each submitted training brings its own scenario, which no machine outlasts: leave out machines, or --invite';
+
 /** Undefined for a network that runs no trainings. `node` is the idle node. */
 export async function loadParticipant(
   configuration: NodeConfiguration,
@@ -43,6 +46,9 @@ export async function loadParticipant(
   const system = systemAskedBy(membership.registrar, deployed?.registry ?? { systems, own: new Set() });
   if (system?.work === undefined) return undefined;
   const problems = [...idleSettings(configuration), ...(deployed === undefined ? [] : deploymentProblems(deployed))];
+  if (deployed?.scenario.machines !== undefined) {
+    problems.push({ ...deployed.place(['machines']), message: machinesWords });
+  }
   if (problems.length > 0) return { kind: 'refused', problems };
   const idle = await loadIdleNode(configuration, membership);
   if (idle.kind === 'refused') return idle;

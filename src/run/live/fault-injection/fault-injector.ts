@@ -13,6 +13,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { DrawKey } from '../../../kernel/draws.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
+import { Ways, type Machine } from '../../../kernel/machines.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { NodeReport, Standing } from '../../../live/node/host/orders.ts';
 import { afterWorkingTime } from '../../../live/node/working-time.ts';
@@ -27,6 +28,7 @@ export interface InjectorOptions {
   /** Nodes whose completion ends the run. */
   readonly concluding: readonly NodeId[];
   readonly faults: readonly Fault[];
+  readonly machines?: readonly Machine[] | undefined;
   /** The root key for the random draws of faults. */
   readonly root: DrawKey;
   readonly now: () => Micros;
@@ -87,6 +89,7 @@ const isStarting = ({ status, restarting }: Conducted): boolean => restarting ||
 export class FaultInjector {
   readonly #options: InjectorOptions;
   readonly #nodes: ReadonlyMap<NodeId, Conducted>;
+  readonly #ways: Ways;
   readonly #members: Members;
   readonly #engine: FaultEngine;
   readonly #standing: StandingFaults;
@@ -102,6 +105,7 @@ export class FaultInjector {
   constructor(options: InjectorOptions) {
     const { nodes, faults, root, launcher, calling } = options;
     this.#options = options;
+    this.#ways = new Ways(options);
     this.#nodes = new Map(nodes.map((id) => [id, unborn()]));
     this.#members = new Members(faults, {
       conditionOf: (id) => {
@@ -110,12 +114,12 @@ export class FaultInjector {
         return status === 'left' && !restarting ? 'over' : 'down';
       },
       startAfter: (id, delayUs) => void this.#restartAfter(id, delayUs),
-      kill: (id, restartAfterUs) => void this.#kill(id, 'kill', restartAfterUs),
+      kill: (id, restartAfterUs) => this.#killMachine(id, 'kill', restartAfterUs),
       stop: (id) => this.#beginLeaving(id),
       dismiss: (id) => this.#dismiss(id),
       rosterChanged: () => nodes.forEach((id) => this.#tellRoster(id)),
     });
-    this.#engine = new FaultEngine(this.#faultWorld(), faults, root);
+    this.#engine = new FaultEngine(this.#faultWorld(), faults, root, options.machines && this.#ways);
     this.#standing = new StandingFaults(this.#engine, faults, nodes, (node, order) => {
       if (this.#isUp(node)) launcher.order(node, order);
     });
@@ -350,11 +354,21 @@ export class FaultInjector {
     return this.#isUp(id) && parseNodeId(id)!.role === role && this.#node(id).states.includes(state);
   }
 
+  /** Puts a strike off while a node of the machine is starting. Returns whether it did. */
+  #defers(id: NodeId, strike: () => void): boolean {
+    const members = this.#ways.machineOf(id).map((member) => this.#node(member));
+    return members.find(({ status }) => status === 'starting')?.onceUp.push(strike) !== undefined;
+  }
+
+  #killMachine(id: NodeId, how: 'kill' | 'powerOff', restartAfterUs: Micros | undefined): void {
+    for (const member of this.#ways.machineOf(id)) this.#kill(member, how, restartAfterUs);
+  }
+
   #kill(id: NodeId, how: 'kill' | 'powerOff', restartAfterUs: Micros | undefined): boolean {
     const { launcher, note, now } = this.#options;
     const node = this.#node(id);
-    if (node.status === 'starting') return node.onceUp.push(() => this.#kill(id, how, restartAfterUs)) > 0;
-    if (node.status !== 'up') return false;
+    if (node.status !== 'up' && node.status !== 'starting') return false;
+    if (this.#defers(id, () => this.#killMachine(id, how, restartAfterUs))) return true;
     node.status = 'down';
     node.states = [];
     const { incarnation } = node;
@@ -407,9 +421,9 @@ export class FaultInjector {
     const { backups, note, now } = this.#options;
     const node = this.#node(id);
     if (backups?.has(id, fault) !== true || node.status === 'left' || this.isAbsent(id)) return;
-    if (node.status === 'starting') return void node.onceUp.push(() => this.#restore(id, fault, restore));
+    if (this.#defers(id, () => this.#restore(id, fault, restore))) return;
     note({ kind: 'hit', at: now(), node: id, fault, what: 'restore' });
-    this.#kill(id, 'kill', restore.down ?? 1);
+    this.#killMachine(id, 'kill', restore.down ?? 1);
     node.death = node.death
       .then(async () => {
         if (node.status === 'down') node.fromBackup = await backups.restore(id, fault, restore, now());

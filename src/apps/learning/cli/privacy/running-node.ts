@@ -1,9 +1,10 @@
 /** Revokes a consent at a node that is running, through its control server. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { ControlClient } from '../../../../live/client/control-client.ts';
 import { NodeApiError } from '../../../../live/client/errors.ts';
+import { membersPath } from '../../../../live/node/control/answers.ts';
 import { readControlAddresses } from '../../../../live/service/control-addresses.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../../../live/service/node-configuration.ts';
 import { readToken } from '../../../../live/service/secret-file.ts';
@@ -34,7 +35,9 @@ async function clientOf(
   flags: ControlFlags,
   terminal: Terminal,
 ): Promise<ControlClient<typeof revocationOperations>> {
-  const node = await configurationBeside(folder, terminal);
+  const own = await configurationBeside(folder, terminal);
+  const ofMachine = own === undefined ? await configurationBeside(dirname(resolve(folder)), terminal) : undefined;
+  const node = own ?? ofMachine;
   const { host, port } = node?.control ?? {};
   const address = flags.control ?? (host && `${host.includes(':') ? `[${host}]` : host}:${port}`);
   if (address === undefined) {
@@ -45,7 +48,8 @@ async function clientOf(
   const tokenFile = flags.tokenFile ?? node?.tokenFile;
   const token = tokenFile === undefined ? undefined : readToken(tokenFile);
   if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
-  return new ControlClient(read.nodes[0]!.address, { operations: revocationOperations, token: token?.text });
+  const path = ofMachine === undefined ? '' : membersPath + basename(resolve(folder));
+  return new ControlClient(read.nodes[0]!.address + path, { operations: revocationOperations, token: token?.text });
 }
 
 /** Throws `CommandRefused`. */

@@ -1,0 +1,57 @@
+/**
+ * Which StatefulSet runs which nodes. Its pods share one template and have consecutive numbers, so a set has processes
+ * with the same roles whose first nodes follow each other. Without machines, each role is one set.
+ */
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
+import type { Machine } from '../kernel/machines.ts';
+import { processesOf, processOf, type NetworkPlan } from './network-plan.ts';
+
+export interface PodSet {
+  /** Its name within the deployment: the role, or for a further set of that role, such as `worker-from4`. */
+  readonly component: string;
+  /** The roles of each pod's nodes. A pod has the number of its first node. */
+  readonly roles: readonly string[];
+  readonly firstIndex: number;
+  /** The nodes of each pod. */
+  readonly pods: readonly Machine[];
+}
+
+/** How many letters the name of a further set may have beyond that of its role. */
+export const componentLettersMore = '-from999999'.length;
+
+export function podSetsOf(plan: Pick<NetworkPlan, 'nodes' | 'machines'>): readonly PodSet[] {
+  const sets: (PodSet & { readonly pods: Machine[] })[] = [];
+  for (const first of processesOf(plan)) {
+    const [members, { role, index }] = [processOf(plan, first), parseNodeId(first)!];
+    const roles = members.map((member) => parseNodeId(member)!.role);
+    const before = sets.findLast((set) => set.roles[0] === role);
+    const continues = before?.roles.join() === roles.join() && before.firstIndex + before.pods.length === index;
+    if (continues) before.pods.push(members);
+    else {
+      sets.push({
+        component: before === undefined ? role : `${role}-from${index}`,
+        roles,
+        firstIndex: index,
+        pods: [members],
+      });
+    }
+  }
+  return sets;
+}
+
+/** The name of each node's pod, as its StatefulSet assigns it, and its host name within the namespace. */
+export function podsOf(
+  plan: Pick<NetworkPlan, 'name' | 'nodes' | 'machines'>,
+): ReadonlyMap<NodeId, { readonly pod: string; readonly host: string }> {
+  const entries = podSetsOf(plan).flatMap(({ component, firstIndex, pods }) =>
+    pods.flatMap((members, position) => {
+      const pod = `${plan.name}-${component}-${firstIndex + position}`;
+      return members.map((node) => [node, { pod, host: `${pod}.${plan.name}-${component}` }] as const);
+    }),
+  );
+  return new Map(entries);
+}
+
+/** The name of a key in the Secret of its set. `position` is that of its node among the `count` of the pod. */
+export const keyEntryOf = (pod: string, position: number, count: number): string =>
+  count === 1 ? `${pod}.pem` : `${pod}.${position}.pem`;

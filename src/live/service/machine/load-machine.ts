@@ -1,0 +1,125 @@
+/** Derives the settings of each node of a machine from the one configuration of its process, and loads them all. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { Machine } from '../../../kernel/machines.ts';
+import { problemText, type Problem } from '../../../scenario/problems.ts';
+import { isTcpAddress } from '../../node/address-form.ts';
+import { readKey } from '../../node/storage/identity.ts';
+import { loadNodeOf, type LoadedNode, type LoadNodeOptions } from '../load-node.ts';
+import type { NodeConfiguration } from '../node-configuration.ts';
+import type { LoadedScenario } from '../node-needs.ts';
+import { refusalOf } from '../node-refused.ts';
+import { workOf } from '../work.ts';
+import { hasRunIn, machineFolderOf, mountedKeyOf, movedPort } from './member-places.ts';
+
+export interface LoadedMember {
+  readonly configuration: NodeConfiguration;
+  readonly loaded: LoadedNode;
+}
+
+export interface LoadedMachine {
+  /** It has a folder for each node. */
+  readonly folder: string;
+  /** In id order. */
+  readonly members: readonly LoadedMember[];
+  /** The nodes that only carry the frames of others. */
+  readonly carriers: ReadonlySet<NodeId>;
+  readonly isConfidential: boolean;
+}
+
+export type MachineLoaded =
+  | { readonly kind: 'loaded'; readonly node: LoadedNode; readonly machine: LoadedMachine }
+  | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
+
+const journalBytesMin = 65_536;
+
+/** `node` is the one that the configuration names. Throws `NodeRefused` for an unusable key. */
+export async function loadMachine(
+  scenario: LoadedScenario,
+  given: NodeConfiguration,
+  machine: Machine,
+  options: LoadNodeOptions,
+): Promise<MachineLoaded> {
+  const folder = machineFolderOf(given, machine);
+  const isConfidential = machine.some((id) => roleOf(scenario, id).confidential === true);
+  const shared = { ...given, data: folder, ...(isConfidential && { journal: 'off' as const }) };
+  const problems = settingProblems(scenario, shared, machine);
+  const members: LoadedMember[] = [];
+  for (const id of problems.length > 0 ? [] : machine) {
+    const configuration = configurationOf(id, scenario, shared, machine);
+    // Each node keeps a signed roster in its own folder.
+    const loading = await loadNodeOf(scenario, configuration, { ...options, membership: undefined });
+    if (loading.kind === 'refused') problems.push(...loading.problems);
+    else members.push({ configuration, loaded: { ...loading.node, ...mountedSecret(folder, machine.indexOf(id)) } });
+  }
+  const distinct = new Map(problems.map((problem) => [problemText(problem), problem]));
+  if (distinct.size > 0) return { kind: 'refused', problems: [...distinct.values()] };
+  const carriers = new Set(scenario.scenario.carry?.flatMap((rule) => rule.carriers));
+  const node = members[machine.indexOf(given.id)]!.loaded;
+  return { kind: 'loaded', node, machine: { folder, members, carriers, isConfidential } };
+}
+
+function mountedSecret(folder: string, position: number): Pick<LoadedNode, 'secret'> {
+  const file = join(folder, mountedKeyOf(position));
+  try {
+    return existsSync(file) ? { secret: readKey(file) } : {};
+  } catch (error) {
+    throw refusalOf(error) ?? error;
+  }
+}
+
+const roleOf = ({ registry }: LoadedScenario, id: NodeId) => registry.roles.get(parseNodeId(id)!.role)!;
+
+const readsSite = ({ scenario, registry }: LoadedScenario, id: NodeId): boolean =>
+  Object.entries(scenario.sections).some(
+    ([key, words]) => registry.sections.get(key)?.siteOf?.(words, id) !== undefined,
+  );
+
+function settingProblems(scenario: LoadedScenario, given: NodeConfiguration, machine: Machine): Problem[] {
+  const problems: Problem[] = [];
+  const report = (file: string, message: string): void => void problems.push({ at: { file }, path: '', message });
+  const nodes = machine.join(', ');
+  if (hasRunIn(given.data)) {
+    const remedy = `move its files into ${join(given.data, given.id)}, or name another folder`;
+    report(
+      given.data,
+      `is the folder of a single node, but ${nodes} share a machine, with a folder for each: ${remedy}`,
+    );
+  }
+  for (const key of ['listen', 'announce'] as const) {
+    const last = given[key].find((address) => !isTcpAddress(movedPort(address, machine.length - 1)));
+    if (last !== undefined) report(key, `${nodes} take ${machine.length} ports from that of ${last} on: begin lower`);
+  }
+  const sites = machine.filter((id) => readsSite(scenario, id));
+  if (given.site !== undefined && sites.length > 1) {
+    report('site', `${sites.join(' and ')} would read the same data: put each site on a machine of its own`);
+  }
+  return problems;
+}
+
+/** A setting for one kind of node goes to the nodes of that kind. Without any, it goes to the named one, which objects. */
+function configurationOf(
+  id: NodeId,
+  scenario: LoadedScenario,
+  given: NodeConfiguration,
+  machine: Machine,
+): NodeConfiguration {
+  const { site, epsilonMax, masks, start, ...common } = given;
+  const gets = (fits: (node: NodeId) => boolean): boolean => (machine.some(fits) ? fits(id) : id === given.id);
+  const isSite = gets((node) => roleOf(scenario, node).whyUnwilling !== undefined);
+  const isAsker = gets((node) => roleOf(scenario, node).name === workOf(scenario.registry.systems).asker.role);
+  const moved = (addresses: readonly string[]): string[] => addresses.map((one) => movedPort(one, machine.indexOf(id)));
+  return {
+    ...common,
+    id,
+    data: join(given.data, id),
+    listen: moved(given.listen),
+    announce: moved(given.announce),
+    journalMax: Math.max(journalBytesMin, Math.floor(given.journalMax / machine.length)),
+    start: start === 'demand' && !isAsker ? 'stay' : start,
+    ...(site !== undefined && gets((node) => readsSite(scenario, node)) && { site }),
+    ...(epsilonMax !== undefined && isSite && { epsilonMax }),
+    ...(masks !== undefined && isSite && { masks }),
+  };
+}

@@ -1,0 +1,36 @@
+/** Where the nodes of a deployed machine keep their files and listen. */
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { Machine } from '../../../kernel/machines.ts';
+import type { NodeConfiguration } from '../node-configuration.ts';
+
+/** The machine of a node; undefined if it has none with others. */
+export const sharedMachineOf = (machines: readonly Machine[] | undefined, id: NodeId): Machine | undefined =>
+  machines?.find((machine) => machine.includes(id));
+
+/** Without the key `data`, each id of a machine leads to the same folder. */
+export const machineFolderOf = ({ id, data }: Pick<NodeConfiguration, 'id' | 'data'>, machine: Machine): string =>
+  data === join('nodes', id) ? join('nodes', machine[0]!) : data;
+
+/** The key of the node at a position, as a container gets it in the machine's folder. The node's own folder is made later. */
+export const mountedKeyOf = (position: number): string => `identity.pem.${position}`;
+
+/** The label of a Compose service that lists the nodes of its machine. */
+export const membersLabel = 'orrery.members';
+
+/** The nodes that have keys below the folder of a machine; none for any other folder. */
+export function membersIn(folder: string): readonly NodeId[] {
+  try {
+    const names = readdirSync(folder).filter((name) => parseNodeId(name) !== undefined);
+    return inIdOrder(names.filter((name) => existsSync(join(folder, name, 'identity.pem'))));
+  } catch {
+    return []; // It is on another machine, or not made yet.
+  }
+}
+
+export const hasRunIn = (folder: string): boolean => existsSync(join(folder, 'records.sqlite'));
+
+/** The nodes of a machine take consecutive ports, in id order. Port 0 stays any free port. */
+export const movedPort = (address: string, by: number): string =>
+  address.replace(/\/tcp\/([1-9]\d*)/u, (_, port: string) => `/tcp/${Number(port) + by}`);
