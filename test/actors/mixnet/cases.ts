@@ -20,7 +20,9 @@ expect:
     mixnet: `layers format size delay sendEvery loopEvery mixLoopEvery patience suspectAfter epoch overlap
       lifetime announceEvery tagsMax queueMax`,
   },
-  storingScenarios: { 'scenarios/mix-dies.yaml': [] },
+  storingScenarios: {
+    'scenarios/mix-dies.yaml': ['operate=[{ name: send, input: { to: mix-client-01, text: hello } }]'],
+  },
   rolesWithoutStorage: ['mix-observer'],
   rolesWithoutMessages: ['mix-observer'],
   cuts: [

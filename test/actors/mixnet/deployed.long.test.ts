@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
-import { NodeClient, type NodeApiError } from '../../../src/live/client/node-client.ts';
+import { NodeClient, Refused } from '../../../src/live/client/node-client.ts';
 import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
@@ -43,7 +43,7 @@ it('a message outlasts a kill of its receiver, and is in no log and no other fil
   const text = 'meet me at noon '.repeat(1_024);
   // On a busy machine the call may end in doubt. The message arrives all the same.
   const sent = await alice!.call('send', { to: 'mix-client-01', text }).catch((error: unknown) => {
-    if ((error as NodeApiError).status !== 504) throw error;
+    if (!(error instanceof Refused) || error.status !== 504) throw error;
   });
   const first = async () => (await bob!.call('receive', { waitMs: 1_000 })).messages[0];
   const message = await vi.waitUntil(first, patiently);

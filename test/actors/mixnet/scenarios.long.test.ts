@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { anyAnswer, mixnetRun } from '../../support/mixnet-runs.ts';
+import { anyAnswer, mixnetRun, withoutCover } from '../../support/mixnet-runs.ts';
 import { endOf, runInWorld } from '../../support/run-in-world.ts';
 
 const [observer, dies, chaos] = [
@@ -106,5 +106,24 @@ describe('mix-dies finds the planted bug', () => {
     }
     expect(seed).toBeLessThanOrEqual(8);
     expect((await mixnetRun(dies, seed, ['limits.virtualTime=16s', ...set])).broken).not.toContain(once);
+  });
+});
+
+describe('anonymous-updates', () => {
+  const measuresWith = async (...set: string[]) =>
+    (await mixnetRun('scenarios/anonymous-updates.yaml', 1, ['chaos=off', ...set])).measures;
+
+  it('hides the senders of pieces better with cover traffic, but not who receives them', async () => {
+    const [covered, bare] = [await measuresWith(), await measuresWith(...withoutCover)];
+    expect(bare['piece-sender-identified']).toBeGreaterThan(covered['piece-sender-identified']! + 0.2);
+    expect(bare['flow-correlation']).toBeGreaterThan(bare['contact-chance']!);
+    expect(covered['passengers-found']).toBeGreaterThan(4 / 6);
+    // The attack stays calibrated in bursts.
+    expect(Math.abs(bare['sender-surprisal']! - bare['sender-entropy']!)).toBeLessThan(0.2);
+  });
+
+  it('scores each piece of a burst against its true sender', async () => {
+    const measures = await measuresWith(...withoutCover, 'wrap.mix={ as: curious-mix, count: 4 }');
+    expect(measures).toMatchObject({ 'piece-sender-identified': 1, 'piece-anonymity': 0 });
   });
 });

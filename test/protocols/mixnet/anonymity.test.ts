@@ -96,6 +96,26 @@ describe('the observer of all links', () => {
       );
     });
 
+    it('scores pieces apart, and only if there are any', () => {
+      const asPieces = (isPiece: (node: string) => boolean) =>
+        mixnetScorer.score(
+          run.observations.map((one) =>
+            one.kind === 'mix-packet-sent' && isPiece(one.node)
+              ? { ...one, data: { ...one.data, carries: 'piece' } }
+              : one,
+          ),
+        );
+      expect(Object.keys(run.measures).filter((name) => /piece|passengers/u.test(name))).toEqual([]);
+      expect(asPieces(() => true)).toMatchObject({
+        'piece-anonymity': run.measures['sender-anonymity'],
+        'piece-sender-identified': run.measures['sender-identified'],
+        'passengers-found': 1,
+      });
+      expect(asPieces((node) => node === 'mix-client-00')['piece-anonymity']).not.toBe(
+        run.measures['sender-anonymity'],
+      );
+    });
+
     it('forms its beliefs without the ground truth', () => {
       // Honest mixes now claim that each packet was the last one that any mix forwarded. Only the score may change.
       let before: Value = '';

@@ -101,40 +101,75 @@ function hitOf(scores: Float64Array, isRight: (index: number) => boolean): numbe
   return meanOf([...scores.keys()].filter((index) => scores[index] === highest).map((index) => Number(isRight(index))));
 }
 
-/** The ground truth: by crossing, the node that made the packet. */
-function originsOf(
-  observations: readonly SeenObservation[],
-  named: Named,
-): Map<number | undefined, NodeId | undefined> {
-  const origins = new Map<string, NodeId | undefined>();
+/** The ground truth of a packet: the node that made it, and whether it is a piece of a carriage. */
+type Origin = { readonly node: NodeId; readonly isPiece: boolean };
+type Origins = ReadonlyMap<number | undefined, Origin | undefined>;
+
+/** By crossing. */
+function originsOf(observations: readonly SeenObservation[], named: Named): Origins {
+  const origins = new Map<string, Origin | undefined>();
   for (const seen of observations) {
-    if (isKind(seen, 'mix-packet-sent')) origins.set(seen.data.packet, seen.node);
+    if (isKind(seen, 'mix-packet-sent')) {
+      origins.set(seen.data.packet, { node: seen.node, isPiece: seen.data.carries === 'piece' });
+    }
     if (isKind(seen, 'mix-forwarded')) origins.set(seen.data.as, origins.get(seen.data.packet));
   }
   return new Map(Array.from(origins, ([name, origin]) => [named.get(name), origin]));
 }
 
-/** Over all packets that reach clients, since the observer cannot pick out the messages. */
-function senderFigures(view: View, origins: ReturnType<typeof originsOf>): Figures {
-  const [entropies, surprisals, hits]: [number[], number[], number[]] = [[], [], []];
-  traceSenders(view, (crossing, chances) => {
-    const sender = view.clients.indexOf(origins.get(crossing) ?? '');
-    if (sender < 0) return;
-    entropies.push(entropyOf(chances));
-    surprisals.push(bitsOf(Math.max(chances[sender]!, leastChance)));
-    hits.push(hitOf(chances, (index) => index === sender));
+type Pair = Pick<Delivery, 'from' | 'to'>;
+
+/** The pieces that reached a client. */
+function piecesIn({ crossings, clients }: View, origins: Origins): Pair[] {
+  return crossings.flatMap(({ to }, index) => {
+    const origin = origins.get(index);
+    return origin?.isPiece === true && clients.includes(to) ? [{ from: origin.node, to }] : [];
   });
-  const entropy = meanOf(entropies);
+}
+
+/** Over all packets that reach clients, since the observer cannot pick out the messages; and over the pieces alone. */
+function senderFigures(view: View, origins: Origins): Figures {
+  const traced: { entropy: number; surprisal: number; hit: number; isPiece: boolean }[] = [];
+  traceSenders(view, (crossing, chances) => {
+    const origin = origins.get(crossing);
+    const sender = view.clients.indexOf(origin?.node ?? '');
+    if (sender < 0) return;
+    traced.push({
+      entropy: entropyOf(chances),
+      surprisal: bitsOf(Math.max(chances[sender]!, leastChance)),
+      hit: hitOf(chances, (index) => index === sender),
+      isPiece: origin!.isPiece,
+    });
+  });
+  const pieces = traced.filter(({ isPiece }) => isPiece);
+  const entropy = meanOf(traced.map((packet) => packet.entropy));
+  const entropyMax = bitsOf(1 / view.clients.length);
   return {
     'sender-entropy': entropy,
-    'sender-anonymity': entropy / bitsOf(1 / view.clients.length),
-    'sender-surprisal': meanOf(surprisals),
-    'sender-identified': meanOf(hits),
+    'sender-anonymity': entropy / entropyMax,
+    'sender-surprisal': meanOf(traced.map(({ surprisal }) => surprisal)),
+    'sender-identified': meanOf(traced.map(({ hit }) => hit)),
+    'piece-anonymity': meanOf(pieces.map((piece) => piece.entropy)) / entropyMax,
+    'piece-sender-identified': meanOf(pieces.map(({ hit }) => hit)),
   };
 }
 
+/** Cover hides what a client sends, but not how much it receives. The attacker is told how many clients to name. */
+function passengersFound({ clients, crossings }: View, pieces: readonly Pair[]): number {
+  const carrying = new Set(pieces.map(({ to }) => to));
+  const arrivals = Map.groupBy(crossings, ({ to }) => to);
+  const countOf = (client: NodeId): number => arrivals.get(client)?.length ?? 0;
+  // Clients with equal counts share the places that are left.
+  const chanceToBeNamed = (client: NodeId): number => {
+    const above = clients.filter((other) => countOf(other) > countOf(client)).length;
+    const equal = clients.filter((other) => countOf(other) === countOf(client)).length;
+    return Math.min(1, Math.max(0, carrying.size - above) / equal);
+  };
+  return meanOf([...carrying].map(chanceToBeNamed));
+}
+
 /** Replies flow backwards, so a client's contacts are those that it wrote to and those that wrote to it. */
-function contactFigures(view: View, deliveries: readonly Delivery[]): Figures {
+function contactFigures(view: View, deliveries: readonly Pair[]): Figures {
   const { clients } = view;
   const pairs = new Set(deliveries.flatMap(({ from, to }) => [`${from} ${to}`, `${to} ${from}`]));
   const targets = [...clients.keys()].filter((target) =>
@@ -150,6 +185,15 @@ function contactFigures(view: View, deliveries: readonly Delivery[]): Figures {
     'flow-correlation': success(correlateFlows(view)),
     'statistical-disclosure': success(discloseStatistically(view)),
     'contact-chance': success(clients.map(() => new Float64Array(clients.length))),
+  };
+}
+
+function attackFigures(view: View, origins: Origins, deliveries: readonly Delivery[]): Figures {
+  const pieces = piecesIn(view, origins);
+  return {
+    ...senderFigures(view, origins),
+    ...contactFigures(view, [...deliveries, ...pieces]),
+    'passengers-found': passengersFound(view, pieces),
   };
 }
 
@@ -176,7 +220,7 @@ export const mixnetScorer: Scorer = {
     const figures: Figures = {
       'mix-latency': meanOf(deliveries.map(({ latency }) => latency)) / microsPerSecond,
       ...(view && { 'mix-bandwidth': clientBandwidth(view, sightings) }),
-      ...(view && { ...senderFigures(view, originsOf(observations, named)), ...contactFigures(view, deliveries) }),
+      ...(view && attackFigures(view, originsOf(observations, named), deliveries)),
     };
     return Object.fromEntries(Object.entries(figures).filter(([, value]) => Number.isFinite(value)));
   },
@@ -206,6 +250,9 @@ export const mixnetMeasures: readonly Measure[] = [
     'The mean of −log2 of the probability given to the true sender. If calibrated, it is sender-entropy.',
   ),
   measure('sender-identified', undefined, 'The share of those packets whose likeliest sender is the true one.'),
+  measure('piece-anonymity', undefined, 'sender-anonymity of the packets that carry pieces for passengers.'),
+  measure('piece-sender-identified', undefined, 'sender-identified of those packets.'),
+  measure('passengers-found', undefined, 'Of the n clients that get pieces, the share among the n that receive most.'),
   measure('flow-correlation', undefined, 'The share of clients for which flow correlation names a true contact.'),
   measure(
     'statistical-disclosure',
