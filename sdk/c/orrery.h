@@ -294,7 +294,7 @@ typedef struct orrery_client orrery_client;
 
 /**
  * Makes a client, without connecting. It copies its arguments. Returns NULL if one is wrong. `options` may be NULL, and
- * so may `error`, here and below.
+ * so may `error`, here and below. One node of a machine has an address like http://127.0.0.1:7070/v1/nodes/worker-00.
  *
  *   orrery_options options = orrery_defaults();
  *   options.token_file = "keys/control.token";

@@ -1,6 +1,6 @@
-/** The example of the C client, built from an installed package, between two clients of a deployed mixnet. */
+/** The example of the C client, built from an installed package, between two mix clients of one deployed machine. */
 import { execFile } from 'node:child_process';
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
@@ -16,11 +16,14 @@ import { strictFlags } from './compiler.ts';
 const scenario = `
 name: letters
 nodes: { mix-directory: 1, mix: 1, mix-client: 2 }
+machines:
+  - [mix-client-00, mix-client-01]
+  - { mix-directory: 0, mix: 0 }
 mixnet: { layers: 1, sendEvery: 100ms }
 expect:
   - sometimes: mix-message-received
 `;
-const nodes = ['mix-directory-00', 'mix-00', 'mix-client-00', 'mix-client-01'];
+const clients = ['mix-client-00', 'mix-client-01'];
 
 function buildAsTheReadmeSays(release: string, folder: string): void {
   const [building] = blocksOf(readFileSync(join(release, 'sdk', 'c', 'README.md'), 'utf8'), 'sh');
@@ -33,12 +36,13 @@ export async function expectExampleToCarryMessages(release: string): Promise<voi
   writeFileSync(join(folder, 'package.json'), '{}');
   buildAsTheReadmeSays(release, folder);
   writeFileSync(join(folder, 'letters.yaml'), scenario);
-  const flags = ['--target', 'systemd', '--out', 'net', '--port', String(await freeRange(2 * nodes.length + 2))];
+  const flags = ['--target', 'systemd', '--out', 'net', '--port', String(await freeRange(10))];
   await command({ folder, release }, 'deploy', 'letters.yaml', ...flags);
   const host = join(folder, 'net', '127.0.0.1');
+  const { control } = parse(readFileSync(join(host, 'mix-client-00', 'node.yaml'), 'utf8'));
   const message = (node: string, words: string[], tokenFile = 'net/keys/control.token') =>
     new Promise<{ exitCode: unknown; stdout: string; stderr: string }>((resolve) => {
-      const address = `http://${parse(readFileSync(join(host, node, 'node.yaml'), 'utf8')).control}`;
+      const address = `http://${control}/v1/nodes/${node}`;
       const child = execFile('./message', [address, tokenFile, ...words], { cwd: folder }, (error, stdout, stderr) =>
         resolve({ exitCode: error === null ? 0 : error.code, stdout, stderr }),
       );
@@ -46,14 +50,15 @@ export async function expectExampleToCarryMessages(release: string): Promise<voi
     });
   expect((await message('mix-client-00', ['receive'])).stderr).toMatch(/does not answer: Connection refused\n$/u);
 
-  for (const node of nodes) {
-    const running = new NodeProcess(host, `${node}/node`, [], {}, release);
+  for (const file of globSync('*/node.yaml', { cwd: host })) {
+    const running = new NodeProcess(host, `${dirname(file)}/node`, [], {}, release);
     onTestFinished(async () => void (await running.signal('SIGKILL')));
   }
-  for (const client of nodes.slice(2)) {
+  for (const client of clients) {
     const toStranger = async (): Promise<string> => (await message(client, ['send', 'mix-00', 'Hello'])).stderr;
     await vi.waitFor(async () => expect(await toStranger()).toContain('unknownReceiver'), patiently);
   }
+  expect((await message('mix-00', ['receive'])).stderr).toContain('This machine has no such node');
   writeFileSync(join(folder, 'wrong.token'), 'not-the-token');
   expect((await message('mix-client-01', ['receive'], 'wrong.token')).stderr).toContain("send this node's token");
 
