@@ -21,6 +21,7 @@ import { acceptanceOf } from './acceptance.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
 import type { DeliveryDefinition } from './delivery.ts';
 import type { IdleKeys } from './idle-keys.ts';
+import type { PlaceSection } from './placed-sections.ts';
 import type { RadioUse } from './radio-use.ts';
 import type { DefaultsInput } from './section-defaults.ts';
 import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
@@ -298,6 +299,7 @@ export interface SectionDefinition {
   readonly simulationBytesMin?: (prepared: ValueMap, counts: PrepareInput['counts']) => number;
   /** What a carrier must bring in time. A scenario with `carry` is refused if its carrier is too slow for that. */
   readonly timedTransfers?: TimedTransfers;
+  readonly place?: PlaceSection;
   /** The keys that have no effect beside certain other values. */
   readonly idleKeys?: readonly IdleKeys[];
   /** Other warnings about a valid section, one sentence each. One that begins with a key's path gets its line. */

@@ -13,6 +13,8 @@ export interface Settings {
   /** The indices of each role's nodes. */
   readonly nodes: Readonly<Record<string, readonly number[]>>;
   readonly sections: Readonly<Record<string, ValueMap>>;
+  /** The carriers that the key `carry` uses. */
+  readonly carriers?: readonly string[];
 }
 
 export interface Idleness {

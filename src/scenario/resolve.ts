@@ -27,6 +27,7 @@ import { resolveFaults } from './faults.ts';
 import { modelFilesOf, resolveLinearizable } from './linearizable.ts';
 import { isUsable } from './misplaced-keys.ts';
 import { withOverride, withSeed } from './overrides.ts';
+import { withPlacedSections } from './placed-sections.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
 import { checkRadioUse, resolveRadio, type RadioWords } from './radio.ts';
 import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './registry.ts';
@@ -202,6 +203,11 @@ class Resolver {
     if (scenario.reseed.some(({ atUs }) => atUs > virtualTimeMaxUs)) {
       this.#report(['reseed'], 'names a moment after the end of the run');
     }
+    return this.#conclude(scenario);
+  }
+
+  #conclude(unplaced: ResolvedScenario): Resolution {
+    const scenario = this.#problems.length > 0 ? unplaced : withPlacedSections(unplaced, this.#registry, this.#report);
     if (this.#problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(this.#problems) };
     return { kind: 'resolved', scenario, root: this.#root, ...(this.#notes.length > 0 && { notes: this.#notes }) };
   }

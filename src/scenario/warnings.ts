@@ -21,7 +21,8 @@ function countsOf({ nodes, faults }: ResolvedScenario): Record<string, number> {
 
 /** The written keys that have no effect, each with the reason of the first rule that says so. */
 export function idleKeysOf(scenario: ResolvedScenario, registry: Registry, root: SourceNode): Problem[] {
-  const around = { nodes: scenario.nodes, sections: scenario.sections };
+  const carriers = scenario.carry?.map(({ over }) => over) ?? [];
+  const around = { nodes: scenario.nodes, sections: scenario.sections, carriers };
   const found = Object.entries(scenario.sections).flatMap(([key, section]) =>
     (registry.sections.get(key)?.idleKeys ?? []).flatMap((rule) => applyRule(rule, [key], section, around, root)),
   );

@@ -19,12 +19,14 @@ export interface Surroundings {
   readonly nodes?: Readonly<Record<string, number>>;
   /** Sections as a scenario writes them (`{ training: { rounds: 3 } }`); defaults for what is left out. */
   readonly sections?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  /** Whether the actor is a carrier that a scenario's `carry` uses. */
+  readonly isCarrying?: boolean;
 }
 
 /** The configuration of an actor. Throws where a section is not valid. */
 export function configurationFor(
   role: RoleDefinition,
-  { nodes = { [role.name]: 1 }, sections = {} }: Surroundings,
+  { nodes = { [role.name]: 1 }, sections = {}, isCarrying = false }: Surroundings,
   { blobs, publicKeyOf }: { readonly blobs: BlobStore; readonly publicKeyOf: (node: NodeId) => Uint8Array },
 ): ValueMap {
   const ids = Object.fromEntries(
@@ -51,5 +53,6 @@ export function configurationFor(
   assert(foreign === undefined, () => `the role ${role.name} has no section "${foreign}"; it has ${known.join(', ')}`);
   const config: Record<string, Value> = configurationOf(role, prepared, nodes, ids);
   if (role.knowsKeysOf !== undefined) config['publicKeys'] = keysOf(role.knowsKeysOf, ids, publicKeyOf);
+  if (isCarrying) config['carrying'] = true;
   return config;
 }

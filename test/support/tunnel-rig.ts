@@ -10,8 +10,9 @@ import type { OperationOutcome } from '../../src/host/operations.ts';
 import { toHex } from '../../src/kernel/bytes.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import type { Message } from '../../src/kernel/contract.ts';
+import { makeNodeId } from '../../src/kernel/ids.ts';
 import { primitivesNode } from '../../src/platform/primitives.ts';
-import { actorHarness, type ActorHarness } from '../../src/testing/actor-harness.ts';
+import { actorHarness, type ActorHarness, type HarnessOptions } from '../../src/testing/actor-harness.ts';
 
 export const secretOf = (number: number): Uint8Array => new Uint8Array(32).fill(number);
 export const keyOf = (number: number): string => toHex(primitivesNode.publicKey(secretOf(number)));
@@ -41,17 +42,29 @@ export class TunnelRig {
   readonly silenced = new Set<string>();
   /** Directions in which messages wait. */
   readonly held = new Set<string>();
+  /** Clients that get no message, and whose timers stand still. */
+  readonly frozen = new Set<ActorHarness>();
   readonly observed: { readonly kind: string; readonly data: ValueMap }[] = [];
   readonly rejected: string[] = [];
-  readonly #sections: Readonly<Record<string, ValueMap>>;
+  readonly #surroundings: HarnessOptions;
   #queue: { readonly way: string; readonly to: ActorHarness; readonly from: string; readonly message: Message }[] = [];
   #seed = 1;
 
-  constructor(options: ValueMap = {}) {
+  constructor(options: ValueMap = {}, { isCarrying = false } = {}) {
     const routes = ['a', 'b', 'c'].map((name, costPerMb) => ({ name, address: name, costPerMb }));
-    this.#sections = { tunnels: { owner: 'operations', policy: 'cost-aware', routes, ...options } };
-    this.server = actorHarness(tunnelServer, { sections: this.#sections });
-    this.serve();
+    const sections = { tunnels: { owner: 'operations', policy: 'cost-aware', routes, ...options } };
+    this.#surroundings = { sections, isCarrying, ...(isCarrying && { nodes: { 'tunnel-server': 1 } }) };
+    this.server = actorHarness(tunnelServer, this.#surroundings);
+    if (!isCarrying) this.serve();
+  }
+
+  /** A client of a carrier, which needs no keys. */
+  join(role: RoleDefinition = tunnelClient): ActorHarness {
+    const self = makeNodeId('tunnel-client', this.clients.length);
+    const client = actorHarness(role, { ...this.#surroundings, self, seed: (this.#seed += 1) });
+    this.clients.push(client);
+    this.#deliver(client);
+    return client;
   }
 
   serve(): void {
@@ -60,7 +73,7 @@ export class TunnelRig {
 
   /** The server knows the secrets 1 and 2. */
   connect(secret = 1, role: RoleDefinition = tunnelClient): ActorHarness {
-    const client = actorHarness(role, { sections: this.#sections, seed: (this.#seed += 1) });
+    const client = actorHarness(role, { ...this.#surroundings, seed: (this.#seed += 1) });
     this.clients.push(client);
     this.dial(client, secret);
     return client;
@@ -91,7 +104,7 @@ export class TunnelRig {
 
   pass(ms: number, stepMs = 50): void {
     for (let passed = 0; passed < ms; passed += stepMs) {
-      for (const end of [this.server, ...this.clients]) this.#deliver(end.pass(stepMs));
+      for (const end of [this.server, ...this.clients]) if (!this.frozen.has(end)) this.#deliver(end.pass(stepMs));
     }
   }
 
@@ -121,7 +134,7 @@ export class TunnelRig {
 
   #deliver(end: ActorHarness): void {
     for (this.#collect(end); ;) {
-      const index = this.#queue.findIndex(({ way }) => !this.held.has(way));
+      const index = this.#queue.findIndex(({ way, to }) => !this.held.has(way) && !this.frozen.has(to));
       if (index < 0) return;
       const { to, from, message } = this.#queue.splice(index, 1)[0]!;
       this.#collect(to.hear(from, message));

@@ -10,6 +10,7 @@ import { isPrivateRef, privateHandle } from '../../kernel/vault.ts';
 import { keepPiece } from '../../protocols/tunnels/tunnel/acts.ts';
 import { inboxPiecesMax, whyNoCarrier } from '../../protocols/tunnels/tunnel/carrying.ts';
 import { writeBytesMax } from '../../protocols/tunnels/tunnel/operations.ts';
+import { longestOpeningUs, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import { nodeLettersMax, type Parcel } from '../../protocols/tunnels/tunnel/records.ts';
 import { carryReceive, carrySend, type CarrierDefinition } from '../carrier.ts';
 import type { OperationEvent } from './operations.ts';
@@ -17,12 +18,12 @@ import type { Step } from './step.ts';
 
 export const tunnelCarrier: CarrierDefinition = {
   name: 'tunnels',
-  figures: (_, { bandwidthBitsPerSecond }) => ({
+  figures: (sections, { bandwidthBitsPerSecond }) => ({
     pieceBytesMax: writeBytesMax,
     bytesPerSecond: bandwidthBitsPerSecond / 8,
     // It includes the move to another route, which loses nothing.
     roundTripUs: microsPerSecond / 2,
-    patienceUs: 30 * microsPerSecond,
+    patienceUs: Math.max(30 * microsPerSecond, 2 * longestOpeningUs(sections['tunnels'] as TunnelOptions)),
   }),
   whyUnfit: (sections, counts) => whyNoCarrier(sections['tunnels']!, counts),
 };

@@ -1,6 +1,8 @@
 /** The role `tunnel-client`: the transport manager, as an actor. */
 import { isRecord } from '../../kernel/rich-values.ts';
 import { beginCarrying, scenarioKeys, tunnelActs } from '../../protocols/tunnels/tunnel/acts.ts';
+import { ownBatteryOf } from '../../protocols/tunnels/tunnel/options.ts';
+import { isCarrying } from '../carrier.ts';
 import type { RoleDefinition } from '../define.ts';
 import { role } from '../handlers/role.ts';
 import { tunnelCarrier } from './cargo.ts';
@@ -41,7 +43,7 @@ const clientRole = role('tunnel-client', {
     account: (node) =>
       stepOf(node, (manager) => {
         manager.observeAccount();
-        if (node.options.battery !== undefined) node.save('joules', manager.state.joules);
+        if (ownBatteryOf(node.options) !== undefined) node.save('joules', manager.state.joules);
       }),
   },
   on: {
@@ -58,6 +60,7 @@ const clientRole = role('tunnel-client', {
       }),
     vaultRefused: ({ ticket, reason }, node) =>
       stepOf(node, (manager) => manager.vaultRefused(ticket as Ticket, reason)),
+    deviceRead: ({ device }, node) => stepOf(node, (manager) => manager.deviceRead(device)),
     operation: (event, node) => stepOf(node, (manager) => manager.operate(event)),
   },
 });
@@ -66,5 +69,9 @@ export const tunnelClient: RoleDefinition = {
   ...clientRole,
   hostedOperations,
   carrier: tunnelCarrier,
+  sensesDevice(config) {
+    const battery = isRecord(config['tunnels']) ? config['tunnels']['battery'] : undefined;
+    return battery === 'device' || (battery === undefined && isCarrying(config));
+  },
   staysForCalls: ({ tunnels }) => isRecord(tunnels) && tunnels['owner'] !== 'workload',
 };

@@ -5,6 +5,7 @@
  * link whose probe is overdue is avoided but stays open, so a false alarm costs no more than a few repeated pieces.
  */
 import type { Value } from '../../kernel/codec.ts';
+import type { DeviceReading } from '../../kernel/device.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { VaultCall } from '../../kernel/vault.ts';
@@ -17,7 +18,14 @@ import {
 } from '../../protocols/tunnels/tunnel/acts.ts';
 import { linksWanted, rank, type Candidate, type Situation } from '../../protocols/tunnels/tunnel/choice.ts';
 import type { ClientStatus, RouteStatus } from '../../protocols/tunnels/tunnel/operations.ts';
-import { defaultRoute, type Route, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
+import {
+  declaredOf,
+  defaultRoute,
+  ownBatteryOf,
+  type Route,
+  type RouteTimes,
+  type TunnelOptions,
+} from '../../protocols/tunnels/tunnel/options.ts';
 import {
   backOffUs,
   patienceUs,
@@ -76,7 +84,7 @@ export type ClientState = EndState<ClientLink> & {
   /** The energy used until `chargedAt`. */
   joules: number;
   chargedAt: Micros;
-  /** As a live owner has reported it. */
+  /** As its owner or its device has reported it. */
   battery: number;
 };
 
@@ -158,6 +166,11 @@ export class Manager extends Step<ClientLink, ClientState> {
     this.#current.carry(parcel);
   }
 
+  deviceRead({ batteryPercent, isPlugged }: DeviceReading): void {
+    this.state.battery = isPlugged || batteryPercent === null ? 1 : batteryPercent / 100;
+    this.#isUnsettled = true;
+  }
+
   woken(): void {
     const grace = Math.ceil(this.options.silenceFloor / 4);
     const isLate = this.now - (this.state.wakeAt ?? this.now) > grace;
@@ -196,7 +209,7 @@ export class Manager extends Step<ClientLink, ClientState> {
 
   override commit(): ClientState {
     const state = super.commit();
-    const isEmpty = this.options.battery !== undefined && this.#battery === 0;
+    const isEmpty = ownBatteryOf(this.options) !== undefined && this.#battery === 0;
     const isDone = this.workload !== undefined && state.current !== null && state.workload.unfinished === 0;
     if (isEmpty) {
       this.node.observe('tunnel-battery-empty', {
@@ -212,7 +225,7 @@ export class Manager extends Step<ClientLink, ClientState> {
 
   protected keysInstalled(): void {
     const { policy, privacyFloor, lowBattery } = this.#situation;
-    const routes = this.state.routes.map(({ route }) => route);
+    const routes = this.state.routes.map(({ route }) => declaredOf(route));
     this.node.observe('tunnel-client-started', {
       policy,
       routes,
@@ -245,7 +258,8 @@ export class Manager extends Step<ClientLink, ClientState> {
     }
     const { route, quality, failures, bytes } = this.state.routes[link.route]!;
     const isQuiet = link.phase !== 'silent' && bytes - link.bytesThen <= quietBytesMax;
-    const countsUpToUs = link.phase === 'silent' ? 2 * silenceAfterUs(quality, this.options.silenceFloor) : Infinity;
+    const countsUpToUs =
+      link.phase === 'silent' ? 2 * silenceAfterUs(quality, this.#timeOf(link.route, 'silenceFloor')) : Infinity;
     this.#changeRoute(link.route, {
       quality: withRoundTrip(quality, this.now - link.probedAt, isQuiet, countsUpToUs),
       failures: link.phase === 'ready' && this.now - link.dialledAt >= this.options.retryAfter ? 0 : failures,
@@ -287,7 +301,7 @@ export class Manager extends Step<ClientLink, ClientState> {
     }
     this.#dialBest(ranked, wanted);
     for (const link of this.links) this.#probe(link);
-    const secondsLeft = ((this.options.battery?.joules ?? Infinity) - this.state.joules) / this.#watts;
+    const secondsLeft = ((ownBatteryOf(this.options)?.joules ?? Infinity) - this.state.joules) / this.#watts;
     if (secondsLeft < 1) this.wakeBy(this.now + Math.max(1, Math.ceil(secondsLeft * microsPerSecond)));
   }
 
@@ -298,12 +312,12 @@ export class Manager extends Step<ClientLink, ClientState> {
   get #watts(): number {
     return this.links.reduce(
       (sum, { route }) => sum + this.state.routes[route]!.route.watts,
-      this.options.battery?.idleWatts ?? 0,
+      ownBatteryOf(this.options)?.idleWatts ?? 0,
     );
   }
 
   get #battery(): number {
-    const { battery } = this.options;
+    const battery = ownBatteryOf(this.options);
     return battery === undefined ? this.state.battery : Math.max(0, 1 - this.state.joules / battery.joules);
   }
 
@@ -314,6 +328,10 @@ export class Manager extends Step<ClientLink, ClientState> {
   get #situation(): Situation {
     const { policy, policyOf, lowBattery, privacyFloor } = this.options;
     return { policy: policyOf[this.node.self] ?? policy, battery: this.#battery, lowBattery, privacyFloor };
+  }
+
+  #timeOf(index: number, key: keyof RouteTimes): Micros {
+    return this.state.routes[index]!.route[key] ?? this.options[key];
   }
 
   #beginSession(): void {
@@ -341,7 +359,7 @@ export class Manager extends Step<ClientLink, ClientState> {
     this.putLink({
       ...link,
       phase: 'silent',
-      deadline: this.now + patienceUs(quality, this.options.giveUpAfter, failures),
+      deadline: this.now + patienceUs(quality, this.#timeOf(link.route, 'giveUpAfter'), failures),
     });
     this.#changeRoute(link.route, { quality: withFailure(quality) });
     this.node.observe('tunnel-link-silent', { route: route.name });
@@ -393,7 +411,7 @@ export class Manager extends Step<ClientLink, ClientState> {
         dialledAt: this.now,
         probedAt: this.now,
         bytesThen: 0,
-        deadline: this.now + this.options.giveUpAfter,
+        deadline: this.now + this.#timeOf(index, 'giveUpAfter'),
         hadGrace: false,
       });
       if (this.now - idleFrom > freshForUs) this.#changeRoute(index, { quality: unmeasured });
@@ -411,11 +429,11 @@ export class Manager extends Step<ClientLink, ClientState> {
 
   #probe(link: ClientLink): void {
     if (link.deadline !== null) return this.wakeBy(link.deadline);
-    const { probeEvery, probeSpareEvery, silenceFloor } = this.options;
-    const dueAt = link.probedAt + (link.id === this.#current.state.link ? probeEvery : probeSpareEvery);
+    const isActive = link.id === this.#current.state.link;
+    const dueAt = link.probedAt + this.#timeOf(link.route, isActive ? 'probeEvery' : 'probeSpareEvery');
     if (this.now < dueAt) return this.wakeBy(dueAt);
     const { quality, bytes } = this.state.routes[link.route]!;
-    const deadline = this.now + silenceAfterUs(quality, silenceFloor);
+    const deadline = this.now + silenceAfterUs(quality, this.#timeOf(link.route, 'silenceFloor'));
     this.putLink({ ...link, probedAt: this.now, bytesThen: bytes, deadline, hadGrace: false });
     this.tell(link.id, { type: 'probe' });
     this.wakeBy(deadline);

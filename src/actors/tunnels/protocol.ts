@@ -3,6 +3,7 @@ import { tunnelInvariants, tunnelPhrases } from '../../protocols/tunnels/tunnel/
 import { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import { tunnelMeasures, tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
 import { adviceOn, checkedOptions, idleTunnelKeys, tunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
+import { placedOptions } from '../../protocols/tunnels/tunnel/placing.ts';
 import { protocol } from '../handlers/protocol.ts';
 
 const bare = protocol('tunnels', {
@@ -23,6 +24,7 @@ export const tunnelProtocol: typeof bare = {
     ...bare.section!,
     about: 'The routes of tunnels, and how clients choose between them.',
     prepare: checkedOptions,
+    place: placedOptions,
     idleKeys: idleTunnelKeys,
     advise: adviceOn,
   },

@@ -16,6 +16,7 @@ import {
 } from '../../protocols/tunnels/tunnel/acts.ts';
 import { hasPlace } from '../../protocols/tunnels/tunnel/carrying.ts';
 import type { ServerStatus } from '../../protocols/tunnels/tunnel/operations.ts';
+import { longestOpeningUs } from '../../protocols/tunnels/tunnel/options.ts';
 import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
 import type { RoleDefinition } from '../define.ts';
 import { without } from '../handlers/node.ts';
@@ -103,10 +104,11 @@ class ServerStep extends Step<ServerLink, ServerState> {
 
   /** Closes what has been silent for too long. */
   sweep(): void {
-    const { giveUpAfter, forgetAfter } = this.options;
+    const { forgetAfter } = this.options;
+    const openingUs = longestOpeningUs(this.options);
     this.state.wakeAt = null;
     for (const { id, session, heardAt } of this.links) {
-      if (session === null && this.now - heardAt >= giveUpAfter) this.expel(id, 'slowHandshake');
+      if (session === null && this.now - heardAt >= openingUs) this.expel(id, 'slowHandshake');
       else if (this.now - heardAt >= forgetAfter) this.close(id, 'silence');
     }
     for (const [, { session, leftAt }] of this.#guests) {

@@ -13,7 +13,12 @@ import {
   type Exchange,
   type HtxChoice,
 } from '../../protocols/tunnels/tunnel/acts.ts';
-import { duePieces, outboxWeightMax, unreceiptedMax } from '../../protocols/tunnels/tunnel/delivery.ts';
+import {
+  carriedFlightMax,
+  duePieces,
+  outboxWeightMax,
+  unreceiptedMax,
+} from '../../protocols/tunnels/tunnel/delivery.ts';
 import type { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import type { tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
 import type { TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
@@ -148,10 +153,12 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
 
   protected get htx(): HtxChoice {
     const { profile, keyUpdate } = this.options;
-    return {
-      profile,
-      settings: { rekeyBytes: keyUpdate.bytes, rekeyFrames: keyUpdate.frames, rekeyAfterUs: keyUpdate.every },
-    };
+    const settings = { rekeyBytes: keyUpdate.bytes, rekeyFrames: keyUpdate.frames, rekeyAfterUs: keyUpdate.every };
+    if (!this.node.isCarrying) return { profile, settings };
+    // HTX returns credit when half a window is used, so these never hold back what may be under way.
+    const flight = carriedFlightMax(this.options);
+    const windows = { connectionWindowBytes: 3 * flight, streamWindowBytes: 3 * flight, sendBufferBytes: 2 * flight };
+    return { profile, settings: { ...settings, ...windows } };
   }
 
   /** Differs from those of other starts. It need not be secret, because a session belongs to its client's key. */
@@ -338,9 +345,10 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
     this.settle();
     this.workload?.proceed();
     if (isCarrier) settleCargo(this);
+    const flightMax = isCarrier ? carriedFlightMax(this.options) : undefined;
     for (const { state } of this.#sessions.values()) {
       const link = state.link === null ? undefined : this.state.links[state.link];
-      const due = link === undefined ? [] : duePieces(state.outbox, link.sent);
+      const due = link === undefined ? [] : duePieces(state.outbox, link.sent, flightMax);
       for (const piece of due) this.tell(link!.id, piece);
       if (due.length > 0) this.putLink({ ...link!, sent: due.at(-1)!.seq + 1 });
     }

@@ -6,7 +6,7 @@ import * as Schema from 'effect/Schema';
 import { isLoopback } from '../../live/node/control/loopback.ts';
 import { between, listOf } from '../../protocols/define.ts';
 import { DurationUs, withDefault } from '../../protocols/quantities.ts';
-import { Route, tunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
+import { DeclaredRoute, tunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import { decodeSource } from '../../scenario/decode-source.ts';
 import { readText } from '../../scenario/load.ts';
 import { inOrderOfPlace, type KeyPath, type Problem, type ReportProblem } from '../../scenario/problems.ts';
@@ -75,7 +75,7 @@ const common = {
 export const usualTicketPlaces = { cookie: 0.5, query: 0.3, body: 0.2 };
 
 const ClientRoute = Schema.Struct({
-  ...Route.fields,
+  ...DeclaredRoute.fields,
   name: Name,
   address: Text,
   shaping: Shaping,

@@ -50,7 +50,7 @@ test('a training gives the same model over tunnels as directly', async () => {
     name: 'training',
     draws: 3,
     nodes,
-    training: { dataset: 'digits', model: 'mlp', rounds: 2 },
+    training: { model: 'quadratic', dimensions: 20_000, rounds: 2 },
     expect: [{ eventually: 'training finished' }],
   };
   const carried = {

@@ -30,6 +30,19 @@ export const cases: SystemCases = {
   ],
   idleCases: [
     idleCase(
+      'tunnels that carry',
+      { ...tunnel, bootstrap: 1, aggregator: 1, client: 1, worker: 1 },
+      {
+        training: { model: 'quadratic', rounds: 1 },
+        machines: [
+          { worker: 0, 'tunnel-client': 0 },
+          { bootstrap: 0, aggregator: 0, client: 0, 'tunnel-server': 0 },
+        ],
+        carry: [{ nodes: 'worker', over: 'tunnels' }],
+      },
+      { tunnels: { owner: 'operations', workload: { flows: 1 }, flowsMax: 1 } },
+    ),
+    idleCase(
       'a cost-aware tunnel',
       tunnel,
       { tunnels: { policy: 'cost-aware', battery: { joules: 9 }, workload: { messages: 3 } } },

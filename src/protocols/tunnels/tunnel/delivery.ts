@@ -17,8 +17,13 @@ export const flowWindow: number = 4 * weightOf(writeBytesMax);
 /** The weight that may be under way on a link. It bounds what a move has to repeat, and what HTX has to queue. */
 const flightMax = flowWindow;
 
+type Buffered = Pick<TunnelOptions, 'buffer'>;
+
+/** The same for a carrier, where it is all that bounds the rate. */
+export const carriedFlightMax = ({ buffer }: Buffered): number => Math.max(flightMax, Math.floor(buffer / 4));
+
 /** A carrier acknowledges less weight than this only with other records. Its peer can still send a largest piece. */
-export const unreceiptedMax = ({ buffer }: Pick<TunnelOptions, 'buffer'>): number => Math.min(flightMax, buffer) / 2;
+export const unreceiptedMax = (options: Buffered): number => Math.min(carriedFlightMax(options), options.buffer) / 2;
 
 /** Data stops at `buffer`. Other pieces cannot wait and have a reserve; a session that exhausts it ends. */
 export const outboxWeightMax = ({ buffer, flowsMax }: Pick<TunnelOptions, 'buffer' | 'flowsMax'>): number =>
@@ -47,12 +52,12 @@ export function acknowledge(
 }
 
 /** What to send on a link that has carried every unacknowledged piece before `sent`. */
-export function duePieces({ pieces }: Outbox, sent: number): Piece[] {
+export function duePieces({ pieces }: Outbox, sent: number, weightMax = flightMax): Piece[] {
   const due: Piece[] = [];
   let flight = 0;
   for (const piece of pieces) {
     flight += weightOfPiece(piece);
-    if (flight > flightMax) break;
+    if (flight > weightMax) break;
     if (piece.seq >= sent) due.push(piece);
   }
   return due;

@@ -188,10 +188,10 @@ const allDelivered: Property<Record<string, boolean>> = property({
 const sessionsLast: Property<null> = property({
   name: 'no session of a tunnel ends',
   kind: 'always',
-  watches: ['tunnel-read', 'tunnel-session-ended'],
+  watches: ['tunnel-read', 'tunnel-moved', 'tunnel-session-ended'],
   start: () => null,
   observe(_, observation) {
-    if (observation.kind === 'tunnel-read') return satisfied;
+    if (observation.kind !== 'tunnel-session-ended') return satisfied;
     const { session, reason } = observation.data;
     return broken(observation, `ended the session ${session} (${reason})`);
   },
@@ -209,6 +209,23 @@ const outlives: Property<Record<string, number>> = property({
   },
 });
 
+/** A move between routes of which only one needs the internet. Its state holds the routes that need none. */
+const crosses = (name: string, isToLocal: boolean): Property<{ local: string[] }> =>
+  property({
+    name,
+    kind: 'sometimes',
+    watches: ['tunnel-client-started', 'tunnel-moved'],
+    start: () => ({ local: [] as string[] }),
+    observe(state, { kind, data }) {
+      if (kind === 'tunnel-client-started') {
+        state.local = data.routes.filter(({ needsInternet }) => !needsInternet).map((route) => route.name);
+        return irrelevant;
+      }
+      if (data.from === null || state.local.includes(data.from) === isToLocal) return irrelevant;
+      return state.local.includes(data.to) === isToLocal ? satisfied : irrelevant;
+    },
+  });
+
 const refused = (name: string, ...reasons: readonly string[]): Property =>
   sometimes(name, 'tunnel-refused', ({ reason }) => reasons.includes(reason as string));
 
@@ -218,6 +235,8 @@ export const tunnelPhrases: readonly Property[] = [
   outlives,
   sometimes('a session left a silent route', 'tunnel-moved', ({ why }) => why === 'silence'),
   sometimes('a session moved to a better route', 'tunnel-moved', ({ why }) => why === 'better'),
+  crosses('a session left the internet', true),
+  crosses('a session returned to the internet', false),
   refused('a forged ticket was refused', 'forgedTicket'),
   refused('a replayed ticket was refused', 'replayedTicket'),
   refused('a false handshake was refused', 'handshakeFailed'),

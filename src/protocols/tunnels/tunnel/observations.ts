@@ -1,7 +1,7 @@
 /** What the ends of a tunnel observe. Those marked "workload" are never made for a live owner. */
 import * as Schema from 'effect/Schema';
 import { CountSchema as Count, type DataByKind, type Measure } from '../../define.ts';
-import { policies, Route } from './options.ts';
+import { DeclaredRoute, policies } from './options.ts';
 
 const { Finite, String: Text } = Schema;
 /** `writer` is `client` or `server`. */
@@ -10,7 +10,7 @@ const direction = { session: Text, flow: Count, writer: Text };
 export const tunnelObservations = {
   'tunnel-client-started': {
     policy: Schema.Literals(policies),
-    routes: Schema.Array(Schema.toType(Route)),
+    routes: Schema.Array(Schema.toType(DeclaredRoute)),
     privacyFloor: Count,
     lowBattery: Finite,
     dwellUs: Count,

@@ -27,7 +27,14 @@ const Buffer = SizeBytes.check(
 );
 const Name = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(512));
 
-export const Route = Schema.Struct({
+const ofRoute = (key: string) =>
+  described(
+    Schema.optionalKey(Period),
+    `${key} for this route alone. That of a carried route follows from its carrier.`,
+  );
+
+/** What policies rank a route by. */
+export const DeclaredRoute = Schema.Struct({
   name: described(Name, 'What reports call the route.'),
   address: described(
     Schema.optionalKey(Name),
@@ -43,13 +50,32 @@ export const Route = Schema.Struct({
   ),
   needsInternet: option(Schema.Boolean, true, 'False for a local radio or cable.'),
 });
+export type DeclaredRoute = typeof DeclaredRoute.Type;
+
+export const Route = Schema.Struct({
+  ...DeclaredRoute.fields,
+  probeEvery: ofRoute('probeEvery'),
+  probeSpareEvery: ofRoute('probeSpareEvery'),
+  silenceFloor: ofRoute('silenceFloor'),
+  giveUpAfter: ofRoute('giveUpAfter'),
+});
 export type Route = typeof Route.Type;
 
 /** Whether a route leads to a server's socket, and not to a gateway. */
 export const isRealRoute = (route: Route): route is Route & { readonly address: string } =>
   route.address?.includes('://') === true;
 
+export function declaredOf(route: Route): DeclaredRoute {
+  const { probeEvery: _active, probeSpareEvery: _spare, silenceFloor: _floor, giveUpAfter: _patience, ...rest } = route;
+  return rest;
+}
+
 export const defaultRoute: Route = Schema.decodeSync(Route)({ name: 'route' });
+
+const OwnBattery = Schema.Struct({
+  joules: described(Amount.check(Schema.isGreaterThan(0)), 'The energy of a full battery.'),
+  idleWatts: option(Amount, 0, 'The power that the device draws without any link.'),
+});
 
 export const tunnelOptions = {
   routes: option(
@@ -117,17 +143,22 @@ export const tunnelOptions = {
     'What simulated ends send, unless they carry other nodes.',
   ),
   battery: described(
-    Schema.optionalKey(
-      Schema.Struct({
-        joules: described(Amount.check(Schema.isGreaterThan(0)), 'The energy of a full battery.'),
-        idleWatts: option(Amount, 0, 'The power that the device draws without any link.'),
-      }),
-    ),
-    'Gives each client a battery. A client stops when it is empty.',
+    Schema.optionalKey(Schema.Union([OwnBattery, Schema.Literal('device')])),
+    'Gives each client a battery; it stops when that is empty. With device, it reads that of its machine, which is the default beside machines or carry.',
   ),
 };
 
 export type TunnelOptions = Schema.Struct<typeof tunnelOptions>['Type'];
+
+export type RouteTimes = Pick<TunnelOptions, 'probeEvery' | 'probeSpareEvery' | 'silenceFloor' | 'giveUpAfter'>;
+
+/** The battery that a client drains itself. */
+export const ownBatteryOf = ({ battery }: TunnelOptions): typeof OwnBattery.Type | undefined =>
+  battery === 'device' ? undefined : battery;
+
+/** How long a link may take to open on the slowest route. */
+export const longestOpeningUs = ({ routes, giveUpAfter }: TunnelOptions): number =>
+  Math.max(giveUpAfter, ...routes.map((route) => route.giveUpAfter ?? 0));
 
 /** Refuses routes that clients could not tell apart or reach. */
 export function checkedOptions(section: ValueMap, { counts }: Pick<PrepareInput, 'counts'>): ValueMap {
@@ -174,13 +205,17 @@ function onlyUnder(wanted: readonly string[], key: string): IdleKeys {
   return idleIf([key], isIdle, `no client has the policy ${names}`, `set policy to ${names}`);
 }
 
+const isCarrier = ({ carriers = [] }: Settings): boolean => carriers.includes('tunnels');
+
 export const idleTunnelKeys: readonly IdleKeys[] = [
+  idleIf(['owner', 'workload', 'flowsMax'], isCarrier, 'the tunnels carry other nodes', 'remove it'),
   onlyOfNodes('tunnel-client', 'policyOf'),
   onlyUnder(['privacy-first'], 'privacyFloor'),
   onlyUnder(['battery-aware', 'adaptive'], 'lowBattery'),
   idleIf(
     ['lowBattery'],
-    ({ at }) => at('battery') === undefined && at('owner') === 'workload',
+    // A deployed carrier reads its device.
+    (settings) => settings.at('battery') === undefined && settings.at('owner') === 'workload' && !isCarrier(settings),
     'the clients have no battery',
     'set battery',
   ),

@@ -1,0 +1,49 @@
+/** The defaults of tunnels that follow from `machines` and `carry`: the times of slow routes, and the battery. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { microsPerSecond } from '../../../kernel/time.ts';
+import { SectionRefused } from '../../define.ts';
+import type { CarrierPace, PlacedInput } from '../../placed-sections.ts';
+import { carriedFlightMax } from './delivery.ts';
+import { defaultRoute, type Route, type RouteTimes, type TunnelOptions } from './options.ts';
+
+const inWholeMs = (us: number): number => Math.ceil(us / 1_000) * 1_000;
+
+/**
+ * A probe waits behind all data that may be under way in each direction, and a carrier repeats a lost piece after two
+ * round trips. The carrier itself ends a link whose peer is gone.
+ */
+function timesOver({ bytesPerSecond, roundTripUs, patienceUs }: CarrierPace, usual: TunnelOptions): RouteTimes {
+  const silenceUs = 4 * roundTripUs + (2 * carriedFlightMax(usual) * microsPerSecond) / bytesPerSecond;
+  // The server closes a link that has been silent for `forgetAfter`.
+  const probeUs = (roundTrips: number): number => inWholeMs(Math.min(roundTrips * roundTripUs, usual.forgetAfter / 4));
+  return {
+    probeEvery: Math.max(usual.probeEvery, probeUs(4)),
+    probeSpareEvery: Math.max(usual.probeSpareEvery, probeUs(16)),
+    silenceFloor: Math.max(usual.silenceFloor, inWholeMs(silenceUs)),
+    giveUpAfter: Math.max(usual.giveUpAfter, inWholeMs(Math.max(patienceUs, silenceUs))),
+  };
+}
+
+function placedRoutes(options: TunnelOptions, { nodesOf, paceBetween }: PlacedInput): readonly Route[] {
+  const gateways = nodesOf('gateway');
+  const ends = [...nodesOf('tunnel-client'), ...nodesOf('tunnel-server')];
+  const routes =
+    options.routes.length > 0 ? options.routes : gateways.map((name): Route => ({ ...defaultRoute, name }));
+  const paces = routes.map(({ address }, index) => {
+    const gateway = address ?? gateways[index];
+    if (gateway === undefined || !gateways.includes(gateway)) return undefined;
+    return ends.map((end) => paceBetween(end, gateway)).find((pace) => pace !== undefined);
+  });
+  if (paces.every((pace) => pace === undefined)) return options.routes;
+  return routes.map((route, index) => ({ ...(paces[index] && timesOver(paces[index], options)), ...route }));
+}
+
+export function placedOptions(section: ValueMap, input: PlacedInput): ValueMap {
+  const options = section as TunnelOptions;
+  const client = input.nodesOf('tunnel-client').find((node) => input.batteryKeyOf(node) !== undefined);
+  if (client !== undefined && typeof options.battery === 'object') {
+    const words = `${input.batteryKeyOf(client)} gives the machine of ${client} a battery, and it has only one`;
+    throw new SectionRefused(`${words}: remove this key, and the client reads that battery`, ['battery']);
+  }
+  return { ...section, routes: placedRoutes(options, input), ...(client !== undefined && { battery: 'device' }) };
+}
