@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 /** The nodes of a machine share its fate, clock, region and device, and no link is between them. */
 import { describe, expect, it } from 'vitest';
 import { canBeSaid } from '../../src/analysis/shrink/trials.ts';
@@ -10,6 +11,9 @@ const roles = {
   stream: greetersOver('stream'),
   datagram: greetersOver('datagram'),
   ending: greetersOver('stream', true),
+  restorable: greetersOver('stream').map((role) =>
+    role.name === 'left' ? { ...role, recovery: { about: 'goes on' } } : role,
+  ),
 };
 
 const textWith = (more: string): string => `name: machines
@@ -79,6 +83,20 @@ it('a fault that strikes while a machine starts stops all its nodes', async () =
   const early = of(ran, 'heard').filter(({ at, data }) => at < 1_000_000 && machine.includes(data['from'] as string));
   expect(early).toEqual([]);
   expect(pairsOf(meanwhile(ran)).size).toBe(30);
+});
+
+it('a restore of one node restarts the others of its machine', async () => {
+  const ran = await struck('restore: { nodes: { right: 0..0 }, down: 100ms }, for: 500ms', 'restorable');
+  expect(secondLives(ran).map(({ at }) => at)).toEqual([1_600_020, 1_600_020]);
+  expect(ran.faultHits).toEqual({ it: 1 });
+});
+
+it('an upgrade of one node restarts the others of its machine', async () => {
+  const to = join(import.meta.dirname, '../support/machines/roles.ts');
+  const fault = `{ id: it, at: 1s, upgrade: { nodes: { right: 0..0 }, to: ${to}, down: 100ms } }`;
+  const ran = await runScenario(textWith(`faults: [${fault}]`), { roles: roles.stream });
+  expect(nodesOf(secondLives(ran).filter(({ at }) => at === 1_100_020))).toEqual(machine);
+  expect(ran.faultHits).toEqual({ it: 1 });
 });
 
 it('a machine joins as a whole', async () => {

@@ -155,6 +155,19 @@ test('no node keeps a journal beside a confidential one', async () => {
   expect(lines.filter((line) => line.includes('began'))).toEqual([]);
 });
 
+test('a node of a machine is backed up, and restored into its own folder', async () => {
+  const project = await deployed({}, "recovery: { about: 'goes on' }");
+  const first = await started(project);
+  expect(await project.run('backup net --out monday')).toContain('monday is intact: 1 node');
+  first.stop.abort();
+  await first.ended;
+  project.remove(`${folder}/data/right-00`);
+  await project.run('restore monday net --node right-00');
+  const { members } = await jsonOf((await started(project)).get('/v1/status'));
+  expect(members[0].life).toBe(1);
+  expect(members[1].life).toBeGreaterThan(1);
+});
+
 test('the keys that a container mounts reach the folders of their nodes', async () => {
   const project = await deployed();
   for (const [position, id] of ['left-00', 'right-00'].entries()) {

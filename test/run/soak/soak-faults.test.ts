@@ -59,3 +59,20 @@ it('draws one fault at a time all through the soak, from the seed, and never kil
     { numRuns: 6 },
   );
 });
+
+it('divides no machine, and never kills that of the first node of a role', async () => {
+  const text = `name: shared
+nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4 }
+machines: [[aggregator-00, worker-01], [worker-02, worker-03]]
+expect: [{ eventually: training finished }]`;
+  const loaded = await loadScenario({ file: 'shared.yaml', text, systems, overrides: [], world: 'tcp' });
+  if (loaded.kind === 'refused') throw new Error(JSON.stringify(loaded.problems));
+  const { scenario, registry } = loaded;
+  const faults = drawSoakFaults(scenario, registry, hourUs, 30_000_000);
+  const stopped = faults.flatMap(({ effect }) => ('restartAfterUs' in effect ? victimsOf(effect) : []));
+  expect(new Set(stopped.flatMap((who) => (who.kind === 'nodes' ? who.nodes : [])))).toEqual(
+    new Set(['worker-02', 'worker-03']),
+  );
+  const written = { file: 'shared.yaml', text: toYaml({ ...scenario, faults }, registry), systems, overrides: [] };
+  expect(await loadScenario(written)).toMatchObject({ kind: 'loaded' });
+});
