@@ -1,7 +1,7 @@
 /** With the packed package in an empty folder: users chat and train on one machine each, simulated and deployed. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { assert, expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { patiently } from '../../support/patience.ts';
@@ -41,7 +41,7 @@ class Machine {
 
   async ready(): Promise<this> {
     await this.process.says(({ message }) => message.startsWith('status, health'));
-    await expect.poll(async () => (await fetch(`${this.#address}/readyz`)).status, patiently).toBe(200);
+    await vi.waitUntil(async () => (await fetch(`${this.#address}/readyz`)).ok, patiently);
     return this;
   }
 
@@ -53,7 +53,7 @@ class Machine {
       ...(input && { body: JSON.stringify(input) }),
     });
     const text = await answer.text();
-    expect(answer.ok, `${path}: ${text}`).toBe(true);
+    assert(answer.ok, `${path}: ${text}`);
     return JSON.parse(text);
   }
 
@@ -62,8 +62,11 @@ class Machine {
   }
 
   async reads(text: string): Promise<void> {
-    const received = async (): Promise<unknown> => (await this.call('chat.receive')).messages;
-    await expect.poll(received, { ...patiently, interval: 500 }).toContainEqual(expect.objectContaining({ text }));
+    const received = async (): Promise<{ text: string }[]> => (await this.call('chat.receive')).messages;
+    await vi.waitUntil(async () => (await received()).some((one) => one.text === text), {
+      ...patiently,
+      interval: 500,
+    });
   }
 }
 
