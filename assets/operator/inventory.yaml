@@ -363,6 +363,31 @@ entries:
     retention: Until the owner confirms the message. No backup holds it.
     deletion: Call the operation receive with the message's id as after.
 
+  - kind: vault
+    names: [mesh/keys, mesh/card/*]
+    roles: [phone]
+    holds: A phone's own keys, and the public keys of other phones
+    personal: no
+    purpose: Phones sign messages, and seal them for each other.
+    retention: As long as the node exists.
+    deletion: Remove the node's folder.
+  - kind: vault
+    names: [private/mesh/inbox/*]
+    roles: [phone]
+    holds: The messages that have arrived for the node's owner, with their senders and times
+    personal: yes
+    purpose: An acknowledged message outlasts a restart.
+    retention: Until the owner confirms the message.
+    deletion: Call the operation receive with the message's id as after.
+  - kind: record
+    names: [mesh-shown/*]
+    roles: [phone]
+    holds: The ids and times of the latest 1,000 messages, without their texts and senders
+    personal: no
+    purpose: No message is shown twice.
+    retention: Until later messages take their places.
+    deletion: Remove the node's folder.
+
   - kind: file
     names: [settings.json, control.json, settings.json.*, control.json.*]
     roles: [peer]
@@ -404,8 +429,8 @@ entries:
     retention: Until the owner removes or replaces them.
     deletion: Remove the peer's folder.
   - kind: record
-    names: ['*/finished', joules, mesh-shown/*]
-    roles: [peer, tunnel-client, phone]
+    names: ['*/finished', joules]
+    roles: [peer, tunnel-client]
     holds: The progress of simulated users
     personal: no
     purpose: A scenario's workload resumes after a restart.

@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 17d9a33dc36fe96972ad488a24739185b86bec2aab6d406c0b898db167ae91cd.
+// Written by `npm run freeze` from the input a72d920c656bc36d2b85530d5737c91c1a8b58caf54aa7949499260eaa452645.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //

@@ -148,8 +148,8 @@ it('a mesh that is restored from a checkpoint goes on alike', async () => {
 it('a resolved scenario keeps its radio, and a live world refuses it', async () => {
   const { scenario, registry } = await scenarioOf(fair, { set: { 'radio.battery': { least: 1, most: 30 } } });
   expect((await scenarioOf(toYaml(scenario, registry), {})).scenario).toEqual(scenario);
-  expect(liveRefusals({ ...scenario, world: 'tcp' }, registry.adversaries).join()).toContain(
-    'radio: live nodes have no positions',
+  expect(liveRefusals({ ...scenario, world: 'tcp' }, registry.adversaries, registry.roles).join()).toContain(
+    'radio: live nodes have no positions, so set mesh.neighbours',
   );
 });
 

@@ -5,11 +5,13 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { Step } from '../../kernel/step.ts';
 import { meshActs, type Written } from '../../protocols/mesh/acts.ts';
 import { fullBuckets } from '../../protocols/mesh/bounds.ts';
+import { inboxActs } from '../../protocols/mesh/inbox.ts';
 import { begin } from '../../protocols/mesh/keys.ts';
 import { meshOptionsOf, phonesOf } from '../../protocols/mesh/options.ts';
 import type { Packet } from '../../protocols/mesh/packet.ts';
 import { meshProtocol, type MeshFrame } from '../../protocols/mesh/protocol.ts';
 import { jitterUs, nothingShown, restoreShown } from '../../protocols/mesh/rules.ts';
+import { ownMessageOperations } from '../../protocols/own-messages.ts';
 import { delayUntilMs, repeatingWhile } from '../alarms.ts';
 import { carryReceive, carrySend } from '../carrier.ts';
 import { defineRole, roleSetup, type RoleEvent } from '../define.ts';
@@ -19,7 +21,8 @@ import { retry } from './couriers.ts';
 import { awaitPieces, pace, paceAgain, paceTimer, sendPiece, takeOpened, takeSealed } from './ferry.ts';
 import { meshCarrier } from './figures.ts';
 import { sendRelays } from './flooding.ts';
-import { finishShowing, receiveFrame, takeChecked } from './receiving.ts';
+import { beginReceive, beginSend, reviewWaiting, takeListed, takeWritten, waitTimer } from './owner.ts';
+import { finishShowing, receiveFrame, takeChecked, takeKept } from './receiving.ts';
 import { takeOwnAnnounce, transmit, type Answer, type Errand, type Phone, type PhoneStep } from './step.ts';
 import { forgetExpired, requestSync } from './sync.ts';
 import { drawPlan, sendWritten, writeNext } from './workload.ts';
@@ -40,11 +43,22 @@ function finishErrand(step: PhoneStep, errand: Errand, answer: Answer): void {
     case 'begun':
       return takeBegun(step, answer);
     case 'card':
-      return takeCard(step, errand, answer);
+      takeCard(step, errand, answer);
+      return reviewWaiting(step);
     case 'sealed':
       return takeSealed(step, errand, answer);
     case 'opened':
       return takeOpened(step, errand, answer);
+    case 'written': {
+      const written = takeWritten(step, errand, answer);
+      return written && sendWritten(step, errand.to, written);
+    }
+    case 'kept':
+      return takeKept(step, errand, answer);
+    case 'listed':
+      return takeListed(step, errand, answer);
+    case 'forgotten':
+      if (answer.type === 'vaultRefused') step.reject(answer.reason);
   }
 }
 
@@ -63,6 +77,8 @@ function takeAnswer(step: PhoneStep, event: Answer): void {
 function operate(step: PhoneStep, { id, name, input }: EventOf<'operation'>): void {
   if (name === carrySend) sendPiece(step, id, input);
   else if (name === carryReceive) awaitPieces(step, id);
+  else if (name === 'send') beginSend(step, id, input);
+  else if (name === 'receive') beginReceive(step, id, input);
   else step.decline(id, 'unknownOperation');
 }
 
@@ -142,6 +158,7 @@ const machine = roleSetup<Phone, PhoneEvent>()
       changeLink,
       operate,
       paceAgain,
+      reviewWaiting,
       keepUp,
       sendRelays,
       retry,
@@ -162,6 +179,7 @@ const machine = roleSetup<Phone, PhoneEvent>()
       linkUp: { actions: 'changeLink' },
       linkDown: { actions: 'changeLink' },
       operation: { actions: 'operate' },
+      [waitTimer]: { actions: 'reviewWaiting' },
       [paceTimer]: { actions: 'paceAgain' },
       saved: { actions: 'finishShowing' },
       saveFailed: { actions: 'finishShowing' },
@@ -187,7 +205,9 @@ export const phone = defineRole({
   protocols: [meshProtocol],
   knows: ['phone'],
   tasks: [],
-  acts: meshActs,
+  acts: [...meshActs, ...inboxActs],
+  operations: ownMessageOperations,
+  confidential: true,
   carrier: meshCarrier,
   ticks: true,
 });

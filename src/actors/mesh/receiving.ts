@@ -8,6 +8,7 @@ import { checkAnnounce, read, receiptBytes, type Read } from '../../protocols/me
 import { bounds, postsPerSenderMax } from '../../protocols/mesh/bounds.ts';
 import { filterKey } from '../../protocols/mesh/filter.ts';
 import { assemble, framesOf } from '../../protocols/mesh/fragments.ts';
+import { keepMessage } from '../../protocols/mesh/inbox.ts';
 import { decodePacket, packetId, packetTypes, ttlMax, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf, findSeen, lastShownRecord, withShown } from '../../protocols/mesh/rules.ts';
 import { rememberedByIdentity } from '../../protocols/remembered.ts';
@@ -15,15 +16,19 @@ import { receiveCard } from './cards.ts';
 import { carry, handOver, receiptPacket, store, takeReceipt } from './couriers.ts';
 import { receivePiece } from './ferry.ts';
 import { flood, noteDuplicate, onwardTtl, takeFlood } from './flooding.ts';
+import { wakeReaders } from './owner.ts';
 import {
   admits,
+  askVault,
   changeNeighbour,
   check,
   findStored,
   neighbourOf,
   ownId,
   transmit,
+  type Answer,
   type Arrival,
+  type ErrandOf,
   type PhoneStep,
 } from './step.ts';
 import { answerSync } from './sync.ts';
@@ -142,6 +147,26 @@ function show(step: PhoneStep, opened: Read, arrival: Arrival): void {
   const refusal = sentAtMs <= state.shown.floorMs ? 'expired' : ageRefusal(sentAtMs, step.wallMs, state.options);
   if (refusal !== undefined) return step.reject(refusal);
   if (state.showing.length >= bounds.showing) return step.reject('diskTooSlow');
+  if (opened.isOwners !== true) return saveShown(step, opened, arrival);
+  askVault(step, { kind: 'kept', read: opened, arrival }, keepMessage.call({ packet: arrival.packet }));
+}
+
+/** A message that finds no room in the inbox gets no receipt. */
+export function takeKept(step: PhoneStep, { read: opened, arrival }: ErrandOf<'kept'>, answer: Answer): void {
+  if (answer.type === 'vaultDone') return saveShown(step, opened, arrival);
+  step.reject(answer.reason);
+  if (answer.call < 0) forgetArrival(step, arrival);
+}
+
+/** Lets a later copy of the packet be shown. */
+function forgetArrival(step: PhoneStep, arrival: Arrival): void {
+  const { posts, seen } = step.state;
+  step.set({ posts: posts.filter(({ id }) => id !== arrival.id), seen: seen.filter(({ id }) => id !== arrival.id) });
+}
+
+function saveShown(step: PhoneStep, opened: Read, arrival: Arrival): void {
+  const { state } = step;
+  const { message, sentAtMs } = opened;
   step.set({
     shown: withShown(state.shown, message, sentAtMs),
     showing: [...state.showing, { read: opened, arrival }],
@@ -154,13 +179,12 @@ export function finishShowing(step: PhoneStep, message: string, isSaved: boolean
   const { state } = step;
   const { read: opened, arrival } = state.showing.find((one) => one.read.message === message)!;
   step.set({ showing: state.showing.filter((one) => one.read !== opened) });
+  if (opened.isOwners === true) wakeReaders(step);
   if (!isSaved) {
     step.set({
       shown: { ...state.shown, messages: state.shown.messages.filter((one) => one.message !== message) },
-      posts: state.posts.filter(({ id }) => id !== arrival.id),
-      seen: state.seen.filter(({ id }) => id !== arrival.id),
     });
-    return;
+    return forgetArrival(step, arrival);
   }
   const { type, ttl, isResponse } = arrival.packet;
   const by =

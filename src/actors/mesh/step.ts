@@ -88,6 +88,16 @@ export type Ferry = {
   readonly slot: number;
 };
 
+/** A `receive` that waits for a message, or a `send` that waits for the card of its recipient. */
+export type Reader = { readonly kind: 'receive'; readonly id: string; readonly dueAt: Micros };
+export type Writer = {
+  readonly kind: 'send';
+  readonly id: string;
+  readonly dueAt: Micros;
+  readonly to: NodeId;
+  readonly text: PrivateRef;
+};
+
 export interface Phone {
   readonly self: NodeId;
   readonly options: MeshOptions;
@@ -113,6 +123,8 @@ export interface Phone {
   askedAt?: Micros;
   /** Left out until the first piece. */
   ferry?: Ferry;
+  /** The owner's operations that wait, oldest first. */
+  waiting?: readonly (Reader | Writer)[];
 }
 
 export type PhoneStep = Step<Phone, MeshFrame, MeshData & Record<string, ValueMap>>;
@@ -164,7 +176,11 @@ export type Errand =
   | { readonly kind: 'begun' }
   | { readonly kind: 'card'; readonly from: NodeId; readonly packet: Packet }
   | { readonly kind: 'sealed'; readonly id: string; readonly to: NodeId }
-  | { readonly kind: 'opened'; readonly from: NodeId };
+  | { readonly kind: 'opened'; readonly from: NodeId }
+  | { readonly kind: 'written'; readonly id: string; readonly to: NodeId | null }
+  | { readonly kind: 'kept'; readonly read: Read; readonly arrival: Arrival }
+  | { readonly kind: 'listed'; readonly reader: Reader }
+  | { readonly kind: 'forgotten' };
 
 export type ErrandOf<Kind extends Errand['kind']> = Extract<Errand, { readonly kind: Kind }>;
 export type Answer = EventOf<'vaultDone' | 'vaultRefused'>;

@@ -5,13 +5,15 @@ import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { faultWords } from '../../faults/naming.ts';
 import { faultKindOf } from '../../faults/registry.ts';
+import { radioUseOf } from '../../protocols/radio-use.ts';
 import type { Loaded } from '../../scenario/load.ts';
 import type { Problem } from '../../scenario/problems.ts';
+import { hasFixedLinks } from '../../scenario/radio.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 
 /** The reasons why a scenario cannot run in its live world, one sentence each; none where it can. */
 export function liveRefusals(
-  { world, faults, reseed, wrap, nodes: cast, weather }: ResolvedScenario,
+  { world, faults, reseed, wrap, nodes: cast, weather, sections }: ResolvedScenario,
   adversaries: ReadonlyMap<string, AdversaryDefinition>,
   roles: ReadonlyMap<string, RoleDefinition> = new Map(),
 ): string[] {
@@ -21,7 +23,16 @@ export function liveRefusals(
     return why === undefined ? [] : [`faults.${fault.id} (${faultWords(fault)}): ${why}${advice}`];
   });
   if (reseed.length > 0) refusals.push('reseed: randomness comes from the operating system here, and has no salt');
-  if (weather.radio !== undefined) refusals.push('radio: live nodes have no positions, radio links or batteries');
+  const onRadio = [...roles.values()].filter((role) => radioUseOf(role) && (cast[role.name]?.length ?? 0) > 0);
+  const unlinked = onRadio.find(({ protocols }) => !protocols.some((one) => hasFixedLinks(one, sections)));
+  if (unlinked !== undefined) {
+    refusals.push(`radio: live nodes have no positions, so set ${radioUseOf(unlinked)!.fixedBy} to link them`);
+  } else if (weather.radio !== undefined && onRadio.length === 0) {
+    refusals.push('radio: live nodes have no positions, radio links or batteries');
+  }
+  for (const { name, protocols } of onRadio) {
+    if (protocols.length > 1) refusals.push(`nodes.${name}: a live node with a radio speaks one protocol`);
+  }
   for (const { id, as, nodes } of wrap) {
     if (nodes.length === 0 || adversaries.get(as)?.tap === 'own') continue;
     refusals.push(`${id}: ${as} overhears what others send, and a live network encrypts every connection`);

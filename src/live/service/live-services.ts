@@ -5,7 +5,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { SystemServices } from '../../scenario/services.ts';
 import { systemServices } from '../../scenario/system-services.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
-import type { Transport } from '../node/transport/transport.ts';
+import type { Transport, TransportHost } from '../node/transport/transport.ts';
 import type { LiveNetwork } from './live-network.ts';
 
 export interface LiveServices extends SystemServices {
@@ -24,6 +24,7 @@ export interface TransportRequest {
   /** The node's own folder. */
   readonly folder: string;
   readonly isDeployed: boolean;
+  readonly host: TransportHost;
   /** What libp2p would get. */
   readonly options: TransportOptions;
   /** For a transport that leaves some peers to libp2p. */

@@ -104,7 +104,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           ...(trainingId !== undefined && { settings: withinTraining(trainingId, transportOptions.settings) }),
         };
         const startDirect = (direct: TransportOptions): Promise<Transport> =>
-          startOwnTransport({ network, specification, folder: path, isDeployed, options: direct, startLibp2p });
+          startOwnTransport({ network, specification, folder: path, isDeployed, host, options: direct, startLibp2p });
         if (ways === undefined) return startDirect(all);
         const { startMember } = await import('./start-member.ts');
         return startMember(network, all, { links, host, isDeployed, startDirect });

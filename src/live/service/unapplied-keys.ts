@@ -62,6 +62,7 @@ const unappliedKeys: readonly UnappliedKeys[] = [
     because: 'a node reads the battery and heat of its machine, and computes at its speed',
   },
   { keys: ['devices.profile'], because: 'speed, battery and heat are real; only the memory of the profile counts' },
+  { keys: ['radio'], because: 'phones reach their neighbours over the real network, and use the real battery' },
   { keys: ['start'], because: 'a node starts as soon as its process is ready' },
   { keys: ['cryptography'], because: 'live nodes always use real cryptography' },
   { keys: ['warm', 'limits.events', 'limits.stalledAfter'], because: 'only the world sim does that' },
@@ -83,7 +84,15 @@ const unappliedKeys: readonly UnappliedKeys[] = [
   },
 ];
 
-const youngerKeys: readonly YoungerKey[] = ['cryptography', 'warm', 'devices', 'operate', 'workload', 'linearizable'];
+const youngerKeys: readonly YoungerKey[] = [
+  'cryptography',
+  'warm',
+  'radio',
+  'devices',
+  'operate',
+  'workload',
+  'linearizable',
+];
 
 /** The places at which a path is written, in all items of the lists on its way. An empty list sets nothing. */
 function writtenAt(node: SourceNode, [key, ...rest]: readonly string[], above: KeyPath = []): KeyPath[] {

@@ -3,6 +3,7 @@
  *
  *     letter           lock 16 | Noise X message of (signing key 32 | receipt 16 | time 8 | text)
  *     envelope         a signed packet whose content is: recipient's tag 16 | letter
+ *     an owner's text  0 | voucher | salt 16 | what the owner wrote; a made-up text begins with another byte
  *
  * The lock is the hash of the receipt. Only the recipient learns the receipt, and every courier can check it.
  */
@@ -11,6 +12,7 @@ import { readMessage, startHandshake, writeMessage, type Suite } from '../../cry
 import type { Primitives } from '../../crypto/primitives.ts';
 import { concatBytes, fromHex, toHex } from '../../kernel/bytes.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { textBytesMax } from './bounds.ts';
 import {
   begin,
   beginWithCards,
@@ -19,7 +21,9 @@ import {
   keysBytes,
   noiseKeyIn,
   ownKeys,
+  ownVoucher,
   publicKeysOf,
+  readVoucher,
   signed,
   signingKeyIn,
   verify,
@@ -53,17 +57,37 @@ export type Read = {
   readonly author: PeerId;
   readonly sentAtMs: number;
   readonly receipt: Uint8Array | null;
+  /** Set if an owner wrote it, and it belongs in the inbox. */
+  readonly isOwners?: true;
 };
 
+/** `note` is set if an owner wrote the message. */
+type Opened = Read & { readonly note?: { readonly from: NodeId; readonly text: Uint8Array } };
+
+const ownersMark = 0;
+/** It gives equal texts different ids, and keeps an id from confirming a guess of its text. */
+const saltBytes = 16;
+
+/** What a phone sends for a text of its owner. */
+export const ownersText = (vault: ActContext, self: NodeId, text: Uint8Array): Uint8Array =>
+  concatBytes(Uint8Array.of(ownersMark), ownVoucher(vault, self), vault.random(saltBytes), text);
+
+const messageOf = (primitives: Primitives, author: PeerId, sentAtMs: number, text: Uint8Array): string =>
+  toHex(primitives.hash('SHA256', concatBytes(fromHex(author), timeBytes(sentAtMs), text)).subarray(0, 16));
+
 function readOf(
-  primitives: Primitives,
-  author: PeerId,
+  vault: ActContext,
+  keys: Uint8Array,
   sentAtMs: number,
   text: Uint8Array,
   receipt: Uint8Array | null,
-): Read {
-  const digest = primitives.hash('SHA256', concatBytes(fromHex(author), timeBytes(sentAtMs), text));
-  return { message: toHex(digest.subarray(0, 16)), author, sentAtMs, receipt };
+): Opened {
+  const author = idOf(vault.primitives, keys);
+  const opened = { message: messageOf(vault.primitives, author, sentAtMs, text), author, sentAtMs, receipt };
+  if (text[0] !== ownersMark) return opened;
+  const [from, salted] = readVoucher(vault, keys, text.subarray(1));
+  if (salted.length < saltBytes || salted.length > saltBytes + textBytesMax) throw new ActRefused('malformed');
+  return { ...opened, note: { from, text: salted.slice(saltBytes) } };
 }
 
 function handshake(vault: ActContext, lock: Uint8Array, peerKey?: Uint8Array) {
@@ -72,22 +96,16 @@ function handshake(vault: ActContext, lock: Uint8Array, peerKey?: Uint8Array) {
   return startHandshake(vault.primitives, suite, { initiator: peerKey !== undefined, prologue: lock, own, peerKey });
 }
 
-function open(vault: ActContext, letter: Uint8Array): Read {
+function open(vault: ActContext, letter: Uint8Array): Opened {
   const { state, payload } = readMessage(vault.primitives, handshake(vault, letter.subarray(0, letterAt.ephemeral)), {
     ephemeral: letter.subarray(letterAt.ephemeral, letterAt.sealedKey),
     sealedKey: letter.subarray(letterAt.sealedKey, letterAt.payload),
     payload: letter.subarray(letterAt.payload),
   });
   if (payload.length < plainAt.text) throw new ActRefused('malformed');
-  const author = idOf(vault.primitives, concatBytes(state.rs!, payload.subarray(0, plainAt.receipt)));
+  const keys = concatBytes(state.rs!, payload.subarray(0, plainAt.receipt));
   const receipt = payload.slice(plainAt.receipt, plainAt.time);
-  return readOf(
-    vault.primitives,
-    author,
-    readNumber(payload, plainAt.time, 8),
-    payload.subarray(plainAt.text),
-    receipt,
-  );
+  return readOf(vault, keys, readNumber(payload, plainAt.time, 8), payload.subarray(plainAt.text), receipt);
 }
 
 type Draft = { readonly to: NodeId | null; readonly text: Uint8Array; readonly nowMs: number };
@@ -99,7 +117,7 @@ export type Written = { readonly message: string; readonly packet: Packet; reado
  */
 export const write = defineAct('mesh/write', ({ to, text, nowMs }: Draft, vault): Written => {
   const { primitives } = vault;
-  const { message } = readOf(primitives, ownKeys(vault).id, nowMs, text, null);
+  const message = messageOf(primitives, ownKeys(vault).id, nowMs, text);
   if (to === null) return { message, packet: signed(vault, packetTypes.post, nowMs, text), recipient: null };
   const both = publicKeysOf(vault, to);
   const recipient = idOf(primitives, both);
@@ -128,18 +146,26 @@ export const checkAnnounce = defineAct(
   },
 );
 
-/** Reads a post, a direct message or an envelope. Null for a genuine envelope to another phone. */
-export const read = defineAct('mesh/read', ({ packet }: { packet: Packet }, vault): Read | null => {
-  const { type, sender, timestampMs, payload } = packet;
+/** Opens a post, a direct message or an envelope. Null for a genuine envelope to another phone. */
+export function openPacket(vault: ActContext, packet: Packet): Opened | null {
+  const { type, timestampMs, payload } = packet;
   if (type === packetTypes.direct) return open(vault, payload);
   verify(vault, packet);
   if (type === packetTypes.post) {
-    return readOf(vault.primitives, sender, timestampMs, payload.subarray(keysBytes), null);
+    return readOf(vault, payload.subarray(0, keysBytes), timestampMs, payload.subarray(keysBytes), null);
   }
   if (letterIn(packet).length < letterAt.payload) throw new ActRefused('malformed');
   return tagIn(packet) === tagOf(vault.primitives, ownKeys(vault).both, dayOf(timestampMs))
     ? open(vault, letterIn(packet))
     : null;
+}
+
+/** What an actor may know of an opened packet. */
+export const read = defineAct('mesh/read', ({ packet }: { packet: Packet }, vault): Read | null => {
+  const opened = openPacket(vault, packet);
+  if (opened?.note === undefined) return opened;
+  const { note: _, ...shown } = opened;
+  return { ...shown, isOwners: true };
 });
 
 export const meshActs = [begin, beginWithCards, keepCard, write, checkAnnounce, read, sealPiece, openPiece];

@@ -82,7 +82,6 @@ export const meshSection: SectionDefinition = {
     if (sendUntil < sendFrom) throw new SectionRefused('lies before sendFrom', ['sendUntil']);
     return section;
   },
-  undeployable: () => 'phones need the simulated radio, and their keys follow from their names',
   idleKeys: [
     idleIf(
       ['sendFrom', 'sendUntil', 'size', 'long', 'longSize'],

@@ -21,7 +21,13 @@ type Contact = { readonly peer: NodeId; readonly from: Micros; until: Micros | n
 type Sent = { from: NodeId; to: NodeId | null; at: Micros; until: Micros; deliveredAt: Record<NodeId, Micros> };
 
 /** The honest phones with their links, and their messages by name. */
-export type History = { contacts: Record<NodeId, Contact[]>; sent: Record<string, Sent>; adversaries: NodeId[] };
+export type History = {
+  contacts: Record<NodeId, Contact[]>;
+  sent: Record<string, Sent>;
+  adversaries: NodeId[];
+  /** Links with an end that is not known as an honest phone. A live link may come up before its phone has keys. */
+  early?: (readonly [NodeId, NodeId])[];
+};
 
 export const historyKinds = [
   'phone-started',
@@ -35,6 +41,13 @@ export const historyKinds = [
 
 export const emptyHistory = (): History => ({ contacts: {}, sent: {}, adversaries: [] });
 
+function noteLink(history: History, a: NodeId, b: NodeId, at: Micros): void {
+  const [ofA, ofB] = [history.contacts[a], history.contacts[b]];
+  if (ofA === undefined || ofB === undefined) return void (history.early ??= []).push([a, b]);
+  ofA.push({ peer: b, from: at, until: null });
+  ofB.push({ peer: a, from: at, until: null });
+}
+
 export function note(history: History, seen: SeenObservation): void {
   const { contacts, sent, adversaries } = history;
   const { kind, node, at } = seen;
@@ -46,12 +59,11 @@ export function note(history: History, seen: SeenObservation): void {
   }
   const delivered = isKind(seen, 'mesh-delivered') ? sent[seen.data.message] : undefined;
   if (delivered !== undefined) delivered.deliveredAt[node] ??= at;
-  if (isKind(seen, 'world-radio-linked') && node in contacts && seen.data.peer in contacts) {
-    const { peer } = seen.data;
-    contacts[node]!.push({ peer, from: at, until: null });
-    contacts[peer]!.push({ peer: node, from: at, until: null });
-  }
+  if (isKind(seen, 'world-radio-linked')) noteLink(history, node, seen.data.peer, at);
+  if (kind === 'phone-started') for (const [a, b] of history.early?.splice(0) ?? []) noteLink(history, a, b, at);
   if (kind !== 'world-radio-unlinked' && kind !== 'world-killed') return;
+  const ended = isKind(seen, 'world-radio-unlinked') ? [node, seen.data.peer] : [node];
+  history.early &&= history.early.filter((ends) => !ended.every((end) => ends.includes(end)));
   for (const contact of contacts[node] ?? []) {
     if (contact.until !== null || (isKind(seen, 'world-radio-unlinked') && contact.peer !== seen.data.peer)) continue;
     contact.until = at;

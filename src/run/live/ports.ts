@@ -1,8 +1,9 @@
 /**
- * Reserves TCP ports of loopback for nodes that listen later, in other processes, and again after each restart.
+ * Reserves ports of loopback for nodes that listen later, in other processes, and again after each restart.
  *
- * A reservation is a UDP socket on the same port number. It leaves the TCP port open to the node, every process that
- * reserves ports sees it, and it ends with its process. Other programs do not look for it, and may still take the port.
+ * A reservation is a UDP socket on a port that lies `portCount` higher. It leaves the TCP and the UDP port open to the
+ * node, every process that reserves ports sees it, and it ends with its process. Other programs do not look for it,
+ * and may still take the port.
  */
 import { randomInt } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
@@ -12,9 +13,9 @@ import { assert } from '../../kernel/assert.ts';
 
 const host = '127.0.0.1';
 
-/** The range ends below the ports that systems hand out by themselves: Linux from 32768 on, others from 49152 on. */
+/** Both ranges end below the ports that systems hand out by themselves: Linux from 32768 on, others from 49152 on. */
 const lowestPort = 10_240;
-const portCount = 32_768 - lowestPort;
+const portCount = (32_768 - lowestPort) / 2;
 
 export interface PortReservation {
   readonly ports: readonly number[];
@@ -37,8 +38,8 @@ export async function reservePorts(
       const port = lowestPort + ((firstPort - lowestPort + tried) % portCount);
       const socket = createSocket('udp4').unref();
       sockets.push(socket);
-      // The reservation comes first: a trial of another run's TCP port could keep its node from listening.
-      const isReserved = await isListening(socket.bind(port, host));
+      // The reservation comes first: a trial of another run's port could keep its node from listening.
+      const isReserved = await isListening(socket.bind(port + portCount, host));
       if (isReserved && (await isPortFree(port))) ports.push(port);
       else sockets.pop()!.close();
     }
@@ -49,9 +50,13 @@ export async function reservePorts(
   return { ports, release };
 }
 
-/** Whether a node could listen on a TCP port now. */
+/** Whether a node could listen on a port now, by TCP and by UDP. */
 export async function isPortFree(port: number): Promise<boolean> {
-  const server = createServer((socket) => socket.destroy()).listen(port, host);
+  const socket = createSocket('udp4');
+  const takesDatagrams = await isListening(socket.bind(port, host));
+  await once(socket.close(), 'close');
+  if (!takesDatagrams) return false;
+  const server = createServer((caller) => caller.destroy()).listen(port, host);
   const isFree = await isListening(server);
   if (isFree) await once(server.close(), 'close');
   return isFree;

@@ -20,11 +20,11 @@ expect:
 `,
   },
   appliedKeys: {
-    mesh: `ttl lifetime attempts retryAfter copies carries carriesPerSender syncEvery messages posts sendFrom
+    mesh: `neighbours ttl lifetime attempts retryAfter copies carries carriesPerSender syncEvery messages posts sendFrom
       sendUntil size long longSize`,
   },
-  rolesWithoutStorage: ['phone'],
-  rolesWithoutSoak: ['phone'], // It cannot run live.
+  storingScenarios: { 'test/protocols/mesh/letters.yaml': [] },
+  rolesWithoutSoak: ['phone'],
   cuts: [
     {
       name: 'mesh',
@@ -62,6 +62,23 @@ expect:
       { radio, mesh: { ...texts, long: '0%', copies: 'off' } },
       {
         mesh: { longSize: '50 B', carries: 1, carriesPerSender: 1 },
+      },
+    ),
+    idleCase(
+      'fixed links',
+      { phone: 3 },
+      { radio: { step: '500ms' }, mesh: { ...texts, neighbours: 'line' } },
+      {
+        radio: {
+          width: 9_000,
+          height: 9_000,
+          range: 1,
+          places: [{ x: 1, y: 1, radius: 1 }],
+          strays: '50%',
+          walk: { share: '50%' },
+          links: 1,
+          opens: 1,
+        },
       },
     ),
     idleCase('long texts', { phone: 2 }, { radio, mesh: { ...texts, long: '100%' } }, { mesh: { size: '40 B' } }),

@@ -33,6 +33,8 @@ const appliedEverywhere = [
   'nodes',
   'roles',
   'wrap',
+  'machines',
+  'carry',
   'strategies',
   'dataFolder',
   'programFolder',
@@ -57,7 +59,8 @@ const applied = {
   soak: appliedInSoak,
   run: [...appliedInSoak, 'limits.virtualTime', 'limits.afterCalls'],
 };
-const refusedEverywhere = { reseed: '{ at: 1s, salt: 2 }', radio: '{}' };
+const refusedEverywhere = { reseed: '{ at: 1s, salt: 2 }' };
+const refusedWithoutNeighbours = { radio: '{}' };
 const refusedInRuns = { buggify: '10%', recording: 'live.cbor' };
 
 const plain = `name: keys
@@ -96,6 +99,9 @@ const withCalls = shelfScenario(`${script}workload: { mix: { put: 1 } }\nlimits:
   '',
 );
 
+const withRadio =
+  'name: keys\nnodes: { phone: 2 }\nmesh: { neighbours: line }\nradio: { loss: 1% }\nexpect: [sometimes: mesh-sent]';
+
 const flagsOf = (values: object): string[] => Object.entries(values).map(([key, value]) => `${key}=${value}`);
 
 async function notesOn(text: string, use: LiveUse, overrides: readonly string[] = []): Promise<string[]> {
@@ -125,6 +131,7 @@ test.for(['run', 'soak', 'deployment'] as const)(
   async (use) => {
     const notes = await notesOn(everything, use, use === 'deployment' ? flagsOf(refusedInRuns) : []);
     notes.push(...(await notesOn(withCalls, use)).filter((note) => !notes.includes(note)));
+    notes.push(...(await notesOn(withRadio, use)).filter((note) => note.includes('radio')));
     for (const [section, nodes] of Object.entries(learnerNodes)) {
       const text = `name: keys\nnodes: ${nodes}\n${section}: { trainer: train, trainerAnswers: whole }\nexpect: [sometimes: round-evaluated]`;
       notes.push(...(await notesOn(text, use)).filter((note) => note.includes('trainerAnswers')));
@@ -150,8 +157,11 @@ test('what live nodes do anyway gets no warning', async () => {
 });
 
 test.for([
-  ...flagsOf({ ...refusedEverywhere, ...refusedInRuns }).map((flag) => ({ flag, words: runLive })),
-  ...flagsOf(refusedEverywhere).map((flag) => ({ flag, words: deploy })),
+  ...flagsOf({ ...refusedEverywhere, ...refusedWithoutNeighbours, ...refusedInRuns }).map((flag) => ({
+    flag,
+    words: runLive,
+  })),
+  ...flagsOf({ ...refusedEverywhere, ...refusedWithoutNeighbours }).map((flag) => ({ flag, words: deploy })),
 ])('$words.0 refuses $flag', async ({ flag, words }) => {
   const text = 'name: keys\nnodes: { gossiper: 3 }\nexpect: [{ sometimes: rumour-heard }]';
   const ended = await orreryHere([...words, '--set', flag], project(text));

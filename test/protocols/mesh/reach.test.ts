@@ -79,3 +79,11 @@ it('journeys reach the phones that an epidemic reaches second by second', () => 
     }),
   );
 });
+
+it('counts a link that came up before its phones started, unless it has ended', () => {
+  const early: Link[] = [
+    [0, 1, -2, 50],
+    [0, 2, -2, -1],
+  ];
+  expect(reachOf(early)).toEqual({ 1: 'path' });
+});

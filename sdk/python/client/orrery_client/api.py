@@ -1649,12 +1649,12 @@ class NodeClient(Connection):
         return result
 
     def send(self, *, to: Optional[str] = None, text: Union[str, bytes]) -> SendResult:
-        """Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit. Roles: mix-client."""
+        """Sends a text to another node. A mix client answers once the receiver has it, a phone once it has set out. Declines with unknownReceiver, unknownKey, outboxFull, or tooLong and the limit. Roles: mix-client, phone."""
         result: SendResult = self._operate(SendResult, "send", {**({} if to is None else {"to": to}), "text": text})
         return result
 
     def receive(self, *, after: Optional[str] = None, wait_ms: Optional[int] = None) -> ReceiveResult:
-        """Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`. Roles: mix-client."""
+        """Gives the messages that have arrived, oldest first. Each stays until a later call confirms it with `after`. Roles: mix-client, phone."""
         result: ReceiveResult = self._operate(
             ReceiveResult,
             "receive",
