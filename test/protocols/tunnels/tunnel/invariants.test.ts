@@ -181,3 +181,27 @@ test('routes that cannot work are explained', async () => {
     1, 0,
   ]);
 });
+
+test.each([
+  ['proxied', [1, 2]],
+  ['mixed', [2, 1]],
+  ['open', [0, 0]],
+])(
+  'with %s as the route without internet, a session leaves the internet and returns %j times',
+  async (local, times) => {
+    const routes = ['open', 'proxied', 'mixed'].map((name, at) => ({
+      name,
+      privacy: at + 1,
+      needsInternet: name !== local,
+    }));
+    const names = ['a session left the internet', 'a session returned to the internet'];
+    const set = {
+      'tunnels.routes': routes,
+      'tunnels.workload.messages': 12,
+      expect: names.map((name) => ({ sometimes: name })),
+    };
+    const { sometimes, observations } = await runScenario(scenario, { set, records: ['tunnel-moved'] });
+    expect(observations.map(({ data }) => data['to'])).toEqual(['proxied', 'mixed', 'proxied', 'mixed']);
+    expect(names.map((name) => sometimes[name] ?? 0)).toEqual(times);
+  },
+);
