@@ -129,7 +129,7 @@ function kubernetesTarget(plan: PlanWithoutKeys, { storage, out }: DeployFlags):
   };
 }
 
-/** A node that has run by itself must not begin anew in the folder of a machine, or the reverse: it could vote twice. */
+/** A node that has run by itself must not start empty in the folder of a machine, or the reverse: it could vote twice. */
 function refuseMovedNodes(plan: PlanWithoutKeys, places: ReturnType<typeof nodePlaces>, out: string): void {
   const inMachines = Map.groupBy(globSync('*/*/data/*/records.sqlite', { cwd: out }).map(dirname), (path) =>
     basename(path),

@@ -181,7 +181,7 @@ test('the keys that a container mounts reach the folders of their nodes', async 
   expect(existsSync(project.path(`${folder}/data/right-00/identity.pem`))).toBe(true);
 });
 
-test('a node that has run by itself does not begin anew on a machine', async () => {
+test('a node that has run by itself does not start empty on a machine', async () => {
   const project = await deployed({ machines: [] });
   const { stop, ended } = await started(project);
   stop.abort();
