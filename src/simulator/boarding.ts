@@ -11,6 +11,7 @@ import type { Frame } from '../host/frames.ts';
 import type { Value } from '../kernel/codec.ts';
 import { drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
+import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
 import { frameBranches } from './network-parts.ts';
 import type { Recorder } from './recorder.ts';
@@ -25,6 +26,7 @@ interface BoardingParts {
 interface Onward {
   board(frame: Frame): void;
   disconnect(frame: Frame): void;
+  refuse(frame: Frame, reason: string): void;
 }
 
 /** A frame waits until `at`, and while `heldBy` names a fault. One that is not judged yet waits behind a held one. */
@@ -48,6 +50,7 @@ export class Boarding {
   offer(frame: Frame): void {
     const { faults, recorder } = this.#parts;
     const before = this.#waiting.get(pairOf(frame.from, frame.to)) ?? [];
+    if (before.length >= limits.sendQueueFramesMax) return this.#onward.refuse(frame, 'queueFull');
     if (before.some((one) => !one.isJudged && isBehind(frame, one))) return this.#hold(frame, '');
     const rules = messageRules(faults.rules);
     const judgement = judgeFrame(rules, faults.named, frame);

@@ -54,7 +54,7 @@ type DockState = {
 };
 
 /** One carrier node with its carriage. */
-type Dock = { readonly id: NodeId; readonly carriage: Carriage; state: DockState };
+type Dock = { readonly id: NodeId; readonly carriage: Carriage; readonly roundTripUs: Micros; state: DockState };
 
 /** Live tokens are 48 random bits. These are encoded in as many bytes. */
 const firstToken = 0x1_0000_0000;
@@ -74,12 +74,14 @@ export class SimCarriage {
     this.#ways = new Ways(options);
     this.#boarding = new Boarding(parts, {
       board: (frame) => this.#board(frame),
-      disconnect: ({ from, to }) => this.#change(this.#dockOf(from, to), (one, now) => one.disconnect(from, to, now)),
+      disconnect: (frame) => this.#break(frame),
+      refuse: (frame, reason) => this.#refuse(frame, reason),
     });
     for (const { over, carriers } of options.carry ?? []) {
       for (const id of carriers) {
-        const carriage = new Carriage(options.figures.get(over)!, this.#portsOf(id));
-        this.#docks.set(id, { id, carriage, state: { sending: null, receiving: null, count: 0 } });
+        const figures = options.figures.get(over)!;
+        const [carriage, { roundTripUs }] = [new Carriage(figures, this.#portsOf(id)), figures];
+        this.#docks.set(id, { id, carriage, roundTripUs, state: { sending: null, receiving: null, count: 0 } });
       }
     }
   }
@@ -140,13 +142,26 @@ export class SimCarriage {
     });
   }
 
+  /** Without a link, the sender hears of the break later, as after a dial. It might otherwise send again without end. */
+  #break({ from: node, to: peer }: Frame): void {
+    const dock = this.#dockOf(node, peer);
+    if (dock.carriage.hasLink(node, peer)) this.#disconnect(dock, node, peer);
+    else this.#push(dock, this.#parts.timeline.now + dock.roundTripUs, { what: 'breaking', node, peer });
+  }
+
+  #disconnect(dock: Dock, node: NodeId, peer: NodeId): void {
+    if (dock.carriage.hasLink(node, peer)) return this.#change(dock, (one, now) => one.disconnect(node, peer, now));
+    this.#giveUp(node, peer);
+    this.#carryOut(dock, { kind: 'linkDown', node, peer, reason: 'broken' });
+  }
+
   /** Calls a carriage, and carries out its events. */
   #change(dock: Dock, change: (carriage: Carriage, now: Micros) => void): void {
     const { now } = this.#parts.timeline;
     change(dock.carriage, now);
     const events = dock.carriage.takeEvents();
     // Losses come first: a passenger that hears of one may send again at once.
-    for (const event of events) if (event.kind === 'linkDown') this.#lose(event.node, event.peer);
+    for (const event of events) if (event.kind === 'linkDown') this.#giveUp(event.node, event.peer);
     // All frames of one step may share a piece.
     if (dock.state.sending === null && dock.carriage.hasPiece) this.#later(dock, 'sending', now);
     for (const event of events) this.#carryOut(dock, event);
@@ -166,7 +181,7 @@ export class SimCarriage {
   #deliver(from: NodeId, to: NodeId, { label, blobs }: Parcel): void {
     const { frames } = this.#aboard.get(from)!.get(to)!;
     const frame = frames.get(label.serial);
-    // Its sender has given it up.
+    // It has been taken for lost.
     if (frame === undefined) return;
     frames.delete(label.serial);
     const areSound = blobs.every(({ ref, content }) => this.#parts.blobs.putNamed(ref, content));
@@ -175,11 +190,23 @@ export class SimCarriage {
     this.#parts.recorder.reject(to, 'missingBlob');
   }
 
-  #lose(from: NodeId, to: NodeId): void {
-    const frames = this.#aboard.get(from)?.get(to)?.frames;
-    const lost = [...(frames?.values() ?? []), ...this.#boarding.clear(from, to)];
-    frames?.clear();
-    for (const frame of lost) this.#parts.recorder.fate(frame, 'lost');
+  /** The sender's end of a link is gone. Pieces that have left may still arrive, so their frames are lost only later. */
+  #giveUp(node: NodeId, peer: NodeId): void {
+    for (const frame of this.#boarding.clear(node, peer)) this.#parts.recorder.fate(frame, 'lost');
+    const pair = this.#aboard.get(node)?.get(peer);
+    if (pair === undefined || pair.frames.size === 0) return;
+    const dock = this.#dockOf(node, peer);
+    const turn = { what: 'losing', node, peer, serial: pair.serial } as const;
+    this.#push(dock, this.#parts.timeline.now + 2 * dock.roundTripUs, turn);
+  }
+
+  #lose(from: NodeId, to: NodeId, serialMax: number): void {
+    const { frames } = this.#aboard.get(from)!.get(to)!;
+    for (const [serial, frame] of frames) {
+      if (serial > serialMax) return;
+      frames.delete(serial);
+      this.#parts.recorder.fate(frame, 'lost');
+    }
   }
 
   #keyOf(dock: Dock): DrawKey {
@@ -200,10 +227,12 @@ export class SimCarriage {
   /** An event of the queue is due. */
   due(carrier: NodeId, incarnation: number, turn: CarriageTurn): void {
     if (turn.what === 'boarding') return this.#boarding.due(turn.node, turn.peer);
+    if (turn.what === 'losing') return this.#lose(turn.node, turn.peer, turn.serial);
     const dock = this.#docks.get(carrier)!;
     const node = this.#parts.nodes.get(carrier)!;
     if (turn.what === 'wake') return this.#change(dock, (carriage, now) => carriage.wake(turn.node, turn.peer, now));
     const isCurrent = (): boolean => node.up && node.hosted.incarnation === incarnation;
+    if (turn.what === 'breaking') return isCurrent() ? this.#disconnect(dock, turn.node, turn.peer) : undefined;
     for (const content of turn.contents) {
       if (isCurrent()) this.#change(dock, (carriage, now) => carriage.receive(content, now));
     }
@@ -256,7 +285,7 @@ export class SimCarriage {
       this.#change(dock, (carriage, now) => (how === 'leave' ? carriage.leave(node, now) : carriage.drop(node)));
     }
     for (const frame of this.#boarding.clear(node)) this.#parts.recorder.fate(frame, 'lost');
-    if (how !== 'leave') for (const peer of this.#aboard.get(node)?.keys() ?? []) this.#lose(node, peer);
+    if (how !== 'leave') for (const peer of this.#aboard.get(node)?.keys() ?? []) this.#giveUp(node, peer);
   }
 
   /** A fault that held frames is over. */

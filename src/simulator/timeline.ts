@@ -161,7 +161,11 @@ export interface ViewDownEvent {
 export type CarriageTurn =
   | { readonly what: 'sending' | 'receiving'; readonly contents: readonly Uint8Array[] }
   | { readonly what: 'wake'; readonly node: NodeId; readonly peer: NodeId }
-  | { readonly what: 'boarding'; readonly node: NodeId; readonly peer: NodeId };
+  | { readonly what: 'boarding'; readonly node: NodeId; readonly peer: NodeId }
+  /** A fault has broken a frame for which there was no link yet. */
+  | { readonly what: 'breaking'; readonly node: NodeId; readonly peer: NodeId }
+  /** The frames up to this serial number that have not arrived are lost. */
+  | { readonly what: 'losing'; readonly node: NodeId; readonly peer: NodeId; readonly serial: number };
 
 export type SimEvent =
   | FrameEvent

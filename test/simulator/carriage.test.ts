@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { limits } from '../../src/kernel/limits.ts';
+import { Boarding } from '../../src/simulator/boarding.ts';
 import { SimCarriage } from '../../src/simulator/carriage.ts';
 import { runScenario, scenarioOf } from '../../src/testing/testing.ts';
 import { orreryHere } from '../support/orrery-here.ts';
@@ -76,6 +78,28 @@ describe('faults of messages strike the carried frames', () => {
   ])('%s', async (_, faults, first) => {
     const { run, times } = await heardOf(faults);
     expect([run.verdict, times.slice(0, 3)]).toEqual(['pass', first]);
+  });
+
+  test('a break of the very first frame is told to its sender', async () => {
+    const first = { ...ofAsks({ break: '100%' }), at: '0s', for: '700ms' };
+    const { run } = await heardOf([first], { 'talk.hasty': true });
+    expect(run.observations.find(({ kind }) => kind === 'answered')).toMatchObject({ data: { turn: 0 } });
+    expect(run.verdict).toBe('fail');
+  });
+
+  test('a frame that has left arrives although its sender is killed, as on a link', async () => {
+    const { times } = await heardOf([{ id: 'end', at: '1010ms', kill: { id: 'talker-00' } }]);
+    expect(times).toEqual([0.6, 1]);
+  });
+
+  test('no more frames are held than may wait', () => {
+    const hold = { fault: 'f', from: new Set(['a-00']), to: new Set(['b-00']), link: { hold: true }, messages: ['K'] };
+    const parts = { faults: { rules: [hold], named: new Map() }, recorder: { hit() {}, fate() {} } };
+    const refuse = vi.fn<(frame: object, reason: string) => void>();
+    const boarding = new Boarding(parts as never, { board() {}, disconnect() {}, refuse });
+    const frame = { from: 'a-00', to: 'b-00', kind: 'K', protocol: 'p', transport: 'stream' };
+    for (let count = 0; count <= limits.sendQueueFramesMax; count += 1) boarding.offer(frame as never);
+    expect([boarding.clear('a-00').length, refuse.mock.calls]).toEqual([4_096, [[frame, 'queueFull']]]);
   });
 
   test('but a partition strikes the carrier, whose pieces come again', async () => {

@@ -89,6 +89,11 @@ export class Carriage {
     return this.#pairsOf(node).flatMap(({ peer, link }) => (link !== null && link.theirs !== 0 ? [peer] : []));
   }
 
+  /** Whether a link is open, or being dialled. */
+  hasLink(node: NodeId, peer: NodeId): boolean {
+    return (this.#pairs.get(node)?.get(peer)?.link ?? null) !== null;
+  }
+
   /** Whether a node that has left has nothing more to send. */
   isDrained(node: NodeId): boolean {
     return this.#pairsOf(node).every(({ link, farewell }) => link === null && farewell === null);

@@ -7,7 +7,7 @@
  */
 import type { BlobRef } from '../../kernel/blobs.ts';
 import { limits } from '../../kernel/limits.ts';
-import { readHead, sizeOf, writeHead, type Cargo, type Head, type Parcel } from './parcels.ts';
+import { namedBy, readHead, sizeOf, writeHead, type Cargo, type Head, type Parcel } from './parcels.ts';
 import { segmentOverheadBytes, type Segment } from './pieces.ts';
 
 const protocolsOfLinkMax = 16;
@@ -64,7 +64,13 @@ export function enqueue(outgoing: Outgoing, parcel: Parcel): 'tooLarge' | 'queue
 }
 
 function begin(writing: Writing, parcel: Parcel): void {
-  const pushed = parcel.blobs.filter(({ ref }) => !writing.recent.some((one) => isSame(one.ref, ref)));
+  const { recent } = writing;
+  const named = parcel.blobs.length + recent.length === 0 ? [] : namedBy(parcel.label);
+  const isRecent = (ref: BlobRef): boolean => recent.some((one) => isSame(one.ref, ref));
+  const held = new Map(parcel.blobs.map((cargo) => [cargo.ref.blob, cargo]));
+  // The receiver also uses a recent blob that the sender no longer holds.
+  const used = named.filter((ref) => isRecent(ref) || held.has(ref.blob));
+  const pushed = used.flatMap((ref) => (isRecent(ref) ? [] : held.get(ref.blob)!));
   const head = writeHead(parcel.label, pushed);
   const length = new Uint8Array(lengthBytes);
   new DataView(length.buffer).setUint32(0, head.length);
@@ -72,8 +78,8 @@ function begin(writing: Writing, parcel: Parcel): void {
   writing.sizeBytes = sizeOf(parcel);
   writing.hasBlobs = pushed.length > 0;
   writing.recent = remembered(
-    writing.recent,
-    parcel.blobs.map(({ ref }) => ({ ref })),
+    recent,
+    used.map((ref) => ({ ref })),
   );
 }
 

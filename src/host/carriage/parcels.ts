@@ -27,6 +27,9 @@ function refsIn(message: Value): BlobRef[] {
   return [...refs.values()];
 }
 
+/** The same, in the order in which a receiver finds them: encoding sorts the fields of a message. */
+export const namedBy = ({ bytes, isData }: Label): BlobRef[] => (isData ? [] : refsIn(decodeMessage(bytes) ?? null));
+
 /** A blob that the sender lacks is left out, so that the receiver refuses the frame. */
 export function parcelOf(frame: Frame, store: Pick<BlobStore, 'find'>, serial: number): Parcel {
   const { incarnation, protocol, occurrence, cause, bytes, signature = null, isData = false, urgent } = frame;
@@ -47,7 +50,7 @@ export const sizeOf = ({ label, blobs }: Parcel): number =>
 export function writeHead(label: Label, pushed: readonly Cargo[]): Uint8Array {
   const { incarnation, protocol, key, occurrence, cause, serial, signature, isData, bytes } = label;
   const names = new Set(pushed.map(({ ref }) => ref.blob));
-  const named = names.size === 0 ? [] : refsIn(decodeMessage(bytes) ?? null);
+  const named = names.size === 0 ? [] : namedBy(label);
   const places = named.flatMap(({ blob }, place) => (names.has(blob) ? [place] : []));
   const signed = signature === null ? null : fromHex(signature);
   return encode([incarnation, protocol, key, occurrence, cause, serial, signed, isData, bytes, places]);

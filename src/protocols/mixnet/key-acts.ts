@@ -5,7 +5,7 @@ import { statementBytes } from '../../crypto/statements.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
 import { epochMax, type Announcement } from './messages.ts';
-import { inboxPrefix } from './parts.ts';
+import { confirmedHandle, inboxPrefix } from './parts.ts';
 
 type Entry = { readonly secret: Uint8Array; readonly announcement: Announcement };
 
@@ -17,7 +17,7 @@ const prefix = 'mixnet/key/';
  */
 export const sphinxKeyRecovery: RecoveryRule = {
   about: 'makes new keys, and cannot open packets under its former ones',
-  omits: [prefix, inboxPrefix],
+  omits: [prefix, inboxPrefix, confirmedHandle],
 };
 
 /**

@@ -102,8 +102,9 @@ export const workloadSection: SectionDefinition = {
   key: 'mix-client',
   about: 'The messages that the clients of a mixnet make up for each other.',
   schema: Workload,
-  withDefaults(section, { isWritten, isDeployed }) {
-    const hasRealWork = isDeployed === true || isWritten(['carry']);
+  withDefaults(section, { isWritten, isDeployed, beside }) {
+    // A role of the user's may have a section of that name.
+    const hasRealWork = isDeployed === true || (isWritten(['carry']) && !('carry' in beside));
     return hasRealWork && !isWritten(['mix-client']) ? { ...section, messages: 0 } : section;
   },
   sizes: ['messages'],

@@ -10,6 +10,9 @@ const headBytes = 4;
 /** The messages that wait for the owner are on disk, below this handle. */
 export const inboxPrefix: Handle = privateHandle('mixnet/inbox/');
 
+/** The id that the owner confirmed last. An owner may pass it again, so no later message may have it. */
+export const confirmedHandle: Handle = 'mixnet/confirmed';
+
 export type Part = { readonly index: number; readonly messageBytes: number; readonly share: Uint8Array };
 
 /** `size` is the room in a packet, here and below. An empty message has one part. */

@@ -2,7 +2,16 @@
 import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../crypto/acts.ts';
 import { privateHandle, type Handle, type PrivateRef } from '../../kernel/vault.ts';
 import { arrivedHandle, wrapLetter, type Arrived, type Outgoing, type Wrapping } from './packet-acts.ts';
-import { cutPart, inboxPrefix, partCount, readPart, startOfPart, withIndex, type Part } from './parts.ts';
+import {
+  confirmedHandle,
+  cutPart,
+  inboxPrefix,
+  partCount,
+  readPart,
+  startOfPart,
+  withIndex,
+  type Part,
+} from './parts.ts';
 
 /** How many messages wait for the owner. Each write of the vault's file has them all. */
 export const inboxMax = 256;
@@ -91,7 +100,7 @@ function withPart(before: Unjoined | undefined, part: Part, { born, size }: Join
   return { born, text, held: held.with(part.index, 1) };
 }
 
-/** `stored`: this part has completed the message. `known`: the inbox had it already. */
+/** `stored`: this part has completed the message. `known`: the inbox has it, or had it last. */
 export type Joined = 'held' | 'stored' | 'known';
 
 /** Adds the part that has just arrived to its message. A whole message is durable when the actor hears of it. */
@@ -99,7 +108,7 @@ export const joinPart = defineAct('mixnet/join', (joining: Joining, vault): Join
   const part = partIn(takeArrived(vault, joining.tag), joining.size);
   const id = withIndex(joining.id, part.index);
   const inbox = vault.list(inboxPrefix);
-  if (inbox.some((handle) => idOf(handle) === id)) return 'known';
+  if (vault.get(confirmedHandle) === id || inbox.some((handle) => idOf(handle) === id)) return 'known';
   for (const handle of vault.list(joiningPrefix)) {
     if ((vault.get(handle) as Unjoined).born < joining.oldest) vault.forget(handle);
   }
@@ -124,6 +133,7 @@ export const readInbox = defineAct('mixnet/read-inbox', ({ after }: { readonly a
   const inbox = vault.list(inboxPrefix);
   const confirmed = inbox.findIndex((handle) => idOf(handle) === after) + 1;
   for (const handle of inbox.slice(0, confirmed)) vault.forget(handle);
+  if (confirmed > 0) vault.put(confirmedHandle, after!, 'disk');
   return inbox
     .slice(confirmed, confirmed + listedMax)
     .map((handle) => ({ id: idOf(handle), text: { private: handle } }));

@@ -4,6 +4,7 @@ import { mix } from '../../../src/actors/mixnet/mix.ts';
 import { systems } from '../../../src/actors/systems.ts';
 import type { Message } from '../../../src/kernel/contract.ts';
 import type { Announcement } from '../../../src/protocols/mixnet/messages.ts';
+import { workloadSection } from '../../../src/protocols/mixnet/options.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 import { actorHarness, type ActorHarness } from '../../../src/testing/actor-harness.ts';
 
@@ -125,6 +126,17 @@ describe('receive', () => {
     expect([receive().length, alice.outcomes]).toMatchObject([what === 'confirmed' ? 0 : 1, [{ result: {} }]]);
   });
 
+  it('loses no unread message if the latest confirmed one comes again after a restart', () => {
+    const { alice, send, receive, toBob, restartBob } = network();
+    toBob(send('old'));
+    const after = receive()[0]!.id;
+    receive({ after });
+    restartBob();
+    const again = packetsOf(alice.pass(2_500));
+    toBob([...send('new'), ...again]);
+    expect([again.length, receive({ after }).map(({ text }) => text)]).toEqual([1, [bytesOf('new')]]);
+  });
+
   it('waits for the first message, or until its time is over', () => {
     const { bob, send, toBob } = network();
     for (const waitMs of [900, 100, 800]) bob.operate('receive', { waitMs });
@@ -145,5 +157,13 @@ describe('the made-up workload', () => {
   ])('with isDeployed %s and %j has %i messages', async (isDeployed, overrides, messages) => {
     const loaded = await loadScenario({ file: 'quiet.yaml', text, overrides, systems, isDeployed, isUnjudged: true });
     expect(loaded).toMatchObject({ scenario: { sections: { 'mix-client': { messages } } } });
+  });
+
+  it("is off beside the key carry, but not beside a user's section of that name", () => {
+    const input = { isWritten: ([key]: readonly unknown[]) => key === 'carry', bandwidthBitsPerSecond: 1 };
+    const sections = [{}, { carry: {} }].map((beside) =>
+      workloadSection.withDefaults!({ messages: 10 }, { ...input, beside }),
+    );
+    expect(sections).toEqual([{ messages: 0 }, { messages: 10 }]);
   });
 });

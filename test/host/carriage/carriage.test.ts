@@ -2,9 +2,11 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { writeHead } from '../../../src/host/carriage/parcels.ts';
 import { readPiece, writePiece, type Piece } from '../../../src/host/carriage/pieces.ts';
+import { BlobStore } from '../../../src/kernel/blobs.ts';
 import { concatBytes } from '../../../src/kernel/bytes.ts';
 import { encode } from '../../../src/kernel/codec.ts';
 import { limits } from '../../../src/kernel/limits.ts';
+import { sha256Node } from '../../../src/platform/sha256.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { calm, ends, figures, otherOf, Rig, signer, type Weather } from './rig.ts';
 
@@ -56,6 +58,24 @@ test('in any weather, parcels arrive once, whole and in order, also across check
       expect(rig.pieces.filter(({ content }) => content.length > figures.pieceBytesMax)).toEqual([]);
     }),
     { numRuns: 30 },
+  );
+});
+
+test('each blob arrives under its own name, in any order of fields, and although the sender lacks others', () => {
+  const field = fc.tuple(fc.constantFrom('weights', 'bias', 'state', 'a', 'z'), fc.nat(11));
+  const message = fc.record({ fields: fc.array(field, { maxLength: 4 }), holds: fc.boolean() });
+  fc.assert(
+    fc.property(fc.array(message, { minLength: 40, maxLength: 40 }), (messages) => {
+      const rig = new Rig();
+      const wanted = messages.map(({ fields, holds }) => {
+        const refs = Object.fromEntries(fields.map(([key, seed]) => [key, rig.store.put(filled(10 + seed, seed))]));
+        rig.sendMessage('a-00', refs, 'p', false, holds ? rig.store : new BlobStore(sha256Node));
+        return holds ? Object.values(refs).map((ref) => ({ ref, content: rig.store.get(ref) })) : [];
+      });
+      rig.run();
+      expect(rig.arrivedAt('b-00').map(({ blobs }) => blobs)).toEqual(wanted.map((one) => expect.arrayContaining(one)));
+    }),
+    { numRuns: 20 },
   );
 });
 

@@ -4,7 +4,7 @@ import { Carriage, type CarriageEvent } from '../../../src/host/carriage/carriag
 import { parcelOf } from '../../../src/host/carriage/parcels.ts';
 import type { Frame } from '../../../src/host/frames.ts';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
-import { decode, encode } from '../../../src/kernel/codec.ts';
+import { decode, encode, type ValueMap } from '../../../src/kernel/codec.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 
 export type End = 'a-00' | 'b-00';
@@ -47,7 +47,12 @@ export class Rig {
 
   /** Returns the serial number of the parcel, or why it is refused. */
   send(from: End, { protocol = 'p', text = '', blobs = [] as Uint8Array[], urgent = false } = {}) {
-    const message = { kind: 'Note', text, blobs: blobs.map((bytes) => this.store.put(bytes)) };
+    return this.sendMessage(from, { text, blobs: blobs.map((bytes) => this.store.put(bytes)) }, protocol, urgent);
+  }
+
+  /** `store` has the blobs that the sender holds. */
+  sendMessage(from: End, fields: ValueMap, protocol = 'p', urgent = false, store = this.store) {
+    const message = { kind: 'Note', ...fields };
     const frame = {
       incarnation: 0,
       protocol,
@@ -58,7 +63,7 @@ export class Rig {
       bytes: encode(message),
       urgent,
     };
-    const parcel = parcelOf(frame as Partial<Frame> as Frame, this.store, (this.#serial += 1));
+    const parcel = parcelOf(frame as Partial<Frame> as Frame, store, (this.#serial += 1));
     return this.carriages[from].send(from, otherOf(from), parcel, this.now) ?? this.#serial;
   }
 
