@@ -200,6 +200,7 @@ export function refuseSlowCarriers(
   const nodesOf = (role: string): NodeId[] => (scenario.nodes[role] ?? []).map((index) => makeNodeId(role, index));
   for (const rule of scenario.carry ?? []) {
     const figures = figuresOf(rule, scenario, registry);
+    checkFigures(rule.over, figures);
     const carried: CarriedCount = (from, to) => {
       const [sender] = nodesOf(from);
       const all = sender === undefined ? [] : nodesOf(to).map((node) => ways.between(sender, node));
@@ -210,6 +211,16 @@ export function refuseSlowCarriers(
         refuseIfLate(transfer, key, rule.over, figures);
       }
     }
+  }
+}
+
+/** A user's role may be a carrier. */
+function checkFigures(over: string, figures: CarrierFigures): void {
+  const least = { pieceBytesMax: 256, bytesPerSecond: 1, roundTripUs: 1, patienceUs: 4 * figures.roundTripUs };
+  for (const [name, bound] of Object.entries(least)) {
+    const value = figures[name as keyof CarrierFigures];
+    if (value >= bound) continue;
+    throw new SectionRefused(`the carrier ${over} has a ${name} of ${value}, and needs at least ${bound}`, ['carry']);
   }
 }
 

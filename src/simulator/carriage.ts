@@ -96,6 +96,7 @@ export class SimCarriage {
         return way.kind === 'carried' && way.entry === id ? way.exit : undefined;
       },
       isAboard: (node) => nodes.get(node)!.up,
+      hearsOfLinks: (node) => hearsOfLinks(nodes.get(node)!.hosted.role),
       blobsOf: (node, kind) => nodes.get(node)!.hosted.blobsOf(kind),
     };
   }

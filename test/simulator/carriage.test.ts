@@ -5,6 +5,7 @@ import { limits } from '../../src/kernel/limits.ts';
 import { Boarding } from '../../src/simulator/boarding.ts';
 import { SimCarriage } from '../../src/simulator/carriage.ts';
 import { runScenario, scenarioOf } from '../../src/testing/testing.ts';
+import courier from '../support/carriage/courier.ts';
 import { orreryHere } from '../support/orrery-here.ts';
 import { runInWorld } from '../support/run-in-world.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -154,4 +155,10 @@ test.each([
   });
   expect(ended.stdout).toContain('verdict=invalid');
   expect(ended.stderr).toMatch(words);
+});
+
+test('a carrier whose pieces have no room for a message is refused', async () => {
+  const figures = () => ({ ...courier.carrier.figures(), pieceBytesMax: 100 });
+  const roles = [{ ...courier, carrier: { name: 'couriers', figures } }];
+  await expect(runScenario(talk, { roles })).rejects.toThrow('has a pieceBytesMax of 100, and needs at least 256');
 });

@@ -17,7 +17,17 @@ import type { Micros } from '../../kernel/time.ts';
 import type { BlobBounds } from '../frames.ts';
 import type { SignerPort } from '../ports.ts';
 import { enqueue, takeSegments, unpack } from './lanes.ts';
-import { copyOfPairs, deadlineOf, hasPiece, isWaiting, newLink, newPair, type Link, type Pair } from './pairs.ts';
+import {
+  copyOfPairs,
+  deadlineOf,
+  hasPiece,
+  isWaiting,
+  mayLaunch,
+  newLink,
+  newPair,
+  type Link,
+  type Pair,
+} from './pairs.ts';
 import type { Head, Parcel } from './parcels.ts';
 import { isSignedBy, pieceOverheadBytes, readPiece, writePiece, type Piece } from './pieces.ts';
 import * as window from './window.ts';
@@ -30,6 +40,8 @@ export interface CarriagePorts {
   readonly exitTo: (node: NodeId, peer: NodeId) => NodeId | undefined;
   /** Whether a node of this machine runs. */
   readonly isAboard: (node: NodeId) => boolean;
+  /** Whether a node is told of dead peers, so that its idle links must be tested. */
+  readonly hearsOfLinks: (node: NodeId) => boolean;
   readonly blobsOf: (node: NodeId, kind: string) => BlobBounds;
 }
 
@@ -57,6 +69,10 @@ export type Handover = { readonly to: NodeId; readonly content: Uint8Array };
 /** So many pieces are acknowledged at once; fewer wait a quarter of a round trip for a piece that goes back. */
 const piecesOfReceipt = 8;
 
+/** An idle link is tested so many times within the carrier's patience. */
+const probesOfPatience = 4;
+
+const probe: Piece['segments'] = [[0, new Uint8Array(0)]];
 const noReceipt = { expected: 0, early: new Uint8Array(0) };
 const noSegments = { number: 0, segments: [] };
 
@@ -151,6 +167,7 @@ export class Carriage {
 
   #take(pair: Pair, link: Link, piece: Piece, now: Micros): void {
     const { node, peer } = pair;
+    if (this.#ports.hearsOfLinks(node)) link.probeAt = now + Math.ceil(this.#figures.patienceUs / probesOfPatience);
     if (window.acknowledge(link.sending, piece, now)) link.heardAt = now;
     if (piece.segments.length === 0) return;
     const accepted = window.accept(link.receiving, piece);
@@ -203,10 +220,11 @@ export class Carriage {
       return { mine: own, yours: 0 };
     }
     const roomBytes = this.#figures.pieceBytesMax - pieceOverheadBytes(pair.node, pair.peer);
-    const isFresh = !window.hasRepeats(sending) && outgoing.parcels > 0 && window.hasRoom(sending);
-    const flight = isFresh
-      ? window.launch(sending, takeSegments(outgoing, roomBytes), now)
-      : window.takeRepeat(sending, now);
+    let flight = window.takeRepeat(sending, now);
+    if (flight === undefined && mayLaunch(link!)) {
+      flight = window.launch(sending, outgoing.parcels > 0 ? takeSegments(outgoing, roomBytes) : probe, now);
+      link!.isProbing = false;
+    }
     link!.receiptAt = null;
     link!.unreceipted = 0;
     const { number, segments } = flight ?? noSegments;
@@ -221,6 +239,8 @@ export class Carriage {
     const { link } = pair;
     if (link !== null && isWaiting(link) && now - link.heardAt >= this.#figures.patienceUs) {
       this.#end(pair, link.theirs === 0 ? 'timeout' : 'stalled', 'reset');
+    } else if (link !== null && !isWaiting(link) && now >= (link.probeAt ?? Infinity)) {
+      Object.assign(link, { isProbing: true, heardAt: now });
     } else if (link !== null) {
       const lost = window.expire(link.sending, this.#figures, now);
       for (let count = 0; count < lost; count += 1) this.#count(node, 'pieceLost');

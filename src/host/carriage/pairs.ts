@@ -21,6 +21,10 @@ export type Link = {
   unreceipted: number;
   /** Since when this end has waited for the peer in vain. */
   heardAt: Micros;
+  /** When an idle link is tested; null if its node does not hear of links. */
+  probeAt: Micros | null;
+  /** Whether an empty piece is owed, whose receipt shows that the peer is there. */
+  isProbing: boolean;
   /** Whether its node has left. */
   isClosing: boolean;
 };
@@ -59,26 +63,33 @@ export const newLink = (own: number, theirs: number, now: Micros): Link => ({
   receiptAt: null,
   unreceipted: 0,
   heardAt: now,
+  probeAt: null,
+  isProbing: false,
   isClosing: false,
 });
 
-/** Whether parcels have yet to be acknowledged. */
-export const isWaiting = ({ outgoing, sending }: Link): boolean => outgoing.parcels > 0 || sending.flights.length > 0;
+const hasUnsent = ({ outgoing, isProbing }: Link): boolean => outgoing.parcels > 0 || isProbing;
+
+/** Whether parcels or a probe have yet to be acknowledged. */
+export const isWaiting = (link: Link): boolean => hasUnsent(link) || link.sending.flights.length > 0;
+
+/** Whether a piece with a new number may be sent. */
+export const mayLaunch = (link: Link): boolean => hasUnsent(link) && hasRoom(link.sending);
 
 export function hasPiece({ link, caller, farewell }: Pair, now: Micros): boolean {
   if (caller !== null || farewell !== null) return true;
   if (link === null) return false;
   if (link.theirs === 0) return link.dialAt! <= now;
-  const { receiptAt, sending, outgoing } = link;
-  return (receiptAt !== null && receiptAt <= now) || hasRepeats(sending) || (outgoing.parcels > 0 && hasRoom(sending));
+  const { receiptAt, sending } = link;
+  return (receiptAt !== null && receiptAt <= now) || hasRepeats(sending) || mayLaunch(link);
 }
 
 /** When a link next needs attention; null if only a parcel or a piece can change it. */
 export function deadlineOf(link: Link, figures: CarrierFigures, now: Micros): Micros | null {
   // A dial or a receipt that is due waits for the carrier, and not for a time.
   const toSend = [link.dialAt, link.receiptAt].filter((at) => at !== null && at > now);
-  const giveUpAt = isWaiting(link) ? link.heardAt + figures.patienceUs : null;
-  const times = [...toSend, giveUpAt, nextTimeOut(link.sending, figures)].filter((at) => at !== null);
+  const silenceEndsAt = isWaiting(link) ? link.heardAt + figures.patienceUs : link.probeAt;
+  const times = [...toSend, silenceEndsAt, nextTimeOut(link.sending, figures)].filter((at) => at !== null);
   return times.length === 0 ? null : Math.max(now, Math.min(...times));
 }
 

@@ -175,6 +175,22 @@ test.each([
   expect(rig.pieces.length).toBeLessThan(50);
 });
 
+test.each([
+  ['is there', [], () => {}],
+  ['has restarted', ['reset'], (rig: Rig) => rig.carriages['b-00'].drop('b-00')],
+  ['is gone', ['stalled'], (rig: Rig) => void (rig.weather = () => [])],
+])('an idle link finds out, with few pieces, that its peer %s', (_, reasons, happen) => {
+  const rig = new Rig();
+  rig.hearsOfLinks = true;
+  rig.send('a-00');
+  rig.run(1_000_000);
+  happen(rig);
+  rig.run(1.25 * figures.patienceUs);
+  expect(rig.linkEventsOf('a-00')).toEqual(['up', ...reasons]);
+  expect(rig.arrivedAt('b-00')).toHaveLength(1);
+  expect(rig.pieces.length).toBeLessThan(50);
+});
+
 test('lost, repeated and forged pieces are counted exactly', () => {
   const rig = new Rig();
   rig.send('a-00');

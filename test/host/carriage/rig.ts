@@ -26,6 +26,8 @@ export const calm: Weather = (content) => [{ content, delayUs: 10_000 }];
 export class Rig {
   now = 0;
   weather = calm;
+  /** If set, links are tested for ever, and `run` needs a time. */
+  hearsOfLinks = false;
   blobBytesMax = Infinity;
   readonly store = new BlobStore(sha256Node);
   readonly pieces: { from: End; content: Uint8Array }[] = [];
@@ -41,6 +43,7 @@ export class Rig {
       freshToken: () => 0xffff_0000_0000 + (this.#tokens += 1),
       exitTo: (node, peer) => (node === end && peer === otherOf(end) ? peer : undefined),
       isAboard: () => true,
+      hearsOfLinks: () => this.hearsOfLinks,
       blobsOf: () => ({ blobsMax: 16, bytesMax: this.blobBytesMax }),
     });
   }

@@ -7,7 +7,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { carryReceive, carrySend, type CarrierFigures } from '../../../actors/carrier.ts';
 import { Carriage, type CarriageEvent } from '../../../host/carriage/carriage.ts';
 import type { Parcel } from '../../../host/carriage/parcels.ts';
-import { afterDeclineUs, contentsOf, privateFieldsOf } from '../../../host/carriage/passengers.ts';
+import { afterDeclineUs, contentsOf, hearsOfLinks, privateFieldsOf } from '../../../host/carriage/passengers.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -55,6 +55,7 @@ export class Dock implements Conveyor {
         return way.kind === 'carried' && way.entry === id ? way.exit : undefined;
       },
       isAboard: (node) => members.has(node),
+      hearsOfLinks: (node) => hearsOfLinks(this.#hosts.get(node)!.specification.role),
       blobsOf: (node, kind) => this.#hosts.get(node)!.blobsOf(kind),
     });
   }
