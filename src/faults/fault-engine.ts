@@ -25,6 +25,8 @@ export interface FaultWorld extends NodeFaults {
   schedule(at: Micros, fault: string, what: FaultMoment): void;
   /** Ids of a role's nodes whose chart is in a state, or has a tag, of this name now. */
   nodesInState(role: string, state: string): NodeId[];
+  /** In a re-created run: whether a life of the node ended now. The others of its machine have deaths of their own. */
+  hasRecordedEnd?(node: NodeId): boolean;
   cutsChanged(): void;
   release(fault: string): void;
   hit(fault: string, what: string, node: NodeId): void;
@@ -151,7 +153,11 @@ export class FaultEngine {
     switch (frames?.on) {
       case undefined: {
         const selected = selectionsOf(effect).flatMap((who) => this.#select(who));
-        return this.#strikeNodes(fault, faultKindOf(effect).sparesMates ? selected : this.withMates(selected));
+        const isRecorded = selected.every((node) => this.#world.hasRecordedEnd?.(node) === true);
+        return this.#strikeNodes(
+          fault,
+          faultKindOf(effect).sparesMates || isRecorded ? selected : this.withMates(selected),
+        );
       }
       case 'cut':
         return this.#beginPartition(id, frames.sides);

@@ -6,6 +6,7 @@ import type { Chance } from './chance.ts';
 import type { Floods } from './floods.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { Network } from './network.ts';
+import type { Playback } from './playback.ts';
 import type { Proxying } from './proxying.ts';
 import type { Recorder } from './recorder.ts';
 import type { Timeline } from './timeline.ts';
@@ -15,6 +16,7 @@ interface EarlierParts {
   readonly chance: Chance;
   readonly recorder: Recorder;
   readonly lifecycle: Lifecycle;
+  readonly playback: Playback | undefined;
 }
 
 /** The parts that are built after the engine. */
@@ -26,7 +28,7 @@ interface LaterParts {
 }
 
 export function faultWorldOf(
-  { timeline, chance, recorder, lifecycle }: EarlierParts,
+  { timeline, chance, recorder, lifecycle, playback }: EarlierParts,
   later: () => LaterParts,
 ): FaultWorld {
   const ports = lifecycle.faultPorts();
@@ -45,6 +47,7 @@ export function faultWorldOf(
     resumeNode: (node, fault) => rerouted(node, ports.resumeNode(node, fault)),
     attack: (node, fault) => later().attackers?.of(fault)?.strike?.(node) === true,
     flood: (node, fault, flood) => later().floods!.fault(node, fault, flood),
+    hasRecordedEnd: (node) => playback?.hasEndAt(node, timeline.now) === true,
     cutsChanged: () => later().network.cutsChanged(),
     release: (fault) => later().network.release(fault),
     hit: (fault, what, node) => recorder.hit(fault, what, node),

@@ -147,6 +147,10 @@ export class Playback {
     return life !== undefined && now >= life.until;
   }
 
+  hasEndAt(node: NodeId, now: Micros): boolean {
+    return this.#livesOf.get(node)?.some(({ until }) => until === now) === true;
+  }
+
   /** Whether a peer learns from the recording that a node has ended now. */
   isToldOfEnd(peer: PlayedNode, ended: PlayedNode, now: Micros): boolean {
     return this.endsAsRecorded(ended, now) && this.isAsRecorded(peer, now);

@@ -155,7 +155,7 @@ export class SimWorld {
   #makeFaults(): FaultEngine {
     const { faults, branch, seed, salt } = this.#options;
     const [timeline, chance, recorder, lifecycle] = [this.#timeline, this.#chance, this.#recorder, this.#lifecycle];
-    const world = faultWorldOf({ timeline, chance, recorder, lifecycle }, () => {
+    const world = faultWorldOf({ timeline, chance, recorder, lifecycle, playback: this.#playback }, () => {
       return { network: this.#network, proxying: this.#proxying, attackers: this.#attackers, floods: this.#floods };
     });
     return new FaultEngine(world, faults, seedKey(branch?.seed ?? seed, salt), this.#ways);

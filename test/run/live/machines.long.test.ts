@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { placesOf } from '../../../src/run/live/process-launcher.ts';
+import { orreryHere } from '../../support/orrery-here.ts';
 import { endOf, runInWorld } from '../../support/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -45,4 +46,24 @@ expect: [{ sometimes: heard }]
     'right-00 2',
     'right-01 0',
   ]);
+});
+
+test('the recorded death of each node of a machine happens again', async () => {
+  const folder = temporaryFolder();
+  writeFileSync(
+    join(folder, 'training.yaml'),
+    `name: training
+draws: 3
+nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 }
+training: { model: bowl, dimensions: 16, rounds: 4, quorum: 100% }
+machines: [[worker-00, worker-01]]
+faults: [{ id: crash, at: round 2, kill: { worker: 1..1 }, restart: 100ms }]
+expect: [{ eventually: training finished }]
+`,
+  );
+  const run = (...flags: string[]) => orreryHere(['run', 'training.yaml', '--no-report', ...flags], { folder });
+  expect(await run('--world', 'memory', '--out', 'live')).toMatchObject({ exitCode: 0 });
+  const { exitCode, stderr } = await run('--from-journal', 'live', '--out', 'again');
+  expect(stderr).toContain('2 of 2 faults took effect');
+  expect(exitCode).toBe(0);
 });
