@@ -414,3 +414,7 @@ export function defineRole(definition: RoleDefinition): RoleDefinition {
 function originalOf(protocol: ProtocolDefinition & { readonly original?: ProtocolDefinition }): ProtocolDefinition {
   return protocol.original ?? protocol;
 }
+
+/** Undefined for a role that uses no radio. */
+export const radioUseOf = ({ protocols }: RoleDefinition): ProtocolDefinition['radio'] =>
+  protocols.find(({ radio }) => radio !== undefined)?.radio;

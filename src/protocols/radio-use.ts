@@ -8,8 +8,3 @@ export interface RadioUse {
   /** The nodes that a node of this configuration is linked to; undefined where links follow from positions. */
   readonly neighboursOf: (config: ValueMap, self: NodeId) => readonly NodeId[] | undefined;
 }
-
-/** Undefined for a role that uses no radio. */
-export const radioUseOf = (role: {
-  readonly protocols: readonly { readonly radio?: RadioUse }[];
-}): RadioUse | undefined => role.protocols.find(({ radio }) => radio !== undefined)?.radio;

@@ -1,7 +1,7 @@
 /** The key `carry` of a scenario: its schema, the rules that it means, and why they could not work. */
 import * as Schema from 'effect/Schema';
 import type { CarrierFigures } from '../actors/carrier.ts';
-import type { RoleDefinition } from '../actors/define.ts';
+import { radioUseOf, type RoleDefinition } from '../actors/define.ts';
 import type { SelectorSchemas } from '../faults/define.ts';
 import type { SelectorWords } from '../faults/selector-words.ts';
 import { inIdOrder, makeNodeId, parseNodeId, type NodeId } from '../kernel/ids.ts';
@@ -11,7 +11,6 @@ import { grouped } from '../kernel/plain-words.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { listOf, SectionRefused } from '../protocols/define.ts';
 import { described } from '../protocols/quantities.ts';
-import { radioUseOf } from '../protocols/radio-use.ts';
 import type { CarriedCount, TimedTransfer } from '../protocols/timed-transfers.ts';
 import { resolveMachines, type MachinesWords } from './machines.ts';
 import { nearestWord } from './nearest-word.ts';

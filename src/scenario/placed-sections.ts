@@ -1,10 +1,10 @@
 /** Lets sections adapt to the keys `machines` and `carry`. */
+import { radioUseOf } from '../actors/define.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { Ways } from '../kernel/machines.ts';
 import { SectionRefused } from '../protocols/define.ts';
 import type { PlacedInput } from '../protocols/placed-sections.ts';
-import { radioUseOf } from '../protocols/radio-use.ts';
 import { figuresOf } from './carry.ts';
 import type { ReportProblem } from './problems.ts';
 import type { Registry } from './registry.ts';

@@ -1,10 +1,10 @@
 /** The key `radio` of a scenario: its schema, the environment that it means, and the words of a given one. */
 import * as Schema from 'effect/Schema';
+import { radioUseOf } from '../actors/define.ts';
 import type { RadioEnvironment } from '../faults/environment.ts';
 import { between, listOf, type ProtocolDefinition } from '../protocols/define.ts';
 import { valueAt } from '../protocols/idle-keys.ts';
 import { BitsPerSecond, described, DurationUs, Share, switchable, withDefault } from '../protocols/quantities.ts';
-import { radioUseOf } from '../protocols/radio-use.ts';
 import { LatencyWords, latencyWordsOf, resolveLatency } from './environment.ts';
 import type { KeyPath } from './problems.ts';
 import type { Registry } from './registry.ts';

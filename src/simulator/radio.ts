@@ -6,6 +6,7 @@
  *
  * Beside `machines`, `carry` or fixed links, the devices are the nodes whose roles use a radio. Otherwise all nodes are.
  */
+import { radioUseOf } from '../actors/define.ts';
 import type { RadioEnvironment } from '../faults/environment.ts';
 import type { Frame } from '../host/frames.ts';
 import type { NodeSpecification } from '../host/node.ts';
@@ -16,7 +17,6 @@ import { drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
-import { radioUseOf } from '../protocols/radio-use.ts';
 import type { Chance } from './chance.ts';
 import { tellDevice, type Devices } from './devices.ts';
 import type { Intake } from './intake.ts';

@@ -1,6 +1,6 @@
 /** Live phones use a radio in place of libp2p. */
+import { radioUseOf } from '../../actors/define.ts';
 import type { LiveServices } from '../../live/service/live-services.ts';
-import { radioUseOf } from '../../protocols/radio-use.ts';
 
 export const services: LiveServices = {
   transport(request) {

@@ -1,4 +1,5 @@
 /** The transport of a live phone: its frames cross a radio, to the neighbours that the scenario names. */
+import { radioUseOf } from '../../actors/define.ts';
 import type { Frame } from '../../host/frames.ts';
 import { concatBytes } from '../../kernel/bytes.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
@@ -7,7 +8,6 @@ import type { TransportOptions } from '../../live/node/transport/options.ts';
 import { hushable, type Transport, type TransportHost } from '../../live/node/transport/transport.ts';
 import type { TransportRequest } from '../../live/service/live-services.ts';
 import { NodeRefused } from '../../live/service/node-refused.ts';
-import { radioUseOf } from '../../protocols/radio-use.ts';
 import { BeaconRadio } from './beacon-radio.ts';
 import type { Radio, RadioEvents } from './radio.ts';
 import { memorySocket, udpSocket } from './sockets.ts';

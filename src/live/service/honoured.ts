@@ -2,10 +2,9 @@
  * Lists the settings of a scenario that a live world cannot apply, so that it is refused instead of run without them.
  */
 import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
-import type { RoleDefinition } from '../../actors/define.ts';
+import { radioUseOf, type RoleDefinition } from '../../actors/define.ts';
 import { faultWords } from '../../faults/naming.ts';
 import { faultKindOf } from '../../faults/registry.ts';
-import { radioUseOf } from '../../protocols/radio-use.ts';
 import type { Loaded } from '../../scenario/load.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import { hasFixedLinks } from '../../scenario/radio.ts';

@@ -9,6 +9,13 @@ export type Crossing = { readonly from: number; readonly to: number; readonly by
 
 export const idOf = (index: number): string => makeNodeId('phone', index);
 
+type Received = { id: string; from: string; text: Uint8Array };
+
+export const resultOf = <Result>(outcome: OperationOutcome | undefined): Result =>
+  (outcome as { result: Value }).result as Result;
+export const listed = (outcome: OperationOutcome | undefined): Received[] =>
+  resultOf<{ messages: Received[] }>(outcome).messages;
+
 export class LinkedPhones {
   readonly phones: ActorHarness[];
   readonly crossed: Crossing[] = [];

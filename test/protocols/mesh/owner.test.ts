@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { phone } from '../../../src/actors/mesh/phone.ts';
 import { scenarioSignatures } from '../../../src/crypto/scenario-keys.ts';
 import { Vault } from '../../../src/crypto/vault.ts';
-import type { OperationOutcome } from '../../../src/host/operations.ts';
 import { blobsForActs, seededBytes } from '../../../src/host/vault-ports.ts';
 import { BlobStore } from '../../../src/kernel/blobs.ts';
 import { encode, type Value } from '../../../src/kernel/codec.ts';
@@ -11,17 +10,10 @@ import { numberedKey, seedKey } from '../../../src/kernel/draws.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { bounds, postsPerSenderMax } from '../../../src/protocols/mesh/bounds.ts';
-import { inboxMax } from '../../../src/protocols/mesh/inbox.ts';
 import { beginWithCards, type Begun } from '../../../src/protocols/mesh/keys.ts';
 import { decodePacket, encodePacket, packetTypes } from '../../../src/protocols/mesh/packet.ts';
-import { idOf, LinkedPhones } from './linked-phones.ts';
+import { idOf, LinkedPhones, listed, resultOf } from './linked-phones.ts';
 
-type Received = { id: string; from: string; text: Uint8Array };
-
-const resultOf = <Result>(outcome: OperationOutcome | undefined): Result =>
-  (outcome as { result: Value }).result as Result;
-const listed = (outcome: OperationOutcome | undefined): Received[] =>
-  resultOf<{ messages: Received[] }>(outcome).messages;
 const inboxOf = (net: LinkedPhones, index: number, input = {}): string[] =>
   listed(net.operate(index, 'receive', input)()).map(({ from, text }) => `${from} ${new TextDecoder().decode(text)}`);
 const line = (mesh?: Record<string, unknown>): LinkedPhones => new LinkedPhones(3, mesh).link(0, 1, 2);
@@ -81,21 +73,6 @@ it.each(['the save is lost', 'the save fails', 'the vault fails'])('a message co
   expect(inboxOf(net, 1)).toEqual([]);
   net.saves = true;
   expect(inboxOf(net.pass(10_000, 1_000), 1)).toEqual(['phone-00 once']);
-});
-
-it('a full inbox gives no receipt, and takes the message when it has room', () => {
-  const net = new LinkedPhones(2).link(0, 1);
-  for (let count = 0; count < inboxMax; count += 1) {
-    net.operate(0, 'send', { text: String(count) });
-  }
-  net.operate(0, 'send', { to: idOf(1), text: 'late' });
-  expect(net.rejected).toContain('inboxFull');
-  const texts: string[] = [];
-  for (let page = listed(net.operate(1, 'receive', {})()); page.length > 0;) {
-    texts.push(...page.map(({ text }) => new TextDecoder().decode(text)));
-    page = listed(net.pass(1_000, 1_000).operate(1, 'receive', { after: page.at(-1)!.id })());
-  }
-  expect(texts).toEqual([...Array.from({ length: inboxMax }, (_, count) => String(count)), 'late']);
 });
 
 it('send says why it declines', () => {

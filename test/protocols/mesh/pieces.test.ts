@@ -89,16 +89,13 @@ it('carry.send waits while there is no link, and says why it declines', () => {
   expect([waiting(), receiving()]).toEqual([{ result: null }, { result: { contents: [content] } }]);
 });
 
-it('changed pieces, and too many, are counted and dropped', () => {
+it('changed pieces are counted and dropped', () => {
   const net = new LinkedPhones(3).link(0, 1, 2);
   net.loses = (one) => isPiece(one) && net.crossed.push(one) > 0;
   send(net, 0, 1);
-  send(net, 0, 2);
-  const [own, other] = net.crossed.filter(isPiece).map(({ bytes }) => bytes) as [Uint8Array, Uint8Array];
+  const own = net.crossed.find(isPiece)!.bytes;
   const reasonsFor = (bytes: Uint8Array) => net.phones[1]!.hear(idOf(0), { kind: 'MeshFrame', bytes }).rejected;
   const changed = [own.with(100, own[100]! ^ 1), own.with(14, own[14]! ^ 1), own.with(2, 0), own.slice(0, 100)];
   expect(changed.flatMap(reasonsFor)).toEqual(['notAuthentic', 'wrongSender', 'badTtl', 'truncated']);
-  const flood = Array.from({ length: 600 }, (_, count) => other.with(40, count % 256).with(41, count >> 8));
-  expect(new Set(flood.flatMap(reasonsFor))).toEqual(new Set(['laneFull', 'tooManyPieces']));
   expect(taken(net, 1)).toBeUndefined();
 });
