@@ -121,6 +121,11 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./tunnel.ts')).throughputFigures(repeat),
   },
+  {
+    name: 'carried-training',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./carried-training.ts')).carriedTrainingFigures(repeat),
+  },
   { name: 'http-abuse', byNameOnly: true, take: async () => (await import('./abuse/measure.ts')).abuseFigures() },
   {
     name: 'explorer',

@@ -22,7 +22,7 @@ import { loadScenario, type Loaded, type LoadRequest } from '../../scenario/load
 import { prepareSections } from '../../scenario/prepare.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import type { Program } from '../../scenario/programs.ts';
-import { wordsWithoutPaths } from '../../scenario/registry.ts';
+import { wordsWithoutPaths, type Registry } from '../../scenario/registry.ts';
 import { ownRolesOf, roleFilesOf, type OwnRole } from '../../scenario/role-files.ts';
 import { nodeFileNames } from '../node/storage/node-folder.ts';
 import { strangeAddresses } from '../node/strange-addresses.ts';
@@ -270,8 +270,16 @@ function sectionsOf(
     return { sections: prepare(shared), shared };
   }
   const key = `${codeId()} ${scenarioId(scenario, roleFilesOf(scenario, file), digestsOf(files))}`;
-  return preparedSections(folder, key, prepare);
+  const latest = preparedInProcess.get(scenario);
+  const isSame = [...registry.sections].every(([name, section]) => latest?.registry.sections.get(name) === section);
+  if (isSame && latest?.key === key) return latest.prepared;
+  const prepared = preparedSections(folder, key, prepare);
+  if (scenario.machines !== undefined) preparedInProcess.set(scenario, { key, registry, prepared });
+  return prepared;
 }
+
+/** The members of a machine are loaded one after the other, and need their data set only once. */
+const preparedInProcess = new WeakMap<object, { key: string; registry: Registry; prepared: PreparedSections }>();
 
 // Caches a scenario's prepared sections in a node's folder: generating a data set takes longer than everything
 // else that a node does before it listens.

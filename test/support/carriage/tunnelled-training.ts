@@ -3,7 +3,14 @@ export const training = {
   name: 'hidden',
   draws: 3,
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 },
-  training: { dataset: 'digits', model: 'softmax', rounds: 2, quorum: '100%', roundTimeout: 'off', joinTimeout: 'off' },
+  training: {
+    model: 'quadratic',
+    dimensions: 8_000,
+    rounds: 2,
+    quorum: '100%',
+    roundTimeout: 'off',
+    joinTimeout: 'off',
+  },
   expect: [{ eventually: 'training finished' }],
 };
 
@@ -15,5 +22,5 @@ export const tunnelledTraining = (routes: readonly object[], gateway = 0): Recor
     { bootstrap: 0, aggregator: 0, client: 0, 'tunnel-server': 0 },
   ],
   carry: [{ nodes: 'worker', over: 'tunnels' }],
-  tunnels: { routes },
+  tunnels: { routes, giveUpAfter: '30s', silenceFloor: '5s' },
 });

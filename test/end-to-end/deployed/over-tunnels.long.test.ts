@@ -1,0 +1,123 @@
+/** With the packed package: `orrery deploy` and `orrery node` carry a training over real routes, and nothing around them. */
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest';
+import { makeCertificate } from '../../../src/apps/tunnels/carriers/certificate.ts';
+import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
+import { openSocketsOf } from '../../../src/platform/open-sockets.ts';
+import { training, tunnelledTraining } from '../../support/carriage/tunnelled-training.ts';
+import { freePort } from '../../support/ports.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { NodeProcess } from '../node-process.ts';
+import { command, deployApart, type Project } from './compare.ts';
+import { installPackage } from './packed-package.ts';
+
+let installation: string;
+let release: string;
+
+beforeAll(() => {
+  installation = mkdtempSync(join(tmpdir(), 'orrery-installed-'));
+  release = installPackage(installation);
+});
+
+afterAll(() => rmSync(installation, { recursive: true, force: true }));
+
+const tensorsIn = (...folder: string[]) => readSafetensors(readFileSync(join(...folder, 'model.safetensors'))).tensors;
+const [server, first, second] = ['aggregator-00', 'tunnel-client-00', 'tunnel-client-01'];
+
+async function deployed(scenario: object) {
+  const project: Project = { folder: temporaryFolder(), release };
+  symlinkSync(dirname(release), join(project.folder, 'node_modules'));
+  writeFileSync(join(project.folder, 'package.json'), '{}');
+  writeFileSync(join(project.folder, 'hidden.yaml'), JSON.stringify(scenario));
+  const machines = await deployApart(project, 'hidden.yaml');
+  const start = (id: string): NodeProcess => {
+    const machine = new NodeProcess(machines.get(id)!, `${id}/node`, [], {}, release);
+    onTestFailed(() =>
+      console.error(
+        id,
+        machine.lines.slice(-20).map(({ message }) => message),
+        machine.rest,
+      ),
+    );
+    return machine;
+  };
+  const controlPortOf = (id: string): number =>
+    Number(/^control: \S+:(\d+)/mu.exec(readFileSync(join(machines.get(id)!, id, 'node.yaml'), 'utf8'))![1]);
+  /** The deployment's model, and that of a direct training in the simulator. */
+  const models = async (host: NodeProcess) => {
+    await host.says(({ message }) => message === 'client-finished');
+    expect(await host.signal('SIGTERM')).toBe(0);
+    writeFileSync(join(project.folder, 'direct.yaml'), JSON.stringify(training));
+    await command(project, 'run', 'direct.yaml', '--out', 'simulated', '--quiet');
+    return {
+      live: tensorsIn(machines.get(server)!, server, 'data', server),
+      simulated: tensorsIn(project.folder, 'simulated'),
+    };
+  };
+  return { machines, start, controlPortOf, models };
+}
+
+/** The sockets of a worker that has reached the aggregator, and waits for the other one, except that of its control server. */
+async function socketsOf(worker: NodeProcess, controlPort: number) {
+  await worker.says(({ message }) => message === `connected to ${server}`);
+  const sockets = openSocketsOf(worker.pid);
+  expect(sockets).toContainEqual({ protocol: 'TCP', localPort: controlPort, remotePort: 0 });
+  return sockets.filter(({ localPort }) => localPort !== controlPort);
+}
+
+const lacksProc = process.platform !== 'linux';
+
+test.skipIf(lacksProc).for(['h2', 'websocket'])(
+  'a worker has only the sockets of its route over %s (needs Linux)',
+  async (carrier) => {
+    const port = await freePort();
+    const network = await deployed(
+      tunnelledTraining([{ name: 'web', address: `${carrier}://127.0.0.1:${port}/feed` }]),
+    );
+    expect([...network.machines.keys()]).toEqual([server, first, second]);
+    const [host, worker] = [network.start(server), network.start(first)];
+    const sockets = await socketsOf(worker, network.controlPortOf(first));
+    expect([...new Set(sockets.map(({ remotePort }) => remotePort))]).toEqual([port]);
+    const other = network.start(second);
+    const { live, simulated } = await network.models(host);
+    expect(live).toEqual(simulated);
+    expect(await Promise.all([worker.signal('SIGTERM'), other.signal('SIGTERM')])).toEqual([0, 0]);
+  },
+);
+
+test.skipIf(lacksProc)('without carry, the same worker listens and has other connections (needs Linux)', async () => {
+  const network = await deployed(training);
+  const nodes = [server, 'bootstrap-00', 'client-00', 'worker-00'].map(network.start);
+  const sockets = await socketsOf(nodes.at(-1)!, network.controlPortOf('worker-00'));
+  expect(new Set(sockets.map(({ remotePort }) => remotePort === 0))).toEqual(new Set([true, false]));
+});
+
+test.skipIf(lacksProc)('the route dns needs no certificate (needs Linux)', async () => {
+  // The reservation holds this UDP port of 127.0.0.1.
+  const address = `dns://127.0.0.2:${await freePort()}/t.example`;
+  const network = await deployed(tunnelledTraining([{ name: 'names', address }]));
+  const [host] = [server, first, second].map(network.start);
+  const { live, simulated } = await network.models(host!);
+  expect(live).toEqual(simulated);
+});
+
+test("a worker that does not trust the real route's certificate says so, and takes the gateway", async () => {
+  const address = `h2://127.0.0.1:${await freePort()}/feed`;
+  const network = await deployed(tunnelledTraining([{ name: 'relay' }, { name: 'web', address }], 1));
+  writeFileSync(join(network.machines.get(first)!, 'tunnel.crt'), (await makeCertificate(['127.0.0.1'])).cert);
+  const [host, worker] = [server, first].map(network.start);
+  await worker!.says(({ message }) => /^Route web: .* showed a certificate that is not trusted/u.test(message));
+  for (const id of ['gateway-00', second]) network.start(id);
+  const { live, simulated } = await network.models(host!);
+  expect(live).toEqual(simulated);
+});
+
+test('a machine without the certificate is told what to do', async () => {
+  const network = await deployed(tunnelledTraining([{ name: 'web', address: `h2://127.0.0.1:${await freePort()}/` }]));
+  rmSync(join(network.machines.get(first)!, 'tunnel.crt'));
+  const worker = network.start(first);
+  expect(await worker.exited).toBe(2);
+  expect(JSON.stringify([worker.lines, worker.rest])).toContain('tunnel.crt is missing');
+});
