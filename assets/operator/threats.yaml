@@ -91,6 +91,15 @@ boundaries:
         remaining: The registrar can admit anyone. A node that reaches only removed peers does not learn of their removal.
         tests:
           test/live/service/membership/membership.test.ts: ['refuses the roster of a peer: %s', 'refuses a file: %s']
+      - id: piece-forged
+        category: tampering
+        threat: A node of a tunnel, mixnet or mesh forges, repeats or replays the pieces of a carried message.
+        control: The sender signs each piece, with its number and a fresh token of each end. Few early pieces are kept.
+        remaining: A carrier can drop or delay pieces. A tunnel's server can read those that it forwards between clients.
+        tests:
+          test/host/carriage/carriage.test.ts:
+            - lost, repeated and forged pieces are counted exactly
+            - across crashes, aborts and replays of all earlier pieces, nothing arrives twice or out of order
       - id: link-changed-bytes
         category: tampering
         threat: The network changes a frame, or a peer serves other bytes for a blob.

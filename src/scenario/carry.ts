@@ -206,9 +206,8 @@ export function refuseSlowCarriers(
       return all.filter((way) => way.kind === 'carried' && way.over === rule.over).length;
     };
     for (const [key, section] of Object.entries(sections)) {
-      for (const transfer of registry.sections.get(key)?.timedTransfers?.(section, countsOf(scenario), carried) ?? []) {
-        refuseIfLate(transfer, key, rule.over, figures);
-      }
+      const transfers = registry.sections.get(key)?.timedTransfers?.(section, countsOf(scenario), carried) ?? [];
+      refuseIfLate(transfers, key, rule.over, figures);
     }
   }
 }
@@ -223,18 +222,31 @@ function checkFigures(over: string, figures: CarrierFigures): void {
   }
 }
 
-function refuseIfLate(transfer: TimedTransfer, section: string, over: string, figures: CarrierFigures): void {
-  const { what, bytes, largestBytes, withinUs, key } = transfer;
-  if (largestBytes > limits.carriedBytesMax) {
-    const most = grouped(limits.carriedBytesMax);
-    throw new SectionRefused(`${what} cannot go over ${over}: a carried message has at most ${most} bytes`, [section]);
+const seconds = (us: number): string => `${Math.ceil(us / 100_000) / 10}s`;
+
+/** Tells of the first transfer that is late in full, and of the time-outs that all of them need. */
+function refuseIfLate(
+  transfers: readonly TimedTransfer[],
+  section: string,
+  over: string,
+  figures: CarrierFigures,
+): void {
+  const huge = transfers.find(({ largestBytes }) => largestBytes > limits.carriedBytesMax);
+  if (huge !== undefined) {
+    const limit = `a carried message has at most ${grouped(limits.carriedBytesMax)} bytes`;
+    throw new SectionRefused(`${huge.what} cannot go over ${over}: ${limit}`, [section]);
   }
   const rate = Math.floor(figures.bytesPerSecond * (1 - pieceOverheadBytes / figures.pieceBytesMax));
-  const neededUs = (bytes / rate) * microsPerSecond + figures.roundTripUs;
-  if (withinUs === null || neededUs <= withinUs) return;
-  const seconds = (us: number): string => `${Math.ceil(us / 100_000) / 10}s`;
-  const need = `${what} need at least ${seconds(neededUs)} over ${over}`;
+  const neededUs = ({ bytes }: TimedTransfer): number => (bytes / rate) * microsPerSecond + figures.roundTripUs;
+  const late = transfers.filter((one) => neededUs(one) > (one.withinUs ?? Infinity));
+  const [first] = late;
+  if (first === undefined) return;
+  const need = `${first.what} need at least ${seconds(neededUs(first))} over ${over}`;
   const pace = `${grouped(rate)} bytes a second, with a round trip of ${seconds(figures.roundTripUs)}`;
-  const remedy = `raise it to about ${Math.ceil((2 * neededUs) / microsPerSecond)}s, send less, or make ${over} faster`;
-  throw new SectionRefused(`allows ${seconds(withinUs)}, but ${need} (${pace}): ${remedy}`, [section, key]);
+  const raised = late.map((one) => `${section}.${one.key} to ${Math.ceil((2 * neededUs(one)) / microsPerSecond)}s`);
+  const remedy = `raise ${raised.join(' and ')}, or take a smaller model`;
+  throw new SectionRefused(`allows ${seconds(first.withinUs!)}, but ${need} (${pace}): ${remedy}`, [
+    section,
+    first.key,
+  ]);
 }

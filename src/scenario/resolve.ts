@@ -165,7 +165,11 @@ class Resolver {
     const expect =
       this.#options.isUnjudged === true
         ? []
-        : resolveExpectations(words.expect ?? [], context, hasCalls(words, this.#registry));
+        : resolveExpectations(
+            words.expect ?? [],
+            context,
+            this.#options.isDeployed === true || hasCalls(words, this.#registry),
+          );
     const judged = resolveLinearizable(words, this.#registry);
     const faults = this.#faults(words, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
     const calls = resolveCalls(words, this.#registry, { faults, virtualTimeMaxUs }, context);

@@ -20,9 +20,10 @@ export async function loadForDeployment(
   file: string,
   flags: DeployFlags,
   { terminal, engine }: Surroundings,
+  purpose: 'hunt' | 'network' = 'hunt',
 ): Promise<Extract<Loaded, { kind: 'loaded' }>> {
   const { systems } = await engine();
-  const loaded = await loadScenario({ file, overrides: flags.set, systems });
+  const loaded = await loadScenario({ file, overrides: flags.set, systems, isDeployed: purpose === 'network' });
   if (loaded.kind === 'loaded') {
     for (const note of loaded.notes) terminal.words(note);
     return loaded;

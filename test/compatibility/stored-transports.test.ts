@@ -1,9 +1,17 @@
-/** The files that `orrery tunnel init` wrote at version 1, and the records of a mix's replay tags at version 1. */
+/** Version 1 of the files of `orrery tunnel init`, of a mix's replay tags, and of the inboxes of mixnet and mesh. */
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { loadEnd } from '../../src/apps/tunnels/configuration.ts';
+import { standInPrimitives } from '../../src/crypto/stand-in-primitives.ts';
+import { Vault } from '../../src/crypto/vault.ts';
+import { blobsForActs } from '../../src/host/vault-ports.ts';
+import { BlobStore } from '../../src/kernel/blobs.ts';
 import { fromHex } from '../../src/kernel/bytes.ts';
+import { sha256Node } from '../../src/platform/sha256.ts';
+import { listInbox } from '../../src/protocols/mesh/inbox.ts';
+import { readInbox } from '../../src/protocols/mixnet/private-acts.ts';
 import { appendTag, restoreLog } from '../../src/protocols/mixnet/tag-log.ts';
+import { randomBytes } from '../support/random.ts';
 
 const stored = (end: string) => fileURLToPath(new URL(`stored/tunnel/${end}.yaml`, import.meta.url));
 
@@ -31,4 +39,20 @@ it('a mix refuses the tags that it stored', () => {
     appendTag(log, '7.0', tag, 100),
   );
   expect([unsafe, ...answers]).toEqual([[], 'replayed', 'replayed', expect.any(Object)]);
+});
+
+it.each([
+  ['mix client', readInbox, 'private/mixnet/inbox/000000000000001/00aa00aa00aa00aa', {}],
+  [
+    'phone',
+    listInbox,
+    'private/mesh/inbox/000000000000001/00aa00aa00aa00aa/phone-02/7',
+    { from: 'phone-02', sentAtMs: 7 },
+  ],
+])('a %s lists the message that it stored', (_, act, handle, more) => {
+  const ports = { primitives: standInPrimitives, blobs: blobsForActs(new BlobStore(sha256Node)), random: randomBytes };
+  const vault = new Vault({ name: 'owner', acts: [act] }, ports);
+  vault.load([{ handle, value: fromHex('6869'), keep: 'disk' }]);
+  const listed = vault.run({ type: 'vault', ticket: '', calls: [{ act: act.name, input: {} }] });
+  expect(listed).toMatchObject({ results: [[{ id: '00aa00aa00aa00aa', text: { private: handle }, ...more }]] });
 });

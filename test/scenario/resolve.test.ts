@@ -213,6 +213,8 @@ it('sections may take none of the keys of the house, but for one that came later
       'warm',
       'radio',
       'devices',
+      'machines',
+      'carry',
       'linearizable',
       'operate',
       'workload',

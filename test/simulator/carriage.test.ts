@@ -118,8 +118,18 @@ test('why names the inner message, and shrink finds that the failure needs no ca
   expect((await orreryHere(['run', talk, '--out', 'run', ...set], { folder })).stdout).toContain('verdict=fail');
   const why = await orreryHere(['why', 'run'], { folder });
   expect(why.stdout + why.stderr).toContain('lost Ask turn=1 to talker-01');
-  expect((await orreryHere(['shrink', 'run', '--out', 'small.yaml'], { folder })).stdout).toContain('nodes=6..2');
+  const shrunk = await orreryHere(['shrink', 'run', '--out', 'small.yaml'], { folder });
+  expect(shrunk.stdout).toContain('nodes=6..2');
+  expect(shrunk.stderr).toContain('It also fails when nothing is carried over couriers.');
   expect(readFileSync(join(folder, 'small.yaml'), 'utf8')).not.toContain('carry');
+});
+
+test('why tells of a killed machine without the steps of its carrier', async () => {
+  const faults = [{ id: 'down', at: '1200ms', kill: { id: 'talker-01' }, restart: '100ms' }];
+  const set = flags({ 'talk.hasty': true, faults }).flatMap((one) => ['--set', one]);
+  const { stdout, stderr } = await orreryHere(['why', talk, ...set], { folder: temporaryFolder() });
+  expect(stdout + stderr).toMatch(/\d +talker-01 +restarts/u);
+  expect(stdout + stderr).not.toMatch(/\d +courier-0\d /u);
 });
 
 test.each([
@@ -146,7 +156,11 @@ test.each([
   [
     { 'training.model': 'bowl', 'training.dimensions': 1_000_000 },
     'allows 4s, but a model of 4,000,000 bytes for 3 workers and an update of 4,000,000 bytes need at least 18.5s over ' +
-      'couriers (870,000 bytes a second, with a round trip of 0.1s): raise it to about 37s',
+      'couriers (870,000 bytes a second, with a round trip of 0.1s): raise training.roundTimeout to 37s, or',
+  ],
+  [
+    { 'training.joinTimeout': '1s', 'training.roundTimeout': '1s' },
+    /raise training.roundTimeout to \d+s and training.join/u,
   ],
   [{ 'training.joinTimeout': '1s' }, /training\.joinTimeout.* allows 1s, but the data, about [\d,]+ bytes each/u],
 ])('%j is too much for the carrier, and refused with the numbers', async (set, words) => {

@@ -251,6 +251,7 @@ function tell(
     cut: causalSliceOf(log, details, options),
     faults: request.scenario.faults,
     isAbsence: focus === null,
+    carriers: new Set(request.scenario.carry?.flatMap(({ carriers }) => carriers)),
   });
   const main = story.moments.filter(({ reason }) => rankOf(reason) <= rankOf('value'));
   const told = {

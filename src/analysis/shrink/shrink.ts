@@ -57,6 +57,8 @@ export interface ScenarioSize {
   readonly calls?: number;
 }
 
+const carriersOf = ({ carry }: ResolvedScenario): Set<string> => new Set(carry?.map(({ over }) => over));
+
 /** A scenario that fails, made smaller. */
 export interface Shrunk {
   readonly kind: 'shrunk';
@@ -65,6 +67,8 @@ export interface Shrunk {
   /** What fails in the run of the smaller scenario. */
   readonly finding: Finding;
   readonly execution: Execution;
+  /** The carriers that the failure does not need. */
+  readonly droppedCarriers: readonly string[];
   readonly before: ScenarioSize;
   readonly after: ScenarioSize;
   /** Runs made, the first one included. */
@@ -232,6 +236,7 @@ class Shrinking {
       shape: present(shape ?? undefined, 'the shape of a scenario that failed before'),
       finding: present(findings[0], 'the finding of a scenario that failed before'),
       execution,
+      droppedCarriers: [...carriersOf(this.#found.scenario)].filter((over) => !carriersOf(scenario).has(over)),
       before: sizeOf(this.#found.scenario, this.#found.execution),
       after: sizeOf(scenario, execution),
       tries: this.#trials.runs,

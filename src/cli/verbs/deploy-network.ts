@@ -60,7 +60,7 @@ export async function deployNetwork(
     throw new CommandRefused(`a live network runs one scenario: leave out ${second}, or deploy it by itself`);
   }
   refuseForeignFolder(flags.out);
-  const loaded = await loadForDeployment(file!, flags, surroundings);
+  const loaded = await loadForDeployment(file!, flags, surroundings, 'network');
   const [unsafe] = deploymentProblems(loaded);
   if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
   for (const note of unappliedKeyNotes(loaded, 'deployment')) surroundings.terminal.words(note);

@@ -146,6 +146,7 @@ function endShrunk(shrunk: Shrunk, file: string, asked: ShrinkRequest): number {
       : `${removalWords(removals)}.`,
   );
   terminal.words(`${sizeWords(before)} became ${sizeWords(after)}.`);
+  for (const over of shrunk.droppedCarriers) terminal.words(`It also fails when nothing is carried over ${over}.`);
   terminal.words(`The scenario is in ${file}: npx orrery run ${shellWord(file)}`);
   terminal.words(`To see what led to its failure: npx orrery why ${shellWord(file)}`);
   const json = { shape, message: finding.message, file, removals };

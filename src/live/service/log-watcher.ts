@@ -90,6 +90,8 @@ export class LogWatcher implements NodeWatcher {
         if (!this.#log.takes('debug')) return;
         return this.#log.say('debug', `frame ${entry.fate}`, { frame: frameIdentityText(entry.frame) });
       case 'rejected':
+        // A carriage repeats pieces as a matter of course. The metrics count them.
+        if (entry.reason === 'pieceLost' || entry.reason === 'pieceRepeated') return;
         // The transport logs peers with another version itself, once and in more detail.
         return entry.reason === 'version' ? undefined : this.#warn(`turned away: ${entry.reason}`);
       default:

@@ -39,7 +39,7 @@ it.each(['memory', 'tcp'])(
   },
 );
 
-const scenario = 'name: street\nnodes: { phone: 3 }\nmesh: { neighbours: line }\nexpect: [sometimes: mesh-delivered]\n';
+const scenario = 'name: street\nnodes: { phone: 3 }\nmesh: { neighbours: line }\n';
 
 const lacksCurl = spawnSync('curl', ['-V']).error !== undefined;
 

@@ -5,6 +5,7 @@
  * from equal values and from rarity.
  */
 import type { Fault } from '../../../faults/faults.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { CallMoment } from '../call-watch.ts';
 import type { CausalSlice } from '../causal-slice.ts';
@@ -36,6 +37,8 @@ export interface Sources extends Evidence {
   readonly endAt: Micros;
   /** Whether the failure is that something did not happen. Then no value is in dispute. */
   readonly isAbsence: boolean;
+  /** Nodes whose steps only carry the messages of others. They are told if a fact is at one of them. */
+  readonly carriers: ReadonlySet<NodeId>;
 }
 
 const stepsMax = 300;
@@ -65,9 +68,11 @@ export function storyOf(sources: Sources): Story {
     .toSorted((a, b) => Number(b.need === 'needed') - Number(a.need === 'needed') || ties.get(b)! - ties.get(a)!)
     .slice(0, Math.min(culpritsMax, Math.max(usualCulpritsMax, proven)));
   const others = deeds.filter((one) => !culprits.includes(one) && (suspects.includes(one) || ties.get(one)! > 0));
+  const ofSteps = stepMoments({ ...sources, disputed, moves, routine, counterpart, culprits }, messages);
+  const tellsCarriers = isAbsence || ofSteps.some(({ mark, node }) => mark === '*' && sources.carriers.has(node));
   const moments = [
     ...sources.calls.map((call): Moment => ({ ...call, event: null, mark: '>', reason: 'call', effects: [] })),
-    ...stepMoments({ ...sources, disputed, moves, routine, counterpart, culprits }, messages),
+    ...ofSteps.filter(({ node }) => tellsCarriers || !sources.carriers.has(node)),
     ...culprits.map((one) => faultMoment(one, 'fault', disputed)),
     ...others.map((one) => faultMoment(one, ties.get(one)! > 0 ? 'other fault' : 'background', disputed)),
     ...lostByChance(messages, disputed, sources.cut),
