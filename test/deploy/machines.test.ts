@@ -1,4 +1,5 @@
 /** In containers, a machine is one service or pod, with the keys of its nodes and no others. */
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { readControlAddresses } from '../../src/live/service/control-addresses.ts';
@@ -80,4 +81,38 @@ test('systemd keeps a machine on one host, and gives no port twice', async () =>
 
 test('a network of submitted trainings has no machines', async () => {
   await expect(deployed('systemd', '--invite worker')).rejects.toThrow('leave out machines, or --invite');
+});
+
+const phones = { nodes: { phone: 2 }, mesh: { neighbours: 'line' }, expect: [{ sometimes: 'mesh-delivered' }] };
+const courier = join(import.meta.dirname, '../support/carriage/courier.ts');
+const carried = {
+  roles: { left: join(import.meta.dirname, '../support/machines/roles.ts'), courier },
+  nodes: { left: 2, courier: 2, phone: 1 },
+  mesh: phones.mesh,
+  machines: [{ left: '0..1', courier: '0..1' }],
+  carry: [{ nodes: 'left', over: 'couriers' }],
+  expect: [{ sometimes: 'heard' }],
+};
+
+test.each([
+  ['phones', { ...phones, roles: { courier }, nodes: { phone: 2, courier: 1 } }, /nodes\.phone: needs a fixed roster/u],
+  ['passengers', carried, /carry: needs a fixed/u],
+])('a network whose nodes could not follow its roster gets no invitations (%s)', async (_, scenario, refusal) => {
+  const project = new Project();
+  project.write('small.yaml', scenarioOf(scenario));
+  await expect(project.deploy('systemd', '--invite phone')).rejects.toThrow(refusal);
+  expect(project.has('net/keys')).toBe(false);
+});
+
+test('a cluster lets UDP reach the port of each phone', async () => {
+  const project = new Project();
+  const nodes = { bootstrap: 1, aggregator: 1, worker: 1, client: 1, phone: 3 };
+  const machines = [['aggregator-00', 'client-00', 'phone-00'], { bootstrap: 0, phone: 1 }];
+  project.write('small.yaml', scenarioOf({ ...phones, nodes, machines, training: words.training }));
+  await project.deploy('kubernetes');
+  const ports = [0, 1, 2].map((index) => Number(addressIn(project, 'net/roster.json', `phone-0${index}`).slice(-4)));
+  expect(ports).toEqual([4003, 4002, 4001]);
+  expect(parse(project.read('net/network-policy.yaml')).spec.ingress[0].ports).toEqual(
+    expect.arrayContaining(ports.map((port) => ({ protocol: 'UDP', port }))),
+  );
 });

@@ -1,5 +1,6 @@
 /** Live phones use a radio in place of libp2p. */
 import { radioUseOf } from '../../actors/define.ts';
+import { parseNodeId } from '../../kernel/ids.ts';
 import type { LiveServices } from '../../live/service/live-services.ts';
 
 export const services: LiveServices = {
@@ -9,9 +10,13 @@ export const services: LiveServices = {
   },
   deployed({ scenario }) {
     if (scenario.sections['mesh'] === undefined) return undefined;
+    // The nodes of a machine take consecutive ports.
+    const offsets = (scenario.machines ?? []).flatMap((machine) =>
+      machine.flatMap((node, offset) => (parseNodeId(node)!.role === 'phone' ? [offset] : [])),
+    );
     return import('../../deploy/network-plan.ts').then(({ nodePort }) => ({
       files: new Map(),
-      ports: [{ protocol: 'UDP', port: nodePort }],
+      ports: [...new Set([0, ...offsets])].map((offset) => ({ protocol: 'UDP', port: nodePort + offset })),
       words: ['Phones use UDP: let their neighbours reach the port numbers of the roster by UDP, not TCP.'],
     }));
   },

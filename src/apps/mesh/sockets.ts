@@ -56,7 +56,7 @@ export async function udpSocket(
 ): Promise<DatagramSocket> {
   const [own] = placesIn(listen);
   if (own === undefined || listen.length > 1) {
-    throw new NodeRefused(`${id} needs one address for its radio: set listen to one such as /ip4/0.0.0.0/udp/4001`);
+    throw new NodeRefused(`${id} needs one address for its radio: set listen to one such as /ip4/0.0.0.0/tcp/4001`);
   }
   const family = own.family === 6 ? 6 : 4;
   const places = new Map(neighbours.map((neighbour) => [neighbour.id, placeOf(neighbour, family, id)]));
@@ -75,7 +75,7 @@ export async function udpSocket(
 function placeOf({ id, addresses }: Peer, family: number, self: NodeId): Place {
   const place = placesIn(addresses).find((one) => one.port > 0 && [family, 0].includes(one.family));
   if (place !== undefined) return place;
-  const remedy = `add one such as /ip${family}/HOST/udp/4001`;
+  const remedy = `add one such as /ip${family}/HOST/tcp/4001`;
   throw new NodeRefused(`the roster has no IPv${family} address of ${id}, which is a neighbour of ${self}: ${remedy}`);
 }
 

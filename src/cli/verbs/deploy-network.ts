@@ -9,6 +9,7 @@ import type { RoleDefinition } from '../../actors/define.ts';
 import type { RoleDuties } from '../../actors/system.ts';
 import { componentLettersMore } from '../../deploy/kubernetes-sets.ts';
 import { objectName } from '../../deploy/kubernetes-target.ts';
+import { fixedRosterProblems } from '../../live/service/fixed-roster.ts';
 import { deploymentProblems } from '../../live/service/honoured.ts';
 import { usesLinks } from '../../live/service/member-links.ts';
 import { hostedOf } from '../../live/service/role-operations.ts';
@@ -69,6 +70,8 @@ export async function deployNetwork(
   const dataWords = dataWordsOf(data, loaded, flags);
   const duties = dutiesOf(registry);
   const signed = signedDeployment({ scenario, registry, duties, flags, pemOf: (node) => keys.pemOf(node) });
+  const [unfixed] = fixedRosterProblems(loaded, signed !== undefined);
+  if (unfixed !== undefined) throw new CommandRefused(problemText(unfixed));
   const plan = {
     name: nameOf(scenario, flags),
     scenario: file!,

@@ -28,6 +28,7 @@ import { nodeFileNames } from '../node/storage/node-folder.ts';
 import { strangeAddresses } from '../node/strange-addresses.ts';
 import type { TransportOptions } from '../node/transport/options.ts';
 import type { Peer } from '../node/transport/transport.ts';
+import { fixedRosterProblems } from './fixed-roster.ts';
 import { deploymentProblems } from './honoured.ts';
 import { attachedFor, specificationOf, wallClock, type LiveNetwork } from './live-network.ts';
 import { openMembership, type Membership } from './membership/membership.ts';
@@ -114,7 +115,7 @@ export async function loadNodeOf(
   const problems = deploymentProblems(loaded);
   const read = await peersOf(configuration, scenario.nodes, options.membership);
   if (read.kind === 'refused') problems.push(...read.problems);
-  else problems.push(...carryProblems(loaded, read.membership !== undefined));
+  else problems.push(...fixedRosterProblems(loaded, read.membership !== undefined));
   const data = await readSupplies(loaded, id, { file, dataFolders, summaryPath, site: configuration.site });
   if (data.kind === 'refused') problems.push(...data.problems);
   problems.push(...startProblems(configuration, loaded));
@@ -189,17 +190,6 @@ function selfAmong(
   }
   const message = `has no ${id}, the id of this node`;
   return peers.find((peer) => peer.id === id) ?? { at: { file: roster }, path: 'nodes', message };
-}
-
-/** Changes of a roster, submitted trainings and strangers all come over connections, which a passenger never has. */
-function carryProblems(loaded: LoadedScenario, isRosterSigned: boolean): Problem[] {
-  if (loaded.scenario.carry === undefined) return [];
-  const at = loaded.place(['carry']);
-  if (openingOf(loaded) !== undefined) {
-    return [{ ...at, message: 'cannot be used in a network that is open to strangers: choose one of the two' }];
-  }
-  const message = 'needs a fixed roster, because passengers would not learn of its changes: deploy without invitations';
-  return isRosterSigned ? [{ ...at, message }] : [];
 }
 
 function startProblems({ id, start }: NodeConfiguration, { registry }: LoadedScenario): Problem[] {

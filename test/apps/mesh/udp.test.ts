@@ -3,6 +3,7 @@ import { createSocket } from 'node:dgram';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { BeaconRadio } from '../../../src/apps/mesh/beacon-radio.ts';
 import { udpSocket } from '../../../src/apps/mesh/sockets.ts';
+import { isTcpAddress } from '../../../src/live/node/address-form.ts';
 import type { Peer } from '../../../src/live/node/transport/transport.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { patiently } from '../../support/patience.ts';
@@ -63,6 +64,10 @@ it('says what is wrong with an address', async () => {
   const open = (listen: readonly string[], ...neighbours: Peer[]) => udpSocket({ id: self.id, listen }, neighbours);
   await expect(open([])).rejects.toThrow('phone-00 needs one address for its radio');
   await expect(open(self.addresses, peerAt(1, '/ip6/::1/tcp/1'))).rejects.toThrow('no IPv4 address of phone-01');
+  for (const refused of [() => open([]), () => open(self.addresses, peerAt(1))]) {
+    const advised = await refused().then(String, ({ message }: Error) => message.split(' ').at(-1)!);
+    expect(isTcpAddress(advised.replace('HOST', '192.0.2.1'))).toBe(true);
+  }
   await started(self, secretOf(0), []);
   await expect(open(self.addresses)).rejects.toThrow(`cannot listen on port ${port} of 127.0.0.1: the port is in use`);
 });

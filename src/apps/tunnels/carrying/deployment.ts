@@ -21,6 +21,11 @@ export async function deployRoutes(request: DeploymentRequest): Promise<SystemDe
   const { scenario } = request;
   const routes = realRoutesOf(scenario);
   const server = makeNodeId('tunnel-server', scenario.nodes['tunnel-server']![0]!);
+  const carriers = scenario.carry!.find(({ over }) => over === 'tunnels')!.carriers;
+  const passenger = scenario.carry!.flatMap(({ nodes }) => nodes).find((node) => carriers.includes(node));
+  if (passenger !== undefined) {
+    throw refusal(`${passenger} is a passenger, so it cannot use a real route: carry a gateway instead`);
+  }
   const ports = routes.map(({ protocol, port }) => ({ protocol, port }));
   const words = routes.map(
     ({ name, host, protocol, port }) =>

@@ -52,6 +52,13 @@ async function start(request: TransportRequest): Promise<Transport> {
     throw new NodeRefused(`${options.id} dials its real routes itself, and cannot use a proxy: leave out the proxy`);
   }
   const routes = realRoutesOf(network.scenario);
+  const open = routes.find(({ host }) => !isLoopback(host));
+  if (open !== undefined && options.proxy !== undefined) {
+    const remedy = 'leave out the proxy, or that route';
+    throw new NodeRefused(
+      `${options.id} would accept connections around the proxy on the route ${open.name}: ${remedy}`,
+    );
+  }
   const chain = await chainOf(request, routes);
   const real = new CarrierTransport({
     protocol: specification.role.protocols[0]!.name,

@@ -1,12 +1,14 @@
-/** What `orrery deploy` writes for the real routes of tunnels. Nothing is started, so no address is dialled. */
+/** What `orrery deploy` writes for the real routes of tunnels. No route opens, so no address is dialled. */
 import { X509Certificate } from 'node:crypto';
-import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { makeCertificate } from '../../../../src/apps/tunnels/carriers/certificate.ts';
 import { certificateKeyOf } from '../../../../src/apps/tunnels/carrying/real-routes.ts';
 import { isKeyOf } from '../../../../src/apps/tunnels/key-files.ts';
 import { seedOf } from '../../../../src/live/service/key-files.ts';
+import { runNode } from '../../../../src/live/service/run-node.ts';
 import { Project } from '../../../deploy/project.ts';
 import { tunnelledTraining } from '../../../support/carriage/tunnelled-training.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
@@ -16,9 +18,9 @@ function project() {
   return {
     path: (name: string) => join(folder, 'net', name),
     read: (name: string) => readFileSync(join(folder, 'net', name), 'utf8'),
-    deploy(addresses: readonly string[], target = 'systemd') {
+    deploy(addresses: readonly string[], target = 'systemd', words = {}) {
       const routes = addresses.map((address, index) => ({ name: `r${index}`, address }));
-      writeFileSync(join(folder, 'hidden.yaml'), JSON.stringify(tunnelledTraining(routes)));
+      writeFileSync(join(folder, 'hidden.yaml'), JSON.stringify({ ...tunnelledTraining(routes), ...words }));
       return orreryHere(['deploy', 'hidden.yaml', '--target', target, '--out', 'net'], { folder });
     },
   };
@@ -67,4 +69,35 @@ test.each([
   const { exitCode, stderr } = await deploy(addresses);
   expect([exitCode, existsSync(path('keys'))]).toEqual([2, false]);
   expect(stderr).toMatch(words);
+});
+
+test('an end that is itself a passenger has no real route', async () => {
+  const nodes = { bootstrap: 1, aggregator: 1, client: 1, worker: 2, 'tunnel-client': 2, 'tunnel-server': 1, phone: 3 };
+  const { stderr } = await project().deploy([web], 'systemd', {
+    nodes,
+    mesh: { neighbours: 'line' },
+    machines: [
+      { worker: '0..1', 'tunnel-client': '0..1', phone: '0..1' },
+      { bootstrap: 0, aggregator: 0, client: 0, 'tunnel-server': 0, phone: 2 },
+    ],
+    carry: [
+      { nodes: 'worker', over: 'tunnels' },
+      { nodes: { id: 'tunnel-client-01' }, over: 'mesh' },
+    ],
+  });
+  expect(stderr).toContain('tunnel-client-01 is a passenger, so it cannot use a real route');
+});
+
+test.each([
+  ['tunnel-client-00', 'tunnel-client-00 dials its real routes itself'],
+  ['aggregator-00', 'tunnel-server-00 would accept connections around the proxy on the route r0'],
+])('the machine of %s does not go around its proxy', async (first, words) => {
+  const { deploy, path } = project();
+  await deploy([web]);
+  // Without the certificate, no route could open even if the proxy were overlooked.
+  rmSync(path('127.0.0.1/tunnel.crt'));
+  const settings = { proxy: 'socks5://127.0.0.1:1', control: 'off' };
+  const config = path(`127.0.0.1/${first}/node.yaml`);
+  writeFileSync(config, stringify({ ...parse(readFileSync(config, 'utf8')), announce: [], ...settings }));
+  await expect(runNode({ config, environment: {}, write: () => {} })).rejects.toThrow(words);
 });
