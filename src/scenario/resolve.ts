@@ -162,14 +162,8 @@ class Resolver {
     };
     const placing = resolvePlacing(words, this.#registry, unplaced);
     const context = { ...unplaced, ...placing };
-    const expect =
-      this.#options.isUnjudged === true
-        ? []
-        : resolveExpectations(
-            words.expect ?? [],
-            context,
-            this.#options.isDeployed === true || hasCalls(words, this.#registry),
-          );
+    const hasOwners = this.#options.isDeployed === true || hasCalls(words, this.#registry);
+    const expect = this.#options.isUnjudged === true ? [] : resolveExpectations(words.expect ?? [], context, hasOwners);
     const judged = resolveLinearizable(words, this.#registry);
     const faults = this.#faults(words, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
     const calls = resolveCalls(words, this.#registry, { faults, virtualTimeMaxUs }, context);
