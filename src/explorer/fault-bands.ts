@@ -4,6 +4,7 @@ import type { FaultEffect, Selection } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { readFrameIdentity } from '../host/frames.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
+import type { Ways } from '../kernel/machines.ts';
 import type { FaultTime } from '../report/run-tables/fault-times.ts';
 import type { FaultBand } from './api.ts';
 
@@ -14,9 +15,19 @@ export type Select = (selection: Selection) => readonly NodeId[] | undefined;
 const isHarm = Schema.is(Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.Boolean])));
 const isKinds = Schema.is(Schema.Array(Schema.String));
 
-export function bandOf({ fault, ...time }: FaultTime, everyNode: readonly NodeId[], select: Select): FaultBand {
+export function bandOf(
+  { fault, ...time }: FaultTime,
+  everyNode: readonly NodeId[],
+  select: Select,
+  ways: Ways,
+): FaultBand {
   if (fault === undefined) return time;
-  const shape = shapeOf(fault.effect, everyNode, select);
+  // A fault of whole links strikes whole machines.
+  const isOfLinks = !('messages' in fault.effect && fault.effect.messages !== undefined);
+  const shape = shapeOf(fault.effect, everyNode, (selection) => {
+    const nodes = select(selection);
+    return isOfLinks && nodes !== undefined ? ways.withMates(nodes) : nodes;
+  });
   const { sides = [], link } = shape;
   const who = 'who' in fault.effect && fault.effect.who.kind === 'nodes' ? fault.effect.who.nodes : [];
   // The largest side counts as the rest of the network.

@@ -4,6 +4,7 @@
  */
 import type { Selection } from '../faults/faults.ts';
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
+import { Ways } from '../kernel/machines.ts';
 import { microsPerSecond, type Micros } from '../kernel/time.ts';
 import { FaultTimes, type FaultTime } from '../report/run-tables/fault-times.ts';
 import { isMap } from '../report/run-tables/reading.ts';
@@ -51,6 +52,7 @@ export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWo
     notes.push(`The diagram shows only the first ${listedCallsMax} calls.`);
   }
   const nodes = nodesOf(opened, scenario, entry.endUs);
+  const ways = new Ways({ machines: scenario?.machines });
   const times = scenario === undefined ? [] : faultTimesOf(opened, scenario, entry.endUs);
   return {
     ...entry,
@@ -58,7 +60,7 @@ export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWo
     messages: standing.messages,
     nodes,
     kinds: events.tail.kinds,
-    faults: times.map((time) => bandOf(time, opened.nodes, (who) => selectedByLabel(who, nodes, time.beginUs))),
+    faults: times.map((time) => bandOf(time, opened.nodes, (who) => selectedByLabel(who, nodes, time.beginUs), ways)),
     findings: standing.findings.map((finding) => findingOf(events, finding)),
     edits,
     notes: [...notes, ...(standing.notes ?? [])],
@@ -167,6 +169,7 @@ export async function faultsWithStates(run: ShownRun): Promise<FaultBand[]> {
   if (scenario === undefined) return [];
   const endUs = Math.round(run.standing.virtualSeconds * microsPerSecond);
   const nodes = nodesOf(run, scenario, endUs);
+  const ways = new Ways(scenario);
   const bands: FaultBand[] = [];
   for (const time of faultTimesOf(run, scenario, endUs)) {
     const selected = new Map<Selection, readonly NodeId[] | undefined>();
@@ -175,7 +178,7 @@ export async function faultsWithStates(run: ShownRun): Promise<FaultBand[]> {
       const needsStates = known === undefined && selection.kind === 'state';
       selected.set(selection, needsStates ? await selectedByState(run, selection, nodes, time.beginUs) : known);
     }
-    bands.push(bandOf(time, run.nodes, (selection) => selected.get(selection)));
+    bands.push(bandOf(time, run.nodes, (selection) => selected.get(selection), ways));
   }
   return bands;
 }

@@ -1,5 +1,6 @@
 /** The sides and ends of faults, held against what the simulator did. */
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { FaultBand, RunSummary } from '../../src/explorer/api.ts';
 import { byState, crowded } from '../page/many-faults.ts';
@@ -35,4 +36,19 @@ it('finds the side that the state of a chart selects, but only on request', asyn
   const [cut] = await client.json<FaultBand[]>('runs/by-state%2F1/faults');
   expect(cut?.sides?.map((side) => side.length)).toEqual([1, 5]);
   expect(cut?.words).toContain(`partition ${pause!.nodes[0]} | ticket-buyer-00..02, `);
+});
+
+it('shows whole machines on the sides of a partition, and single nodes at a fault of messages', async () => {
+  const { faults, kinds } = await summaryOf(
+    'carried',
+    `${readFileSync('test/support/carriage/talk.yaml', 'utf8').replaceAll('./', `${resolve('test/support/carriage')}/`)}
+faults:
+  - { id: cut, at: 1s, for: 1s, partition: [{ id: talker-00 }, { id: courier-01 }] }
+  - { id: late, at: 3s, link: { from: { id: talker-00 }, to: { id: talker-01 }, messages: [Ask], delay: 1ms } }`,
+  );
+  expect(faults.map(({ words }) => words)).toEqual([
+    'partition courier-00, talker-00 | courier-01, talker-01 (not cut off: courier-02, talker-02)',
+    'delay 1ms of Ask: talker-00 → talker-01',
+  ]);
+  expect(kinds).toEqual(expect.arrayContaining(['Ask', 'Answer', 'Piece']));
 });

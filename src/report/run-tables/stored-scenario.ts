@@ -41,6 +41,7 @@ const Scenario = Schema.Struct({
   faults: Schema.Array(Schema.Struct({ id: Schema.String, trigger: Trigger, effect: Effect, drawn: Schema.Boolean })),
   expect: Schema.Array(Schema.Struct({ kind: Schema.Literals(['always', 'sometimes', 'eventually', 'breaks']) })),
   wrap: Schema.optionalKey(Schema.Array(Schema.Struct({ id: Schema.String, as: Schema.String, nodes: Ids }))),
+  machines: Schema.optionalKey(Schema.Array(Ids)),
 });
 
 export interface StoredScenario {
@@ -54,6 +55,8 @@ export interface StoredScenario {
   readonly expect: readonly Expectation[];
   /** The Byzantine nodes, with the adversary that each one runs. */
   readonly wrap: readonly { readonly id: string; readonly as: string; readonly nodes: readonly string[] }[];
+  /** The nodes that share a machine; left out where none do. */
+  readonly machines?: readonly (readonly string[])[];
 }
 
 const isScenario = Schema.is(Scenario);
