@@ -9,7 +9,7 @@ import { microsPerSecond } from '../../kernel/time.ts';
 import { isPrivateRef, privateHandle } from '../../kernel/vault.ts';
 import { keepPiece } from '../../protocols/tunnels/tunnel/acts.ts';
 import { inboxPiecesMax, whyNoCarrier } from '../../protocols/tunnels/tunnel/carrying.ts';
-import { writeBytesMax } from '../../protocols/tunnels/tunnel/operations.ts';
+import { carriedPieceBytesMax } from '../../protocols/tunnels/tunnel/operations.ts';
 import { longestOpeningUs, type TunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import { nodeLettersMax, type Parcel } from '../../protocols/tunnels/tunnel/records.ts';
 import { carryReceive, carrySend, type CarrierDefinition } from '../carrier.ts';
@@ -19,7 +19,7 @@ import type { Step } from './step.ts';
 export const tunnelCarrier: CarrierDefinition = {
   name: 'tunnels',
   figures: (sections, { bandwidthBitsPerSecond }) => ({
-    pieceBytesMax: writeBytesMax,
+    pieceBytesMax: carriedPieceBytesMax,
     bytesPerSecond: bandwidthBitsPerSecond / 8,
     // It includes the move to another route, which loses nothing.
     roundTripUs: microsPerSecond / 2,

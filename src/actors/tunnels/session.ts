@@ -194,6 +194,7 @@ export class Session {
 
   #breachOf(piece: Piece, flow: Flow | undefined, mayOpen: boolean): string | undefined {
     if (piece.type === 'open') return mayOpen && piece.flow > this.state.lastFlow ? undefined : 'badFlow';
+    if (piece.type === 'data' && piece.to !== undefined) return 'badFlow';
     // A flow that was reset here may still have pieces under way.
     if (flow === undefined || piece.type === 'reset') return undefined;
     if (piece.type === 'credit') return flow.credit + piece.weight > flowWindow ? 'flowOverflow' : undefined;

@@ -127,9 +127,9 @@ test('a node that finishes leaves the others running, and one that crashes ends 
   expect(await ended).toEqual({ how: 'crashed', words: expect.stringMatching(/^right-00: /u) });
 });
 
-test('a machine ends when all but its carriers have finished', async () => {
+function deployedWithCouriers(): Promise<Project> {
   const courier = join(import.meta.dirname, '../../support/carriage/courier.ts');
-  const project = await deployed({
+  return deployed({
     roles: { left: roles, right: roles, courier },
     nodes: { left: 1, right: 1, courier: 2 },
     machines: [
@@ -138,7 +138,26 @@ test('a machine ends when all but its carriers have finished', async () => {
     ],
     carry: [{ nodes: 'left', over: 'couriers' }],
   });
-  const { post, ended } = await started(project, 'courier-00');
+}
+
+test.each([
+  ['write', ['left-00']],
+  ['fsync', ['courier-00', 'left-00']],
+])('with journal: %s, the nodes %j of a machine with a carrier keep one', async (journal, keepers) => {
+  const project = await deployedWithCouriers();
+  const config = 'net/127.0.0.1/courier-00/node.yaml';
+  project.write(config, JSON.stringify({ ...parse(project.read(config)), journal }));
+  const { stop, ended } = await started(project, 'courier-00');
+  stop.abort();
+  await ended;
+  const kept = Object.entries(project.contents()).flatMap(([name, text]) =>
+    text.includes('restored') ? (/([^/]+)\/journal\//u.exec(name)?.[1] ?? []) : [],
+  );
+  expect(kept.sort()).toEqual(keepers);
+});
+
+test('a machine ends when all but its carriers have finished', async () => {
+  const { post, ended } = await started(await deployedWithCouriers(), 'courier-00');
   await post('/v1/operations/quit');
   expect(await ended).toEqual({ how: 'finished', words: '' });
 });

@@ -45,9 +45,12 @@ export async function loadMachine(
   const isConfidential = machine.some((id) => roleOf(scenario, id).confidential === true);
   const shared = { ...given, data: folder, ...(isConfidential && { journal: 'off' as const }) };
   const problems = settingProblems(scenario, shared, machine);
+  const carriers = new Set(scenario.scenario.carry?.flatMap((rule) => rule.carriers));
   const members: LoadedMember[] = [];
   for (const id of problems.length > 0 ? [] : machine) {
-    const configuration = configurationOf(id, scenario, shared, machine);
+    // A carrier's journal would hold each piece twice.
+    const journal = carriers.has(id) && shared.journal === 'write' ? 'off' : shared.journal;
+    const configuration = configurationOf(id, scenario, { ...shared, journal }, machine);
     // Each node keeps a signed roster in its own folder.
     const loading = await loadNodeOf(scenario, configuration, { ...options, membership: undefined });
     if (loading.kind === 'refused') problems.push(...loading.problems);
@@ -55,7 +58,6 @@ export async function loadMachine(
   }
   const distinct = new Map(problems.map((problem) => [problemText(problem), problem]));
   if (distinct.size > 0) return { kind: 'refused', problems: [...distinct.values()] };
-  const carriers = new Set(scenario.scenario.carry?.flatMap((rule) => rule.carriers));
   const node = members[machine.indexOf(given.id)]!.loaded;
   return { kind: 'loaded', node, machine: { folder, members, carriers, isConfidential } };
 }

@@ -17,7 +17,7 @@ import { acceptHtx, dialHtx, driveHtx, type Outcome } from '../htx/in-vault.ts';
 import type { HtxSettings, ProfileName } from '../htx/profiles.ts';
 import { makeTicket, ticketBytes } from '../htx/tickets.ts';
 import { bytesOf, chunksOf } from './messages.ts';
-import { writeBytesMax } from './operations.ts';
+import { carriedPieceBytesMax } from './operations.ts';
 import { readRecords, writeRecords, type TunnelRecord, type WireRecord } from './records.ts';
 import {
   answerBytes,
@@ -289,7 +289,7 @@ export const keepContent = defineAct(
 /** The same for a carried piece. Returns its length. */
 export const keepPiece = defineAct('tunnel/keep-piece', (given: { content: PrivateRef; handle: Handle }, vault) => {
   const content = bytesIn(vault, given.content);
-  if (content.length === 0 || content.length > writeBytesMax) throw new ActRefused('wrongLength');
+  if (content.length === 0 || content.length > carriedPieceBytesMax) throw new ActRefused('wrongLength');
   vault.put(given.handle, content, 'memory');
   return content.length;
 });

@@ -1,7 +1,7 @@
 /** What tunnels can do as a carrier, and how much a server holds for its clients. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { weightOf } from './delivery.ts';
-import { writeBytesMax } from './operations.ts';
+import { carriedPieceBytesMax } from './operations.ts';
 import type { TunnelOptions } from './options.ts';
 
 /** The pieces that wait for `carry.receive`. */
@@ -9,7 +9,7 @@ export const inboxPiecesMax = 256;
 
 const clientsMax = 512;
 /** Twice the window of one link of passengers. */
-const queueWeightMax = 128 * weightOf(writeBytesMax);
+const queueWeightMax = 128 * weightOf(carriedPieceBytesMax);
 const sharedWeightMax = 20 * 1024 * 1024;
 
 /**

@@ -12,6 +12,12 @@ import { between, DigestSchema, listOf, PrivateRefSchema } from '../../define.ts
 /** The most bytes of one `tunnel-write`. */
 export const writeBytesMax = 16_384;
 
+/**
+ * The most bytes of a carried piece. Each piece costs several steps and a signature, so it is as large as it can be
+ * while two are under way: it weighs half of the least flight (delivery.ts).
+ */
+export const carriedPieceBytesMax: number = 2 * writeBytesMax + 256;
+
 const PublicKey = DigestSchema;
 const flow = Schema.String.check(Schema.isMaxLength(128));
 

@@ -6,12 +6,12 @@ import { concatBytes } from '../../../kernel/bytes.ts';
 import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { acceptanceOf } from '../../acceptance.ts';
 import { CountSchema } from '../../define.ts';
-import { writeBytesMax } from './operations.ts';
+import { carriedPieceBytesMax, writeBytesMax } from './operations.ts';
 
 export const nodeLettersMax = 40;
 
 const Token = Schema.String.check(Schema.isPattern(/^[0-9a-z-]{1,40}$/u));
-const Content = Schema.Uint8Array.check(Schema.isMinLength(1), Schema.isMaxLength(writeBytesMax));
+const Content = Schema.Uint8Array.check(Schema.isMinLength(1), Schema.isMaxLength(carriedPieceBytesMax));
 const piece = { seq: CountSchema, flow: CountSchema };
 const record = <Type extends string, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
   Schema.Struct({ type: Schema.Literal(type), ...fields });
@@ -61,7 +61,7 @@ export type Piece = Extract<TunnelRecord, { seq: number }>;
 const checks = schemas.map((schema) => acceptanceOf(schema));
 const isRecord = (value: Value | undefined): value is WireRecord =>
   typeof value === 'object' && value !== null && checks.some((accepts) => accepts(value));
-const recordBytesMax = writeBytesMax + 128;
+const recordBytesMax = carriedPieceBytesMax + 128;
 
 export function writeRecords(records: readonly WireRecord[]): Uint8Array {
   return concatBytes(
@@ -81,6 +81,7 @@ export function readRecords(
     if (at + 2 + length > bytes.length) break;
     const value = decode(bytes, at + 2, at + 2 + length);
     if (!isRecord(value)) return undefined;
+    if (value.type === 'data' && value.to === undefined && value.content.length > writeBytesMax) return undefined;
     // As a view, one unread byte would keep all of `bytes` in memory, and no limit would count them.
     records.push(value.type === 'data' ? { ...value, content: value.content.slice() } : value);
     at += 2 + length;

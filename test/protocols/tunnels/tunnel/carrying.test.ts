@@ -9,6 +9,7 @@ import type { PlacedInput } from '../../../../src/protocols/placed-sections.ts';
 import { profileNames } from '../../../../src/protocols/tunnels/htx/profiles.ts';
 import { beginCarrying, signTicket } from '../../../../src/protocols/tunnels/tunnel/acts.ts';
 import { hasPlace, inboxPiecesMax, whyNoCarrier } from '../../../../src/protocols/tunnels/tunnel/carrying.ts';
+import { carriedPieceBytesMax } from '../../../../src/protocols/tunnels/tunnel/operations.ts';
 import { tunnelOptions } from '../../../../src/protocols/tunnels/tunnel/options.ts';
 import { placedOptions } from '../../../../src/protocols/tunnels/tunnel/placing.ts';
 import { actorHarness, type ActorHarness } from '../../../../src/testing/actor-harness.ts';
@@ -25,10 +26,10 @@ test.each(profileNames)('pieces reach the server, a client and another client, i
   const rig = carrier({ profile });
   const [one, other] = [rig.join(), rig.join()];
   send(rig, one, rig.server, piece(1));
-  send(rig, one, other, piece(2, 16_384));
+  send(rig, one, other, piece(2, carriedPieceBytesMax));
   send(rig, rig.server, other, piece(3));
   expect(receive(rig, rig.server)).toEqual([piece(1)]);
-  expect(receive(rig, other)).toEqual([piece(2, 16_384), piece(3)]);
+  expect(receive(rig, other)).toEqual([piece(2, carriedPieceBytesMax), piece(3)]);
   expect(rig.rejected).toEqual([]);
 });
 
@@ -51,13 +52,13 @@ test('a sender waits while no route works, and a move loses and doubles no piece
 });
 
 test.each([
-  ['256 KiB', 4],
-  ['4 MiB', 63],
+  ['256 KiB', 2],
+  ['4 MiB', 31],
 ])('with a buffer of %s, %i pieces cross in one round trip', (buffer, pieces) => {
   const rig = carrier({ buffer });
   const client = rig.join();
   for (const route of 'abc') rig.held.add(`${route} up`);
-  for (let count = 0; count <= pieces; count += 1) send(rig, rig.server, client, piece(count, 16_384));
+  for (let count = 0; count <= pieces; count += 1) send(rig, rig.server, client, piece(count, carriedPieceBytesMax));
   expect(receive(rig, client)).toHaveLength(pieces);
   rig.held.clear();
   rig.pass(50);
@@ -71,7 +72,7 @@ test('an absent or stalled client loses its pieces, which are counted, and holds
   send(rig, other, { self: 'tunnel-client-07' }, piece(1));
   send(rig, other, { self: 'constructor' }, piece(1));
   for (let count = 0; count < 130; count += 1) {
-    expect(send(rig, rig.server, stalled, piece(2, 16_384))()).toEqual({ result: null });
+    expect(send(rig, rig.server, stalled, piece(2, carriedPieceBytesMax))()).toEqual({ result: null });
   }
   send(rig, rig.server, other, piece(3));
   expect(receive(rig, other)).toEqual([piece(3)]);
@@ -102,7 +103,7 @@ test('bad operations are declined', () => {
     rig.ask(client, 'carry.send', { to: 7, content: piece(1) }),
     rig.ask(client, 'carry.send', { to: 'tunnel-server-00' }),
     send(rig, client, rig.server, piece(1, 0)),
-    send(rig, client, rig.server, piece(1, 16_385)),
+    send(rig, client, rig.server, piece(1, carriedPieceBytesMax + 1)),
     rig.ask(client, 'tunnel-open'),
   ];
   const reasons = ['badInput', 'badInput', 'wrongLength', 'wrongLength', 'unknownOperation'];

@@ -227,6 +227,7 @@ describe('a server', () => {
     ['gapInSession', writeRecords([data(7)])],
     ['badAcknowledgement', writeRecords([{ type: 'ack', next: 1 }])],
     ['badFlow', writeRecords([open, { type: 'end', seq: 1, flow: 1 }, data(2)])],
+    ['badFlow', writeRecords([open, { type: 'data', seq: 1, flow: 1, content: full, to: 'tunnel-server-00' }])],
     ['flowOverflow', writeRecords([open, ...[1, 2, 3, 4, 5].map((seq) => data(seq))])],
     ['flowOverflow', writeRecords([open, { type: 'credit', seq: 1, flow: 1, weight: 1 }])],
   ])('counts %s and closes that link, while an honest session goes on', (reason, bytes) => {

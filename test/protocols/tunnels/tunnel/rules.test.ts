@@ -140,8 +140,10 @@ describe('records', () => {
       Uint8Array.of(0xff, 0xff),
       writeRecords([{ type: 'ack', next: -1 }]),
       writeRecords([{ type: 'hello', session: '' }]),
+      writeRecords([{ type: 'data', seq: 0, flow: 1, content: new Uint8Array(16_385) }]),
+      writeRecords([{ type: 'data', seq: 0, flow: 0, to: 'tunnel-server-00', content: new Uint8Array(33_025) }]),
     ];
-    expect(wrong.map(readRecords)).toEqual([undefined, undefined, undefined]);
+    expect(wrong.map(readRecords)).toEqual(wrong.map(() => undefined));
   });
 
   test('travel in chunks that fit a message', () => {
