@@ -32,6 +32,8 @@ export interface RoleDefinition {
   readonly onlyBeside?: { readonly role: string; readonly protocols: readonly ProtocolDefinition[] };
   /** Roles whose addresses are in its configuration, as `config.known[role]`. */
   readonly knows: readonly string[];
+  /** Set on an ordinary Node program (src/programs). It knows the nodes of all roles. */
+  readonly isProgram?: true;
   /** Roles whose public keys are in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */
   readonly knowsKeysOf?: readonly string[];
   /** Whether it gets the event `rosterChanged`. Its configuration names only the nodes that the network began with. */

@@ -8,6 +8,7 @@ import { programFileName } from '../kernel/programs.ts';
 import { AnswersInFolder, openingKey } from '../platform/programs/kept-answers.ts';
 import { dataSourceOf, isModel, isPublishedFile } from '../scenario/data/data-sources.ts';
 import { withRolesSeenFrom } from '../scenario/load.ts';
+import { isProgramPath } from '../scenario/program-roles.ts';
 import { programOf } from '../scenario/programs.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -38,7 +39,11 @@ export function keepInputs(
   const roleFiles = Object.entries(scenario.roles).map(
     ([name, path]) => [name, resolve(dirname(scenarioFile), path)] as const,
   );
-  const roles = copiesOfRoles(Object.fromEntries(roleFiles), folder.path, scenarioFile);
+  const roles = copiesOfRoles(
+    Object.fromEntries(roleFiles.filter(([, path]) => !isProgramPath(path))),
+    folder.path,
+    scenarioFile,
+  );
   for (const { name, bytes } of roles.files) folder.writeInput(name, bytes);
   const opening = programOf(files)?.opening;
   if (opening !== undefined) {

@@ -24,6 +24,7 @@ import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
 import { unknownKindsOf, type KindsKnown } from './observation-kinds.ts';
 import { withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
+import { pathOfRole, type ProgramWords } from './program-roles.ts';
 import { RegistryClash, createRegistry, vocabularyOf, type Registry } from './registry.ts';
 import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
@@ -274,14 +275,16 @@ async function loadRoles(root: SourceNode, scenarioFile: string, given: Readonly
   const roles: RoleDefinition[] = [];
   for (const [name, { node }] of listed.entries) {
     const place = placeOf(root, ['roles', name]);
-    if (node.kind !== 'scalar' || typeof node.value !== 'string') {
-      return refused(place.at, place.path, 'expected the path of a role file');
+    const words = plainValue(node) as string | ProgramWords | null;
+    const file = typeof words === 'string' ? words : words?.program;
+    if (typeof file !== 'string') {
+      return refused(place.at, place.path, 'expected the path of a role file, or { program: PATH }');
     }
     if (given.has(name) || isModulePath(name)) continue;
-    const imported = await importRole(resolve(dirname(scenarioFile), node.value), name);
-    if (typeof imported === 'string') return refused(place.at, place.path, `${node.value} ${imported}`);
+    const imported = await importRole(resolve(dirname(scenarioFile), pathOfRole(words!)), name);
+    if (typeof imported === 'string') return refused(place.at, place.path, `${file} ${imported}`);
     if (imported.name !== name) {
-      return refused(place.at, place.path, `${node.value} defines the role "${imported.name}", not "${name}"`);
+      return refused(place.at, place.path, `${file} defines the role "${imported.name}", not "${name}"`);
     }
     roles.push(imported);
   }

@@ -227,7 +227,7 @@ export function configurationOf(
 ): Record<string, Value> {
   const config: Record<string, Value> = { counts };
   const known: Record<string, readonly NodeId[]> = {};
-  for (const name of role.knows) known[name] = ids[name] ?? [];
+  for (const name of role.isProgram === true ? Object.keys(ids) : role.knows) known[name] = ids[name] ?? [];
   config['known'] = known;
   for (const owner of [...amongRoles(role, new Set(Object.keys(counts))).protocols, role]) {
     if (owner.section === undefined) continue;

@@ -29,6 +29,7 @@ import { isUsable } from './misplaced-keys.ts';
 import { withOverride, withSeed } from './overrides.ts';
 import { withPlacedSections } from './placed-sections.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
+import { pathOfRole, type ProgramWords } from './program-roles.ts';
 import { checkRadioUse, resolveRadio, type RadioWords } from './radio.ts';
 import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
@@ -456,7 +457,7 @@ class Resolver {
  * its copy of a module lies.
  */
 function codeFiles(
-  listed: ResolvedScenario['roles'],
+  written: Readonly<Record<string, string | ProgramWords>>,
   versions: readonly (readonly [title: string, path: string])[],
   sections: ResolvedScenario['sections'],
   known: Registry,
@@ -465,6 +466,7 @@ function codeFiles(
   const modules = Object.entries(sections).flatMap(
     ([key, section]) => known.sections.get(key)?.modules?.(section) ?? [],
   );
+  const listed = Object.fromEntries(Object.entries(written).map(([name, words]) => [name, pathOfRole(words)]));
   const roles = Object.entries(listed).filter(([name]) => !isModulePath(name));
   return Object.fromEntries([
     ...roles,

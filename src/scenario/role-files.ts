@@ -15,6 +15,7 @@ import { isModulePath, readTitle, registerModule, type ModuleExports, type OwnMo
 import { sha256Node } from '../platform/sha256.ts';
 import { fileNear, importWords } from './import-words.ts';
 import { findMovedModules } from './moved-modules.ts';
+import { importedProgram, importProgram, isProgramPath } from './program-roles.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { addressOfStored } from './stored-role-imports.ts';
 import { filesNamedBy, isInside, sourceRoot, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
@@ -110,6 +111,7 @@ export async function importRole(path: string, name: string): Promise<RoleDefini
     if (typeof role === 'string') return role;
     return role.name === title.name ? { ...role, ...title } : `defines the role "${role.name}", not "${title.name}"`;
   }
+  if (isProgramPath(path)) return importProgram(path, name);
   const module = await importFile(path);
   if (typeof module === 'string') return module;
   // A file with a whole example (examples/paxos.ts) exports several roles.
@@ -174,6 +176,7 @@ export async function importKnownRole(path: string, name: string): Promise<RoleD
 export function* codeOf(
   path: string,
 ): Generator<{ readonly file: string; readonly bytes: Uint8Array; readonly text: string }> {
+  if (isProgramPath(path)) return;
   const seen = new Set<string>();
   const stored = storedRolesAt(path);
   // The originals say more than copies of them: something that they import may not have been copied.
@@ -190,6 +193,7 @@ export function* codeOf(
 
 /** Digest of a role file and of all that it imports by path. Throws where the file itself cannot be read. */
 export function roleFileDigest(path: string): Uint8Array {
+  if (isProgramPath(path)) return importedProgram(path).digest;
   const [own, ...others] = Array.from(codeOf(path), ({ bytes }) => sha256Node(bytes));
   return others.length === 0 ? own! : sha256Node(concatBytes(own!, ...others));
 }
@@ -199,6 +203,7 @@ const packagePattern = /\b(?:from|import)\s*\(?\s*['"](?!\.{0,2}\/|file:|node:|o
 
 /** The texts of role files and of what they import by path; undefined where packages may have some of their code. */
 export function textsOfRoles(paths: readonly string[]): readonly string[] | undefined {
+  if (paths.some(isProgramPath)) return undefined;
   const texts = paths.flatMap((path) => Array.from(codeOf(path), ({ text }) => text));
   return texts.some((text) => packagePattern.test(text)) ? undefined : texts;
 }

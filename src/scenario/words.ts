@@ -53,6 +53,12 @@ const limitWords = Schema.Struct({
   ),
 }).annotate({ description: 'Where the run ends even when nodes have more to do.' });
 
+const programWords = Schema.Struct({
+  program: Schema.String.annotate({ description: 'The first file of the program.' }),
+  args: optional(Schema.Array(Schema.String).annotate({ description: 'Its arguments.' })),
+  env: optional(Schema.Record(Schema.String, Schema.String).annotate({ description: 'Its environment variables.' })),
+});
+
 /** The keys that every scenario file may have, independent of its roles. */
 function builtInWords(registry: Registry) {
   const roleNames = [...registry.roles.keys()];
@@ -79,7 +85,9 @@ function builtInWords(registry: Registry) {
     ),
     nodes: Schema.Struct(ofRoles).annotate({ title: 'role', description: 'The nodes of each role.' }),
     roles: optional(
-      Schema.Record(Schema.String, Schema.String).annotate({ description: 'Roles from files: name and path.' }),
+      Schema.Record(Schema.String, Schema.Union([Schema.String, programWords])).annotate({
+        description: 'Your own roles by name: the path of a role file, or an ordinary Node program.',
+      }),
     ),
     ...environmentWords,
     wrap: optional(wrapWords(registry)),

@@ -17,6 +17,7 @@ import { placingWordsOf } from './carry.ts';
 import { devicesWordsOf } from './devices.ts';
 import { environmentWordsOf } from './environment.ts';
 import { expectationWordsOf } from './expectations.ts';
+import { roleWordsOf } from './program-roles.ts';
 import { radioWordsOf } from './radio.ts';
 import { dataFolderKey, youngerKey, type Registry } from './registry.ts';
 import { resolvedFormat, resolvedMark } from './resolved-mark.ts';
@@ -84,7 +85,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     ...(warm === undefined ? {} : { [youngerKey('warm', registry)]: { until: warm.untilUs, seed: warm.seed } }),
     world: scenario.world,
     nodes: Object.fromEntries(Object.entries(scenario.nodes).map(([role, indices]) => [role, nodeWordsOf(indices)])),
-    roles: scenario.roles,
+    roles: roleWordsOf(scenario.roles),
     ...scenario.sections,
     ...environmentWordsOf(scenario.weather),
     ...(scenario.weather.radio && { [youngerKey('radio', registry)]: radioWordsOf(scenario.weather.radio) }),

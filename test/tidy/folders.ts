@@ -8,7 +8,15 @@
 /** What decides and computes: no clock, no chance of its own, no machine. */
 const pure = ['src/kernel', 'src/crypto', 'src/protocols', 'src/actors'];
 const hosts = [...pure, 'src/host', 'src/faults'];
-const upToScenario = [...hosts, 'src/platform', 'src/simulator', 'src/checker', 'src/judge', 'src/scenario'];
+const upToScenario = [
+  ...hosts,
+  'src/platform',
+  'src/simulator',
+  'src/checker',
+  'src/judge',
+  'src/programs',
+  'src/scenario',
+];
 const live = ['src/live/node', 'src/live/client', 'src/live/service'];
 const upToRun = [...upToScenario, 'src/compute', ...live, 'src/run'];
 const upToAnalysis = [...upToRun, 'src/analysis'];
@@ -35,6 +43,7 @@ export const folders: ReadonlyMap<string, readonly string[]> = new Map([
   // Only the former places of three modules that models import.
   ['src/worlds', ['src/checker']],
   ['src/judge', ['src/kernel']],
+  ['src/programs', [...hosts, 'src/platform']],
   ['src/scenario', upToScenario],
   ['src/compute', upToScenario],
   ['src/live/service', [...upToScenario, 'src/compute', ...live]],
@@ -188,6 +197,7 @@ export const libraryRules: readonly LibraryRule[] = [
     instead:
       "keep Effect's runtime in the outer layer (src/live/node, src/cli); import `effect/Schema` by its own path",
   },
+  { pattern: /^esbuild$/u, allowedIn: ['src/programs/bundle/'], instead: 'bundle there, so that it is loaded late' },
   { pattern: /^es-module-lexer$/u, allowedIn: ['src/platform/code-cache/translate.ts'], instead: 'read modules there' },
   {
     pattern: /^commander$/u,

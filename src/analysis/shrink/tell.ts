@@ -13,6 +13,7 @@ import { readTitle } from '../../kernel/modules.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
 import { modelFilesOf } from '../../scenario/linearizable.ts';
+import { roleWordsOf } from '../../scenario/program-roles.ts';
 import { youngerKey, type Registry } from '../../scenario/registry.ts';
 import {
   eventsDefault,
@@ -123,7 +124,7 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
   const standard = scenarioWordsOf(withDefaults(scenario, registry, {}), registry);
   const nodes = nodesOf(scenario);
   const { name, about, seed, salt, world, nodes: counts, roles: _, ...others } = words;
-  const roles = Object.fromEntries(Object.entries(scenario.roles).filter(([key, path]) => key !== path));
+  const roles = Object.fromEntries(Object.entries(roleWordsOf(scenario.roles)).filter(([key, path]) => key !== path));
   const calls = shortCalls(scenario, words, youngerKey('operate', registry));
   const sections = Object.fromEntries(Object.keys(scenario.sections).map((key) => [key, words[key]!]));
   const draws = youngerKey('draws', registry);

@@ -1,0 +1,13 @@
+/** The upper bounds of programs. docs/guides/programs.md lists them. */
+export const programLimits = {
+  /** The inputs of one incarnation that are kept, so that a checkpoint of it can be restored. */
+  journalBytesMax: 128 * 1024 * 1024,
+  /** Processes that stay in memory for one node id. `--pure` and `--twice` step two of them in turn. */
+  processesOfNodeMax: 2,
+  /** Turns of the event loop in one step. A loop that has more to do goes on after `busyPauseUs`. */
+  turnsPerStepMax: 256,
+  busyPauseUs: 1_000,
+  /** One printed observation, and one line of the log. A longer line is cut. */
+  observationBytesMax: 1024 * 1024,
+  logLineLengthMax: 8_192,
+} as const;

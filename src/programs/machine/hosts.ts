@@ -1,0 +1,59 @@
+/** The names and addresses of a scenario's nodes. An address follows from the id, so shrinking moves none. */
+import type { NodeId } from '../../kernel/ids.ts';
+
+/** The nodes of each role. */
+export type KnownNodes = { readonly [role: string]: readonly NodeId[] };
+
+export const loopbackAddress = '127.0.0.1';
+
+/** A role has a /15 network of 10.0.0.0/8, which holds the most nodes that a scenario may have. */
+const networks = 128;
+const hostsPerSubnet = 250;
+
+function networkOf(role: string, taken: ReadonlySet<number>): number {
+  let network = [...role].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % networks, 0);
+  while (taken.has(network) && taken.size < networks) network = (network + 1) % networks;
+  return network;
+}
+
+function addressIn(network: number, node: NodeId): string {
+  const index = Number(node.slice(node.lastIndexOf('-') + 1));
+  const subnet = Math.floor(index / hostsPerSubnet);
+  return `10.${2 * network + (subnet >> 8)}.${subnet & 255}.${(index % hostsPerSubnet) + 1}`;
+}
+
+export class Hosts {
+  readonly self: NodeId;
+  readonly #addresses = new Map<string, readonly string[]>([['localhost', [loopbackAddress]]]);
+  readonly #nodes = new Map<string, NodeId>();
+
+  constructor(self: NodeId, known: KnownNodes) {
+    this.self = self;
+    const taken = new Set<number>();
+    for (const role of Object.keys(known).sort()) {
+      const network = networkOf(role, taken);
+      taken.add(network);
+      const addresses = known[role]!.map((node) => this.#add(node, addressIn(network, node)));
+      this.#addresses.set(role, addresses);
+    }
+  }
+
+  #add(node: NodeId, address: string): string {
+    this.#addresses.set(node, [address]);
+    this.#nodes.set(address, node);
+    return address;
+  }
+
+  /** A node's id has its address, and a role's name those of all its nodes. */
+  lookUp(name: string): readonly string[] {
+    return this.#addresses.get(name.toLowerCase()) ?? [];
+  }
+
+  addressOf(node: NodeId): string {
+    return this.lookUp(node)[0]!;
+  }
+
+  nodeAt(address: string): NodeId | undefined {
+    return address.startsWith('127.') || address === '0.0.0.0' ? this.self : this.#nodes.get(address);
+  }
+}

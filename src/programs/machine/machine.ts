@@ -1,0 +1,120 @@
+/**
+ * The operating system of one node: clocks, randomness, sockets and standard output. It knows nothing of Node.
+ *
+ * It turns the inputs of the actor contract into calls of its listeners, and calls of a process into commands. It goes
+ * on after its process has ended, as a kernel does.
+ */
+import type { InputEvent, Stamp } from '../../kernel/contract.ts';
+import { expand } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { StepCommand } from '../../kernel/step.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { Segment } from '../protocol.ts';
+import { Clock } from './clock.ts';
+import { Hosts, type KnownNodes } from './hosts.ts';
+import { Printer } from './printer.ts';
+import { RandomStream } from './random.ts';
+import { Tcp } from './tcp.ts';
+
+export interface MachineIdentity {
+  readonly self: NodeId;
+  readonly incarnation: number;
+  readonly known: KnownNodes;
+}
+
+export type MachineInput = InputEvent & Stamp;
+
+export class Machine {
+  readonly identity: MachineIdentity;
+  readonly clock = new Clock();
+  readonly hosts: Hosts;
+  readonly tcp: Tcp;
+  readonly stdout = new Printer('stdout', (command) => this.issue(command));
+  readonly stderr = new Printer('stderr', (command) => this.issue(command));
+  readonly #wakeEvent: string;
+  readonly #streams = new Map<string, RandomStream>();
+  #seed = '';
+  #commands: StepCommand[] = [];
+  /** The `mono` of this step's input, from which its timer counts. */
+  #stampUs: Micros = 0;
+  /** All timers and alarms share one timer of the world. */
+  #wakeUs: Micros = Infinity;
+
+  constructor(identity: MachineIdentity, wakeEvent: string) {
+    this.identity = identity;
+    this.hosts = new Hosts(identity.self, identity.known);
+    this.tcp = new Tcp(this);
+    this.#wakeEvent = wakeEvent;
+  }
+
+  /** Each purpose has a stream of its own, so that drawing for one changes no other. */
+  random(purpose: string): RandomStream {
+    let stream = this.#streams.get(purpose);
+    if (stream === undefined) this.#streams.set(purpose, (stream = new RandomStream(`${this.#seed} ${purpose}`)));
+    return stream;
+  }
+
+  issue(command: StepCommand): void {
+    this.#commands.push(command);
+  }
+
+  take(input: MachineInput): void {
+    const isWake = input.type === this.#wakeEvent;
+    this.#stampUs = input.mono;
+    // The model checker fires timers with its clock at 0.
+    this.clock.set(input, isWake && this.#wakeUs < Infinity ? this.#wakeUs : 0);
+    if (isWake) this.#wakeUs = Infinity;
+    else this.#handle(input);
+  }
+
+  #handle(input: MachineInput): void {
+    switch (input.type) {
+      case 'restored': {
+        const word = expand(input.dice, 'program');
+        this.#seed = `${this.identity.self} ${this.identity.incarnation} ${word(0)} ${word(1)}`;
+        return;
+      }
+      case 'saved':
+      case 'saveFailed':
+        return;
+      case 'linkDown':
+        return this.tcp.linkDown(input['peer'] as NodeId, input['reason'] as string);
+      case 'sendRefused':
+        return this.tcp.linkDown(input['to'] as NodeId, input['reason'] as string);
+      default:
+        return this.tcp.receive(input['from'] as NodeId, input['message'] as Segment);
+    }
+  }
+
+  /** Does what is due inside the machine. The event loop calls it in each turn. */
+  poll(): void {
+    this.clock.ringDue();
+    this.tcp.poll();
+  }
+
+  /** Whether `poll` has something to do at once. */
+  get isBusy(): boolean {
+    return this.tcp.isBusy || this.clock.nextAlarmUs <= this.clock.monoUs;
+  }
+
+  /** Releases what a process held when it ended. */
+  processEnded(): void {
+    this.stdout.flush();
+    this.stderr.flush();
+    this.tcp.closeAll();
+  }
+
+  /** Gives the commands of a step. `processDueUs` is when the process next needs one. */
+  endStep(processDueUs: Micros): readonly StepCommand[] {
+    this.tcp.flush();
+    const dueUs = Math.min(processDueUs, this.clock.nextAlarmUs);
+    if (dueUs < this.#wakeUs) {
+      this.#wakeUs = dueUs;
+      const id = this.#wakeEvent;
+      this.issue({ type: 'arm', id, event: id, delayUs: Math.max(0, Math.ceil(dueUs - this.#stampUs)) });
+    }
+    const commands = this.#commands;
+    this.#commands = [];
+    return commands;
+  }
+}

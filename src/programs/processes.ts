@@ -1,0 +1,63 @@
+/** The processes of one program that are in memory. They are a cache: one that is missing is made from its journal. */
+import { hash } from 'node:crypto';
+import { assert } from '../kernel/assert.ts';
+import { decode, encode } from '../kernel/codec.ts';
+import type { StepCommand } from '../kernel/step.ts';
+import { entriesOf, isWhole, withEntry, type Journal } from './journal.ts';
+import { programLimits } from './limits.ts';
+import type { MachineIdentity, MachineInput } from './machine/machine.ts';
+import { ProgramNode } from './program-node.ts';
+import type { Program } from './program.ts';
+
+interface Kept {
+  /** That of the journal which it has taken. It is undefined during a step, and stays so if the step throws. */
+  digest: string | undefined;
+  readonly node: ProgramNode;
+}
+
+type Incarnation = MachineIdentity & { readonly journal: Journal };
+
+export class Processes {
+  readonly #program: Program;
+  readonly #wakeEvent: string;
+  /** By node id, the newest first. */
+  readonly #kept = new Map<string, Kept[]>();
+
+  constructor(program: Program, wakeEvent: string) {
+    this.#program = program;
+    this.#wakeEvent = wakeEvent;
+  }
+
+  step(incarnation: Incarnation, input: MachineInput): { journal: Journal; commands: readonly StepCommand[] } {
+    const kept = this.#find(incarnation) ?? this.#make(incarnation);
+    const journal = withEntry(begun(incarnation), encode(input));
+    kept.digest = undefined;
+    const commands = kept.node.step(input);
+    kept.digest = journal.digest;
+    return { journal, commands };
+  }
+
+  #find({ self, journal }: Incarnation): Kept | undefined {
+    return this.#kept.get(self)?.find(({ digest }) => digest === journal.digest);
+  }
+
+  #make({ self, incarnation, known, journal }: Incarnation): Kept {
+    assert(isWhole(journal), () => {
+      const mebibytes = programLimits.journalBytesMax / 2 ** 20;
+      return `${self} has had over ${mebibytes} MiB of inputs since its start, so no checkpoint of it can be restored: shorten the run`;
+    });
+    const node = new ProgramNode(this.#program, { self, incarnation, known }, this.#wakeEvent);
+    const kept = { digest: undefined, node };
+    const all = [kept, ...(this.#kept.get(self) ?? [])];
+    for (const old of all.splice(programLimits.processesOfNodeMax)) old.node.dispose();
+    this.#kept.set(self, all);
+    for (const entry of entriesOf(journal)) node.step(decode(entry) as MachineInput);
+    return kept;
+  }
+}
+
+/** The first digest names the machine, so that equal inputs to different machines are told apart. */
+function begun({ self, incarnation, known, journal }: Incarnation): Journal {
+  if (journal.digest !== '') return journal;
+  return { ...journal, digest: hash('sha256', encode([self, incarnation, known]), 'base64') };
+}

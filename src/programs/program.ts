@@ -1,0 +1,23 @@
+/** What a scenario says about a program. */
+export interface ProgramOptions {
+  readonly args?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+/** A program with all of its packages. Nothing in it depends on where the project lies. */
+export interface Bundle {
+  /** The program's first file, as the program sees it. */
+  readonly main: string;
+  /** A script whose value is an async function of `require`. */
+  readonly code: string;
+  /** The source map of `code`, as JSON. */
+  readonly map: string;
+}
+
+export interface Program {
+  readonly bundle: Bundle;
+  readonly options: ProgramOptions;
+}
+
+/** The folder in which a program finds itself, and its working directory. */
+export const programFolder = '/app';

@@ -1,0 +1,53 @@
+/** A program as a role: a chart with one state, which hands each input to the program's process. */
+import { timerId } from '../actors/alarms.ts';
+import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../actors/define.ts';
+import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
+import { emptyJournal, type Journal } from './journal.ts';
+import type { KnownNodes } from './machine/hosts.ts';
+import { Processes } from './processes.ts';
+import type { Program } from './program.ts';
+import { tcpProtocol } from './protocol.ts';
+
+/** A process cannot be written down, so the snapshot holds the inputs from which it follows. */
+type ProgramContext = {
+  readonly self: string;
+  readonly incarnation: number;
+  readonly known: KnownNodes;
+  readonly journal: Journal;
+};
+
+const protocols = [tcpProtocol];
+const hostEvents = ['restored', 'saved', 'saveFailed', 'linkDown', 'sendRefused'];
+
+function firstContext({ self, incarnation, config }: StartInput): ProgramContext {
+  return { self, incarnation, known: config['known'] as KnownNodes, journal: emptyJournal };
+}
+
+export function programRole(name: string, program: Program): RoleDefinition {
+  const wakeEvent = timerId(name, 'wake');
+  const processes = new Processes(program, wakeEvent);
+  const take = act<ProgramContext, InputEvent & Stamp>(({ context, event }) => {
+    const { journal, commands } = processes.step(context, event);
+    // Hosts also accept timers here, which `Effects` does not promise to the authors of charts.
+    return { wholeContext: { ...context, journal }, commands: commands as readonly IssuedCommand[] };
+  });
+  const kinds = protocols.flatMap(({ messages }) => messages.map(({ kind }) => kind));
+  const on = Object.fromEntries([...hostEvents, ...kinds, wakeEvent].map((type) => [type, { actions: take }]));
+  const machine = roleSetup<ProgramContext, InputEvent & Stamp>().createMachine({
+    id: name,
+    context: ({ input }) => firstContext(input),
+    initial: 'running',
+    states: { running: { on } },
+  });
+  return defineRole({
+    name,
+    about: `The program ${name}.`,
+    machine,
+    protocols,
+    knows: [],
+    isProgram: true,
+    tasks: [],
+    ticks: true,
+    immutable: true,
+  });
+}

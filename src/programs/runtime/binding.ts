@@ -1,0 +1,48 @@
+/** Bindings are Node's way to native code. Those of a simulated process have nothing that was not simulated or lent. */
+import { realBinding, type Members } from './internals.ts';
+import type { Call } from './realm.ts';
+import type { Runtime } from './runtime.ts';
+
+export const ignore = (): void => undefined;
+
+/** A class for requests, whose fields Node's library sets. */
+export const requestClass = (): (() => void) => function Request() {};
+
+/** Functions of a real binding, for a simulated one. Those that this version of Node lacks are left out. */
+export function lent({ realm }: Runtime, binding: string, names: readonly string[] | 'all'): Record<string, Call> {
+  const real = realBinding(binding);
+  const members: Record<string, Call> = {};
+  for (const name of names === 'all' ? Object.keys(real) : names) {
+    if (typeof real[name] === 'function') members[name] = realm.lend(real[name] as Call, name);
+  }
+  return members;
+}
+
+/** The number by which libuv reports an error such as `ECONNRESET`, and 0 for none. */
+export const errorNumber = (name: string | undefined): number =>
+  name === undefined ? 0 : (realBinding('uv')[`UV_${name}`] as number);
+
+/** What stands in for a member that a simulated binding does not have. */
+function blankOf(runtime: Runtime, title: string, real: unknown): unknown {
+  const { realm } = runtime;
+  if (typeof real === 'function') return realm.own(() => runtime.refuse(title));
+  if (typeof real !== 'object' || real === null) return real;
+  if (ArrayBuffer.isView(real)) {
+    return realm.adopt(Reflect.construct(real.constructor, [Reflect.get(real, 'length')]) as unknown);
+  }
+  if (Array.isArray(real)) return realm.adopt(real.map((item) => blankOf(runtime, title, item)));
+  const entries = Object.getOwnPropertyNames(real).map((key) => [key, (real as Members)[key]] as const);
+  const constants = entries.filter(([, value]) => typeof value !== 'object' && typeof value !== 'function');
+  return realm.adopt(Object.fromEntries(constants));
+}
+
+/** Completes a binding with the constants of the real one, arrays of zeros, and functions that refuse. */
+export function completedBinding(runtime: Runtime, name: string, members: object): object {
+  const blanks = new Map<string, unknown>();
+  const get = (_: object, key: string | symbol): unknown => {
+    if (typeof key === 'symbol') return undefined;
+    if (!blanks.has(key)) blanks.set(key, blankOf(runtime, `the native call ${name}.${key}`, realBinding(name)[key]));
+    return blanks.get(key);
+  };
+  return Object.setPrototypeOf(members, new Proxy({}, { get })) as object;
+}

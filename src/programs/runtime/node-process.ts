@@ -1,0 +1,148 @@
+/** One process of Node on a simulated machine, from its start to its exit or crash. */
+import { InvariantViolation } from '../../kernel/assert.ts';
+import type { Micros } from '../../kernel/time.ts';
+import { compiled } from '../bundle/compiled.ts';
+import type { Machine } from '../machine/machine.ts';
+import type { Program } from '../program.ts';
+import { exitKind } from '../protocol.ts';
+import { defineGlobals, hideAmbient } from './globals.ts';
+import { withIsolate, type RejectionHandler } from './isolate.ts';
+import { Library } from './library.ts';
+import { Loop, type LoopCallbacks } from './loop.ts';
+import { fillProcess } from './process-object.ts';
+import { Realm } from './realm.ts';
+import type { Runtime } from './runtime.ts';
+import { callerIn, mapStacks, wordsOfUncaught } from './stacks.ts';
+
+type Main = (require: (name: string) => unknown) => Promise<void>;
+type Timers = {
+  getTimerCallbacks(runNextTicks: () => void): Pick<LoopCallbacks, 'processTimers' | 'processImmediate'>;
+};
+type Tasks = { setupTaskQueue(): { nextTick: NodeJS.Process['nextTick']; runNextTicks: () => void } };
+
+/** Node's exit code for a top-level `await` that nothing can settle any more. */
+const unsettledAwait = 13;
+
+export class NodeProcess implements Runtime {
+  readonly program: Program;
+  readonly machine: Machine;
+  readonly realm: Realm;
+  readonly library: Library;
+  readonly loop: Loop;
+  readonly process: NodeJS.Process;
+  readonly natives = new Set<{ close(): void }>();
+  #state: 'new' | 'loading' | 'loaded' | 'ended' = 'new';
+  /** Why the run ends with this step. */
+  #crash: string | undefined;
+
+  constructor(program: Program, machine: Machine) {
+    this.program = program;
+    this.machine = machine;
+    this.realm = new Realm(() => this.library.require<{ Buffer: { prototype: object } }>('buffer').Buffer.prototype);
+    this.loop = new Loop(machine, this.realm);
+    this.process = this.realm.adopt({}) as NodeJS.Process;
+    hideAmbient(this);
+    this.library = new Library(this);
+  }
+
+  /** Runs what is due, and says when the next step is needed. A crash is thrown. */
+  run(): Micros {
+    const dueUs = withIsolate(this.#rejected, () => {
+      if (this.#state === 'new') this.#start();
+      return this.loop.turnUntilIdle(() => this.#idle());
+    });
+    if (this.#crash !== undefined) throw new InvariantViolation(this.#crash);
+    return dueUs;
+  }
+
+  dispose(): void {
+    for (const native of this.natives) native.close();
+    this.natives.clear();
+  }
+
+  refuse(what: string, advice = 'leave it out of the program under test'): never {
+    const error = new this.realm.global.Error(`Orrery does not simulate ${what}`);
+    this.#end(`${error.message}, which ${callerIn(this)} uses: ${advice}`);
+    throw error;
+  }
+
+  exit(code: number): never {
+    this.#exitWith(code);
+    throw new this.realm.global.Error('the process has ended');
+  }
+
+  readonly #rejected: RejectionHandler = (type, promise, reason) => {
+    if (this.#state !== 'ended')
+      this.library.binding<{ rejected: RejectionHandler }>('task_queue').rejected(type, promise, reason);
+  };
+
+  #start(): void {
+    const { library, loop, realm, process } = this;
+    this.#state = 'loading';
+    const main = realm.evaluate(compiled(this.program.bundle).script) as Main;
+    fillProcess(this);
+    mapStacks(this);
+    defineGlobals(this);
+    const { nextTick, runNextTicks } = library.require<Tasks>('internal/process/task_queues').setupTaskQueue();
+    process.nextTick = nextTick;
+    const timers = library.require<Timers>('internal/timers').getTimerCallbacks(runNextTicks);
+    loop.start({ ...timers, runNextTicks, uncaught: (error) => this.uncaught(error, false) });
+    const loaded = realm.own(() => void (this.#state === 'loading' && (this.#state = 'loaded')));
+    const failed = realm.own((error: unknown) => {
+      loaded();
+      this.uncaught(error, false);
+    });
+    // An ES module runs as a microtask, so its promises settle before its ticks run.
+    const begin = realm.own(() => void main(realm.own((name: string) => this.#required(name))).then(loaded, failed));
+    loop.run(() => void realm.global.Promise.resolve().then(begin));
+  }
+
+  #required(name: string): unknown {
+    const module = this.library.builtIn(name);
+    if (module !== undefined) return module;
+    const error = new this.realm.global.Error(`Cannot find module '${name}'`);
+    throw Object.assign(error, { code: 'MODULE_NOT_FOUND' });
+  }
+
+  uncaught(error: unknown, isRejection: boolean): void {
+    if (this.#state === 'ended') return;
+    const origin = isRejection ? 'unhandledRejection' : 'uncaughtException';
+    const process: NodeJS.EventEmitter = this.process;
+    try {
+      process.emit('uncaughtExceptionMonitor', error, origin);
+      if (!process.emit('uncaughtException', error, origin)) throw error;
+      this.library.require<{ clearAsyncIdStack(): void }>('internal/async_hooks').clearAsyncIdStack();
+    } catch (fatal) {
+      this.#end(wordsOfUncaught(this, fatal));
+    }
+  }
+
+  /** Nothing keeps the process alive. */
+  #idle(): void {
+    const { loop, process } = this;
+    loop.run(() => process.emit('beforeExit', Number(process.exitCode ?? 0)));
+    if (loop.isAlive) return;
+    if (this.#state === 'loading') process.exitCode ??= unsettledAwait;
+    loop.run(() => process.exit());
+  }
+
+  #exitWith(code: number): void {
+    if (this.#state === 'ended') return;
+    const isStuck = code === unsettledAwait && this.#state === 'loading';
+    const reason = isStuck ? ': its top-level `await` waits for something that cannot happen any more' : '';
+    this.#end(code === 0 ? undefined : `the program exited with code ${code}${reason}`);
+    this.machine.issue({ type: 'record', kind: exitKind, data: {} });
+  }
+
+  #end(crash: string | undefined): void {
+    if (this.#state === 'ended') return;
+    this.#state = 'ended';
+    this.#crash = crash;
+    this.loop.stop();
+    this.machine.processEnded();
+  }
+
+  get hasEnded(): boolean {
+    return this.#state === 'ended';
+  }
+}

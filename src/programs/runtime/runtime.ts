@@ -1,0 +1,29 @@
+/** What the bindings and the replaced modules of one process work with. */
+import type { Machine } from '../machine/machine.ts';
+import type { Program } from '../program.ts';
+import type { Library } from './library.ts';
+import type { Loop } from './loop.ts';
+import type { Realm } from './realm.ts';
+
+export interface Runtime {
+  readonly program: Program;
+  readonly machine: Machine;
+  readonly realm: Realm;
+  readonly library: Library;
+  readonly loop: Loop;
+  /** The program's `process`. */
+  readonly process: NodeJS.Process;
+  /** Native objects that keep the realm alive until they are closed. */
+  readonly natives: Set<{ close(): void }>;
+  /** Ends the run, even if the program catches what this throws. `what` is a noun, such as `worker threads`. */
+  refuse(what: string, advice?: string): never;
+  /** Ends the process. It throws, to unwind the program's stack. */
+  exit(code: number): never;
+  /** Gives an error to the program's `uncaughtException`, or else crashes it. */
+  uncaught(error: unknown, isRejection: boolean): void;
+  /** Code of the program may still run while its stack unwinds. It must have no effect then. */
+  readonly hasEnded: boolean;
+}
+
+/** Makers of bindings or modules, by name. Each is called once in a process, when its name is first needed. */
+export type Makers = Readonly<Record<string, (runtime: Runtime) => object>>;

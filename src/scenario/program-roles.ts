@@ -1,0 +1,51 @@
+/**
+ * Roles that are ordinary Node programs. src/programs runs them, and is loaded only for a scenario that has one.
+ *
+ * Threads, processes and run folders know a role by its name and path alone. The path of a program therefore ends with
+ * its options: `./server.ts?program=%7B%7D`. Scenario files never show that form.
+ */
+import type { RoleDefinition } from '../actors/define.ts';
+import { present } from '../kernel/assert.ts';
+import type { ValueMap } from '../kernel/codec.ts';
+import type { LoadedProgram } from '../programs/load.ts';
+import type { ProgramOptions } from '../programs/program.ts';
+
+const mark = '?program=';
+
+export type ProgramWords = { readonly program: string } & ProgramOptions;
+
+export const isProgramPath = (path: string): boolean => path.includes(mark);
+
+export function pathOfRole(words: string | ProgramWords): string {
+  if (typeof words === 'string') return words;
+  const { program, ...options } = words;
+  return program + mark + encodeURIComponent(JSON.stringify(options));
+}
+
+export function programAt(path: string): ProgramWords {
+  const index = path.lastIndexOf(mark);
+  const options = JSON.parse(decodeURIComponent(path.slice(index + mark.length))) as ProgramOptions;
+  return { program: path.slice(0, index), ...options };
+}
+
+/** The key `roles` as a scenario file has it. */
+export function roleWordsOf(roles: Readonly<Record<string, string>>): ValueMap {
+  const entries = Object.entries(roles).map(([name, path]) => [name, isProgramPath(path) ? programAt(path) : path]);
+  return Object.fromEntries(entries) as ValueMap;
+}
+
+/** By absolute path, as they were last imported. */
+const imported = new Map<string, LoadedProgram>();
+
+/** The role of the program at an absolute path, or what is wrong with it, as the end of a sentence. */
+export async function importProgram(path: string, name: string): Promise<RoleDefinition | string> {
+  const { loadProgram } = await import('../programs/load.ts');
+  const { program: file, ...options } = programAt(path);
+  const loaded = await loadProgram(name, file, options);
+  if (typeof loaded === 'string') return loaded;
+  imported.set(path, loaded);
+  return loaded.role;
+}
+
+export const importedProgram = (path: string): LoadedProgram =>
+  present(imported.get(path), `the program ${programAt(path).program}`);
