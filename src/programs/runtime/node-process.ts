@@ -72,8 +72,8 @@ export class NodeProcess implements Runtime {
   }
 
   readonly #rejected: RejectionHandler = (type, promise, reason) => {
-    if (this.#state !== 'ended')
-      this.library.binding<{ rejected: RejectionHandler }>('task_queue').rejected(type, promise, reason);
+    if (this.#state === 'ended') return;
+    this.library.binding<{ rejected: RejectionHandler }>('task_queue').rejected(type, promise, reason);
   };
 
   #start(): void {
