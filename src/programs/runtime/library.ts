@@ -51,9 +51,9 @@ export class Library {
     return isBuiltin(name) ? this.require(name) : undefined;
   }
 
-  /** Node's own version of a module, for a replacement that changes only a part of it. */
-  original<Shape = Record<string, unknown>>(id: string): Shape {
-    return this.#run(id).exports as Shape;
+  /** Node's own version of a module, for a replacement that changes only a part of it, or of its imports. */
+  original<Shape = Record<string, unknown>>(id: string, require = this.#require): Shape {
+    return this.#run(id, require).exports as Shape;
   }
 
   #load(id: string): { exports: unknown } {
@@ -63,13 +63,13 @@ export class Library {
     return module;
   }
 
-  #run(id: string): { exports: unknown } {
+  #run(id: string, require = this.#require): { exports: unknown } {
     const { realm, process } = this.#runtime;
     const source = librarySource(id) ?? this.#runtime.refuse(`the module ${id}`);
     const module = realm.adopt({ id, exports: {} });
     this.#modules.set(id, module);
     const run = realm.compile(source, moduleParameters, `node:${id}`);
-    run(module.exports, this.#require, module, process, this.#binding, this.#primordials);
+    run(module.exports, require, module, process, this.#binding, this.#primordials);
     return module;
   }
 }
