@@ -3,31 +3,40 @@ import { isBuiltin } from 'node:module';
 import { bindings, modules } from '../bindings/tables.ts';
 import { completedBinding } from './binding.ts';
 import { librarySource, realBinding } from './internals.ts';
+import { withLateErrors } from './late-errors.ts';
+import { makePrimordials } from './primordials.ts';
 import type { Runtime } from './runtime.ts';
 
 const moduleParameters = ['exports', 'require', 'module', 'process', 'internalBinding', 'primordials'];
-const contextParameters = ['exports', 'primordials', 'privateSymbols', 'perIsolateSymbols'];
+const contextParameters = ['exports', 'primordials', 'privateSymbols', 'perIsolateSymbols', 'Reflect'];
 
 export class Library {
   readonly #runtime: Runtime;
   readonly #modules = new Map<string, { exports: unknown }>();
   readonly #bindings = new Map<string, object>();
   readonly #primordials: object;
+  readonly #objectPrototype: object;
   readonly #require = (id: string): unknown => this.require(id);
   readonly #binding = (name: string): unknown => this.binding(name);
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
-    this.#primordials = Object.create(null) as object;
-    this.runForContext('primordials');
+    this.#objectPrototype = runtime.realm.global.Object.prototype;
+    this.#primordials = makePrimordials(runtime.realm, (primordials, reflect) => {
+      this.runForContext('primordials', primordials, reflect);
+    });
   }
 
   /** Runs one of the scripts that Node has for each context, and gives its exports. */
-  runForContext(name: string): Record<string, unknown> {
+  runForContext(
+    name: string,
+    primordials: object = this.#primordials,
+    reflect: object = this.#runtime.realm.global.Reflect,
+  ): Record<string, unknown> {
     const id = `internal/per_context/${name}`;
     const exports = {};
     const run = this.#runtime.realm.compile(librarySource(id)!, contextParameters, `node:${id}`);
-    run(exports, this.#primordials, realBinding('util')['privateSymbols'], realBinding('symbols'));
+    run(exports, primordials, realBinding('util')['privateSymbols'], realBinding('symbols'), reflect);
     return exports;
   }
 
@@ -66,9 +75,10 @@ export class Library {
   #run(id: string, require = this.#require): { exports: unknown } {
     const { realm, process } = this.#runtime;
     const source = librarySource(id) ?? this.#runtime.refuse(`the module ${id}`);
-    const module = realm.adopt({ id, exports: {} });
+    const module = { exports: Object.create(this.#objectPrototype) as unknown };
     this.#modules.set(id, module);
-    const run = realm.compile(source, moduleParameters, `node:${id}`);
+    const text = id === 'internal/errors' ? withLateErrors(source) : source;
+    const run = realm.compile(text, moduleParameters, `node:${id}`);
     run(module.exports, require, module, process, this.#binding, this.#primordials);
     return module;
   }
