@@ -34,6 +34,8 @@ export interface RoleDefinition {
   readonly knows: readonly string[];
   /** Set on an ordinary Node program (src/programs). It knows the nodes of all roles. */
   readonly isProgram?: true;
+  /** What a program may observe without declaring it. */
+  readonly printedKinds?: PrintedKinds;
   /** Roles whose public keys are in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */
   readonly knowsKeysOf?: readonly string[];
   /** Whether it gets the event `rosterChanged`. Its configuration names only the nodes that the network began with. */
@@ -119,6 +121,12 @@ export interface RoleDefinition {
   readonly goesBy?: OtherNames;
   /** Set on a role that the fault `upgrade` brings: the path of its file, as the scenario writes it. */
   readonly versionFile?: string;
+}
+
+export interface PrintedKinds {
+  has(kind: string): boolean;
+  /** Those that may be meant by a kind that it does not have. */
+  near(kind: string): readonly string[];
 }
 
 export interface OperationDefinition {

@@ -26,10 +26,15 @@ const methods = [
 /** A process of a hunt or study shows this many lines of all its runs. */
 const workerLinesMax = 1_000;
 
+/** A command that makes one run shows this many lines of its programs. */
+const programLinesMax = 1_000;
+
 let output = (text: string): unknown => process.stderr.write(text);
 let namesSeeds = false;
 let linesLeft = Infinity;
 let isInstalled = false;
+/** Lines of programs that are still to be shown. Unlike those of roles, they are in the trace. */
+let programLinesLeft = 0;
 
 function writeLines(text: string): void {
   const { node, clock } = stepUnderWay();
@@ -45,6 +50,21 @@ function writeLines(text: string): void {
       linesLeft -= 1;
     }
   });
+}
+
+/** From now on, the logs of programs are shown. */
+export function showProgramLogs(): void {
+  programLinesLeft = programLinesMax;
+}
+
+export function showProgramLog(lines: () => readonly string[]): void {
+  if (programLinesLeft === 0) return;
+  const shown = lines().slice(0, programLinesLeft);
+  programLinesLeft -= shown.length;
+  for (const line of shown) writeLines(line);
+  if (programLinesLeft > 0) return;
+  const notice = `After ${grouped(programLinesMax)} lines of programs no more are shown: "orrery ui" has all.\n`;
+  outsideOfStep(() => output(notice));
 }
 
 function isUserCode(): boolean {

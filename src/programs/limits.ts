@@ -10,4 +10,11 @@ export const programLimits = {
   /** One printed observation, and one line of the log. A longer line is cut. */
   observationBytesMax: 1024 * 1024,
   logLineLengthMax: 8_192,
+  observationDepthMax: 24,
+  /** Observations in one step, and the lines and characters of the log of one incarnation; each for one stream. */
+  observationsPerStepMax: 10_000,
+  logLinesMax: 50_000,
+  logLengthMax: 16 * 1024 * 1024,
+  /** The lines that a program printed in the step of its crash, which the verdict shows. */
+  crashLinesMax: 10,
 } as const;

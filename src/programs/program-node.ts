@@ -1,8 +1,18 @@
 /** One incarnation of a node: a simulated machine, and on it one process of Node. */
+import { InvariantViolation } from '../kernel/assert.ts';
 import type { StepCommand } from '../kernel/step.ts';
+import { programLimits } from './limits.ts';
 import { Machine, type MachineIdentity, type MachineInput } from './machine/machine.ts';
 import type { Program } from './program.ts';
+import { linesIn } from './protocol.ts';
 import { NodeProcess } from './runtime/node-process.ts';
+
+/** The commands of a step that crashes are lost, but a program often says there why it gives up. */
+function withLastLines(crash: InvariantViolation, commands: readonly StepCommand[]): InvariantViolation {
+  const lines = linesIn(commands).slice(-programLimits.crashLinesMax);
+  if (lines.length > 0) crash.message += ['\nit printed last:', ...lines].join('\n    ');
+  return crash;
+}
 
 export class ProgramNode {
   readonly #program: Program;
@@ -19,7 +29,11 @@ export class ProgramNode {
     const machine = this.#machine;
     machine.take(input);
     this.#process ??= new NodeProcess(this.#program, machine);
-    return machine.endStep(this.#process.run());
+    try {
+      return machine.endStep(this.#process.run());
+    } catch (error) {
+      throw error instanceof InvariantViolation ? withLastLines(error, machine.issued) : error;
+    }
   }
 
   dispose(): void {

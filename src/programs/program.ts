@@ -1,7 +1,11 @@
-/** What a scenario says about a program. */
+type Text = string | number | boolean;
+
+/** What a scenario says about a program. scenario/program-words.ts describes the keys. */
 export interface ProgramOptions {
-  readonly args?: readonly string[];
-  readonly env?: Readonly<Record<string, string>>;
+  readonly args?: readonly Text[];
+  readonly env?: Readonly<Record<string, Text>>;
+  readonly properties?: string;
+  readonly kinds?: readonly string[];
 }
 
 /** A program with all of its packages. Nothing in it depends on where the project lies. */

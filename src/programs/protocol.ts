@@ -1,5 +1,6 @@
 /** What the machines of programs send each other, and what they observe by themselves. */
 import * as Schema from 'effect/Schema';
+import type { StepCommand } from '../kernel/step.ts';
 import { CountSchema, defineMessage, defineProtocol, type MessageIn } from '../protocols/define.ts';
 
 /** Both ends of a connection know it by one name, and by whether a segment is for the end that connected. */
@@ -18,6 +19,13 @@ export type Segment = MessageIn<typeof tcpMessages>;
 
 export const logKind = 'program-log';
 export const exitKind = 'program-exited';
+
+/** The lines of the log among the commands of a step. */
+export const linesIn = (commands: readonly StepCommand[]): string[] =>
+  commands.flatMap((one) => (one.type === 'record' && one.kind === logKind ? (one.data['line'] as string) : []));
+
+/** Whether only Orrery may observe a kind. */
+export const isReservedKind = (kind: string): boolean => kind.startsWith('world-') || kind.startsWith('program-');
 
 export const tcpProtocol = defineProtocol({
   name: 'program-tcp',

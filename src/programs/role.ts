@@ -1,12 +1,16 @@
 /** A program as a role: a chart with one state, which hands each input to the program's process. */
 import { timerId } from '../actors/alarms.ts';
 import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../actors/define.ts';
+import { byStanding } from '../actors/handlers/property.ts';
 import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
+import type { Property } from '../kernel/properties.ts';
+import { showProgramLog } from '../platform/user-logs.ts';
 import { emptyJournal, type Journal } from './journal.ts';
+import { printedKindsOf } from './kinds.ts';
 import type { KnownNodes } from './machine/hosts.ts';
 import { Processes } from './processes.ts';
 import type { Program } from './program.ts';
-import { tcpProtocol } from './protocol.ts';
+import { linesIn, tcpProtocol } from './protocol.ts';
 
 /** A process cannot be written down, so the snapshot holds the inputs from which it follows. */
 type ProgramContext = {
@@ -23,11 +27,12 @@ function firstContext({ self, incarnation, config }: StartInput): ProgramContext
   return { self, incarnation, known: config['known'] as KnownNodes, journal: emptyJournal };
 }
 
-export function programRole(name: string, program: Program): RoleDefinition {
+export function programRole(name: string, program: Program, properties: readonly Property[]): RoleDefinition {
   const wakeEvent = timerId(name, 'wake');
   const processes = new Processes(program, wakeEvent);
   const take = act<ProgramContext, InputEvent & Stamp>(({ context, event }) => {
     const { journal, commands } = processes.step(context, event);
+    showProgramLog(() => linesIn(commands));
     // Hosts also accept timers here, which `Effects` does not promise to the authors of charts.
     return { wholeContext: { ...context, journal }, commands: commands as readonly IssuedCommand[] };
   });
@@ -46,6 +51,8 @@ export function programRole(name: string, program: Program): RoleDefinition {
     protocols,
     knows: [],
     isProgram: true,
+    printedKinds: printedKindsOf(program),
+    ...byStanding(properties),
     tasks: [],
     ticks: true,
     immutable: true,

@@ -14,8 +14,8 @@ import { findMeasure } from '../protocols/named-measures.ts';
 import { described } from '../protocols/quantities.ts';
 import { linearizablePhrase, linearizablePropertyOf } from './linearizable.ts';
 import type { KeyPath } from './problems.ts';
-import type { Registry } from './registry.ts';
-import { reportUnknown, type ResolveContext } from './resolve-context.ts';
+import { isObservable, printedKindsIn, type Registry } from './registry.ts';
+import { reportUnknown, reportUnknownKind, type ResolveContext } from './resolve-context.ts';
 import type { Comparison, Expectation } from './resolved.ts';
 
 const boundForm = 'a comparison such as ">= 0.90" or "< 5%"';
@@ -58,10 +58,10 @@ export function propertyOfPhrase(
   phrase: string,
   asked: PropertyKind | 'breaks',
 ): Property | undefined {
-  const { properties, records } = registry;
+  const { properties } = registry;
   if (phrase === linearizablePhrase(registry)) return linearizablePropertyOf(registry);
   if (phrase === aroundCarrierPhrase && !properties.has(phrase)) return nothingAroundCarrier({});
-  if (properties.has(phrase) || !records.has(phrase)) return properties.get(phrase)?.property;
+  if (properties.has(phrase) || !isObservable(registry, phrase)) return properties.get(phrase)?.property;
   const kind = asked === 'eventually' ? asked : 'sometimes';
   return { name: phrase, kind, watches: [phrase], start: () => null, observe: () => satisfied };
 }
@@ -81,7 +81,9 @@ export function expectationWords(registry: Registry) {
     title: 'measure',
     identifier: 'BoundedMeasure',
   });
-  const Known = Schema.Literals(phrasesOf(registry));
+  // Programs declare no kinds, so `resolveLine` looks for those in their code.
+  const Known: Schema.Codec<string> =
+    printedKindsIn(registry).length > 0 ? Schema.String : Schema.Literals(phrasesOf(registry));
   const Phrase = Known.annotate({ title: 'phrase', identifier: 'Phrase', listedBy });
   const Promised = Schema.optionalKey(Schema.Union([Phrase, Measured]).annotate({ title: 'phrase', listedBy }));
   return Schema.Struct({
@@ -152,7 +154,7 @@ function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveCont
   const phrase = canonicalName(context.vocabulary, promised);
   const property = propertyOfPhrase(context.vocabulary, phrase, kind);
   if (property === undefined) {
-    reportUnknown(context, [...path, kind], 'phrase', promised, phrasesOf(context.vocabulary));
+    reportUnknownKind(context, [...path, kind], 'phrase', promised, phrasesOf(context.vocabulary));
     return [];
   }
   if (kind === 'breaks') return [{ kind, phrase }];

@@ -11,7 +11,7 @@ import type { SystemDefinition } from '../actors/system.ts';
 import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { limits } from '../kernel/limits.ts';
-import { isModulePath } from '../kernel/modules.ts';
+import { isModulePath, type OwnModule } from '../kernel/modules.ts';
 import { programFileName } from '../kernel/programs.ts';
 import { encodingOf } from '../kernel/text-encoding.ts';
 import { recordingName } from '../simulator/recording.ts';
@@ -24,12 +24,13 @@ import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
 import { unknownKindsOf, type KindsKnown } from './observation-kinds.ts';
 import { withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
-import { pathOfRole, type ProgramWords } from './program-roles.ts';
-import { RegistryClash, createRegistry, vocabularyOf, type Registry } from './registry.ts';
+import { pathOfRole, programAt, isProgramPath } from './program-roles.ts';
+import { problemsOfPrograms, type ProgramWords } from './program-words.ts';
+import { RegistryClash, createRegistry, printedKindsIn, vocabularyOf, type Registry } from './registry.ts';
 import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { importModules, importRole, ownRolesOf, textsOfRoles } from './role-files.ts';
+import { importModules, importRole, ownRolesOf, propertiesIn, textsOfRoles } from './role-files.ts';
 import { notesOnVersions, versionFilesIn } from './role-versions.ts';
 import { nodeAt, parseSource, placeOf, plainValue, positionOf, type SourceNode } from './source.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
@@ -94,7 +95,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   if (wrong !== undefined) return refused({ file }, '', wrong);
   const written = withExpectation(withChanges(openScenario(text.text, file, overrides), changes), request.orExpects);
   if (written.kind === 'refused') return written;
-  const own = await loadRoles(written.root, file, new Set(givenRoles.map(({ name }) => name)));
+  const own = await loadRoles(written.root, request, new Set(givenRoles.map(({ name }) => name)));
   if (own.kind === 'refused') return own;
   const versions = await loadVersions(written.root, request);
   if (versions.kind === 'refused') return versions;
@@ -269,10 +270,13 @@ export async function readText(
 }
 
 /** Imports the files under `roles`, but for given ones. Their shape is checked here, their meaning by the registry. */
-async function loadRoles(root: SourceNode, scenarioFile: string, given: ReadonlySet<string>): Promise<RolesLoaded> {
+async function loadRoles(root: SourceNode, request: LoadRequest, given: ReadonlySet<string>): Promise<RolesLoaded> {
   const listed = nodeAt(root, ['roles']);
   if (listed?.kind !== 'map') return { kind: 'loaded', roles: [] };
+  const problems = problemsOfPrograms(root);
+  if (problems.length > 0) return { kind: 'refused', problems };
   const roles: RoleDefinition[] = [];
+  const modules = new Map<string, OwnModule>();
   for (const [name, { node }] of listed.entries) {
     const place = placeOf(root, ['roles', name]);
     const words = plainValue(node) as string | ProgramWords | null;
@@ -281,7 +285,11 @@ async function loadRoles(root: SourceNode, scenarioFile: string, given: Readonly
       return refused(place.at, place.path, 'expected the path of a role file, or { program: PATH }');
     }
     if (given.has(name) || isModulePath(name)) continue;
-    const imported = await importRole(resolve(dirname(scenarioFile), pathOfRole(words!)), name);
+    const wrong = await loadProperties(root, name, request, modules);
+    if (wrong !== undefined) {
+      return { kind: 'refused', problems: [{ ...placeOf(root, ['roles', name, 'properties']), message: wrong }] };
+    }
+    const imported = await importRole(resolve(dirname(request.file), pathOfRole(words!)), name, modules);
     if (typeof imported === 'string') return refused(place.at, place.path, `${file} ${imported}`);
     if (imported.name !== name) {
       return refused(place.at, place.path, `${file} defines the role "${imported.name}", not "${name}"`);
@@ -289,6 +297,25 @@ async function loadRoles(root: SourceNode, scenarioFile: string, given: Readonly
     roles.push(imported);
   }
   return { kind: 'loaded', roles };
+}
+
+/** Imports the module under a program's `properties`, if it has one. Gives what is wrong with it. */
+async function loadProperties(
+  root: SourceNode,
+  role: string,
+  { file, refuseModule }: LoadRequest,
+  modules: Map<string, OwnModule>,
+): Promise<string | undefined> {
+  const named = nodeAt(root, ['roles', role, 'properties']);
+  if (named === undefined) return undefined;
+  const name = plainValue(named) as string;
+  const written = String(plainValue(nodeAt(root, ['roles', name]) ?? named));
+  const refusal = refuseModule?.(written);
+  if (refusal !== undefined) return refusal;
+  const failed = await importModules([{ name, path: resolve(dirname(file), written) }], modules);
+  if (failed !== undefined) return `${written} ${failed.wrong}`;
+  if (propertiesIn(modules.get(name)).length > 0) return undefined;
+  return `${written} exports no property: write \`export const NAME = always('…', { on: { KIND: (data) => … } })\``;
 }
 
 /** Imports the roles that upgrades name. */
@@ -337,14 +364,16 @@ function pathOfText(node: SourceNode, text: string): KeyPath | undefined {
 /** Observation kinds by which a run would be judged, but which can never occur: certain and possible mistakes. */
 function unknownKinds(
   { roles: files, nodes, expect }: ResolvedScenario,
-  { roles, versions, own, records }: Registry,
+  registry: Registry,
   file: string,
   root: SourceNode,
 ): { readonly problems: readonly Problem[]; readonly notes: readonly string[] } {
+  const { roles, versions, own, records } = registry;
   const inUse = [...[...own].filter((name) => nodes[name] !== undefined), ...(versions?.keys() ?? [])];
   let texts: { readonly all: readonly string[] | undefined } | undefined;
   const known: KindsKnown = {
     declared: [...records.keys()],
+    printed: printedKindsIn(registry),
     asked: new Set(expect.map((expectation) => ('phrase' in expectation ? expectation.phrase : expectation.measure))),
     // One role may record what a property of another watches. Roles that a test gives have no file.
     texts: () =>
@@ -358,7 +387,8 @@ function unknownKinds(
   const problems: Problem[] = [];
   const notes: string[] = [];
   for (const name of inUse) {
-    const who = files[name] ?? `the role ${name}`;
+    const path = files[name] ?? `the role ${name}`;
+    const who = isProgramPath(path) ? programAt(path).properties : path;
     const role = present(roles.get(name) ?? versions?.get(name), `the role "${name}"`);
     for (const { message, nearest, isWrong } of unknownKindsOf(role, known)) {
       // Roles that speak one protocol have its properties in common.

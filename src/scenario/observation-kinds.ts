@@ -10,12 +10,14 @@
  * or a measure waits for; any other is a note of the role's own, and harmless.
  */
 import type { RoleDefinition } from '../actors/define.ts';
+import type { PrintedKinds } from '../actors/role-definition.ts';
 import type { Finding } from '../judge/verdict.ts';
 import { looksLike, mayMean } from '../kernel/misspelt.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { isWorldKind, worldKinds } from '../kernel/world-kinds.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { Registry } from './registry.ts';
+import { unprintedWords } from './resolve-context.ts';
 
 /** What looks at observations, and the kinds that it looks at. */
 interface Reader {
@@ -49,23 +51,31 @@ export interface KindsKnown {
   readonly asked: ReadonlySet<string>;
   /** The code of the scenario's own roles; undefined where it is not at hand, or not all of it. */
   readonly texts: () => readonly string[] | undefined;
+  readonly printed: readonly PrintedKinds[];
 }
 
 /** The kinds that something of a role is judged by and that cannot come. */
 export function* unknownKindsOf(
   role: RoleDefinition,
-  { declared, asked, texts }: KindsKnown,
+  { declared, asked, texts, printed }: KindsKnown,
 ): Generator<UnknownKind, void, undefined> {
   for (const { what, name, isInvariant, kinds } of readersOf(role)) {
     if (!isInvariant && !asked.has(name)) continue;
     for (const kind of kinds) {
       if (declared.includes(kind) || Object.hasOwn(worldKinds, kind)) continue;
       const isOfWorld = isWorldKind(kind);
+      const subject = `the ${what} "${name}" ${what === 'property' ? 'watches' : 'reads'} "${kind}"`;
+      if (printed.some((some) => some.has(kind))) continue;
+      if (!isOfWorld && role.isProgram === true) {
+        const nearest = nearestWord(kind, [...declared, ...printed.flatMap((some) => some.near(kind))]);
+        yield { message: `${subject}, but ${unprintedWords}`, isWrong: true, nearest };
+        continue;
+      }
       if (!isOfWorld && mayBeRecorded(kind, declared, texts())) continue;
       const reason = isOfWorld
         ? 'which no world observes: `orrery doctor --properties` lists what worlds do'
         : 'which no role declares under "records"';
-      const message = `the ${what} "${name}" ${what === 'property' ? 'watches' : 'reads'} "${kind}", ${reason}`;
+      const message = `${subject}, ${reason}`;
       const isWrong = isOfWorld || !isInvariant || declared.some((right) => mayMean(kind, right));
       yield {
         message,
@@ -108,6 +118,7 @@ export class RecordedKinds {
   readonly #known: Set<string>;
   readonly #awaited: readonly string[];
   readonly #files: Readonly<Record<string, string>>;
+  readonly #roles: Registry['roles'];
 
   /** `vocabulary` is that of the run; `files` are those of its own roles, by name. */
   constructor(vocabulary: Registry, files: Readonly<Record<string, string>>) {
@@ -117,10 +128,13 @@ export class RecordedKinds {
     this.#awaited = [...awaited];
     this.#known = new Set([...vocabulary.records.keys(), ...awaited]);
     this.#files = files;
+    this.#roles = vocabulary.roles;
   }
 
   observe({ kind, role, node, at, sequence }: Observation): void {
     if (this.#known.has(kind) || isWorldKind(kind)) return;
+    // A program cannot declare a kind. What is waited for has been found in its code.
+    if (this.#roles.get(role)?.isProgram === true) return;
     this.#known.add(kind);
     const meant = this.#awaited.find((awaited) => looksLike(kind, awaited));
     if (meant === undefined) return;

@@ -7,19 +7,25 @@
 import type { RoleDefinition } from '../actors/define.ts';
 import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import type { Property } from '../kernel/properties.ts';
 import type { LoadedProgram } from '../programs/load.ts';
 import type { ProgramOptions } from '../programs/program.ts';
+import type { ProgramWords } from './program-words.ts';
 
 const mark = '?program=';
 
-export type ProgramWords = { readonly program: string } & ProgramOptions;
-
 export const isProgramPath = (path: string): boolean => path.includes(mark);
+
+/** The order in which a file has its keys must not make another role. */
+function inKeyOrder(_: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+}
 
 export function pathOfRole(words: string | ProgramWords): string {
   if (typeof words === 'string') return words;
   const { program, ...options } = words;
-  return program + mark + encodeURIComponent(JSON.stringify(options));
+  return program + mark + encodeURIComponent(JSON.stringify(options, inKeyOrder));
 }
 
 export function programAt(path: string): ProgramWords {
@@ -38,10 +44,14 @@ export function roleWordsOf(roles: Readonly<Record<string, string>>): ValueMap {
 const imported = new Map<string, LoadedProgram>();
 
 /** The role of the program at an absolute path, or what is wrong with it, as the end of a sentence. */
-export async function importProgram(path: string, name: string): Promise<RoleDefinition | string> {
+export async function importProgram(
+  path: string,
+  name: string,
+  properties: readonly Property[],
+): Promise<RoleDefinition | string> {
   const { loadProgram } = await import('../programs/load.ts');
   const { program: file, ...options } = programAt(path);
-  const loaded = await loadProgram(name, file, options);
+  const loaded = await loadProgram(name, file, options, properties);
   if (typeof loaded === 'string') return loaded;
   imported.set(path, loaded);
   return loaded.role;

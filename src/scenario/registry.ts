@@ -9,6 +9,7 @@
 import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
 import { adversariesOf } from '../actors/adversaries/general.ts';
 import type { RoleDefinition } from '../actors/define.ts';
+import type { PrintedKinds } from '../actors/role-definition.ts';
 import type { ProgressDefinition, SystemDefinition } from '../actors/system.ts';
 import { callMeasures } from '../faults/calls/measures.ts';
 import { honestService } from '../faults/kinds/flood.ts';
@@ -283,6 +284,14 @@ function roundBounds(
   }
   return bounds;
 }
+
+/** What the programs among the roles may observe without declaring it. */
+export const printedKindsIn = ({ roles, versions }: Registry): PrintedKinds[] =>
+  [...roles.values(), ...(versions?.values() ?? [])].flatMap(({ printedKinds }) => printedKinds ?? []);
+
+/** Whether a role declares a kind of observation, or a program may print it. */
+export const isObservable = (registry: Registry, kind: string): boolean =>
+  registry.records.has(kind) || printedKindsIn(registry).some((kinds) => kinds.has(kind));
 
 /** Messages by their kind; where roles of a scenario mean another one by it than built-in ones do, it is theirs. */
 export function messagesByKind({ roles, versions, own }: Registry): ReadonlyMap<string, MessageDefinition> {

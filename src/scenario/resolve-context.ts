@@ -6,7 +6,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import { Ways, type Machine } from '../kernel/machines.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath, ReportProblem } from './problems.ts';
-import type { Registry } from './registry.ts';
+import { printedKindsIn, type Registry } from './registry.ts';
 
 export interface ResolveContext {
   /** Node ids of each role, in id order. */
@@ -36,6 +36,22 @@ export function reportUnknown(
   known: Iterable<string>,
 ): void {
   context.report(path, `unknown ${what} "${word}" in this scenario`, nearestWord(word, known));
+}
+
+export const unprintedWords = 'no program has that text in quotes (if one computes it, list it under its `kinds`)';
+
+/** The same for a word that may also be a kind of observation that a program prints. */
+export function reportUnknownKind(
+  context: ResolveContext,
+  path: KeyPath,
+  what: string,
+  word: string,
+  known: Iterable<string>,
+): void {
+  const printed = printedKindsIn(context.vocabulary);
+  if (printed.length === 0) return reportUnknown(context, path, what, word, known);
+  const nearest = nearestWord(word, [...known, ...printed.flatMap((kinds) => kinds.near(word))]);
+  context.report(path, `unknown ${what} "${word}": ${unprintedWords}`, nearest);
 }
 
 /** Which nodes share a machine. */

@@ -29,7 +29,8 @@ import { isUsable } from './misplaced-keys.ts';
 import { withOverride, withSeed } from './overrides.ts';
 import { withPlacedSections } from './placed-sections.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
-import { pathOfRole, type ProgramWords } from './program-roles.ts';
+import { pathOfRole } from './program-roles.ts';
+import { withProgramTexts, type ProgramWords } from './program-words.ts';
 import { checkRadioUse, resolveRadio, type RadioWords } from './radio.ts';
 import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
@@ -97,7 +98,7 @@ export function openScenario(text: string, file: string, overrides: readonly str
     if (result.kind === 'refused') problems.push(result.problem);
     else root = result.root;
   }
-  return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'opened', root };
+  return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'opened', root: withProgramTexts(root) };
 }
 
 function decodeScenario(root: SourceNode, registry: Registry): DecodedSource {
@@ -467,11 +468,14 @@ function codeFiles(
     ([key, section]) => known.sections.get(key)?.modules?.(section) ?? [],
   );
   const listed = Object.fromEntries(Object.entries(written).map(([name, words]) => [name, pathOfRole(words)]));
+  const ofPrograms = Object.values(written).flatMap((words) =>
+    typeof words === 'string' ? [] : (words.properties ?? []),
+  );
   const roles = Object.entries(listed).filter(([name]) => !isModulePath(name));
   return Object.fromEntries([
     ...roles,
     ...versions,
-    ...[...modules, ...otherModules]
+    ...[...modules, ...otherModules, ...ofPrograms]
       .filter(isModulePath)
       .sort()
       .map((path) => [path, listed[path] ?? path] as const),

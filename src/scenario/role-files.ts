@@ -12,10 +12,11 @@ import { pathToFileURL } from 'node:url';
 import type { RoleDefinition } from '../actors/define.ts';
 import { concatBytes, toHex } from '../kernel/bytes.ts';
 import { isModulePath, readTitle, registerModule, type ModuleExports, type OwnModule } from '../kernel/modules.ts';
+import type { Property } from '../kernel/properties.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { fileNear, importWords } from './import-words.ts';
 import { findMovedModules } from './moved-modules.ts';
-import { importedProgram, importProgram, isProgramPath } from './program-roles.ts';
+import { importedProgram, importProgram, isProgramPath, programAt } from './program-roles.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { addressOfStored } from './stored-role-imports.ts';
 import { filesNamedBy, isInside, sourceRoot, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
@@ -46,16 +47,20 @@ const importedDigests = new Map<string, string>();
 /** Frames of a stack that are kept while a role file is imported: xstate alone takes ten to refuse a chart. */
 const importFrames = 50;
 
+async function missingWords(path: string): Promise<string | undefined> {
+  const isFile = await stat(path).then(
+    (found) => found.isFile(),
+    () => false,
+  );
+  if (isFile) return undefined;
+  const near = fileNear(path);
+  return `does not exist${near === undefined ? '' : `; did you mean ${basename(near)}?`}`;
+}
+
 /** What a file exports, or what is wrong with it, as the end of a sentence. */
 async function importFile(path: string): Promise<ModuleExports | string> {
-  const missing = await stat(path).then(
-    (found) => !found.isFile(),
-    () => true,
-  );
-  if (missing) {
-    const near = fileNear(path);
-    return `does not exist${near === undefined ? '' : `; did you mean ${basename(near)}?`}`;
-  }
+  const missing = await missingWords(path);
+  if (missing !== undefined) return missing;
   const framesBefore = Error.stackTraceLimit;
   try {
     const found = moduleAt(path);
@@ -100,18 +105,33 @@ export async function importKnownFiles(
 ): Promise<RoleDefinition[]> {
   const failed = await importModules(files, modules);
   if (failed !== undefined) throw new Error(`${failed.name} ${failed.wrong}`);
-  return Promise.all(files.filter(({ name }) => namesRole(name)).map(({ path, name }) => importKnownRole(path, name)));
+  return Promise.all(
+    files.filter(({ name }) => namesRole(name)).map(({ path, name }) => importKnownRole(path, name, modules)),
+  );
 }
 
+type Modules = ReadonlyMap<string, OwnModule>;
+
+/** The properties that a module exports, alone or in lists. */
+export const propertiesIn = (module: OwnModule | undefined): Property[] =>
+  [...new Set(Object.values(module?.exports ?? {}).flat())].filter(isProperty) as Property[];
+
 /** The role of a name or title in a file, or what is wrong with the file, as the end of a sentence. */
-export async function importRole(path: string, name: string): Promise<RoleDefinition | string> {
+export async function importRole(
+  path: string,
+  name: string,
+  modules: Modules = new Map(),
+): Promise<RoleDefinition | string> {
   const title = readTitle(name);
   if (title !== undefined) {
-    const role = await importRole(path, title.name);
+    const role = await importRole(path, title.name, modules);
     if (typeof role === 'string') return role;
     return role.name === title.name ? { ...role, ...title } : `defines the role "${role.name}", not "${title.name}"`;
   }
-  if (isProgramPath(path)) return importProgram(path, name);
+  if (isProgramPath(path)) {
+    const { program, properties = '' } = programAt(path);
+    return (await missingWords(program)) ?? importProgram(path, name, propertiesIn(modules.get(properties)));
+  }
   const module = await importFile(path);
   if (typeof module === 'string') return module;
   // A file with a whole example (examples/paxos.ts) exports several roles.
@@ -166,8 +186,8 @@ function moduleAt(path: string): FoundModule | undefined {
 }
 
 /** A role that was imported before, when its scenario was loaded. Throws for one that is not there any more. */
-export async function importKnownRole(path: string, name: string): Promise<RoleDefinition> {
-  const role = await importRole(path, name);
+export async function importKnownRole(path: string, name: string, modules?: Modules): Promise<RoleDefinition> {
+  const role = await importRole(path, name, modules);
   if (typeof role === 'string') throw new Error(`${path} ${role}`);
   return role;
 }

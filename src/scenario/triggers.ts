@@ -6,8 +6,8 @@ import type { ValueMap } from '../kernel/codec.ts';
 import { dimensions, readQuantity, writeQuantity } from '../kernel/units.ts';
 import { momentPattern, type AtWords } from './fault-words.ts';
 import type { KeyPath } from './problems.ts';
-import type { Registry } from './registry.ts';
-import { reportUnknown, type ResolveContext } from './resolve-context.ts';
+import { isObservable, type Registry } from './registry.ts';
+import { reportUnknownKind, type ResolveContext } from './resolve-context.ts';
 
 /** The trigger that the words mean; one that cannot fire is reported. */
 export function resolveTrigger(
@@ -40,8 +40,8 @@ export function resolveTrigger(
   }
   const { records, recordBounds } = context.vocabulary;
   if (trigger.record === calledKind || trigger.record === endedKind) return trigger;
-  if (!records.has(trigger.record)) {
-    reportUnknown(context, path, 'observation', trigger.record, [...records.keys(), calledKind, endedKind]);
+  if (!isObservable(context.vocabulary, trigger.record)) {
+    reportUnknownKind(context, path, 'observation', trigger.record, [...records.keys(), calledKind, endedKind]);
     return trigger;
   }
   const bound = recordBounds.get(trigger.record)?.(context.sections);

@@ -18,6 +18,7 @@ import { expectationWords, type ExpectationWords } from './expectations.ts';
 import { faultWords, reseedWords, selectorSchemas, type FaultWords } from './fault-words.ts';
 import { linearizableWords } from './linearizable.ts';
 import { machinesWords } from './machines.ts';
+import { programWords } from './program-words.ts';
 import { radioWords } from './radio.ts';
 import { dataFolderKey, youngerKey, type Registry } from './registry.ts';
 import { warmWords } from './warm.ts';
@@ -52,12 +53,6 @@ const limitWords = Schema.Struct({
     'Maximum number of events; 100 million by default.',
   ),
 }).annotate({ description: 'Where the run ends even when nodes have more to do.' });
-
-const programWords = Schema.Struct({
-  program: Schema.String.annotate({ description: 'The first file of the program.' }),
-  args: optional(Schema.Array(Schema.String).annotate({ description: 'Its arguments.' })),
-  env: optional(Schema.Record(Schema.String, Schema.String).annotate({ description: 'Its environment variables.' })),
-});
 
 /** The keys that every scenario file may have, independent of its roles. */
 function builtInWords(registry: Registry) {

@@ -15,7 +15,7 @@ import { jsonText } from '../../kernel/rich-text.ts';
 import { fromPlain, toPlain } from '../../kernel/rich-values.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { asyncMistake, isPromise } from '../../kernel/user-calls.ts';
-import { worldKinds } from '../../kernel/world-kinds.ts';
+import { isWorldKind, worldKinds } from '../../kernel/world-kinds.ts';
 import { withCallChecks, type CallChecks } from './call-checks.ts';
 import { checkCall, checkHandlers, checkKeys, frozen } from './mistakes.ts';
 import { type DataOf, type Kinds, type None, type Protocol } from './protocol.ts';
@@ -60,7 +60,7 @@ type PropertyMaker = <
 >(
   name: string,
   parts: CallChecks<Operations, Seen<Memory>> & {
-    /** A property that watches only calls needs none. */
+    /** A property that watches only calls, or what programs print, needs none. */
     readonly protocol?: Protocol<Kinds, Observations> | readonly Listed[];
     readonly memory?: Memory;
     readonly on?: NoInfer<
@@ -89,12 +89,15 @@ const makerOf =
     const on = (parts.on ?? {}) as Readonly<Record<string, Check<unknown, Value>>>;
     const owner = `the property "${name}"`;
     const watchesCalls = Object.keys({ ...parts.called, ...parts.answered }).length > 0;
-    const protocols = watchesCalls && parts.protocol === undefined ? [] : listOfProtocols(owner, parts.protocol ?? []);
+    const protocols = 'protocol' in parts ? listOfProtocols(owner, parts.protocol ?? []) : [];
     checkDisjoint(owner, protocols, 'observation');
     const protocol = joined(protocols);
-    const speaker = protocols.length === 0 ? `without a \`protocol\`, ${owner}` : `the protocol "${protocol.name}"`;
+    const speaker = protocols.length === 0 ? 'the world' : `the protocol "${protocol.name}"`;
+    // Without a protocol, the scenario checks that its programs or roles can observe the kinds.
+    const undeclared = protocols.length === 0 ? Object.keys(on).filter((watched) => !isWorldKind(watched)) : [];
     checkKeys(`${speaker} has no observation`, on, [
       ...Object.keys(protocol.records),
+      ...undeclared,
       ...Object.keys(labelKinds),
       ...Object.keys(worldKinds),
     ]);

@@ -58,6 +58,11 @@ export class Machine {
     this.#commands.push(command);
   }
 
+  /** The commands of this step so far. */
+  get issued(): readonly StepCommand[] {
+    return this.#commands;
+  }
+
   take(input: MachineInput): void {
     const isWake = input.type === this.#wakeEvent;
     this.#stampUs = input.mono;
@@ -106,6 +111,8 @@ export class Machine {
 
   /** Gives the commands of a step. `processDueUs` is when the process next needs one. */
   endStep(processDueUs: Micros): readonly StepCommand[] {
+    this.stdout.endStep();
+    this.stderr.endStep();
     this.tcp.flush();
     const dueUs = Math.min(processDueUs, this.clock.nextAlarmUs);
     if (dueUs < this.#wakeUs) {

@@ -1,12 +1,13 @@
 /** The `process` of a program. */
 import type Stream from 'node:stream';
 import type { Printer } from '../machine/printer.ts';
+import { commandOf } from '../placeholders.ts';
 import { programFolder } from '../program.ts';
 import { defineLazy } from './globals.ts';
 import type { Runtime } from './runtime.ts';
 
 function factsOf({ program, machine }: Runtime): object {
-  const { args = [], env = {} } = program.options;
+  const { args, env } = commandOf(program.options, machine.identity);
   return {
     title: 'node',
     argv0: 'node',

@@ -8,7 +8,8 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
-import { reportUnknown, type ResolveContext } from '../resolve-context.ts';
+import { isObservable } from '../registry.ts';
+import { reportUnknownKind, type ResolveContext } from '../resolve-context.ts';
 import { resolveSelector } from '../selectors.ts';
 import { SharedFate } from './shared-fate.ts';
 import { chaosKinds, chaosKindsDefault, type ChaosKind, type ChaosWords, type Range } from './words.ts';
@@ -68,7 +69,8 @@ export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: 
   checkRoles(words, context);
   const { records } = context.vocabulary;
   for (const [index, record] of (words.at ?? []).entries()) {
-    if (!records.has(record)) reportUnknown(context, ['chaos', 'at', index], 'observation', record, records.keys());
+    if (isObservable(context.vocabulary, record)) continue;
+    reportUnknownKind(context, ['chaos', 'at', index], 'observation', record, records.keys());
   }
   const { progress, recordBounds } = context.vocabulary;
   const rounds = recordBounds.get(progress?.opened ?? '')?.(context.sections) ?? null;

@@ -1,0 +1,35 @@
+/** The arguments and variables of one node: `{node}`, `{index}`, `{nodes.ROLE}` and `{others.ROLE}` filled in. */
+import type { MachineIdentity } from './machine/machine.ts';
+import type { ProgramOptions } from './program.ts';
+
+/** Two braces stand for one. */
+const placeholderPattern = /\{(\{[\w.-]+\})\}|\{(node|index|(?:nodes|others)\.[\w-]+)\}/gu;
+const listPattern = /(?<!\{)\{(nodes|others)\.([\w-]+)\}/u;
+/** What is repeated for each node of a list: `http://{nodes.server}:80` in `--peers=http://{nodes.server}:80`. */
+const wordPattern = /[^\s,=]+/gu;
+
+function filled(text: string, { self, known }: MachineIdentity): string {
+  const repeated = (word: string): string => {
+    const [placeholder, which, role] = listPattern.exec(word) ?? [];
+    if (placeholder === undefined) return word;
+    const nodes = (known[role!] ?? []).filter((node) => which === 'nodes' || node !== self);
+    return nodes.map((node) => repeated(word.replaceAll(placeholder, node))).join(',');
+  };
+  const index = String(Number(self.slice(self.lastIndexOf('-') + 1)));
+  return text
+    .replaceAll(wordPattern, repeated)
+    .replaceAll(
+      placeholderPattern,
+      (_, escaped?: string, name?: string) => escaped ?? (name === 'node' ? self : index),
+    );
+}
+
+export function commandOf(
+  { args = [], env = {} }: ProgramOptions,
+  identity: MachineIdentity,
+): { readonly args: readonly string[]; readonly env: Readonly<Record<string, string>> } {
+  return {
+    args: args.map((text) => filled(String(text), identity)),
+    env: Object.fromEntries(Object.entries(env).map(([name, text]) => [name, filled(String(text), identity)])),
+  };
+}

@@ -1,0 +1,107 @@
+/** The words of a role that is an ordinary Node program, and what may be wrong with them. */
+import * as Schema from 'effect/Schema';
+import { looksLike } from '../kernel/misspelt.ts';
+import { isModulePath } from '../kernel/modules.ts';
+import { described } from '../protocols/quantities.ts';
+import { nearestWord } from './nearest-word.ts';
+import type { KeyPath, Problem } from './problems.ts';
+import { decodeStrictly, type SchemaProblem } from './schema-problems.ts';
+import { nodeAt, placeOf, plainValue, type SourceNode } from './source.ts';
+
+const optional = Schema.optionalKey;
+const Text = Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]);
+const placeholders = '`{node}` is the id of the node and `{index}` its number; `{nodes.ROLE}` lists the ids of a role';
+
+export const programWords = Schema.Struct({
+  program: described(Schema.String, 'The first file of the program.'),
+  args: described(
+    optional(Schema.Array(Text)),
+    `Its arguments. ${placeholders}, and \`{others.ROLE}\` those of the other nodes.`,
+  ),
+  env: described(
+    optional(Schema.Record(Schema.String, Text)),
+    'Its environment variables, with the same placeholders.',
+  ),
+  properties: described(optional(Schema.String), 'The path of a module that exports properties of its observations.'),
+  kinds: described(
+    optional(Schema.Array(Schema.String)),
+    'Kinds of observations that it puts together, so that its code does not show them.',
+  ),
+});
+
+export type ProgramWords = typeof programWords.Type;
+
+/** The entries under `roles` that are no paths, by name. */
+function programsIn(root: SourceNode): (readonly [string, SourceNode])[] {
+  const listed = nodeAt(root, ['roles']);
+  const entries = listed?.kind === 'map' ? [...listed.entries] : [];
+  return entries.flatMap(([name, { node }]) => (node.kind === 'map' ? [[name, node] as const] : []));
+}
+
+/** The arguments and variables of a program, each with its path in the program's words. */
+function textsIn(program: SourceNode): (readonly [KeyPath, SourceNode])[] {
+  const [args, env] = [nodeAt(program, ['args']), nodeAt(program, ['env'])];
+  return [
+    ...(args?.kind === 'list' ? args.items.map((node, index) => [['args', index], node] as const) : []),
+    ...(env?.kind === 'map' ? [...env.entries].map(([key, { node }]) => [['env', key], node] as const) : []),
+  ];
+}
+
+function mapped(node: SourceNode, change: (part: SourceNode) => SourceNode): SourceNode {
+  if (node.kind === 'scalar') return change(node);
+  if (node.kind === 'list') return { ...node, items: node.items.map((item) => mapped(item, change)) };
+  const entries = [...node.entries].map(
+    ([key, entry]) => [key, { ...entry, node: mapped(entry.node, change) }] as const,
+  );
+  return { ...node, entries: new Map(entries) };
+}
+
+/** The tree in which arguments and variables are texts as they were written: `1.10` and `007` lose no digit. */
+export function withProgramTexts(root: SourceNode): SourceNode {
+  const texts = new Set(programsIn(root).flatMap(([, program]) => textsIn(program).map(([, node]) => node)));
+  if (texts.size === 0) return root;
+  return mapped(root, (node) => {
+    if (!texts.has(node) || node.kind !== 'scalar' || node.value === null) return node;
+    return { kind: 'scalar', at: node.at, value: node.written ?? String(node.value) };
+  });
+}
+
+function wrongWithPlaceholder(name: string, roles: readonly string[]): Omit<SchemaProblem, 'path'> | undefined {
+  const known = ['node', 'index', ...roles.flatMap((role) => [`nodes.${role}`, `others.${role}`])];
+  if (known.includes(name)) return undefined;
+  const isMeant = /^(?:nodes?|others?)(?:\.|$)/u.test(name) || known.some((right) => looksLike(name, right));
+  if (!isMeant) return undefined;
+  const nearest = nearestWord(name, known);
+  const message = `unknown placeholder {${name}} (write {{${name}}} for that text)`;
+  return { message, ...(nearest !== undefined && { nearest: `{${nearest}}` }) };
+}
+
+function wrongWithText(path: KeyPath, node: SourceNode, roles: readonly string[]): SchemaProblem[] {
+  if (node.kind !== 'scalar') return [{ path, message: `expected a text: put ${node.written ?? 'it'} in quotes` }];
+  if (node.value === null) return [{ path, message: "has no value: write '' for an empty one" }];
+  const names = Array.from(String(node.value).matchAll(/(?<!\{)\{([\w.-]+)\}/gu), ([, name]) => name!);
+  return names.flatMap((name) => wrongWithPlaceholder(name, roles) ?? []).map((wrong) => ({ path, ...wrong }));
+}
+
+function wrongWithProgram(program: SourceNode, roles: readonly string[]): readonly SchemaProblem[] {
+  const ofTexts = textsIn(program).flatMap(([path, node]) => wrongWithText(path, node, roles));
+  if (ofTexts.length > 0) return ofTexts;
+  const decoded = decodeStrictly(programWords, plainValue(program));
+  if (decoded.kind === 'refused') return decoded.problems;
+  const { properties } = decoded.value as ProgramWords;
+  if (properties === undefined || isModulePath(properties)) return [];
+  return [{ path: ['properties'], message: 'expected the path of a module, such as ./checks.ts' }];
+}
+
+/** The mistakes in the words of all programs. They are found before a program is bundled. */
+export function problemsOfPrograms(root: SourceNode): Problem[] {
+  const nodes = nodeAt(root, ['nodes']);
+  const roles = nodes?.kind === 'map' ? [...nodes.entries.keys()] : [];
+  return programsIn(root).flatMap(([name, program]) =>
+    wrongWithProgram(program, roles).map(({ path, message, nearest }) => ({
+      ...placeOf(root, ['roles', name, ...path]),
+      message,
+      ...(nearest !== undefined && { nearest }),
+    })),
+  );
+}

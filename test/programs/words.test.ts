@@ -1,0 +1,95 @@
+/** The words of a program in a scenario: arguments, variables, kinds of observations and properties. */
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { loadScenario } from '../../src/scenario/load.ts';
+import { problemText } from '../../src/scenario/problems.ts';
+import { runScenario, type ScenarioRun } from '../../src/testing/testing.ts';
+import { folderWith, logOf } from '../support/programs.ts';
+
+const orrery = JSON.stringify(join(import.meta.dirname, '../../src/index.ts'));
+const checks = (kind: string): string => `
+  import { always, eventually } from ${orrery};
+  export const small = always('counts stay small', { on: { ${kind}: ({ n }) => n < 3 } });
+  export const two = eventually('two is reached', { on: { ${kind}: ({ n }) => n === 2 } });`;
+const files = {
+  'echo.ts': 'console.log(JSON.stringify([process.argv.slice(2), process.env.A, process.env.B]));',
+  'count.ts': `
+    const say = (kind: string, n: number) => console.log(JSON.stringify({ kind, n }));
+    for (let n = 1; n <= Number(process.env.TO ?? 2); n += 1) setTimeout(() => say('counted', n), n * 1000);
+    say(['put', 'together'].join('-'), 0);`,
+  'checks.ts': checks('counted'),
+  'misspelt.ts': checks('countd'),
+  'empty.ts': 'export const a = 1;',
+};
+
+function fileOf(role: string, rest = 'expect: [{ sometimes: program-log }]', nodes = '1'): string {
+  const text = `name: s\ndraws: 3\nroles:\n  app: ${role}\nnodes: { app: ${nodes} }\n${rest}\nlimits: { virtualTime: 9s }\n`;
+  return join(folderWith({ ...files, 's.yaml': text }), 's.yaml');
+}
+
+async function problemsOf(file: string): Promise<string> {
+  const loaded = await loadScenario({ file, overrides: [], systems: [] });
+  const lines = loaded.kind === 'refused' ? loaded.problems.map(problemText) : [];
+  return lines.join('\n').replaceAll(file, 's.yaml');
+}
+
+const echoed = (run: ScenarioRun, id = 'app-00'): unknown => JSON.parse(logOf(run, id)[0]!);
+
+test('numbers and booleans arrive as they were written, also from --set', async () => {
+  const run = await runScenario(fileOf('{ program: ./echo.ts, args: [007, 1.10, true] }'), {
+    set: { 'roles.app.env.A': 1 },
+  });
+  expect(echoed(run)).toEqual([['007', '1.10', 'true'], '1', null]);
+});
+
+test('placeholders name the node and the nodes that the scenario has', async () => {
+  const args = `['{node}', 'n{index}', '--peers=http://{others.app}:80', '{{node}} {id} {"a":1}']`;
+  const role = `{ program: ./echo.ts, args: ${args}, env: { A: '{nodes.app}', B: '{node}:{index}' } }`;
+  expect(echoed(await runScenario(fileOf(role, undefined, '[0, 2, 11]')), 'app-02')).toEqual([
+    ['app-02', 'n2', '--peers=http://app-00:80,http://app-11:80', '{node} {id} {"a":1}'],
+    'app-00,app-02,app-11',
+    'app-02:2',
+  ]);
+});
+
+test('expectations and faults take kinds that nothing declares', async () => {
+  const rest = `expect: [{ eventually: counted }, { sometimes: put-together }]
+faults: [{ id: cut, at: { observe: counted, where: { n: 1 } }, kill: { app: 1 } }]`;
+  const run = await runScenario(fileOf('{ program: ./count.ts, kinds: [put-together] }', rest));
+  expect(run.verdict).toBe('pass');
+  expect(run.observations.filter(({ kind }) => kind === 'counted').map(({ data }) => data)).toEqual([{ n: 1 }]);
+});
+
+test('the properties of a module judge what a program prints', async () => {
+  const file = fileOf('{ program: ./count.ts, properties: ./checks.ts }', 'expect: [{ eventually: two is reached }]');
+  const classOf = async (to: number): Promise<string> =>
+    (await runScenario(file, { set: { 'roles.app.env.TO': to } })).verdict;
+  expect([await classOf(1), await classOf(2), await classOf(3)]).toEqual(['stalled', 'pass', 'fail']);
+});
+
+test.each([
+  ['{ program: ./ecko.ts }', /^s.yaml:4:3: roles.app: .\/ecko.ts does not exist; did you mean echo.ts\?$/u],
+  ['{ programm: ./echo.ts }', /roles.app.programm: unknown key "programm"; did you mean "program"\?/u],
+  ['{ program: ./echo.ts, args: --fast }', /^s.yaml:4:\d+: roles.app.args: expected a list/u],
+  ['{ program: ./echo.ts, env: { A: {node} } }', /roles.app.env.A: expected a text: put \{node\} in quotes$/u],
+  ['{ program: ./echo.ts, env: { A: } }', /roles.app.env.A: has no value: write ''/u],
+  ["{ program: ./echo.ts, args: ['{nodes.ap}'] }", /args.0: unknown placeholder .*did you mean "\{nodes.app\}"\?$/u],
+  ["{ program: ./echo.ts, args: ['{indx}'] }", /did you mean "\{index\}"\?$/u],
+  [
+    '{ program: ./count.ts, properties: ./check.ts }',
+    /properties: .\/check.ts does not exist; did you mean checks.ts/u,
+  ],
+  ['{ program: ./count.ts, properties: ./empty.ts }', /properties: .\/empty.ts exports no property: write/u],
+  ['{ program: ./count.ts, properties: ./misspelt.ts }', /misspelt.ts: .* watches "countd".*did you mean "counted"/u],
+])('%s is refused', async (role, words) => {
+  expect(await problemsOf(fileOf(role))).toMatch(words);
+});
+
+test.each([
+  'expect: [{ sometimes: countd }]',
+  'expect: [{ sometimes: counted }]\nfaults: [{ id: cut, at: { observe: countd }, kill: { app: 1 } }]',
+  'expect: [{ sometimes: counted }]\nchaos: { until: 5s, atOnce: { app: 1 }, at: [countd] }',
+])('a misspelt kind is refused in %s', async (rest) => {
+  const words = /unknown \w+ "countd": no program has that text .*`kinds`\); did you mean "counted"\?/u;
+  expect(await problemsOf(fileOf('{ program: ./count.ts }', rest))).toMatch(words);
+});
