@@ -1,6 +1,7 @@
 /** All simulated bindings, and the modules that take the place of Node's own. */
 import type { Makers } from '../runtime/runtime.ts';
 import { addressBindings } from './addresses.ts';
+import { cryptoBindings } from './crypto/binding.ts';
 import { dnsBindings } from './dns.ts';
 import { fetchModules } from './fetch.ts';
 import { httpBindings } from './http.ts';
@@ -8,15 +9,18 @@ import { loopBindings } from './loop.ts';
 import { processBindings, processModules } from './process.ts';
 import { tcpBindings } from './tcp.ts';
 import { valueBindings } from './values.ts';
+import { zlibBindings } from './zlib.ts';
 
 export const bindings: Makers = {
   ...addressBindings,
+  ...cryptoBindings,
   ...dnsBindings,
   ...httpBindings,
   ...loopBindings,
   ...processBindings,
   ...tcpBindings,
   ...valueBindings,
+  ...zlibBindings,
 };
 
 export const modules: Makers = {

@@ -46,3 +46,35 @@ export function completedBinding(runtime: Runtime, name: string, members: object
   };
   return Object.setPrototypeOf(members, new Proxy({}, { get })) as object;
 }
+
+type Class = new (...given: never[]) => object;
+
+/** The methods and getters of `source` and of its prototypes, on a new object of the realm. */
+export function lentPrototype({ realm }: Runtime, source: object): object {
+  const prototype = realm.adopt({});
+  for (let from = source; from !== Object.prototype; from = Object.getPrototypeOf(from) as object) {
+    for (const [name, { value, get }] of Object.entries(Object.getOwnPropertyDescriptors(from))) {
+      if (name === 'constructor' || Object.hasOwn(prototype, name)) continue;
+      const member = get === undefined ? { value, writable: true } : { get: realm.lend(get, name) };
+      if (typeof value === 'function') member.value = realm.lend(value as Call, name);
+      Object.defineProperty(prototype, name, { ...member, configurable: true });
+    }
+  }
+  return prototype;
+}
+
+/** A class of the realm whose instances are made by `Source`, which may be native, and whose methods are lent. */
+export function lentClass<Source extends Class>(runtime: Runtime, Source: Source): Source {
+  const { realm } = runtime;
+  const Own: Call = realm.own(function (this: object, ...given: never[]): object {
+    try {
+      return Object.setPrototypeOf(Reflect.construct(Source, given, Own), Object.getPrototypeOf(this) as object);
+    } catch (error) {
+      throw realm.adopt(error);
+    }
+  });
+  Object.defineProperty(Own, 'name', { value: Source.name });
+  Own.prototype = lentPrototype(runtime, Source.prototype as object);
+  Object.defineProperty(Own.prototype, 'constructor', { value: Own, writable: true, configurable: true });
+  return Own as Call & Source;
+}

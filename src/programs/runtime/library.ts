@@ -27,6 +27,11 @@ export class Library {
     });
   }
 
+  /** The built-ins of the realm as they were before the program could change them. */
+  get primordials(): typeof globalThis {
+    return this.#primordials as typeof globalThis;
+  }
+
   /** Runs one of the scripts that Node has for each context, and gives its exports. */
   runForContext(
     name: string,
