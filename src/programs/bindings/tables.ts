@@ -7,6 +7,7 @@ import { fetchModules } from './fetch.ts';
 import { httpBindings } from './http.ts';
 import { loopBindings } from './loop.ts';
 import { processBindings, processModules } from './process.ts';
+import { scriptBindings, scriptModules } from './scripts.ts';
 import { tcpBindings } from './tcp.ts';
 import { valueBindings } from './values.ts';
 import { zlibBindings } from './zlib.ts';
@@ -18,6 +19,7 @@ export const bindings: Makers = {
   ...httpBindings,
   ...loopBindings,
   ...processBindings,
+  ...scriptBindings,
   ...tcpBindings,
   ...valueBindings,
   ...zlibBindings,
@@ -26,4 +28,5 @@ export const bindings: Makers = {
 export const modules: Makers = {
   ...fetchModules,
   ...processModules,
+  ...scriptModules,
 };

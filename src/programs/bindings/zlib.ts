@@ -27,8 +27,8 @@ function streamClass({ loop }: Runtime, Native: NativeClass): new (mode?: number
     #failure: Failure | undefined;
 
     constructor(...mode: [number?]) {
-      this.#native = new Native(...mode);
-      this.#native.onerror = (...failure) => void (this.#failure = failure);
+      const onerror = (...failure: Failure): void => void (this.#failure = failure);
+      this.#native = Object.assign(new Native(...mode), { onerror });
     }
 
     init(...given: unknown[]): unknown {

@@ -1,5 +1,5 @@
 /** Bindings are Node's way to native code. Those of a simulated process have nothing that was not simulated or lent. */
-import { realBinding, type Members } from './internals.ts';
+import { realBinding } from './internals.ts';
 import type { Call } from './realm.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -31,9 +31,12 @@ function blankOf(runtime: Runtime, title: string, real: unknown): unknown {
     return realm.adopt(Reflect.construct(real.constructor, [Reflect.get(real, 'length')]) as unknown);
   }
   if (Array.isArray(real)) return realm.adopt(real.map((item) => blankOf(runtime, title, item)));
-  const entries = Object.getOwnPropertyNames(real).map((key) => [key, (real as Members)[key]] as const);
-  const constants = entries.filter(([, value]) => typeof value !== 'object' && typeof value !== 'function');
-  return realm.adopt(Object.fromEntries(constants));
+  const copy = Object.getPrototypeOf(real) === null ? (Object.create(null) as object) : realm.adopt({});
+  for (const [key, { value, enumerable, writable }] of Object.entries(Object.getOwnPropertyDescriptors(real))) {
+    const member = { value: blankOf(runtime, `${title}.${key}`, value), enumerable, writable };
+    Object.defineProperty(copy, key, { ...member, configurable: writable } as PropertyDescriptor);
+  }
+  return copy;
 }
 
 /** Completes a binding with the constants of the real one, arrays of zeros, and functions that refuse. */

@@ -71,8 +71,15 @@ for (const [{ publicKey, privateKey }, hash, options] of signers) {
   const secret = { key: privateKey.export({ format: 'pem', type: 'pkcs8' }), ...options };
   const signatures = [crypto.sign(hash, text, secret), await promisify(crypto.sign)(hash, text, secret)];
   if (hash !== null) signatures.push(crypto.createSign(hash).update('a mes').update('73616765', 'hex').sign(secret));
-  const valid = signatures.map((one) => one instanceof Buffer && crypto.verify(hash, text, { key: publicKey, ...options }, one));
-  console.log(publicKey.asymmetricKeyType, publicKey.asymmetricKeyDetails, valid, signatures[0].equals(signatures[1]) || options);
+  const valid = signatures.map(
+    (one) => one instanceof Buffer && crypto.verify(hash, text, { key: publicKey, ...options }, one),
+  );
+  console.log(
+    publicKey.asymmetricKeyType,
+    publicKey.asymmetricKeyDetails,
+    valid,
+    signatures[0].equals(signatures[1]) || options,
+  );
 }
 for (const options of [{}, { oaepHash: 'sha256', oaepLabel: key }]) {
   const sealed = crypto.publicEncrypt({ key: rsa.publicKey, ...options }, text);
@@ -104,7 +111,12 @@ for (const make of [() => crypto.createECDH('secp256k1'), () => crypto.getDiffie
 }
 await show('certificate', () => {
   const parsed = new crypto.X509Certificate(certificate);
-  return [parsed.subject, parsed.validToDate instanceof Date, parsed.verify(parsed.publicKey), parsed.checkIssued(parsed)];
+  return [
+    parsed.subject,
+    parsed.validToDate instanceof Date,
+    parsed.verify(parsed.publicKey),
+    parsed.checkIssued(parsed),
+  ];
 });
 
 await show('digest', async () => Buffer.from(await subtle.digest('SHA-256', text)));
@@ -131,6 +143,10 @@ for (const algorithm of [
   await show('damaged', () => subtle.decrypt(algorithm, made.privateKey ?? made, sealed.slice(1)));
 }
 await show('derive', async () => {
-  const { publicKey, privateKey } = await subtle.generateKey({ name: 'ECDH', namedCurve: 'P-384' }, false, ['deriveKey']);
-  return subtle.deriveKey({ name: 'ECDH', public: publicKey }, privateKey, { name: 'AES-CTR', length: 128 }, true, ['encrypt']);
+  const { publicKey, privateKey } = await subtle.generateKey({ name: 'ECDH', namedCurve: 'P-384' }, false, [
+    'deriveKey',
+  ]);
+  return subtle.deriveKey({ name: 'ECDH', public: publicKey }, privateKey, { name: 'AES-CTR', length: 128 }, true, [
+    'encrypt',
+  ]);
 });

@@ -9,7 +9,8 @@ import { drawOf, refuseStoredKeys, viewOf } from './native.ts';
 import { bytesOf, drawPrime, numberOf } from './numbers.ts';
 import { schemeMembers, schemePlans } from './random-schemes.ts';
 
-const pureFunctions = `getSSLCiphers getCiphers getCipherInfo ECDHConvertKey getCurves getHashes getCachedAliases getMacs
+const pureFunctions =
+  `getSSLCiphers getCiphers getCipherInfo ECDHConvertKey getCurves getHashes getCachedAliases getMacs
   getCachedMacAliases oneShotDigest getPqcKeyTypes certVerifySpkac certExportPublicKey certExportChallenge
   timingSafeEqual getFipsCrypto getFipsCryptoGeneration getOpenSSLSecLevelCrypto`.split(/\s+/u);
 const pureWithKeys = ['privateDecrypt', 'privateEncrypt', 'publicDecrypt'];

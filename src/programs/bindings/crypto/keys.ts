@@ -50,14 +50,17 @@ export class Keys {
         kept.set(this, realm.adopt(slotsOf(...given)));
       });
     const KeyObject = baseClass(this.#keyObjects, (handle: KeyHandle) => [handle.getKeyType(), handle]);
-    const WebKey = baseClass(this.#webKeys, (handle: KeyHandle | undefined, algorithm, usages, extractable, ...more) => [
-      handle?.getKeyType(),
-      extractable,
-      algorithm,
-      usages,
-      handle,
-      ...more,
-    ]);
+    const WebKey = baseClass(
+      this.#webKeys,
+      (handle: KeyHandle | undefined, algorithm, usages, extractable, ...more) => [
+        handle?.getKeyType(),
+        extractable,
+        algorithm,
+        usages,
+        handle,
+        ...more,
+      ],
+    );
     return {
       KeyObjectHandle: this.#Handle,
       createNativeKeyObjectClass: (make: (Base: unknown) => unknown) => make(KeyObject),
@@ -137,7 +140,11 @@ function encoded(handle: KeyHandle, encoding: readonly unknown[]): unknown {
   const isCurve = handle.getAsymmetricKeyType() === 'ec';
   if (format === undefined) return handle;
   if (format === native()['kKeyFormatJWK']) return handle.exportJwk({}, false);
-  if (format === native()['kKeyFormatRawPublic']) return isCurve ? handle.exportECPublicRaw(type) : handle.rawPublicKey();
-  if (format === native()['kKeyFormatRawPrivate']) return isCurve ? handle.exportECPrivateRaw() : handle.rawPrivateKey();
+  if (format === native()['kKeyFormatRawPublic']) {
+    return isCurve ? handle.exportECPublicRaw(type) : handle.rawPublicKey();
+  }
+  if (format === native()['kKeyFormatRawPrivate']) {
+    return isCurve ? handle.exportECPrivateRaw() : handle.rawPrivateKey();
+  }
   return handle.export(...encoding);
 }

@@ -7,8 +7,19 @@ import { lentClass } from '../../runtime/binding.ts';
 import type { Runtime } from '../../runtime/runtime.ts';
 import { derOf, drawScalar, ecdsaSignature } from './curves.ts';
 import { nativePlan, type Plan } from './jobs.ts';
-import { drawOf, handleOf, keyArguments, knownCurve, native, needKeyFormats, refuseStoredKeys, viewOf } from './native.ts';
-import type { KeyAgreement, KeyHandle, NativeCrypto } from './native.ts';
+import {
+  drawOf,
+  handleOf,
+  keyArguments,
+  knownCurve,
+  native,
+  needKeyFormats,
+  refuseStoredKeys,
+  viewOf,
+  type KeyAgreement,
+  type KeyHandle,
+  type NativeCrypto,
+} from './native.ts';
 import { bytesOf, drawBelow, numberOf } from './numbers.ts';
 import { oaepBlock, pkcs1Block, pssBlock } from './rsa.ts';
 
