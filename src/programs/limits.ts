@@ -4,6 +4,10 @@ export const programLimits = {
   journalBytesMax: 128 * 1024 * 1024,
   /** Processes that stay in memory for one node id. `--pure` and `--twice` step two of them in turn. */
   processesOfNodeMax: 2,
+  /** The file of one bundle in a run folder. */
+  storedBundleBytesMax: 64 * 1024 * 1024,
+  /** Bundles that are kept between commands. */
+  cachedBundlesMax: 256,
   /** Turns of the event loop in one step. A loop that has more to do goes on after `busyPauseUs`. */
   turnsPerStepMax: 256,
   busyPauseUs: 1_000,

@@ -1,28 +1,43 @@
 /** The way into this folder: from the file of a program to its role. */
 import { hash } from 'node:crypto';
 import type { RoleDefinition } from '../actors/define.ts';
+import { encode, type ValueMap } from '../kernel/codec.ts';
 import type { Property } from '../kernel/properties.ts';
-import { makeBundle } from './bundle/make.ts';
+import { findCode, type ProgramCode } from './bundle/find.ts';
+import { storedBytesOf } from './bundle/stored.ts';
 import type { Program, ProgramOptions } from './program.ts';
 import { programRole } from './role.ts';
+
+/** What ids and run folders need of a program. */
+export interface KnownProgram {
+  readonly code: ProgramCode;
+  /** Names the bundle, the options, and the version of Node, whose library the program runs on. */
+  readonly digest: Uint8Array;
+  /** Its file in a run folder, from where `source` leads to its first file. Undefined if it is too large. */
+  readonly storedBytes: (source: string) => Uint8Array | undefined;
+}
 
 export interface LoadedProgram {
   readonly program: Program;
   readonly role: RoleDefinition;
-  /** Names the bundle and the options. */
-  readonly digest: Uint8Array;
+  readonly known: KnownProgram;
 }
 
-/** The program in `file`, or what is wrong with it, as the end of a sentence. */
+function knownProgram(code: ProgramCode, options: ProgramOptions): KnownProgram {
+  const digest = new Uint8Array(hash('sha256', encode([code.digest, options as ValueMap, process.version]), 'buffer'));
+  return { code, digest, storedBytes: (source) => storedBytesOf({ ...code, source }) };
+}
+
+/** The program in `file`, or what is wrong with it, as the end of a sentence. Its files are added to `inputs`. */
 export async function loadProgram(
   name: string,
   file: string,
   options: ProgramOptions,
   properties: readonly Property[] = [],
+  inputs = new Set<string>(),
 ): Promise<LoadedProgram | string> {
-  const bundle = await makeBundle(file);
-  if (typeof bundle === 'string') return bundle;
-  const program = { bundle, options };
-  const digest = new Uint8Array(hash('sha256', JSON.stringify(program), 'buffer'));
-  return { program, role: programRole(name, program, properties), digest };
+  const code = await findCode(file, inputs);
+  if (typeof code === 'string') return code;
+  const program = { bundle: code.bundle, options };
+  return { program, role: programRole(name, program, properties), known: knownProgram(code, options) };
 }

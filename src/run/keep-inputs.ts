@@ -12,6 +12,7 @@ import { isProgramPath } from '../scenario/program-roles.ts';
 import { programOf } from '../scenario/programs.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { copiesOfPrograms } from '../scenario/stored-programs.ts';
 import { copiesOfRoles } from '../scenario/stored-roles.ts';
 import { toYaml } from '../scenario/write.ts';
 import { recordingName } from '../simulator/recording.ts';
@@ -44,7 +45,8 @@ export function keepInputs(
     folder.path,
     scenarioFile,
   );
-  for (const { name, bytes } of roles.files) folder.writeInput(name, bytes);
+  const programs = copiesOfPrograms(roleFiles, folder.path);
+  for (const { name, bytes } of [...roles.files, ...programs.files]) folder.writeInput(name, bytes);
   const opening = programOf(files)?.opening;
   if (opening !== undefined) {
     const answers = new AnswersInFolder(folder.writtenPath);
@@ -69,7 +71,7 @@ export function keepInputs(
     toYaml(
       {
         ...seen,
-        roles: { ...seen.roles, ...roles.paths },
+        roles: { ...seen.roles, ...roles.paths, ...programs.paths },
         ...(recording === undefined ? {} : { recording: `./${runFiles.recording}` }),
         ...(own.length === 0 || !isSmall || hasModelBeside(scenario, scenarioFile, files)
           ? {}
@@ -78,5 +80,5 @@ export function keepInputs(
       registry,
     ),
   );
-  return isSmall ? roles.notes : [...roles.notes, tooLarge];
+  return [...roles.notes, ...programs.notes, ...(isSmall ? [] : [tooLarge])];
 }

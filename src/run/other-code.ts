@@ -22,11 +22,17 @@ export function isMadeByOtherCode(
   return runId(scenario, roleFilesOf(scenario, file), data) !== verdict.id;
 }
 
+/** Says that the programs of a run were on another version of Node than this one, as a sentence without a full stop. */
+export function otherNodeWords({ node }: Pick<OpenRun['verdict'], 'node'>): string | undefined {
+  if (node === undefined || node === process.version) return undefined;
+  return `the programs of this run were on Node ${node}, and this is Node ${process.version}, whose library may differ`;
+}
+
 /** The result of a replay that found a difference in a run made by other code. `folder` is how the user names it. */
 export function endOfOtherCode({ verdict }: Pick<OpenRun, 'verdict'>, folder: string, difference: Finding): RunResult {
   const reason =
     'this run was made by another version of Orrery, its role files or its scenario, and is not repeated bit for bit';
-  const message = `${reason}: ${difference.message}`;
+  const message = `${otherNodeWords(verdict) ?? reason}: ${difference.message}`;
   const replay = againLine(folder);
   return {
     verdict: { ...verdict, verdict: 'invalid', findings: [{ ...difference, class: 'invalid', message }], replay },

@@ -15,12 +15,13 @@ import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { dataSourceOf } from '../scenario/data/data-sources.ts';
 import { digestOfFile } from '../scenario/prepare.ts';
+import { notesOnStoredPrograms } from '../scenario/stored-programs.ts';
 import { findingOfDifference } from './difference.ts';
 import { firstUnfoldedRecord } from './fold-trace.ts';
 import { firstJournalDifference } from './folder/journal.ts';
 import { againLine, openRunFolder, type OpenRun } from './folder/open.ts';
 import { replayLive } from './live/replay-live.ts';
-import { endOfOtherCode, isMadeByOtherCode } from './other-code.ts';
+import { endOfOtherCode, isMadeByOtherCode, otherNodeWords } from './other-code.ts';
 import type { RunResult } from './result.ts';
 import { simulateScenario } from './simulate.ts';
 import { castOfSimulated } from './stored-cast.ts';
@@ -39,11 +40,15 @@ export async function replayFolder(
     const scenario = await loadAgain(stored, systems, request.dataFolder);
     requireSameModels(stored, scenario, folder);
     if (stored.verdict.world !== 'sim') return await replayLive(stored, scenario, request, folder);
+    for (const note of notesOnPrograms(stored, scenario)) request.onNote?.(note);
     const result = await executeAgain(scenario, request, again, folder);
     // A replay that could not continue, for example because a stored answer is missing, has shown no difference.
     if (result.verdict.partial === true || result.verdict.verdict === 'invalid') return { ...result, folder: null };
     const difference = compare(stored, again) ?? foldAgain(stored, scenario);
-    if (difference !== undefined && isMadeByOtherCode(stored, scenario)) {
+    if (
+      difference !== undefined &&
+      (otherNodeWords(stored.verdict) !== undefined || isMadeByOtherCode(stored, scenario))
+    ) {
       return endOfOtherCode(stored, folder, difference);
     }
     return withDifference(result, difference);
@@ -51,6 +56,13 @@ export async function replayFolder(
     stored.close();
     place.remove();
   }
+}
+
+/** Says which programs are replayed, and on which Node, where that is not what the user may expect. */
+function notesOnPrograms({ verdict }: OpenRun, { scenario, file }: StoredScenario): string[] {
+  const [ofPrograms] = notesOnStoredPrograms(scenario.roles, file);
+  const ofNode = otherNodeWords(verdict);
+  return [ofPrograms ?? [], ofNode === undefined ? [] : `Note that ${ofNode}.`].flat();
 }
 
 /** A run folder has no copy of a language model, only the digest of its manifest. */

@@ -14,6 +14,8 @@ import type { RunOptions } from './result.ts';
 /** The options of a replay, besides its folder. */
 export type ReplayRequest = Pick<RunOptions, 'signal' | 'onProgress' | 'replayLine' | 'breakPoint'> & {
   readonly dataFolder: string | undefined;
+  /** Is told, before the replay begins, what may make it differ from the user's expectation. */
+  readonly onNote?: (sentence: string) => void;
 };
 
 /** The scenario of a stored run, with its roles and data. */

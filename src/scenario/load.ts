@@ -24,7 +24,7 @@ import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
 import { unknownKindsOf, type KindsKnown } from './observation-kinds.ts';
 import { withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
-import { pathOfRole, programAt, isProgramPath } from './program-roles.ts';
+import { fileOfRole, pathOfRole, programAt, isProgramPath } from './program-roles.ts';
 import { problemsOfPrograms, type ProgramWords } from './program-words.ts';
 import { RegistryClash, createRegistry, printedKindsIn, vocabularyOf, type Registry } from './registry.ts';
 import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
@@ -33,6 +33,7 @@ import type { ResolvedScenario } from './resolved.ts';
 import { importModules, importRole, ownRolesOf, propertiesIn, textsOfRoles } from './role-files.ts';
 import { notesOnVersions, versionFilesIn } from './role-versions.ts';
 import { nodeAt, parseSource, placeOf, plainValue, positionOf, type SourceNode } from './source.ts';
+import { currentProgram, notesOnStoredPrograms } from './stored-programs.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
 import { switchedIn, type Variables } from './switches.ts';
 import { adviceOf, idleKeysOf, warningText } from './warnings.ts';
@@ -166,6 +167,7 @@ async function loadAmong(
     notes: [
       ...seedNotes(request.seed, scenario.seed),
       ...notesOnStoredRoles(scenario.roles, file),
+      ...notesOnStoredPrograms(scenario.roles, file),
       ...idleKeys.map(warningText),
       ...(resolution.notes ?? []),
       ...adviceOf(scenario, registry, resolution.root),
@@ -326,7 +328,7 @@ async function loadVersions(root: SourceNode, { file, refuseModule }: LoadReques
     const refusal = refuseModule?.(path);
     if (refusal !== undefined) return refused(place.at, place.path, refusal);
     const imported = await importRole(resolve(dirname(file), path), title);
-    if (typeof imported === 'string') return refused(place.at, place.path, `${path} ${imported}`);
+    if (typeof imported === 'string') return refused(place.at, place.path, `${fileOfRole(path)} ${imported}`);
     roles.push(imported);
   }
   return { kind: 'loaded', roles };
@@ -441,6 +443,7 @@ export function withRolesSeenFrom(
   // A copy in a run folder is replaced by its original, where a bug will be fixed.
   const originalOf = (path: string): string => {
     const absolute = resolve(dirname(scenarioFile), path);
+    if (isProgramPath(path)) return currentProgram(absolute);
     const stored = storedRolesAt(absolute);
     return (stored === undefined ? undefined : unchangedOriginal(absolute, stored)) ?? absolute;
   };

@@ -29,7 +29,8 @@ import { isUsable } from './misplaced-keys.ts';
 import { withOverride, withSeed } from './overrides.ts';
 import { withPlacedSections } from './placed-sections.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
-import { pathOfRole } from './program-roles.ts';
+import { checkPrograms } from './program-refusals.ts';
+import { fileOfRole, pathOfRole } from './program-roles.ts';
 import { withProgramTexts, type ProgramWords } from './program-words.ts';
 import { checkRadioUse, resolveRadio, type RadioWords } from './radio.ts';
 import { dataFolderKey, vocabularyOf, youngerKey, type Registry } from './registry.ts';
@@ -198,6 +199,7 @@ class Resolver {
       stalledAfterUs: this.#stalledAfter(words),
     };
     this.#checkDatagrams(scenario, vocabulary);
+    checkPrograms(scenario, this.#options.isDeployed === true, this.#registry, this.#report);
     checkRadioUse(scenario, vocabulary, (message) => this.#report([youngerKey('radio', this.#registry)], message));
     checkTogether(environment, scenario.faults, virtualTimeMaxUs, context);
     if (scenario.reseed.some(({ atUs }) => atUs > virtualTimeMaxUs)) {
@@ -220,7 +222,7 @@ class Resolver {
   #versionFiles(): (readonly [title: string, path: string])[] {
     return versionFilesIn(this.#root).map(({ title, path, keys }) => {
       const wrong = wrongWithVersion(title, this.#registry);
-      if (wrong !== undefined) this.#report(keys, `${path} ${wrong}`);
+      if (wrong !== undefined) this.#report(keys, `${fileOfRole(path)} ${wrong}`);
       return [title, path];
     });
   }

@@ -16,7 +16,7 @@ import type { Property } from '../kernel/properties.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { fileNear, importWords } from './import-words.ts';
 import { findMovedModules } from './moved-modules.ts';
-import { importedProgram, importProgram, isProgramPath, programAt } from './program-roles.ts';
+import { fileOfRole, importedProgram, importProgram, isProgramPath, programAt } from './program-roles.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { addressOfStored } from './stored-role-imports.ts';
 import { filesNamedBy, isInside, sourceRoot, storedRolesAt, unchangedOriginal } from './stored-roles.ts';
@@ -188,7 +188,7 @@ function moduleAt(path: string): FoundModule | undefined {
 /** A role that was imported before, when its scenario was loaded. Throws for one that is not there any more. */
 export async function importKnownRole(path: string, name: string, modules?: Modules): Promise<RoleDefinition> {
   const role = await importRole(path, name, modules);
-  if (typeof role === 'string') throw new Error(`${path} ${role}`);
+  if (typeof role === 'string') throw new Error(`${fileOfRole(path)} ${role}`);
   return role;
 }
 

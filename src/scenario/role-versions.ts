@@ -14,6 +14,8 @@ import { isModulePath, readTitle, titleOf } from '../kernel/modules.ts';
 import type { SectionDefinition } from '../protocols/define.ts';
 import { ownAdversary, ownMeasure, ownSection, ownTask } from './own-parts.ts';
 import type { KeyPath } from './problems.ts';
+import { pathOfRole } from './program-roles.ts';
+import type { ProgramWords } from './program-words.ts';
 import type { Registry } from './registry.ts';
 import { nodeAt, plainValue, type SourceEntry, type SourceNode } from './source.ts';
 
@@ -30,6 +32,12 @@ const entriesOf = (node: SourceNode | undefined): ReadonlyMap<string, SourceEntr
 
 const textOf = (node: SourceNode | undefined): string => (node?.kind === 'scalar' ? String(node.value) : '');
 
+/** The words of a role that is a program. Another version of it is a program with the same options. */
+const programIn = (node: SourceNode | undefined): ProgramWords | undefined =>
+  node?.kind === 'map' && node.entries.has('program')
+    ? { ...(plainValue(node) as object), program: textOf(nodeAt(node, ['program'])) }
+    : undefined;
+
 /** The versions that a file names, in the order of their titles. They are needed before it can be decoded. */
 export function versionFilesIn(root: SourceNode): VersionFile[] {
   const files = new Map<string, VersionFile>();
@@ -39,11 +47,14 @@ export function versionFilesIn(root: SourceNode): VersionFile[] {
     if (!isModulePath(path)) continue;
     for (const name of rolesSelected(nodeAt(fault, ['upgrade', 'nodes']), root)) {
       const title = titleOf({ name, versionFile: path });
-      files.set(title, { title, path, keys: ['faults', index, 'upgrade', 'to'] });
+      const first = programIn(nodeAt(root, ['roles', name]));
+      const version = first === undefined ? path : pathOfRole({ ...first, program: path });
+      files.set(title, { title, path: version, keys: ['faults', index, 'upgrade', 'to'] });
     }
   }
   for (const [title, { node }] of entriesOf(nodeAt(root, ['roles']))) {
-    if (readTitle(title) !== undefined) files.set(title, { title, path: textOf(node), keys: ['roles', title] });
+    if (readTitle(title) === undefined) continue;
+    files.set(title, { title, path: pathOfRole(programIn(node) ?? textOf(node)), keys: ['roles', title] });
   }
   return [...files.keys()].sort().map((title) => files.get(title)!);
 }

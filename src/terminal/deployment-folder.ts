@@ -10,6 +10,7 @@ import { orRefuse } from '../platform/refused.ts';
 import { createFile, isDraft } from '../platform/whole-file.ts';
 import { loadScenario, type Loaded } from '../scenario/load.ts';
 import { problemText } from '../scenario/problems.ts';
+import { programsAmong } from '../scenario/program-roles.ts';
 import { CommandRefused } from './command-refused.ts';
 import { recordName } from './deployment-record.ts';
 import { exitCodes } from './exit-codes.ts';
@@ -24,6 +25,10 @@ export async function loadForDeployment(
 ): Promise<Extract<Loaded, { kind: 'loaded' }>> {
   const { systems } = await engine();
   const loaded = await loadScenario({ file, overrides: flags.set, systems, isDeployed: purpose === 'network' });
+  if (loaded.kind === 'loaded' && programsAmong(loaded.scenario.roles).length > 0) {
+    const advice = 'run `orrery hunt` on each machine, with its own --seeds';
+    throw new CommandRefused(`${file} has programs, which the workers of a queue do not run: ${advice}`);
+  }
   if (loaded.kind === 'loaded') {
     for (const note of loaded.notes) terminal.words(note);
     return loaded;

@@ -29,4 +29,6 @@ export interface Engine {
 /** Options that a replay does not take from the folder. */
 export type ReplayOptions = Pick<RunOptions, 'signal' | 'onProgress' | 'replayLine' | 'breakPoint'> & {
   readonly dataFolder: string | undefined;
+  /** Is told, before the replay begins, that it has other programs or another Node than the project. */
+  readonly onNote?: (sentence: string) => void;
 };

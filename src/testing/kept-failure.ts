@@ -18,6 +18,7 @@ import { toHex } from '../kernel/bytes.ts';
 import { counted, shellWord } from '../kernel/plain-words.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { withRolesSeenFrom } from '../scenario/load.ts';
+import { fileOfRole } from '../scenario/program-roles.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { ScenarioRun } from './run-scenario.ts';
 import type { ScenarioFailed } from './scenario-property.ts';
@@ -99,7 +100,7 @@ function digestOf(scenario: ResolvedScenario): string {
 
 /** A scenario file can only name role files, so a role that the test passed in gets a note. */
 function noteOnRole(role: string, path: string | undefined): string {
-  if (path !== undefined) return `The test gave the role ${role} itself, in the place of ${path}.`;
+  if (path !== undefined) return `The test gave the role ${role} itself, in the place of ${fileOfRole(path)}.`;
   const shipped = builtinRoles.some(({ name }) => name === role);
   if (shipped) return `The test gave a role ${role} of its own in the place of the built-in one, which the file means.`;
   return `The test gave the role ${role} itself: the file runs once it says "roles: { ${role}: ./FILE.ts }".`;

@@ -10,6 +10,7 @@ import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { problemText } from '../../scenario/problems.ts';
+import { isProgramPath } from '../../scenario/program-roles.ts';
 import { openScenario } from '../../scenario/resolve.ts';
 import { roleFileDigest } from '../../scenario/role-files.ts';
 import { nodeAt, plainValue } from '../../scenario/source.ts';
@@ -37,6 +38,10 @@ export function queuedWork(code: string, scenario: HuntScenario, folder: string)
   const { name, digest, text, overrides, data } = scenario;
   const file = relative(folder, resolve(folder, scenario.file));
   const isInside = file !== '' && !isAbsolute(file) && !file.startsWith('..');
+  if (scenario.roleFiles.some(({ path }) => isProgramPath(path))) {
+    const reason = 'has programs, and the workers of a queue may have other packages or another Node';
+    throw new QueueRefused(`${scenario.file} ${reason}: hunt without a queue, and give each machine its own --seeds`);
+  }
   if (!isInside && scenario.roleFiles.length > 0) {
     throw new QueueRefused(
       `${scenario.file} has its own role files, so it must be inside the working folder, which every worker has`,

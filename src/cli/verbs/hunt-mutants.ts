@@ -61,6 +61,10 @@ export async function huntMutants(
       `--mutate ${flags.mutate}: there is no such role; expected one of ${[...roles.keys()].join(', ')}`,
     );
   }
+  if (role.isProgram === true) {
+    const advice = 'plant a bug in a copy of the program, and hunt that';
+    throw new CommandRefused(`--mutate ${role.name}: mutants change a role's chart, and a program has none; ${advice}`);
+  }
   const report = await reportOf(planned.plan, { role, roles, dataFolder }, flags, terminal);
   if (flags.coverage !== undefined) writeCoverage(flags.coverage, report.coverage);
   if (flags.json === true) terminal.result(printableJson(mutantJson(report)));

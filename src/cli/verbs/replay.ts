@@ -49,6 +49,7 @@ async function replayFolder(
     const result = await replayThere(path, systems, {
       dataFolder: dataFoldersOf(terminal.environment),
       signal: terminal.interrupted,
+      onNote: (sentence) => terminal.words(sentence),
       onProgress: stop === undefined ? progress.show : () => {},
       replayLine: `npx orrery replay ${shellWord(path)}`,
       ...(stop === undefined ? {} : { breakPoint: stop.breakPoint }),

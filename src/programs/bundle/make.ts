@@ -19,8 +19,14 @@ const builtIns: Plugin = {
   },
 };
 
-/** The bundle of the program in `file`, or what is wrong with it, as the end of a sentence. */
-export async function makeBundle(file: string): Promise<Bundle | string> {
+/** A build that fails has no list of its inputs, and `--watch` needs one then too. */
+const notingInputs = (inputs: Set<string>): Plugin => ({
+  name: 'inputs',
+  setup: (bundler) => bundler.onLoad({ filter: /./, namespace: 'file' }, ({ path }) => void inputs.add(path)),
+});
+
+/** The bundle of the program in `file`, or what is wrong with it, as the end of a sentence. It fills `inputs`. */
+export async function makeBundle(file: string, inputs: Set<string>): Promise<Bundle | string> {
   const main = `${programFolder}/${basename(file)}`;
   try {
     const { outputFiles } = await build({
@@ -40,7 +46,7 @@ export async function makeBundle(file: string): Promise<Bundle | string> {
       banner: { js: "(async function (require) { 'use strict';" },
       footer: { js: '})' },
       define: { 'import.meta.url': JSON.stringify(`file://${main}`) },
-      plugins: [builtIns],
+      plugins: [builtIns, notingInputs(inputs)],
       logLevel: 'silent',
     });
     const textOf = (name: string): string => outputFiles.find(({ path }) => path.endsWith(name))!.text;

@@ -23,6 +23,7 @@ import { answersFolder } from '../../platform/programs/kept-answers.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { isDraft } from '../../platform/whole-file.ts';
 import { checkpointFile, checkpointsFolder } from '../../protocols/checkpoints.ts';
+import { programsFolder } from '../../scenario/stored-programs.ts';
 import { rolesFolder } from '../../scenario/stored-roles.ts';
 import { againFrom, finishKilled } from './killed.ts';
 import { linkTo } from './links.ts';
@@ -81,6 +82,7 @@ const ownNames = new Set<string>([
   checkpointsFolder,
   nodesFolder,
   rolesFolder,
+  programsFolder,
   answersFolder,
   dataFolder,
   lockFileName,
@@ -96,7 +98,7 @@ const remnantNames = [runFiles.journal, traceFileNames.trace.records];
  * Folders with these names count as ours only next to a resolved scenario or a lock file; their contents are not
  * checked.
  */
-const folderNames = new Set<string>([checkpointsFolder, answersFolder, rolesFolder, dataFolder]);
+const folderNames = new Set<string>([checkpointsFolder, answersFolder, rolesFolder, programsFolder, dataFolder]);
 
 /** Where a run is written, and which links will point to it. */
 export interface RunPaths {

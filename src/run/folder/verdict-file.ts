@@ -93,6 +93,8 @@ export const VerdictFile = Schema.Struct({
       }),
     ),
   ),
+  /** Present when the run has programs: the version of Node, whose library they ran on. */
+  node: Schema.optionalKey(Schema.String.check(Schema.isPattern(/^v[\w.+-]{1,64}$/u))),
   /** Present when the run was cut short. */
   partial: Schema.optionalKey(Schema.Literal(true)),
 });

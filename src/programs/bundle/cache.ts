@@ -1,0 +1,75 @@
+/** Keeps bundles between commands, so that a second command and the workers of a hunt do not load the bundler. */
+import { hash } from 'node:crypto';
+import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join, relative, sep } from 'node:path';
+import { readEntry, writeEntry } from '../../platform/code-cache/store.ts';
+import { programLimits } from '../limits.ts';
+import type { Bundle } from '../program.ts';
+import { isOfPackage, stampOfInputs } from './stamps.ts';
+
+export interface FoundBundle {
+  readonly bundle: Bundle;
+  /** SHA-256 of the bundle, in hexadecimal. */
+  readonly digest: string;
+  /** For debuggers: the texts of its files but for packages, by their paths as seen from the first file's folder. */
+  readonly texts: Readonly<Record<string, string>>;
+}
+
+interface Entry {
+  readonly inputs: readonly string[];
+  readonly stamp: string;
+  readonly found: FoundBundle;
+}
+
+/** The clock of a file system runs behind that of a process by up to so much. */
+const tickMs = 20;
+
+export const digestOfBundle = (bundle: Bundle): string => hash('sha256', JSON.stringify(bundle), 'hex');
+
+/** Programs share a limited number of entries, so that the cache does not grow with each temporary project. */
+const keyOf = (file: string): string =>
+  `bundle ${hash('sha256', file, 'buffer').readUInt32LE() % programLimits.cachedBundlesMax}`;
+
+let bundlerStamp: string | undefined;
+
+/** Names a program's place, and the code that bundles it. */
+function labelOf(file: string): string {
+  if (bundlerStamp === undefined) {
+    const own = readdirSync(import.meta.dirname).map((name) => join(import.meta.dirname, name));
+    const files = [...own, createRequire(import.meta.url).resolve('esbuild/package.json')];
+    bundlerStamp = hash('sha256', Buffer.concat(files.map((path) => readFileSync(path))), 'hex');
+  }
+  return `${file} ${bundlerStamp} ${process.env['NODE_PATH'] ?? ''}`;
+}
+
+function keptEntry(file: string): Entry | undefined {
+  const bytes = readEntry(keyOf(file), labelOf(file));
+  const entry = bytes === undefined ? undefined : (JSON.parse(bytes.toString()) as Entry);
+  return entry?.stamp === (entry && stampOfInputs(entry.inputs)) ? entry : undefined;
+}
+
+function textsOf(file: string, inputs: readonly string[]): FoundBundle['texts'] {
+  const own = inputs.filter((path) => !isOfPackage(path) && statSync(path, { throwIfNoEntry: false })?.isFile());
+  const nameOf = (path: string): string => relative(dirname(file), path).split(sep).join('/');
+  return Object.fromEntries(own.map((path) => [nameOf(path), readFileSync(path, 'utf8')]));
+}
+
+/** The bundle of the program in `file`, or what is wrong with it. The files that it needs are added to `inputs`. */
+export async function bundleOf(file: string, inputs: Set<string>): Promise<FoundBundle | string> {
+  const kept = keptEntry(file);
+  for (const path of kept?.inputs ?? [file]) inputs.add(path);
+  if (kept !== undefined) return kept.found;
+  const { makeBundle } = await import('./make.ts');
+  const startMs = Date.now();
+  const bundle = await makeBundle(file, inputs);
+  if (typeof bundle === 'string') return bundle;
+  const paths = [...inputs].sort();
+  const found = { bundle, digest: digestOfBundle(bundle), texts: textsOf(file, paths) };
+  const entry: Entry = { inputs: paths, stamp: stampOfInputs(paths), found };
+  // The stamp of a file that was changed meanwhile may not be that of the text in the bundle.
+  const isSettled = (path: string): boolean =>
+    (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? Infinity) < startMs - tickMs;
+  if (paths.every(isSettled)) writeEntry(keyOf(file), labelOf(file), Buffer.from(JSON.stringify(entry)));
+  return found;
+}

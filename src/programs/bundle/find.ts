@@ -1,0 +1,28 @@
+/** Finds the bundle that a scenario's `program` means: that of a source file, or one that a run folder holds. */
+import { existsSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { bundleOf, type FoundBundle } from './cache.ts';
+import { readStoredBundle } from './stored.ts';
+
+export const storedSuffix = '.bundle';
+
+export interface ProgramCode extends FoundBundle {
+  /** The first source file, by absolute path. */
+  readonly source: string;
+  /** Whether that file still gives this bundle. */
+  readonly isCurrent: boolean;
+}
+
+/** The code in `file`, or what is wrong with it. The files that it depends on are added to `inputs`. */
+export async function findCode(file: string, inputs: Set<string>): Promise<ProgramCode | string> {
+  if (!file.endsWith(storedSuffix)) {
+    const found = await bundleOf(file, inputs);
+    return typeof found === 'string' ? found : { ...found, source: file, isCurrent: true };
+  }
+  inputs.add(file);
+  const stored = readStoredBundle(file);
+  if (typeof stored === 'string') return stored;
+  const source = resolve(dirname(file), stored.source);
+  const current = existsSync(source) ? await bundleOf(source, new Set()) : 'gone';
+  return { ...stored, source, isCurrent: typeof current !== 'string' && current.digest === stored.digest };
+}

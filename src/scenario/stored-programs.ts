@@ -1,0 +1,56 @@
+/** The bundles of a run's programs, kept in its folder so that it can be replayed where the project is not. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { shellWord } from '../kernel/plain-words.ts';
+import { importedProgram, isProgramPath, withProgramFile } from './program-roles.ts';
+import { isSecret, type CopiedFile, type RoleCopies } from './stored-roles.ts';
+
+/** The folder of a run with the bundles. */
+export const programsFolder = 'programs';
+
+const seenFrom = (folder: string, path: string): string => relative(folder, path).split(sep).join('/');
+
+/** What the run folder at `place` gets of the programs among these roles, which are named by absolute paths. */
+export function copiesOfPrograms(roles: readonly (readonly [name: string, path: string])[], place: string): RoleCopies {
+  const files = new Map<string, CopiedFile>();
+  const paths: Record<string, string> = {};
+  const notes = new Set<string>();
+  for (const [role, path] of roles.filter(([, one]) => isProgramPath(one))) {
+    const { code, storedBytes } = importedProgram(path);
+    const name = `${programsFolder}/${basename(code.source)}-${code.digest.slice(0, 8)}.bundle`;
+    const secret = Object.keys(code.texts).find((file) => file !== basename(code.source) && isSecret(basename(file)));
+    const bytes = secret === undefined ? storedBytes(seenFrom(join(place, programsFolder), code.source)) : undefined;
+    if (bytes === undefined) {
+      const why = secret === undefined ? 'too large' : `it contains ${secret}, whose name suggests a secret`;
+      const program = relative('.', code.source);
+      notes.add(`Not copied into the run folder, which a replay elsewhere will lack: ${program} (${why}).`);
+      continue;
+    }
+    files.set(name, { name, bytes });
+    paths[role] = withProgramFile(path, `./${name}`);
+  }
+  return { files: [...files.values()], paths, notes: [...notes] };
+}
+
+/** The program at an absolute path; for a stored one its source, if that is unchanged. */
+export function currentProgram(path: string): string {
+  const { source, isCurrent } = importedProgram(path).code;
+  return isCurrent ? withProgramFile(path, source) : path;
+}
+
+/** Says which programs a scenario in a run folder means, where they are no longer those of the project. */
+export function notesOnStoredPrograms(roles: Readonly<Record<string, string>>, scenarioFile: string): string[] {
+  const folder = dirname(scenarioFile);
+  const others = Object.entries(roles).flatMap(([name, written]) => {
+    const code = isProgramPath(written) ? importedProgram(resolve(folder, written)).code : undefined;
+    return code === undefined || code.isCurrent ? [] : [{ name, source: code.source }];
+  });
+  if (others.length === 0) return [];
+  const names = others.map(({ name }) => name).join(', ');
+  const said = `These programs are the bundles that the run was made with, in ${relative('.', folder) || '.'}: ${names}.`;
+  if (!others.every(({ name, source }) => existsSync(source) && !name.includes('.'))) return [said];
+  const settings = others.map(({ name, source }) =>
+    shellWord(`--set=roles.${name}.program=${seenFrom(folder, source)}`),
+  );
+  return [said, `The project's files have changed since; to use them, pass ${settings.join(' ')}.`];
+}
