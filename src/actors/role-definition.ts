@@ -6,6 +6,7 @@ import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Property } from '../kernel/properties.ts';
 import type { RecoveryRule } from '../kernel/recovery.ts';
+import type { FileDamage } from '../kernel/saves.ts';
 import type { TaskDefinition } from '../kernel/tasks.ts';
 import type { Measure, ProtocolDefinition, SectionDefinition } from '../protocols/define.ts';
 import type { AdversaryDefinition } from './adversaries/define.ts';
@@ -34,6 +35,8 @@ export interface RoleDefinition {
   readonly knows: readonly string[];
   /** Set on an ordinary Node program (src/programs). It knows the nodes of all roles. */
   readonly isProgram?: true;
+  /** Set on a program, whose records hold files. */
+  readonly fileDamage?: FileDamage;
   /** What a program may observe without declaring it. */
   readonly printedKinds?: PrintedKinds;
   /** Roles whose public keys are in its configuration, as `config.publicKeys[node]`: 64 hexadecimal digits. */

@@ -1,9 +1,10 @@
 /** What all worlds agree on about a save: which records it changes, and when no disk takes it. */
-import type { Value } from './codec.ts';
+import type { Value, ValueMap } from './codec.ts';
 import { isConstant } from './constant-values.ts';
 import type { RecordChange, SaveCommand } from './contract.ts';
 import { encodedSize } from './encoded-size.ts';
 import { limits } from './limits.ts';
+import type { Micros } from './time.ts';
 
 type Changing = Pick<SaveCommand, 'key' | 'value' | 'changes'>;
 
@@ -57,4 +58,44 @@ function refusalOf(changes: readonly RecordChange[]): string | undefined {
     if (recordBytes > limits.recordBytesMax || saveBytes > limits.saveBytesMax) return 'tooLarge';
   }
   return undefined;
+}
+
+// The disk of a program holds files (src/programs/machine/files).
+
+/** The ticket of a program's save that only reaches the page cache. The simulator takes it at once, with no answer. */
+export const cachedTicket = 'cached';
+
+/** What the simulator tells a program of its disk, with `restored` and `diskChanged`. */
+export type DiskState = {
+  readonly saveUs: Micros;
+  readonly bytesMax: number;
+  readonly isFull: boolean;
+  /** Whether a fault slows or stalls it. */
+  readonly isSlow: boolean;
+  /** The fault that makes it lie; empty if there is none. */
+  readonly lie: string;
+};
+
+export interface PowerLoss {
+  readonly seed: string;
+  readonly atUs: Micros;
+  readonly tornWrites: boolean;
+  readonly reorder: boolean;
+}
+
+export interface LostFiles {
+  readonly changes: readonly RecordChange[];
+  /** Files and folders with changes that were not safe. */
+  readonly atStake: number;
+  readonly tears: number;
+  /** The faults through which synced changes were lost. */
+  readonly lies: readonly string[];
+  /** What was lost, in words. */
+  readonly losses: readonly string[];
+}
+
+/** How the records of a program's disk change when its files are harmed. */
+export interface FileDamage {
+  losePower(records: ValueMap, loss: PowerLoss): LostFiles;
+  rot(records: ValueMap, seed: string, share: number): { changes: readonly RecordChange[]; paths: readonly string[] };
 }

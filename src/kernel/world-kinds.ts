@@ -25,7 +25,8 @@ export type WorldData = {
   'world-intruder-finished': {};
   'world-intruder-learned': { node: NodeId; secret: string };
   'world-key-leaked': { node: NodeId };
-  'world-killed': { incarnation: number; how: string };
+  /** `lost` says in words what a loss of power took from the files of a program. */
+  'world-killed': { incarnation: number; how: string; lost?: readonly string[] };
   'world-left': { incarnation: number; how: string };
   'world-link-used': { to: NodeId; kind: string };
   /** `call` is unique in the run. A private field of `input` is `{ private: HANDLE }`, as the actor sees it. */

@@ -21,4 +21,11 @@ export const programLimits = {
   logLengthMax: 16 * 1024 * 1024,
   /** The lines that a program printed in the step of its crash, which the verdict shows. */
   crashLinesMax: 10,
+  /** The contents of all files of a node, unless its disk is smaller; its files and folders; its open files. */
+  fileBytesMax: 512 * 1024 * 1024,
+  filesMax: 250_000,
+  openFilesMax: 65_536,
+  /** A change of a file is safe without fsync after this time, or once later changes weigh so much. */
+  writeBackUs: 30_000_000,
+  unwrittenBytesMax: 64 * 1024 * 1024,
 } as const;

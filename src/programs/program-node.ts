@@ -2,6 +2,7 @@
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { programLimits } from './limits.ts';
+import { Blocking } from './machine/files/blocking.ts';
 import { Machine, type MachineIdentity, type MachineInput } from './machine/machine.ts';
 import type { Program } from './program.ts';
 import { linesIn } from './protocol.ts';
@@ -17,15 +18,21 @@ function withLastLines(crash: InvariantViolation, commands: readonly StepCommand
 export class ProgramNode {
   readonly #program: Program;
   readonly #machine: Machine;
+  readonly #blocking: Blocking;
   #process: NodeProcess | undefined;
 
   constructor(program: Program, identity: MachineIdentity, wakeEvent: string) {
     this.#program = program;
-    this.#machine = new Machine(identity, wakeEvent);
+    this.#machine = new Machine(identity, wakeEvent, program.bundle.files);
+    this.#blocking = new Blocking((input) => this.#run(input), wakeEvent);
   }
 
   /** The first input is `restored`. A crash of the program is thrown. */
   step(input: MachineInput): readonly StepCommand[] {
+    return this.#blocking.step(input);
+  }
+
+  #run(input: MachineInput): readonly StepCommand[] {
     const machine = this.#machine;
     machine.take(input);
     this.#process ??= new NodeProcess(this.#program, machine);

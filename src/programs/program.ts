@@ -16,6 +16,8 @@ export interface Bundle {
   readonly code: string;
   /** The source map of `code`, as JSON. */
   readonly map: string;
+  /** The files that a disk begins with: base64, by absolute path. */
+  readonly files?: Readonly<Record<string, string>>;
 }
 
 export interface Program {

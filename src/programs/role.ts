@@ -4,9 +4,11 @@ import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } f
 import { byStanding } from '../actors/handlers/property.ts';
 import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
 import type { Property } from '../kernel/properties.ts';
+import { asItWas } from '../kernel/recovery.ts';
 import { showProgramLog } from '../platform/user-logs.ts';
 import { emptyJournal, type Journal } from './journal.ts';
 import { printedKindsOf } from './kinds.ts';
+import { fileDamage } from './machine/files/damage.ts';
 import type { KnownNodes } from './machine/hosts.ts';
 import { Processes } from './processes.ts';
 import type { Program } from './program.ts';
@@ -21,7 +23,7 @@ type ProgramContext = {
 };
 
 const protocols = [tcpProtocol];
-const hostEvents = ['restored', 'saved', 'saveFailed', 'linkDown', 'sendRefused'];
+const hostEvents = ['restored', 'saved', 'saveFailed', 'diskChanged', 'linkDown', 'sendRefused'];
 
 function firstContext({ self, incarnation, config }: StartInput): ProgramContext {
   return { self, incarnation, known: config['known'] as KnownNodes, journal: emptyJournal };
@@ -51,6 +53,8 @@ export function programRole(name: string, program: Program, properties: readonly
     protocols,
     knows: [],
     isProgram: true,
+    fileDamage,
+    recovery: asItWas,
     printedKinds: printedKindsOf(program),
     ...byStanding(properties),
     tasks: [],

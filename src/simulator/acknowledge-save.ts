@@ -1,14 +1,44 @@
-/** The moment at which a simulated disk acknowledges a save, as the disk and the judge see it. */
+/** What the judge and a program learn of a simulated disk: its acknowledgements, its crashes and its state. */
+import type { DiskState } from '../kernel/saves.ts';
+import type { Micros } from '../kernel/time.ts';
+import type { Intake } from './intake.ts';
 import type { Recorder } from './recorder.ts';
 import type { SimNode } from './sim-node.ts';
+import { FileDisk, type Crash } from './storage.ts';
 import type { SavedEvent } from './timeline.ts';
 
+const lieOf = (node: SimNode): string => node.diskFaultsThat((disk) => disk.lyingSync === true)[0] ?? '';
+
 export function acknowledgeSave(recorder: Recorder, node: SimNode, { revision }: SavedEvent): void {
-  const [lie = ''] = node.diskFaultsThat((disk) => disk.lyingSync === true);
-  const { writes } = node.disk.acknowledge(revision, lie);
+  const { writes } = node.disk.acknowledge(revision, lieOf(node));
   if (!recorder.watches('world-save-acknowledged')) return;
   for (const { key, value } of writes) {
     const data = { key, revision, ...(value === null ? { removed: true } : {}) };
     recorder.observe(node.id, 'world-save-acknowledged', data, true);
   }
+}
+
+export function recordCrashHits(recorder: Recorder, node: SimNode, { atStake, tornKeys, lies }: Crash): void {
+  for (const fault of node.diskFaultsThat((disk) => disk.reorder === true)) {
+    if (atStake > 0) recorder.hit(fault, 'reorder', node.id);
+  }
+  for (const fault of node.diskFaultsThat((disk) => disk.tornWrites === true)) {
+    for (const _ of tornKeys) recorder.hit(fault, 'tornWrite', node.id);
+  }
+  for (const fault of lies) recorder.hit(fault, 'lostSync', node.id);
+}
+
+/** The fields that a program's `restored` has beside the usual ones. */
+export const diskStateOf = (node: SimNode, startUs: Micros): { disk: DiskState; startUs: Micros } | undefined =>
+  node.disk instanceof FileDisk ? { disk: node.disk.state(node.diskFault, lieOf(node)), startUs } : undefined;
+
+/**
+ * A synchronous write of a program must know at once whether its disk is full. The input goes through the mailbox,
+ * because the fault may have struck within a step.
+ */
+export function tellOfDisk(intake: Intake, node: SimNode): void {
+  if (!(node.disk instanceof FileDisk) || !node.up) return;
+  const event = { type: 'diskChanged', disk: node.disk.state(node.diskFault, lieOf(node)) };
+  node.enqueue({ kind: 'host', event, drawKey: node.wakeKey });
+  intake.scheduleWake(node);
 }

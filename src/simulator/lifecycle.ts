@@ -19,7 +19,7 @@ import type { Ways } from '../kernel/machines.ts';
 import { deviceFailed } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import { vaultRecord } from '../kernel/vault.ts';
-import { acknowledgeSave } from './acknowledge-save.ts';
+import { acknowledgeSave, diskStateOf, recordCrashHits, tellOfDisk } from './acknowledge-save.ts';
 import type { Chance } from './chance.ts';
 import type { SimCompute } from './compute.ts';
 import { tellDevice, type Devices, type DevicesParts } from './devices.ts';
@@ -30,6 +30,7 @@ import type { RecordedEvents } from './recorded-events.ts';
 import type { Recorder } from './recorder.ts';
 import { sourceOfSave, sourceOfTask } from './recording.ts';
 import { withFault, type SimNode } from './sim-node.ts';
+import { FileDisk } from './storage.ts';
 import type { SavedEvent, SimEvent, Timeline } from './timeline.ts';
 import type { SimTimers } from './timers.ts';
 
@@ -146,7 +147,7 @@ export class Lifecycle {
     if (!node.up) return; // a fault struck while it started
     (told ?? intake).inform(
       node,
-      { type: 'restored', records, damaged },
+      { type: 'restored', records, damaged, ...diskStateOf(node, timeline.now) },
       chance.ofNode(id, incarnation, 'restored', 0),
     );
     if (devices !== undefined) devices.tell(node);
@@ -214,20 +215,18 @@ export class Lifecycle {
     this.#changes += 1;
     const crashKey = chance.ofNode(node.id, incarnation, 'crash', 0);
     const kept = playback?.savesKept(node, timeline.now);
-    const { atStake, tornKeys, lies } = node.disk.crash(crashKey, how === 'leave' ? {} : node.diskFault, kept);
+    const crash =
+      how === 'powerOff' && node.disk instanceof FileDisk
+        ? node.disk.losePower(crashKey, node.diskFault, timeline.now)
+        : node.disk.crash(crashKey, how === 'leave' ? {} : node.diskFault, kept);
     timers.clear(node);
     recorder.lifeChanging(node);
     node.stop(status);
     compute.abandon(node.id);
     this.#parts.devices?.turn(node, false);
-    recorder.observe(node.id, how === 'leave' ? 'world-left' : 'world-killed', { incarnation, how }, true);
-    for (const fault of node.diskFaultsThat((disk) => disk.reorder === true)) {
-      if (atStake > 0) recorder.hit(fault, 'reorder', node.id);
-    }
-    for (const fault of node.diskFaultsThat((disk) => disk.tornWrites === true)) {
-      for (const _ of tornKeys) recorder.hit(fault, 'tornWrite', node.id);
-    }
-    for (const fault of lies) recorder.hit(fault, 'lostSync', node.id);
+    const data = { incarnation, how, ...(crash.losses?.length ? { lost: crash.losses } : {}) };
+    recorder.observe(node.id, how === 'leave' ? 'world-left' : 'world-killed', data, true);
+    recordCrashHits(recorder, node, crash);
     network.nodeStopped(node.id, how);
     this.#members.stopped(node.id);
   }
@@ -238,6 +237,7 @@ export class Lifecycle {
   store(node: SimNode, command: SaveCommand): string {
     const { timeline, chance, recorder } = this.#parts;
     const { now } = timeline;
+    if (node.disk instanceof FileDisk && node.disk.caches(command, now)) return '';
     const { incarnation } = node.hosted;
     const { key, ticket } = command;
     const what = sourceOfSave(key, ticket);
@@ -474,6 +474,7 @@ export class Lifecycle {
 
   #faultDisk(node: SimNode, fault: string, disk: DiskFault | null): void {
     node.diskFaults = withFault(node.diskFaults, fault, disk);
+    tellOfDisk(this.#parts.intake, node);
     if (node.diskFault.stall === true) return;
     // All at once, before any save behind them can be answered.
     for (const { event, drawKey } of node.stalledSaves.splice(0)) this.saved(event, drawKey);

@@ -17,7 +17,7 @@ import { encodedSize } from '../kernel/encoded-size.ts';
 import { compareText } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Stored } from '../kernel/recovery.ts';
-import { changesOf } from '../kernel/saves.ts';
+import { cachedTicket, changesOf, type DiskState, type FileDamage } from '../kernel/saves.ts';
 import type { Micros } from '../kernel/time.ts';
 import { vaultRecord } from '../kernel/vault.ts';
 
@@ -54,6 +54,17 @@ export interface Recovery {
   readonly damaged: readonly string[];
   /** Keys whose acknowledged record a declared disk fault took. */
   readonly lost: readonly string[];
+}
+
+/** What a crash has done. */
+export interface Crash {
+  /** How many saves it could have undone. */
+  readonly atStake: number;
+  readonly tornKeys: readonly string[];
+  /** For each acknowledged save that is gone, the fault that had lied. */
+  readonly lies: readonly string[];
+  /** What the files of a program have lost, in words. */
+  readonly losses?: readonly string[];
 }
 
 function writeOf([key, value]: RecordChange): Write {
@@ -189,11 +200,10 @@ export class Disk {
   }
 
   /**
-   * A crash: some unsettled saves reach the disk, the rest are gone. Returns how many were at stake, which keys were
-   * torn, and for each acknowledged save that is gone the fault that had lied. `savesKept` says how many reach the disk
-   * where a recording knows it.
+   * A crash: some unsettled saves reach the disk, the rest are gone. `savesKept` says how many reach the disk where a
+   * recording knows it.
    */
-  crash(key: DrawKey, fault: DiskFault, savesKept?: number): { atStake: number; tornKeys: string[]; lies: string[] } {
+  crash(key: DrawKey, fault: DiskFault, savesKept?: number): Crash {
     const unsettled = this.#takeUpTo(this.#revision);
     this.#nextFree = 0;
     const cut = savesKept ?? Math.floor(drawUniform(key, purposes.diskPrefix) * (unsettled.length + 1));
@@ -277,6 +287,14 @@ export class Disk {
     }
   }
 
+  /** Changes records at once, and leaves no tombstones. */
+  protected put(changes: readonly RecordChange[]): void {
+    for (const change of changes) {
+      this.#write(writeOf(change), this.#revision);
+      if (change[1] === null) this.#records.delete(change[0]);
+    }
+  }
+
   *values(): Generator<Value> {
     yield* Object.values(this.backups);
     for (const record of this.#records.values()) yield record.value;
@@ -333,3 +351,58 @@ export class Disk {
     this.fromBackup = state.fromBackup;
   }
 }
+
+const seedOf = (key: DrawKey): string => String(drawUniform(key, purposes.diskDamage));
+
+/**
+ * The disk of a program. Its records hold files together with their page cache, which outlives a process. So only a
+ * power failure loses anything, and the program's role says what. A save without changes stands for an fsync.
+ */
+export class FileDisk extends Disk {
+  readonly #environment: DiskEnvironment;
+  readonly #damage: FileDamage;
+
+  constructor(environment: DiskEnvironment, damage: FileDamage) {
+    super(environment);
+    this.#environment = environment;
+    this.#damage = damage;
+  }
+
+  /** Takes a save if it is for the page cache. Each record gets its true time, since a node's clock may drift. */
+  caches(command: SaveCommand, atUs: Micros): boolean {
+    if (command.ticket !== cachedTicket) return false;
+    assert(command.refused === undefined, () => `the files of a program cannot be stored: ${command.refused}`);
+    this.put(changesOf(command).map(([key, value]) => [key, value && { ...(value as ValueMap), atUs }]));
+    return true;
+  }
+
+  state({ slowFactor = 1, full = false, stall = false }: DiskFault, lie: string): DiskState {
+    const { saveUs, bytesMax } = this.#environment;
+    const isSlow = stall || slowFactor > 1;
+    return { saveUs: Math.ceil(saveUs * slowFactor), bytesMax, isFull: full, isSlow, lie };
+  }
+
+  override crash(key: DrawKey): Crash {
+    super.crash(key, {}, Infinity);
+    return { atStake: 0, tornKeys: [], lies: [] };
+  }
+
+  losePower(key: DrawKey, { tornWrites = false, reorder = false }: DiskFault, atUs: Micros): Crash {
+    this.crash(key);
+    const loss = { seed: seedOf(key), atUs, tornWrites, reorder };
+    const { changes, tears, ...lost } = this.#damage.losePower(this.settledRecords(), loss);
+    this.put(changes);
+    return { ...lost, tornKeys: Array.from({ length: tears }, () => 'a file') };
+  }
+
+  /** The judge is told of files, and not of the records that hold them. */
+  override recover(key: DrawKey, { bitRot = 0 }: DiskFault): Recovery & { rotten: readonly string[] } {
+    const rot = bitRot > 0 ? this.#damage.rot(this.settledRecords(), seedOf(key), bitRot) : { changes: [], paths: [] };
+    this.put(rot.changes);
+    const { paths } = rot;
+    return { records: this.settledRecords(), revisions: {}, removed: {}, damaged: paths, lost: paths, rotten: paths };
+  }
+}
+
+export const diskFor = (environment: DiskEnvironment, hasVault: boolean, damage: FileDamage | undefined): Disk =>
+  damage === undefined ? new Disk(environment, hasVault) : new FileDisk(environment, damage);

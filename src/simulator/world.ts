@@ -41,7 +41,7 @@ import { RecordedEvents } from './recorded-events.ts';
 import { Recorder, type Counters } from './recorder.ts';
 import { hasVault, SimNode, type NodeSurroundings } from './sim-node.ts';
 import { Standstill } from './standstill.ts';
-import { Disk } from './storage.ts';
+import { diskFor } from './storage.ts';
 import { Taps } from './taps.ts';
 import { Timeline, type SimEvent } from './timeline.ts';
 import { SimTimers } from './timers.ts';
@@ -214,7 +214,7 @@ export class SimWorld {
     for (const specification of specifications) {
       const first = this.#ways?.firstOf(specification.id) ?? specification.id;
       const clock = drawnClock(this.#chance.standing(`${first} clock`), environment.clock);
-      const disk = new Disk(environment.disk, hasVault(specification));
+      const disk = diskFor(environment.disk, hasVault(specification), specification.role.fileDamage);
       const node = new SimNode(specification, this.#byIndex.length, clock, disk, surroundings);
       this.#nodes.set(node.id, node);
       this.#byIndex.push(node);

@@ -3,6 +3,7 @@
  * Orrery, so any Node runs it quickly: node test/programs/alone.ts FILE…
  */
 import { resolve } from 'node:path';
+import { cachedTicket } from '../../src/kernel/saves.ts';
 import { loadProgram } from '../../src/programs/load.ts';
 import { ProgramNode } from '../../src/programs/program-node.ts';
 import { exitKind, logKind } from '../../src/programs/protocol.ts';
@@ -25,7 +26,7 @@ export async function printedAlone(file: string, dice = 1): Promise<string[]> {
         if (command.type === 'arm') {
           due = due.filter((one) => !('isTimer' in one));
           due.push(Object.assign({ at: at + command.delayUs, event: { type: 'wake' } }, { isTimer: true }));
-        } else if (command.type === 'save') {
+        } else if (command.type === 'save' && command.ticket !== cachedTicket) {
           due.push({ at: at + saveUs, event: { type: 'saved', key: command.key, ticket: command.ticket } });
         } else if (command.type === 'record') {
           if (command.kind === exitKind) return lines;

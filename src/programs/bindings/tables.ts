@@ -4,6 +4,7 @@ import { addressBindings } from './addresses.ts';
 import { cryptoBindings } from './crypto/binding.ts';
 import { dnsBindings } from './dns.ts';
 import { fetchModules } from './fetch.ts';
+import { fileBindings } from './files/bindings.ts';
 import { httpBindings } from './http.ts';
 import { loopBindings } from './loop.ts';
 import { processBindings, processModules } from './process.ts';
@@ -16,6 +17,7 @@ export const bindings: Makers = {
   ...addressBindings,
   ...cryptoBindings,
   ...dnsBindings,
+  ...fileBindings,
   ...httpBindings,
   ...loopBindings,
   ...processBindings,

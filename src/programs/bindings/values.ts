@@ -3,6 +3,7 @@ import { ignore, lent } from '../runtime/binding.ts';
 import { defineLazy } from '../runtime/globals.ts';
 import { realBinding } from '../runtime/internals.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
+import { fileConstants } from './files/bindings.ts';
 
 const inspecting =
   `getPromiseDetails getProxyDetails previewEntries getOwnNonIndexProperties getConstructorName parseEnv
@@ -37,7 +38,7 @@ export const valueBindings: Makers = {
     arrayBufferAlignedOffset: () => 0,
     setBufferPrototype: ignore,
   }),
-  constants: () => ({ ...realBinding('constants') }),
+  constants: () => ({ ...realBinding('constants'), fs: fileConstants() }),
   encoding_binding: (runtime) => ({
     ...lent(runtime, 'encoding_binding', 'all'),
     encodeIntoResults: realBinding('encoding_binding')['encodeIntoResults'],

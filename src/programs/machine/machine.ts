@@ -1,5 +1,5 @@
 /**
- * The operating system of one node: clocks, randomness, sockets and standard output. It knows nothing of Node.
+ * The operating system of one node: clocks, randomness, sockets, files and standard output. It knows nothing of Node.
  *
  * It turns the inputs of the actor contract into calls of its listeners, and calls of a process into commands. It goes
  * on after its process has ended, as a kernel does.
@@ -11,6 +11,10 @@ import type { StepCommand } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Segment } from '../protocol.ts';
 import { Clock } from './clock.ts';
+import { Descriptors } from './files/descriptors.ts';
+import { Drive } from './files/drive.ts';
+import { Names } from './files/names.ts';
+import type { BundleFiles } from './files/volume.ts';
 import { Hosts, type KnownNodes } from './hosts.ts';
 import { Printer } from './printer.ts';
 import { RandomStream } from './random.ts';
@@ -29,6 +33,9 @@ export class Machine {
   readonly clock = new Clock();
   readonly hosts: Hosts;
   readonly tcp: Tcp;
+  readonly drive: Drive;
+  readonly names: Names;
+  readonly descriptors: Descriptors;
   readonly stdout = new Printer('stdout', (command) => this.issue(command));
   readonly stderr = new Printer('stderr', (command) => this.issue(command));
   readonly #wakeEvent: string;
@@ -40,10 +47,13 @@ export class Machine {
   /** All timers and alarms share one timer of the world. */
   #wakeUs: Micros = Infinity;
 
-  constructor(identity: MachineIdentity, wakeEvent: string) {
+  constructor(identity: MachineIdentity, wakeEvent: string, files: BundleFiles = {}) {
     this.identity = identity;
     this.hosts = new Hosts(identity.self, identity.known);
     this.tcp = new Tcp(this);
+    this.drive = new Drive(this, files);
+    this.names = new Names(this.drive);
+    this.descriptors = new Descriptors(this, this.drive, this.names);
     this.#wakeEvent = wakeEvent;
   }
 
@@ -55,7 +65,14 @@ export class Machine {
   }
 
   issue(command: StepCommand): void {
+    this.drive.flush();
     this.#commands.push(command);
+  }
+
+  /** Issues what the machine has gathered. */
+  flush(): void {
+    this.drive.flush();
+    this.tcp.flush();
   }
 
   /** The commands of this step so far. */
@@ -66,6 +83,7 @@ export class Machine {
   take(input: MachineInput): void {
     const isWake = input.type === this.#wakeEvent;
     this.#stampUs = input.mono;
+    this.drive.isBlocked = false;
     // The model checker fires timers with its clock at 0.
     this.clock.set(input, isWake && this.#wakeUs < Infinity ? this.#wakeUs : 0);
     if (isWake) this.#wakeUs = Infinity;
@@ -77,11 +95,12 @@ export class Machine {
       case 'restored': {
         const word = expand(input.dice, 'program');
         this.#seed = `${this.identity.self} ${this.identity.incarnation} ${word(0)} ${word(1)}`;
-        return;
+        return this.drive.take(input);
       }
+      case 'diskChanged':
       case 'saved':
       case 'saveFailed':
-        return;
+        return this.drive.take(input);
       case 'linkDown':
         return this.tcp.linkDown(input['peer'] as NodeId, input['reason'] as string);
       case 'sendRefused':
@@ -113,7 +132,7 @@ export class Machine {
   endStep(processDueUs: Micros): readonly StepCommand[] {
     this.stdout.endStep();
     this.stderr.endStep();
-    this.tcp.flush();
+    this.flush();
     const dueUs = Math.min(processDueUs, this.clock.nextAlarmUs);
     if (dueUs < this.#wakeUs) {
       this.#wakeUs = dueUs;

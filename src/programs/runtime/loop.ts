@@ -113,6 +113,7 @@ export class Loop {
       this.#turn();
       if (this.#callbacks !== undefined && !this.isAlive) idle();
       if (!this.#isBusy) return this.#callbacks === undefined ? Infinity : this.#timersDueUs;
+      if (this.#machine.drive.isBlocked) return this.#machine.clock.monoUs;
     }
     return this.#machine.clock.monoUs + programLimits.busyPauseUs;
   }

@@ -1,5 +1,6 @@
 /** The `process` of a program. */
 import type Stream from 'node:stream';
+import { fileMethods } from '../bindings/files/process.ts';
 import type { Printer } from '../machine/printer.ts';
 import { commandOf } from '../placeholders.ts';
 import { programFolder } from '../program.ts';
@@ -33,7 +34,7 @@ function factsOf({ program, machine }: Runtime): object {
 function methodsOf(runtime: Runtime): Record<string, (...given: never[]) => unknown> {
   const { library, machine, process } = runtime;
   return {
-    cwd: () => programFolder,
+    ...fileMethods(runtime),
     uptime: () => machine.clock.readMonoUs() / 1e6,
     getBuiltinModule: (name: string) => library.builtIn(name),
     reallyExit: (code: number | string) => runtime.exit(Number(code)),

@@ -1,0 +1,124 @@
+/** The mounted disk of a machine: its tree, its log of changes, its free room, and the files of the bundle. */
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { programLimits } from '../../limits.ts';
+import { programFolder } from '../../program.ts';
+import { piecesOf, type Attributes, type Change } from './changes.ts';
+import type { Drive } from './drive.ts';
+import { ChangeLog } from './log.ts';
+import { fail } from './paths.ts';
+import { kinds, type Inode, type Tree } from './tree.ts';
+
+/** Base64, by absolute path. */
+export type BundleFiles = Readonly<Record<string, string>>;
+
+const firstFolders = [programFolder, '/tmp', '/root'];
+const devices = ['null', 'zero', 'random', 'urandom', 'stdin', 'stdout', 'stderr'];
+
+export class Volume {
+  readonly log: ChangeLog;
+  readonly tree: Tree;
+  /** Each is told of a change before it is made. */
+  readonly watchers = new Set<(change: Change) => void>();
+  readonly #drive: Drive;
+  readonly #bundle: BundleFiles;
+  readonly #decoded = new Map<string, Uint8Array>();
+
+  constructor(drive: Drive, records: ValueMap, bundle: BundleFiles) {
+    this.#drive = drive;
+    this.#bundle = bundle;
+    this.log = new ChangeLog(records);
+    this.tree = this.log.tree();
+    this.#install();
+  }
+
+  /** A file of the bundle is put on the disk once, as a reference. So an upgrade renews it, unless it was changed. */
+  #install(): void {
+    const { installed } = this.tree;
+    const paths = [...firstFolders, ...Object.keys(this.#bundle)].filter((path) => !installed.has(path));
+    if (paths.length === 0) return;
+    if (installed.size === 0) for (const name of devices) this.#put(`/dev/${name}`, kinds.device | 0o666, name);
+    for (const path of paths) {
+      if (firstFolders.includes(path)) this.#put(path, kinds.folder | 0o755, '');
+      else this.#put(path, kinds.file | 0o644, path);
+    }
+    this.change({ type: 'install', paths });
+    this.change({ type: 'settle' });
+  }
+
+  #put(path: string, mode: number, target: string): void {
+    const names = path.split('/').filter(Boolean);
+    let folder = this.tree.root;
+    for (const name of names.slice(0, -1)) {
+      folder = folder.entries!.get(name) ?? this.#make(folder, name, kinds.folder | 0o755, '');
+      if (folder.kind !== kinds.folder) return;
+    }
+    if (!folder.entries!.has(names.at(-1)!)) this.#make(folder, names.at(-1)!, mode, target);
+  }
+
+  change(change: Change): void {
+    for (const watcher of this.watchers) watcher(change);
+    this.tree.apply(change);
+    this.log.add(change, this.#drive.nowUs);
+  }
+
+  get timeUs(): number {
+    return this.#drive.wallUs;
+  }
+
+  get freeBytes(): number {
+    const { isFull, bytesMax } = this.#drive.state;
+    return isFull ? 0 : Math.max(0, Math.min(bytesMax, programLimits.fileBytesMax) - this.tree.usedBytes);
+  }
+
+  #noSpace(): never {
+    this.#drive.reportFull();
+    return fail('ENOSPC');
+  }
+
+  make(folder: Inode, name: string, mode: number, target = ''): Inode {
+    if (folder.links === 0) fail('ENOENT');
+    if (this.#drive.state.isFull || this.tree.inodes.size >= programLimits.filesMax) this.#noSpace();
+    return this.#make(folder, name, mode, target);
+  }
+
+  #make(folder: Inode, name: string, mode: number, target: string): Inode {
+    const inode = this.tree.lastNumber + 1;
+    this.change({ type: 'make', folder: folder.number, name, inode, mode, target, timeUs: this.timeUs });
+    return this.tree.inodes.get(inode)!;
+  }
+
+  set({ number }: Inode, attributes: Partial<Attributes>): void {
+    this.change({ type: 'set', inode: number, attributes: { ...attributes, ctimeUs: this.timeUs } });
+  }
+
+  /** The contents of a file, until its next change. */
+  bytesOf(file: Inode): Uint8Array {
+    if (!file.isFromBundle) return file.bytes;
+    const { target } = file;
+    if (!this.#decoded.has(target)) this.#decoded.set(target, Buffer.from(this.#bundle[target] ?? '', 'base64'));
+    return this.#decoded.get(target)!;
+  }
+
+  #detach(file: Inode): void {
+    if (!file.isFromBundle) return;
+    for (const piece of piecesOf(this.bytesOf(file), 0)) this.change({ type: 'fill', inode: file.number, ...piece });
+  }
+
+  /** Writes as many bytes as fit, and gives their number. */
+  write(file: Inode, offset: number, bytes: Uint8Array): number {
+    if (bytes.length === 0) return 0;
+    this.#detach(file);
+    const count = Math.min(bytes.length, file.size + this.freeBytes - offset);
+    if (count <= 0) this.#noSpace();
+    for (const piece of piecesOf(bytes.subarray(0, count), offset)) {
+      this.change({ type: 'write', inode: file.number, ...piece, timeUs: this.timeUs });
+    }
+    return count;
+  }
+
+  resize(file: Inode, size: number): void {
+    this.#detach(file);
+    if (size - file.size > this.freeBytes) this.#noSpace();
+    this.change({ type: 'resize', inode: file.number, size, timeUs: this.timeUs });
+  }
+}
