@@ -13,11 +13,11 @@ const trainerTemplateNames = ['lora'];
 export function addInit(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
   program
     .command('init')
-    .description('write a project with two roles, a scenario and tests; overwrites nothing')
+    .description('write a project with roles or a program, a scenario and tests; overwrites nothing')
     .argument('[dir]', 'the folder of the project', '.')
     .addOption(
       new Option('--template <name>', 'what to start from')
-        .choices([...templateNames, ...trainerTemplateNames])
+        .choices([...templateNames, 'program', ...trainerTemplateNames])
         .default('protocol'),
     )
     .option('--with-bug', 'plant a bug that a plain run misses and a hunt finds')
@@ -26,6 +26,7 @@ export function addInit(program: Command, surroundings: Surroundings, end: (exit
       examples(
         ['start here, with a bug to find', 'orrery init --with-bug'],
         ['start a replicated state machine in a new folder', 'orrery init bank --template raft'],
+        ['find a lost write in an ordinary HTTP service', 'orrery init store --template program'],
       ),
     )
     .action(async (folder: string, flags: InitFlags) => {

@@ -28,4 +28,11 @@ export const programLimits = {
   /** A change of a file is safe without fsync after this time, or once later changes weigh so much. */
   writeBackUs: 30_000_000,
   unwrittenBytesMax: 64 * 1024 * 1024,
+  /** What `files` names, all together. */
+  dataFilesMax: 4_096,
+  dataFileBytesMax: 16 * 1024 * 1024,
+  /** Calls by HTTP: one answer, the redirects of one call, and the unanswered calls of one node. */
+  answerBytesMax: 16 * 1024 * 1024,
+  redirectsMax: 10,
+  openCallsMax: 4_096,
 } as const;

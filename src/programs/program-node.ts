@@ -1,6 +1,8 @@
 /** One incarnation of a node: a simulated machine, and on it one process of Node. */
 import { InvariantViolation } from '../kernel/assert.ts';
+import type { ValueMap } from '../kernel/codec.ts';
 import type { StepCommand } from '../kernel/step.ts';
+import { Calls } from './calls/calls.ts';
 import { programLimits } from './limits.ts';
 import { Blocking } from './machine/files/blocking.ts';
 import { Machine, type MachineIdentity, type MachineInput } from './machine/machine.ts';
@@ -20,6 +22,7 @@ export class ProgramNode {
   readonly #machine: Machine;
   readonly #blocking: Blocking;
   #process: NodeProcess | undefined;
+  #calls: Calls | undefined;
 
   constructor(program: Program, identity: MachineIdentity, wakeEvent: string) {
     this.#program = program;
@@ -35,6 +38,10 @@ export class ProgramNode {
   #run(input: MachineInput): readonly StepCommand[] {
     const machine = this.#machine;
     machine.take(input);
+    if (input.type === 'operation') {
+      this.#calls ??= new Calls(this.#program.options.http!, machine);
+      this.#calls.begin(input['id'] as string, input['name'] as string, input['input'] as ValueMap);
+    }
     this.#process ??= new NodeProcess(this.#program, machine);
     try {
       return machine.endStep(this.#process.run());

@@ -1,3 +1,5 @@
+import type { HttpWords } from '../protocols/http-calls.ts';
+
 type Text = string | number | boolean;
 
 /** What a scenario says about a program. scenario/program-words.ts describes the keys. */
@@ -6,6 +8,7 @@ export interface ProgramOptions {
   readonly env?: Readonly<Record<string, Text>>;
   readonly properties?: string;
   readonly kinds?: readonly string[];
+  readonly http?: HttpWords;
 }
 
 /** A program with all of its packages. Nothing in it depends on where the project lies. */

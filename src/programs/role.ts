@@ -6,6 +6,7 @@ import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
 import type { Property } from '../kernel/properties.ts';
 import { asItWas } from '../kernel/recovery.ts';
 import { showProgramLog } from '../platform/user-logs.ts';
+import { definitionsOf } from './calls/operations.ts';
 import { emptyJournal, type Journal } from './journal.ts';
 import { printedKindsOf } from './kinds.ts';
 import { fileDamage } from './machine/files/damage.ts';
@@ -23,7 +24,7 @@ type ProgramContext = {
 };
 
 const protocols = [tcpProtocol];
-const hostEvents = ['restored', 'saved', 'saveFailed', 'diskChanged', 'linkDown', 'sendRefused'];
+const hostEvents = ['restored', 'saved', 'saveFailed', 'diskChanged', 'linkDown', 'sendRefused', 'operation'];
 
 function firstContext({ self, incarnation, config }: StartInput): ProgramContext {
   return { self, incarnation, known: config['known'] as KnownNodes, journal: emptyJournal };
@@ -57,6 +58,7 @@ export function programRole(name: string, program: Program, properties: readonly
     recovery: asItWas,
     printedKinds: printedKindsOf(program),
     ...byStanding(properties),
+    ...(program.options.http && { operations: definitionsOf(program.options.http) }),
     tasks: [],
     ticks: true,
     immutable: true,

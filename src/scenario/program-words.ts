@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema';
 import { looksLike } from '../kernel/misspelt.ts';
 import { isModulePath } from '../kernel/modules.ts';
+import { httpWords, mistakesOfHttp } from '../protocols/http-calls.ts';
 import { described } from '../protocols/quantities.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath, Problem } from './problems.ts';
@@ -22,6 +23,7 @@ export const programWords = Schema.Struct({
     optional(Schema.Record(Schema.String, Text)),
     'Its environment variables, with the same placeholders.',
   ),
+  http: described(optional(httpWords), 'Operations that `operate` and `workload` call by HTTP.'),
   properties: described(optional(Schema.String), 'The path of a module that exports properties of its observations.'),
   kinds: described(
     optional(Schema.Array(Schema.String)),
@@ -88,9 +90,13 @@ function wrongWithProgram(program: SourceNode, roles: readonly string[]): readon
   if (ofTexts.length > 0) return ofTexts;
   const decoded = decodeStrictly(programWords, plainValue(program));
   if (decoded.kind === 'refused') return decoded.problems;
-  const { properties } = decoded.value as ProgramWords;
-  if (properties === undefined || isModulePath(properties)) return [];
-  return [{ path: ['properties'], message: 'expected the path of a module, such as ./checks.ts' }];
+  const { properties, http } = decoded.value as ProgramWords;
+  if (properties !== undefined && !isModulePath(properties)) {
+    return [{ path: ['properties'], message: 'expected the path of a module, such as ./checks.ts' }];
+  }
+  return http === undefined
+    ? []
+    : mistakesOfHttp(http).map(({ path, message }) => ({ path: ['http', ...path], message }));
 }
 
 /** The mistakes in the words of all programs. They are found before a program is bundled. */

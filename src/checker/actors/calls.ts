@@ -5,6 +5,8 @@
  * has not ended. A client that gives up needs no action: its call would stay open, as one does that is never answered.
  */
 import { outcomeUnknown } from '../../actors/handlers/operations.ts';
+import type { RoleDefinition } from '../../actors/role-definition.ts';
+import { operationOf } from '../../faults/calls/plan.ts';
 import { judgeInput } from '../../host/operation-input.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { AnswerCommand, DeclineCommand } from '../../kernel/contract.ts';
@@ -33,10 +35,15 @@ export function callsAt({ calls }: CheckedSystem, { id, role: { operations = {} 
 }
 
 /** What a world observes when a node ends a call. */
-export function endOf(open: OpenCall, command: AnswerCommand | DeclineCommand): WorldData['world-operation-ended'] {
+export function endOf(
+  open: OpenCall,
+  command: AnswerCommand | DeclineCommand,
+  role: RoleDefinition,
+): WorldData['world-operation-ended'] {
   if (command.type === 'answer') return { ...open, outcome: 'answered', result: command.result };
   if (command.reason === outcomeUnknown) return { ...open, outcome: 'unknown', reason: 'abandoned' };
-  return { ...open, outcome: 'declined', reason: command.reason };
+  const isInDoubt = operationOf(role, open.name)?.isInDoubt?.(command.reason) === true;
+  return { ...open, outcome: isInDoubt ? 'unknown' : 'declined', reason: command.reason };
 }
 
 const isCount = (given: unknown): boolean => Number.isInteger(given) && Number(given) > 0;

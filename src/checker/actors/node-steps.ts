@@ -69,6 +69,7 @@ type NumberedOutcome = Omit<NodeOutcome, 'snapshot'> & {
 export class NodeSteps {
   readonly states: NodeStates;
   readonly #place: number;
+  readonly #role: CheckedNode['role'];
   readonly #shared: SharedParts;
   readonly #actor: ActorSteps;
   readonly #vault: NodeVault | undefined;
@@ -77,6 +78,7 @@ export class NodeSteps {
 
   constructor(place: number, node: CheckedNode, shared: SharedParts) {
     this.#place = place;
+    this.#role = node.role;
     this.#shared = shared;
     this.states = new NodeStates(node.role);
     this.#actor = new ActorSteps(node, shared.system.uniforms ?? {});
@@ -172,7 +174,7 @@ export class NodeSteps {
       if (command.type === 'answer' || command.type === 'decline') {
         const ended = calls.find(({ call }) => call === command.id);
         if (ended !== undefined) {
-          observations.push(...this.told('world-operation-ended', endOf(ended, command), before));
+          observations.push(...this.told('world-operation-ended', endOf(ended, command, this.#role), before));
         }
         calls = calls.filter((open) => open !== ended);
       }

@@ -25,7 +25,12 @@ interface Template {
   /** Replaces `__ABOUT__`. */
   readonly about: string;
   /** Lines of `src/NAME.ts`, and the lines that `--with-bug` puts in their place. */
-  readonly bug: { readonly correct: readonly string[]; readonly planted: readonly string[] };
+  readonly bug: {
+    readonly correct: readonly string[];
+    readonly planted: readonly string[];
+    /** Whether the bug is what the template is about. Its README then leads to it. */
+    readonly isAlwaysPlanted?: boolean;
+  };
 }
 
 type Outcome = 'created' | 'extended' | 'kept';
@@ -61,7 +66,7 @@ function initTrainer(given: string, { template, withBug }: InitFlags, terminal: 
 export function init(given: string, flags: InitFlags, { terminal }: Surroundings): number {
   if (readTemplate(flags.template).has('train.py')) return initTrainer(given, flags, terminal);
   const folder = resolve(given);
-  const { name, files } = filesOf(flags);
+  const { name, files, isGuided } = filesOf(flags);
   const installation = installationFor(folder);
   const manifest = manifestFor(folder, installation.specifier, `scenarios/${name}.yaml`);
   if (installation.isCheckout) {
@@ -85,7 +90,7 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
     terminal.words(`Your .gitignore is kept. It should list ${files.get('.gitignore')!.trim().replaceAll('\n', ' ')}`);
   }
   const source = `src/${name}.ts`;
-  if (flags.withBug === true) {
+  if (flags.withBug === true || isGuided) {
     terminal.words(
       outcomes.get(source) === 'kept'
         ? `No bug was planted, because ${source} exists.`
@@ -97,11 +102,14 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
   for (const line of ['npm install', 'npm test', `npx orrery hunt scenarios/${name}.yaml --search guided --first`]) {
     terminal.words(`  ${line}`);
   }
-  terminal.words('The guide is node_modules/orrery/docs/start/getting-started.md.');
+  terminal.words(`The guide is ${isGuided ? guideOf(outcomes) : 'node_modules/orrery/docs/start/getting-started.md'}.`);
   const kept = [...outcomes.values()].filter((outcome) => outcome === 'kept').length;
   terminal.result(`init=done template=${flags.template} written=${outcomes.size - kept} kept=${kept}`);
   return 0;
 }
+
+const guideOf = (outcomes: ReadonlyMap<string, Outcome>): string =>
+  outcomes.get('README.md') === 'kept' ? 'node_modules/orrery/assets/templates/program/README.md' : 'README.md';
 
 function create(path: string, text: string): Outcome {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return 'kept';
@@ -110,20 +118,25 @@ function create(path: string, text: string): Outcome {
 }
 
 /** The texts of a project by their paths, without package.json. */
-function filesOf({ template, withBug }: InitFlags): { readonly name: string; readonly files: Map<string, string> } {
+function filesOf({ template, withBug }: InitFlags): {
+  readonly name: string;
+  readonly files: Map<string, string>;
+  readonly isGuided: boolean;
+} {
   const files = readTemplate(template);
   const { name, about, bug } = JSON.parse(files.get('template.json')!) as Template;
   files.delete('template.json');
   for (const [path, text] of readTemplate('common')) {
-    files.set(path, text.replaceAll('__NAME__', name).replaceAll('__ABOUT__', about));
+    if (!files.has(path)) files.set(path, text.replaceAll('__NAME__', name).replaceAll('__ABOUT__', about));
   }
-  if (withBug === true) {
+  const isGuided = bug.isAlwaysPlanted === true;
+  if (withBug === true || isGuided) {
     const textOf = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
     const around = files.get(`src/${name}.ts`)!.split(textOf(bug.correct));
     assert(around.length === 2, `the template ${template} must have the lines that its bug replaces exactly once`);
     files.set(`src/${name}.ts`, around.join(textOf(bug.planted)));
   }
-  return { name, files };
+  return { name, files, isGuided };
 }
 
 /** A leading `_` of a path stands for a dot, because npm does not pack `.gitignore`. */

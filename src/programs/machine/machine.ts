@@ -101,6 +101,8 @@ export class Machine {
       case 'saved':
       case 'saveFailed':
         return this.drive.take(input);
+      case 'operation':
+        return;
       case 'linkDown':
         return this.tcp.linkDown(input['peer'] as NodeId, input['reason'] as string);
       case 'sendRefused':

@@ -12,7 +12,7 @@ const { observationBytesMax, observationDepthMax, logLineLengthMax } = programLi
 const tooLong = `it is longer than ${grouped(observationBytesMax)} characters`;
 
 /** Why a trace cannot hold a value of JSON; undefined if it can. */
-function unfitIn(value: Value, depth: number): string | undefined {
+export function unfitIn(value: Value, depth: number): string | undefined {
   if (typeof value === 'string') return value.isWellFormed() ? undefined : 'it has half a surrogate pair';
   if (typeof value !== 'object' || value === null) return undefined;
   if (depth >= observationDepthMax) return `it nests deeper than ${observationDepthMax} levels`;

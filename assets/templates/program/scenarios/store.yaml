@@ -1,0 +1,25 @@
+name: store
+about: Three clients write and read while the store is killed and loses power.
+draws: 3
+roles:
+  store:
+    program: ../src/store.ts
+    env: { PORT: 8080 }
+    http:
+      port: 8080
+      operations:
+        put: { request: 'PUT /kv/{key}', body: '{value}' }
+        get: 'GET /kv/{key}'
+nodes: { store: 1 }
+disk: { save: 40ms }
+workload: { clients: 3, keys: 3, every: 300ms }
+# Each seed draws other faults within these bounds.
+chaos:
+  until: 10s
+  atOnce: { store: 1 }
+  strikes: 2..4
+  lasting: 100ms..500ms
+  kinds: [kill, powerOff]
+expect:
+  - always: linearizable
+  - sometimes: listening

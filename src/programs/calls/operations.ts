@@ -1,0 +1,127 @@
+/** The operations of a program: their inputs, their requests, and the outcomes of their answers. */
+import * as Schema from 'effect/Schema';
+import type { HostedOperation } from '../../actors/role-definition.ts';
+import { InvariantViolation } from '../../kernel/assert.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
+import { abridged } from '../../kernel/plain-words.ts';
+import {
+  fieldPattern,
+  fieldsOf,
+  isHeaderValue,
+  operationIn,
+  type HttpOperation,
+  type HttpWords,
+} from '../../protocols/http-calls.ts';
+import { unfitIn } from '../machine/printer.ts';
+import type { Answer } from './answer-reader.ts';
+
+export interface Request {
+  readonly method: string;
+  readonly host: string;
+  readonly port: number;
+  readonly path: string;
+  /** By their names in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string | undefined;
+}
+
+export type Outcome = { readonly result: Value } | { readonly reason: string };
+
+const doubtMark = 'in doubt: ';
+
+/** The outcome of a call that may have taken effect. */
+export const inDoubt = (why: string): Outcome => ({ reason: doubtMark + why });
+
+const isReading = (method: string): boolean => method === 'GET' || method === 'HEAD';
+
+function definitionOf(operation: HttpOperation): HostedOperation {
+  const { request, method, changes = !isReading(method), integers = [] } = operation;
+  const fields = fieldsOf(operation).map((name) => [name, integers.includes(name) ? Schema.Int : Schema.String]);
+  return {
+    about: request,
+    changes,
+    input: Schema.Struct(Object.fromEntries(fields) as Schema.Struct.Fields),
+    isInDoubt: (reason) => reason.startsWith(doubtMark),
+  };
+}
+
+export const definitionsOf = (http: HttpWords): Record<string, HostedOperation> =>
+  Object.fromEntries(Object.keys(http.operations).map((name) => [name, definitionOf(operationIn(http, name))]));
+
+const filled = (text: string, input: ValueMap, escape: (value: string) => string = String): string =>
+  text.replaceAll(fieldPattern, (_, literal?: string, field?: string) => literal ?? escape(String(input[field!])));
+
+function filledJson(part: unknown, input: ValueMap): unknown {
+  if (typeof part === 'string') {
+    return /^\{[A-Za-z_]\w*\}$/u.test(part) ? input[part.slice(1, -1)] : filled(part, input);
+  }
+  if (typeof part !== 'object' || part === null) return part;
+  if (Array.isArray(part)) return part.map((item) => filledJson(item, input));
+  return Object.fromEntries(Object.entries(part).map(([key, item]) => [filled(key, input), filledJson(item, input)]));
+}
+
+/** An input in a body that is written as a text must not end its field. */
+function escapeFor(type: string): (value: string) => string {
+  if (/\bjson\b/u.test(type)) return (value) => JSON.stringify(value).slice(1, -1);
+  return type.includes('x-www-form-urlencoded') ? encodeURIComponent : String;
+}
+
+/** The request of a call; undefined if an input cannot stand in a header. */
+export function requestOf(operation: HttpOperation, port: number, input: ValueMap): Request | undefined {
+  const { method, path, body, headers: written = {} } = operation;
+  const isText = typeof body === 'string';
+  const headers: Record<string, string> = {};
+  if (body !== undefined) headers['content-type'] = isText ? 'text/plain; charset=utf-8' : 'application/json';
+  for (const [name, value] of Object.entries(written)) headers[name.toLowerCase()] = filled(String(value), input);
+  if (!Object.values(headers).every(isHeaderValue)) return undefined;
+  const text = isText
+    ? filled(body, input, escapeFor(headers['content-type']!))
+    : JSON.stringify(filledJson(body, input));
+  return { method, host: 'localhost', port, path: filled(path, input, encodeURIComponent), headers, body: text };
+}
+
+/** The request that a redirect leads to, as in `fetch`; undefined if it leads to no address of plain HTTP. */
+export function redirected(request: Request, status: number, location: string): Request | undefined {
+  const url = URL.parse(location, `http://${request.host}:${request.port}${request.path}`);
+  if (url?.protocol !== 'http:') return undefined;
+  const moved = { ...request, host: url.hostname, port: Number(url.port || 80), path: url.pathname + url.search };
+  const becomesGet = status === 303 ? !isReading(request.method) : status < 303 && request.method === 'POST';
+  if (!becomesGet) return moved;
+  const { 'content-type': _, ...headers } = request.headers;
+  return { ...moved, method: 'GET', headers, body: undefined };
+}
+
+function jsonIn(text: string): Value | undefined {
+  try {
+    return JSON.parse(text) as Value;
+  } catch {
+    return undefined;
+  }
+}
+
+function resultOf({ request, result: field }: HttpOperation, { status, headers, body }: Answer): Value {
+  const text = body.toString();
+  if (status === 204) return null;
+  if (field === undefined && !/\bjson\b/u.test(headers.get('content-type') ?? '')) return text;
+  const json = jsonIn(text);
+  if (json === undefined && field === undefined) return text;
+  const steps = field?.split('.') ?? [];
+  const partOf = (whole: Value, step: string): Value =>
+    typeof whole === 'object' && whole !== null && Object.hasOwn(whole, step) ? (whole as ValueMap)[step]! : null;
+  const result = steps.reduce(partOf, json ?? null);
+  const wrong = json === undefined ? 'it is no JSON, so leave out `result`' : unfitIn(result, 0);
+  if (wrong === undefined) return result;
+  throw new InvariantViolation(`the answer to ${request} has no result, because ${wrong}: ${abridged(text, 200)}`);
+}
+
+export function outcomeOf(operation: HttpOperation, answer: Answer): Outcome {
+  const { method, results = {}, declined } = operation;
+  const { status } = answer;
+  const reason = `status ${status}`;
+  if (Object.hasOwn(results, status)) return { result: results[status] as Value };
+  if (declined?.includes(status) === true) return { reason };
+  if (status < 300) return { result: resultOf(operation, answer) };
+  if (status === 404 && (isReading(method) || method === 'DELETE')) return { result: null };
+  const isRefusal = declined === undefined && status >= 400 && status < 500 && status !== 408;
+  return isRefusal ? { reason } : inDoubt(reason);
+}
