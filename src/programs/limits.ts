@@ -11,6 +11,18 @@ export const programLimits = {
   /** Turns of the event loop in one step. A loop that has more to do goes on after `busyPauseUs`. */
   turnsPerStepMax: 256,
   busyPauseUs: 1_000,
+  /** What a connection holds for a program that does not read, and beyond that for the writer. */
+  receiveBufferBytes: 256 * 1024,
+  sendBufferBytes: 256 * 1024,
+  /** A segment fits into a frame. Those without an acknowledgement are few against the world's send queue. */
+  segmentBytesMax: 60_000,
+  segmentsInFlightMax: 64,
+  /** A fragment of a datagram fits into the default `network.mtu`. */
+  fragmentBytes: 900,
+  /** Datagrams whose fragments a machine keeps while it waits for the rest. */
+  partialDatagramsMax: 64,
+  /** Different lines that Orrery itself adds to the log of one incarnation. */
+  notesMax: 100,
   /** One printed observation, and one line of the log. A longer line is cut. */
   observationBytesMax: 1024 * 1024,
   logLineLengthMax: 8_192,

@@ -7,15 +7,33 @@ import { CountSchema, defineMessage, defineProtocol, type MessageIn } from '../p
 const connection = { connection: Schema.String, toClient: Schema.Boolean };
 const key = ['connection'];
 
+/** All before `ack` has arrived, and all before `limit` may be sent. */
+const receipt = { ...connection, ack: CountSchema, limit: CountSchema };
+const data = { ...receipt, offset: CountSchema, bytes: Schema.Uint8Array };
+const endpoints = { address: Schema.String, port: CountSchema, fromAddress: Schema.String, fromPort: CountSchema };
+
 const tcpMessages = [
-  defineMessage('Connect', { ...connection, port: CountSchema, fromPort: CountSchema }, key),
+  defineMessage('Connect', { ...connection, ...endpoints }, key),
   defineMessage('Accept', connection, key),
-  defineMessage('Data', { ...connection, offset: CountSchema, bytes: Schema.Uint8Array }, key),
-  defineMessage('End', { ...connection, offset: CountSchema }, key),
-  defineMessage('Reset', connection, key),
+  defineMessage('Data', data, key),
+  defineMessage('End', data, key),
+  defineMessage('Ack', receipt, key),
+  defineMessage('Probe', receipt, key),
+  // An answer is the reset of a machine that does not know the connection.
+  defineMessage('Reset', { ...connection, isAnswer: Schema.Boolean }, key),
+] as const;
+
+const fragment = { datagram: Schema.String, index: CountSchema, count: CountSchema, bytes: Schema.Uint8Array };
+
+const udpMessages = [
+  defineMessage('Datagram', { ...endpoints, ...fragment, isConnected: Schema.Boolean }, ['port']),
+  defineMessage('Unreachable', endpoints, ['port']),
 ] as const;
 
 export type Segment = MessageIn<typeof tcpMessages>;
+export type Packet = MessageIn<typeof udpMessages>;
+
+export const isPacketKind = (kind: string): boolean => udpMessages.some((message) => message.kind === kind);
 
 export const logKind = 'program-log';
 export const exitKind = 'program-exited';
@@ -38,6 +56,19 @@ export const tcpProtocol = defineProtocol({
     [logKind]: 'A program has printed a line that is no observation.',
     [exitKind]: 'A program has ended with the exit code 0.',
   },
+  invariants: [],
+  phrases: [],
+  measures: [],
+});
+
+export const udpProtocol = defineProtocol({
+  name: 'program-udp',
+  about: 'The UDP datagrams of programs.',
+  version: 1,
+  transport: 'datagram',
+  tolerates: { crash: 'as the program does', byzantine: 'none' },
+  messages: udpMessages,
+  records: {},
   invariants: [],
   phrases: [],
   measures: [],

@@ -13,7 +13,7 @@ import { fileDamage } from './machine/files/damage.ts';
 import type { KnownNodes } from './machine/hosts.ts';
 import { Processes } from './processes.ts';
 import type { Program } from './program.ts';
-import { linesIn, tcpProtocol } from './protocol.ts';
+import { linesIn, tcpProtocol, udpProtocol } from './protocol.ts';
 
 /** A process cannot be written down, so the snapshot holds the inputs from which it follows. */
 type ProgramContext = {
@@ -23,7 +23,7 @@ type ProgramContext = {
   readonly journal: Journal;
 };
 
-const protocols = [tcpProtocol];
+const protocols = [tcpProtocol, udpProtocol];
 const hostEvents = ['restored', 'saved', 'saveFailed', 'diskChanged', 'linkDown', 'sendRefused', 'operation'];
 
 function firstContext({ self, incarnation, config }: StartInput): ProgramContext {

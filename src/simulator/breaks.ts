@@ -10,7 +10,7 @@ import { drawUniform, numberedKey, purposes, type DrawKey } from '../kernel/draw
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
 import { directionOf, peerOf, setView, viewOf, type Connection, type Direction } from './connections.ts';
-import { frameBranches, informLink, pairKey, type NetworkParts } from './network-parts.ts';
+import { frameBranches, informLink, linkDownOf, pairKey, type NetworkParts } from './network-parts.ts';
 import type { ViewDownEvent } from './timeline.ts';
 
 export class Breaks {
@@ -91,7 +91,7 @@ export class Breaks {
     const peer = peerOf(connection, node);
     setView(connection, node, false);
     loseStalled(this.#parts, directionOf(connection, peer));
-    informLink(this.#parts, connection, node, { type: 'linkDown', peer, reason }, connection.number);
+    informLink(this.#parts, connection, node, linkDownOf(this.#parts, connection, node, reason), connection.number);
   }
 
   /** An end has heard nothing for its keep-alive time: it gives up unless the silence is over. */
@@ -131,7 +131,9 @@ export class Breaks {
     }
     const there = links.latency(frame.drawKey, frame.from, frame.to);
     const back = links.latency(numberedKey(frame.drawKey, frameBranches.reset), frame.to, frame.from);
-    this.#scheduleViewDown(connection, frame.from, 'reset', world.now + there + back, true);
+    // A program's other connections learn nothing from this, unless the peer's process is dead.
+    const reason = world.isProgram(frame.from) && world.reachable(frame.to) !== 'closed' ? 'forgotten' : 'reset';
+    this.#scheduleViewDown(connection, frame.from, reason, world.now + there + back, true);
   }
 
   /** A node is gone: its process died, its power failed, or it left gracefully. */

@@ -12,7 +12,7 @@ import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Breaks } from './breaks.ts';
 import { peerOf, renew, viewOf, type Connection } from './connections.ts';
-import { informLink, pairKey, refuse, type NetworkParts, type Reachability } from './network-parts.ts';
+import { informLink, linkDownOf, pairKey, refuse, type NetworkParts, type Reachability } from './network-parts.ts';
 
 /** One-way trips of a TCP handshake and an authenticated key exchange, until the dialer may send. */
 const handshakeTrips = 3;
@@ -113,6 +113,7 @@ export class Dialing {
   #connected(connection: Connection): void {
     const ends: readonly NodeId[] = [connection.a, connection.b];
     const stale = ends.filter((node) => viewOf(connection, node));
+    const notices = stale.map((node) => ({ node, event: linkDownOf(this.#parts, connection, node, 'replaced') }));
     const leaving = ends.filter((node) => this.#isLeaving(connection, node));
     const replaced = connection.number;
     renew(connection);
@@ -121,10 +122,7 @@ export class Dialing {
     connection.pending = [];
     for (const frame of pending) this.#flush(frame);
     for (const node of leaving) this.#breaks.nodeStopped(connection, node, 'leave');
-    for (const node of stale) {
-      const event = { type: 'linkDown', peer: peerOf(connection, node), reason: 'replaced' };
-      informLink(this.#parts, connection, node, event, replaced);
-    }
+    for (const { node, event } of notices) informLink(this.#parts, connection, node, event, replaced);
     for (const node of ends) {
       informLink(this.#parts, connection, node, { type: 'linkUp', peer: peerOf(connection, node) }, connection.number);
     }

@@ -94,9 +94,11 @@ export class NetworkWorld {
     return rules.length === 0 && named.size === 0 && this.radio === undefined && this.devices === undefined;
   }
 
-  /** Whether some node has several versions of its role. */
+  /** Whether ends may differ in what they speak: a node has several versions of its role, or is a program. */
   get hasVersions(): boolean {
-    this.#hasVersions ??= [...this.#parts.nodes.values()].some(({ specification }) => 'versions' in specification);
+    this.#hasVersions ??= [...this.#parts.nodes.values()].some(
+      ({ specification }) => 'versions' in specification || specification.role.isProgram === true,
+    );
     return this.#hasVersions;
   }
 
@@ -111,6 +113,10 @@ export class NetworkWorld {
   reject(frame: Frame, reason: string): void {
     this.fate(frame, reason);
     this.#parts.recorder.reject(frame.to, reason);
+  }
+
+  isProgram(id: NodeId): boolean {
+    return this.node(id).hosted.role.isProgram === true;
   }
 
   /** Undefined for a node that does not exist. */
@@ -201,6 +207,17 @@ export function informLink(
   const { world, chance } = parts;
   const what = `link ${peerOf(connection, node)} ${event.type}`;
   world.inform(node, event, chance.ofNode(node, world.node(node).hosted.incarnation, what, number));
+}
+
+/**
+ * The event that tells an end that its connection is over. A program also learns since when nothing has crossed it:
+ * its own TCP goes on, and has to know what the peer would have acknowledged.
+ */
+export function linkDownOf({ world }: NetworkParts, connection: Connection, node: NodeId, reason: string): InputEvent {
+  const event = { type: 'linkDown', peer: peerOf(connection, node), reason };
+  if (!world.isProgram(node)) return event;
+  const cutSince = connection.cutSince < 0 ? world.now : connection.cutSince;
+  return { ...event, silentUs: world.now - Math.min(cutSince, connection.forth.severedAt, connection.back.severedAt) };
 }
 
 /** Queues a frame at its sender, with so many bytes of blobs; returns when its last bits have left. */

@@ -9,7 +9,10 @@ import { httpBindings } from './http.ts';
 import { loopBindings } from './loop.ts';
 import { processBindings, processModules } from './process.ts';
 import { scriptBindings, scriptModules } from './scripts.ts';
+import { streamBindings } from './stream.ts';
 import { tcpBindings } from './tcp.ts';
+import { tlsBindings, tlsModules } from './tls.ts';
+import { udpBindings } from './udp.ts';
 import { valueBindings } from './values.ts';
 import { zlibBindings } from './zlib.ts';
 
@@ -22,7 +25,10 @@ export const bindings: Makers = {
   ...loopBindings,
   ...processBindings,
   ...scriptBindings,
+  ...streamBindings,
   ...tcpBindings,
+  ...tlsBindings,
+  ...udpBindings,
   ...valueBindings,
   ...zlibBindings,
 };
@@ -31,4 +37,5 @@ export const modules: Makers = {
   ...fetchModules,
   ...processModules,
   ...scriptModules,
+  ...tlsModules,
 };

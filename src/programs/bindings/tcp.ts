@@ -1,188 +1,178 @@
-/** The native handle under node:net, over the machine's TCP. */
-import type { Connection, ConnectionOwner, Endpoint } from '../machine/tcp.ts';
-import { errorNumber, ignore, requestClass } from '../runtime/binding.ts';
-import { asyncFrames } from '../runtime/isolate.ts';
-import type { Makers, Runtime } from '../runtime/runtime.ts';
+/** The native handles under node:net: TCP and Unix sockets. */
+import { posix } from 'node:path';
+import { canonicalAddress, unmapped } from '../machine/addresses.ts';
+import type { KeepAlive } from '../machine/outage.ts';
+import type { Bound } from '../machine/ports.ts';
+import type { Listener } from '../machine/tcp.ts';
+import { errorNumber, requestClass } from '../runtime/binding.ts';
+import type { Makers } from '../runtime/runtime.ts';
+import { describeEndpoint } from './addresses.ts';
+import { SocketHandle } from './socket.ts';
+import type { Request } from './stream.ts';
 
-interface Request {
-  oncomplete(status: number, ...more: unknown[]): void;
-}
+/** The flags of `uv_tcp_bind`. */
+const flags = { ipv6Only: 1, reusePort: 2 } as const;
 
-interface StreamBinding {
-  readonly streamBaseState: Int32Array;
-  readonly kReadBytesOrError: number;
-  readonly kBytesWritten: number;
-}
+/** libuv leaves Linux's defaults in place unless it is given a delay. */
+const systemKeepAlive: KeepAlive = { idleUs: 7_200_000_000, intervalUs: 75_000_000, probes: 9 };
 
-class TcpHandle implements ConnectionOwner {
-  bytesRead = 0;
-  bytesWritten = 0;
-  writeQueueSize = 0;
-  fd = -1;
-  declare onread: (bytes: ArrayBuffer | undefined) => void;
-  declare onconnection: (status: number, accepted: TcpHandle) => void;
-  readonly #runtime: Runtime;
-  readonly #stream: StreamBinding;
-  readonly #frame = asyncFrames.current();
-  readonly #inbox: (Uint8Array | string)[] = [];
-  #local: Endpoint | undefined;
-  #connection: Connection | undefined;
-  #connecting: Request | undefined;
-  #isListening = false;
-  #isReading = false;
-  #isReferenced = true;
+class TcpHandle extends SocketHandle {
+  #family: 4 | 6 = 4;
+  #bound: Bound | undefined;
+  #listener: Listener | undefined;
+  #keepAlive: KeepAlive | undefined;
+  #typeOfService = 0;
 
-  constructor(runtime: Runtime) {
-    this.#runtime = runtime;
-    this.#stream = runtime.library.binding<StreamBinding>('stream_wrap');
+  bind(address: string, port: number, given = 0): number {
+    return this.#bind(4, address, port, given);
   }
 
-  #settle(): void {
-    const isActive = this.#connecting !== undefined || (this.#isReferenced && (this.#isListening || this.#isReading));
-    if (isActive) this.#runtime.loop.active.add(this);
-    else this.#runtime.loop.active.delete(this);
+  bind6(address: string, port: number, given = 0): number {
+    return this.#bind(6, address, port, given);
   }
 
-  ref(): void {
-    this.#isReferenced = true;
-    this.#settle();
+  /** As in libuv, `listen` reports an address that is in use. */
+  #bind(family: 4 | 6, text: string, port: number, given: number): number {
+    const { hosts, tcp } = this.runtime.machine;
+    const address = canonicalAddress(text, family);
+    if (address === undefined) return errorNumber('EINVAL');
+    if (!hosts.mayBind(unmapped(address))) return errorNumber('EADDRNOTAVAIL');
+    this.#family = family;
+    this.#bound = {
+      address: unmapped(address),
+      port: Number(port) || tcp.ports.freePort(),
+      isIpv6Only: (given & flags.ipv6Only) !== 0,
+      isShared: (given & flags.reusePort) !== 0,
+    };
+    return this.#bound.port === 0 ? errorNumber('EADDRINUSE') : 0;
   }
 
-  unref(): void {
-    this.#isReferenced = false;
-    this.#settle();
+  listen(): number {
+    if (this.isListening) return 0;
+    const listener: Listener = {
+      ...this.#bound!,
+      accept: (connection) => this.accept(connection, (accepted) => void (accepted.#family = this.#family)),
+    };
+    if (!this.runtime.machine.tcp.ports.add(listener)) return errorNumber('EADDRINUSE');
+    this.#listener = listener;
+    this.isListening = true;
+    this.settle();
+    return 0;
   }
 
-  getAsyncId = (): number => 0;
-  setNoDelay = (): number => 0;
-  setKeepAlive = (): number => 0;
-  bind6 = (): number => errorNumber('EAFNOSUPPORT');
-  connect6 = (): number => errorNumber('ENETUNREACH');
+  protected stopListening(): void {
+    this.runtime.machine.tcp.ports.delete(this.#listener!);
+  }
 
-  bind(address: string, port: number): number {
-    this.#local = { address, port: port || this.#runtime.machine.tcp.freePort() };
+  connect(request: Request, address: string, port: number): number {
+    return this.#connect(4, request, address, port);
+  }
+
+  connect6(request: Request, address: string, port: number): number {
+    return this.#connect(6, request, address, port);
+  }
+
+  #connect(family: 4 | 6, request: Request, text: string, port: number): number {
+    if (this.connection !== undefined) return errorNumber(this.connection.isConnecting ? 'EALREADY' : 'EISCONN');
+    const address = canonicalAddress(text, family);
+    if (address === undefined) return errorNumber('EINVAL');
+    this.#family = family;
+    const connection = this.runtime.machine.tcp.open({ address: unmapped(address), port }, this.#bound);
+    if (typeof connection === 'string') return errorNumber(connection);
+    connection.setKeepAlive(this.#keepAlive);
+    this.awaitConnection(request, connection);
     return 0;
   }
 
   getsockname(out: object): number {
-    const local = this.#connection?.local ?? this.#local;
-    Object.assign(out, { address: local?.address, family: 'IPv4', port: local?.port });
-    return 0;
+    const unbound = { address: this.#family === 4 ? '0.0.0.0' : '::', port: 0 };
+    return describeEndpoint(out, this.connection?.route.local ?? this.#bound ?? unbound, this.#family);
   }
 
   getpeername(out: object): number {
-    if (this.#connection === undefined) return errorNumber('ENOTCONN');
-    Object.assign(out, { ...this.#connection.remote, family: 'IPv4' });
+    if (this.connection === undefined) return errorNumber('ENOTCONN');
+    return describeEndpoint(out, this.connection.route.remote, this.#family);
+  }
+
+  setKeepAlive(isOn: boolean, idleSeconds = 0, intervalSeconds = 1, probes = 10): number {
+    const own = { idleUs: idleSeconds * 1e6, intervalUs: Math.max(1, intervalSeconds) * 1e6, probes };
+    const chosen = idleSeconds > 0 ? own : (this.#keepAlive ?? systemKeepAlive);
+    this.#keepAlive = isOn ? chosen : undefined;
+    this.connection?.setKeepAlive(this.#keepAlive);
     return 0;
   }
 
-  listen(): number {
-    const { machine, loop } = this.#runtime;
-    const error = machine.tcp.listen(this.#local!.port, (connection) => {
-      const accepted = Reflect.construct(this.constructor, []) as TcpHandle;
-      accepted.#connection = connection;
-      connection.owner = accepted;
-      loop.post(() => this.onconnection(0, accepted), this.#frame);
-    });
-    this.#isListening = error === undefined;
-    this.#settle();
-    return errorNumber(error);
-  }
-
-  connect(request: Request, address: string, port: number): number {
-    const connection = this.#runtime.machine.tcp.connect({ address, port }, this);
-    if (typeof connection === 'string') return errorNumber(connection);
-    this.#connection = connection;
-    this.#connecting = request;
-    this.#settle();
+  /** Small writes are never held back. */
+  setNoDelay(): number {
     return 0;
   }
 
-  connected(error?: string): void {
-    const request = this.#connecting!;
-    this.#connecting = undefined;
-    this.#settle();
-    this.#runtime.loop.post(() => request.oncomplete(errorNumber(error), this, request, true, true), this.#frame);
-  }
-
-  received(item: Uint8Array | string): void {
-    this.#inbox.push(item);
-    this.#runtime.loop.post(() => this.#read(), this.#frame);
-  }
-
-  #read(): void {
-    while (this.#isReading && this.#inbox.length > 0) {
-      const item = this.#inbox.shift()!;
-      const isBytes = typeof item !== 'string';
-      if (isBytes) this.bytesRead += item.length;
-      else this.readStop();
-      this.#stream.streamBaseState[this.#stream.kReadBytesOrError] = isBytes ? item.length : errorNumber(item);
-      this.onread(isBytes ? this.#runtime.realm.bytesOf(item).buffer : undefined);
-    }
-  }
-
-  readStart(): number {
-    this.#isReading = true;
-    this.#settle();
-    if (this.#inbox.length > 0) this.#runtime.loop.post(() => this.#read(), this.#frame);
+  setTypeOfService(value: number): number {
+    this.#typeOfService = value;
     return 0;
   }
 
-  readStop(): number {
-    this.#isReading = false;
-    this.#settle();
-    return 0;
-  }
-
-  writeBuffer(_: Request, bytes: Uint8Array): number {
-    const error = this.#runtime.machine.tcp.write(this.#connection!, new Uint8Array(bytes));
-    this.bytesWritten += bytes.length;
-    this.#stream.streamBaseState[this.#stream.kBytesWritten] = bytes.length;
-    return errorNumber(error);
-  }
-
-  writeUtf8String = (request: Request, text: string): number => this.writeBuffer(request, Buffer.from(text));
-  writeLatin1String = (request: Request, text: string): number =>
-    this.writeBuffer(request, Buffer.from(text, 'latin1'));
-  writeAsciiString = this.writeLatin1String;
-  writeUcs2String = (request: Request, text: string): number => this.writeBuffer(request, Buffer.from(text, 'ucs2'));
-
-  /** Unless all chunks are bytes, each is followed by its encoding. */
-  writev(request: Request, chunks: readonly (string | Uint8Array)[], areBytes: boolean): number {
-    const parts: Uint8Array[] = [];
-    for (let index = 0; index < chunks.length; index += areBytes ? 1 : 2) {
-      const chunk = chunks[index]!;
-      parts.push(typeof chunk === 'string' ? Buffer.from(chunk, chunks[index + 1] as BufferEncoding) : chunk);
-    }
-    return this.writeBuffer(request, Buffer.concat(parts));
-  }
-
-  shutdown(request: Request): number {
-    this.#runtime.machine.tcp.end(this.#connection!);
-    this.#runtime.loop.post(() => request.oncomplete(0));
-    return 0;
+  getTypeOfService(): number {
+    return this.#typeOfService;
   }
 
   reset(done: () => void): number {
-    this.#runtime.machine.tcp.reset(this.#connection!);
+    this.connection?.reset();
     this.close(done);
     return 0;
   }
+}
 
-  close(done: () => void = ignore): void {
-    const { machine, loop } = this.#runtime;
-    if (this.#isListening) machine.tcp.stopListening(this.#local!.port);
-    if (this.#connection !== undefined) machine.tcp.close(this.#connection);
-    if (this.#connecting !== undefined) this.connected('ECANCELED');
-    this.#isListening = false;
-    this.readStop();
-    loop.postClose(done);
+/** Its path names a listener of the machine, and no file. */
+class PipeHandle extends SocketHandle {
+  #path = '';
+
+  #absolute(path: string): string {
+    return path.startsWith('\0') ? path : posix.resolve(this.runtime.process.cwd(), path);
+  }
+
+  bind(path: string): number {
+    this.#path = this.#absolute(path);
+    return this.runtime.machine.tcp.paths.has(this.#path) ? errorNumber('EADDRINUSE') : 0;
+  }
+
+  listen(): number {
+    const listener: Listener = { address: this.#path, port: 0, accept: (connection) => this.accept(connection) };
+    this.runtime.machine.tcp.paths.set(this.#path, listener);
+    this.isListening = true;
+    this.settle();
+    return 0;
+  }
+
+  protected stopListening(): void {
+    this.runtime.machine.tcp.paths.delete(this.#path);
+  }
+
+  connect(request: Request, given: string): number {
+    const { tcp } = this.runtime.machine;
+    const path = this.#absolute(given);
+    const exists = tcp.paths.has(path) || path.startsWith('\0');
+    this.awaitConnection(request, exists ? tcp.openPath(path) : undefined);
+    if (!exists) this.connected('ENOENT');
+    return 0;
+  }
+
+  /** The machine has one user. */
+  fchmod(): number {
+    return 0;
   }
 }
 
+/** Node's library adds to the prototypes, so each process has classes of its own. */
 export const tcpBindings: Makers = {
-  stream_wrap: () => ({ WriteWrap: requestClass(), ShutdownWrap: requestClass() }),
-  // Node's library adds to the prototype, so each process has a class of its own.
+  pipe_wrap: (runtime) => ({
+    Pipe: class Pipe extends PipeHandle {
+      constructor() {
+        super(runtime);
+      }
+    },
+    PipeConnectWrap: requestClass(),
+  }),
   tcp_wrap: (runtime) => ({
     TCP: class TCP extends TcpHandle {
       constructor() {

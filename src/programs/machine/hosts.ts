@@ -1,10 +1,11 @@
 /** The names and addresses of a scenario's nodes. An address follows from the id, so shrinking moves none. */
 import type { NodeId } from '../../kernel/ids.ts';
+import { isIpv6, isLoopback, isWildcard, loopbackAddress, type Endpoint } from './addresses.ts';
 
 /** The nodes of each role. */
 export type KnownNodes = { readonly [role: string]: readonly NodeId[] };
 
-export const loopbackAddress = '127.0.0.1';
+export { loopbackAddress };
 
 /** A role has a /15 network of 10.0.0.0/8, which holds the most nodes that a scenario may have. */
 const networks = 128;
@@ -26,8 +27,10 @@ export class Hosts {
   readonly self: NodeId;
   readonly #addresses = new Map<string, readonly string[]>([['localhost', [loopbackAddress]]]);
   readonly #nodes = new Map<string, NodeId>();
+  readonly #note: (line: string) => void;
 
-  constructor(self: NodeId, known: KnownNodes) {
+  constructor(self: NodeId, known: KnownNodes, note: (line: string) => void) {
+    this.#note = note;
     this.self = self;
     const taken = new Set<number>();
     for (const role of Object.keys(known).sort()) {
@@ -53,7 +56,39 @@ export class Hosts {
     return this.lookUp(node)[0]!;
   }
 
+  get nodes(): readonly NodeId[] {
+    return [...this.#nodes.values()];
+  }
+
+  /** Like `lookUp`, for a program: the log explains a name that does not exist. */
+  resolve(name: string): readonly string[] {
+    const addresses = this.lookUp(name.replace(/\.$/u, ''));
+    if (addresses.length === 0) this.#noteOutside(`the name ${name}`);
+    return addresses;
+  }
+
   nodeAt(address: string): NodeId | undefined {
-    return address.startsWith('127.') || address === '0.0.0.0' ? this.self : this.#nodes.get(address);
+    return isLoopback(address) ? this.self : this.#nodes.get(address);
+  }
+
+  /** Like `nodeAt`, for a program: the log explains an address that does not exist. */
+  reach(endpoint: Endpoint): NodeId | undefined {
+    const node = this.nodeAt(endpoint.address);
+    if (node === undefined) this.#noteOutside(`the address ${endpoint.address}`);
+    return node;
+  }
+
+  #noteOutside(what: string): void {
+    this.#note(`${what} belongs to no node, and the outside world is not there: use a node's id, as in ${this.self}`);
+  }
+
+  mayBind(address: string): boolean {
+    return isWildcard(address) || this.nodeAt(address) === this.self;
+  }
+
+  /** The own address from which a destination is reached. */
+  sourceFor(destination: string): string {
+    if (isIpv6(destination)) return '::1';
+    return isLoopback(destination) ? loopbackAddress : this.addressOf(this.self);
   }
 }

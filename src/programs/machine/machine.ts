@@ -9,7 +9,8 @@ import { expand } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { StepCommand } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { Segment } from '../protocol.ts';
+import { programLimits } from '../limits.ts';
+import { isPacketKind, logKind, type Packet, type Segment } from '../protocol.ts';
 import { Clock } from './clock.ts';
 import { Descriptors } from './files/descriptors.ts';
 import { Drive } from './files/drive.ts';
@@ -19,6 +20,7 @@ import { Hosts, type KnownNodes } from './hosts.ts';
 import { Printer } from './printer.ts';
 import { RandomStream } from './random.ts';
 import { Tcp } from './tcp.ts';
+import { Udp } from './udp.ts';
 
 export interface MachineIdentity {
   readonly self: NodeId;
@@ -36,10 +38,12 @@ export class Machine {
   readonly drive: Drive;
   readonly names: Names;
   readonly descriptors: Descriptors;
+  readonly udp: Udp;
   readonly stdout = new Printer('stdout', (command) => this.issue(command));
   readonly stderr = new Printer('stderr', (command) => this.issue(command));
   readonly #wakeEvent: string;
   readonly #streams = new Map<string, RandomStream>();
+  readonly #notes = new Set<string>();
   #seed = '';
   #commands: StepCommand[] = [];
   /** The `mono` of this step's input, from which its timer counts. */
@@ -49,11 +53,12 @@ export class Machine {
 
   constructor(identity: MachineIdentity, wakeEvent: string, files: BundleFiles = {}) {
     this.identity = identity;
-    this.hosts = new Hosts(identity.self, identity.known);
+    this.hosts = new Hosts(identity.self, identity.known, (line) => this.note(line));
     this.tcp = new Tcp(this);
     this.drive = new Drive(this, files);
     this.names = new Names(this.drive);
     this.descriptors = new Descriptors(this, this.drive, this.names);
+    this.udp = new Udp(this);
     this.#wakeEvent = wakeEvent;
   }
 
@@ -73,6 +78,14 @@ export class Machine {
   flush(): void {
     this.drive.flush();
     this.tcp.flush();
+  }
+
+  /** Adds a line of Orrery's own to the log, once. */
+  note(text: string): void {
+    if (this.#notes.has(text) || this.#notes.size >= programLimits.notesMax) return;
+    this.#notes.add(text);
+    const line = `orrery: ${text}`.slice(0, programLimits.logLineLengthMax).toWellFormed();
+    this.issue({ type: 'record', kind: logKind, data: { stream: 'stderr', line } });
   }
 
   /** The commands of this step so far. */
@@ -104,9 +117,13 @@ export class Machine {
       case 'operation':
         return;
       case 'linkDown':
-        return this.tcp.linkDown(input['peer'] as NodeId, input['reason'] as string);
+        return this.tcp.linkDown(input['peer'] as NodeId, input['reason'] as string, Number(input['silentUs'] ?? 0));
       case 'sendRefused':
-        return this.tcp.linkDown(input['to'] as NodeId, input['reason'] as string);
+        if (isPacketKind(input['kind'] as string)) return this.udp.refused(input['reason'] as string);
+        return this.tcp.linkDown(input['to'] as NodeId, input['reason'] as string, 0);
+      case 'Datagram':
+      case 'Unreachable':
+        return this.udp.receive(input['from'] as NodeId, input['message'] as Packet);
       default:
         return this.tcp.receive(input['from'] as NodeId, input['message'] as Segment);
     }
@@ -116,11 +133,12 @@ export class Machine {
   poll(): void {
     this.clock.ringDue();
     this.tcp.poll();
+    this.udp.poll();
   }
 
   /** Whether `poll` has something to do at once. */
   get isBusy(): boolean {
-    return this.tcp.isBusy || this.clock.nextAlarmUs <= this.clock.monoUs;
+    return this.tcp.isBusy || this.udp.isBusy || this.clock.nextAlarmUs <= this.clock.monoUs;
   }
 
   /** Releases what a process held when it ended. */
@@ -128,6 +146,7 @@ export class Machine {
     this.stdout.flush();
     this.stderr.flush();
     this.tcp.closeAll();
+    this.udp.ports.clear();
   }
 
   /** Gives the commands of a step. `processDueUs` is when the process next needs one. */

@@ -1,197 +1,210 @@
-/** The TCP of a machine: ports and connections, as messages over the links of the world. */
-import { concatBytes } from '../../kernel/bytes.ts';
+/** The TCP of a machine, and its Unix sockets: listeners and connections, as messages over the links of the world. */
 import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
 import type { Segment } from '../protocol.ts';
+import { destinationOf, endpointText, isLoopback, isWildcard, type Endpoint } from './addresses.ts';
+import type { Clock } from './clock.ts';
+import { Connection, type Route, type Socket, type Stack } from './connection.ts';
 import type { Machine } from './machine.ts';
+import { Ports, type Bound } from './ports.ts';
+import { ReadChance } from './read-chance.ts';
 
-export interface Endpoint {
-  readonly address: string;
-  readonly port: number;
-}
+export type { Connection, Endpoint };
 
-/** The holder of a connection. Errors are named as in POSIX. */
+/** A holder of a connection that reads everything at once. Errors are named as in POSIX. */
 export interface ConnectionOwner {
   connected(error?: string): void;
   /** Bytes, `EOF`, or the name of an error. */
   received(item: Uint8Array | string): void;
 }
 
-const segmentBytes = 32_768;
-const firstEphemeralPort = 32_768;
-
-export class Connection {
-  owner: ConnectionOwner | undefined;
-  isConnecting = false;
-  hasEnded = false;
-  sentBytes = 0;
-  receivedBytes = 0;
-  unsent: Uint8Array[] = [];
-  readonly name: string;
-  readonly isClient: boolean;
-  readonly peer: NodeId;
-  readonly local: Endpoint;
-  readonly remote: Endpoint;
-
-  constructor(name: string, isClient: boolean, peer: NodeId, local: Endpoint, remote: Endpoint) {
-    this.name = name;
-    this.isClient = isClient;
-    this.peer = peer;
-    this.local = local;
-    this.remote = remote;
-  }
-
-  get key(): string {
-    return `${this.name} ${this.isClient}`;
-  }
-
-  get header(): { connection: string; toClient: boolean } {
-    return { connection: this.name, toClient: !this.isClient };
-  }
+export interface Listener extends Bound {
+  accept(connection: Connection): void;
 }
 
-export class Tcp {
+type Connect = Extract<Segment, { kind: 'Connect' }>;
+
+/** How long a closed connection is kept in case its last segments are lost. */
+const lingerUs = 120_000_000;
+
+const keyOf = (name: string, isClient: boolean): string => `${name} ${isClient}`;
+
+export class Tcp implements Stack {
+  readonly clock: Clock;
+  readonly ports: Ports<Listener>;
+  /** Listeners of Unix sockets. */
+  readonly paths = new Map<string, Listener>();
   readonly #machine: Machine;
-  readonly #listeners = new Map<number, (connection: Connection) => void>();
   readonly #connections = new Map<string, Connection>();
-  readonly #writing = new Set<Connection>();
+  /** Those that write to the loopback, and those that write to other nodes. */
+  readonly #unflushed = { local: new Set<Connection>(), remote: new Set<Connection>() };
   #loopback: Segment[] = [];
-  #nextPort = firstEphemeralPort;
+  #connects = 0;
+  #chance: ReadChance | undefined;
+  #sweptUs: Micros = 0;
 
   constructor(machine: Machine) {
     this.#machine = machine;
-  }
-
-  freePort(): number {
-    return this.#nextPort++;
-  }
-
-  listen(port: number, accept: (connection: Connection) => void): string | undefined {
-    if (this.#listeners.has(port)) return 'EADDRINUSE';
-    this.#listeners.set(port, accept);
-    return undefined;
-  }
-
-  stopListening(port: number): void {
-    this.#listeners.delete(port);
+    this.clock = machine.clock;
+    this.ports = new Ports(machine);
   }
 
   connect(remote: Endpoint, owner: ConnectionOwner): Connection | string {
-    const { hosts, identity } = this.#machine;
-    const peer = hosts.nodeAt(remote.address);
-    if (peer === undefined) return 'ENETUNREACH';
-    const local = {
-      address: peer === hosts.self ? remote.address : hosts.addressOf(hosts.self),
-      port: this.freePort(),
+    const connection = this.open(remote, undefined);
+    if (typeof connection === 'string') return connection;
+    let hasEnded = false;
+    const changed = (): void => {
+      while (!hasEnded && !connection.isClosed && connection.isReadable) {
+        const item = connection.read();
+        hasEnded = typeof item === 'string';
+        owner.received(item);
+      }
     };
-    const connection = new Connection(`${hosts.self}#${identity.incarnation}:${local.port}`, true, peer, local, remote);
-    connection.owner = owner;
-    connection.isConnecting = true;
-    this.#connections.set(connection.key, connection);
-    this.#send(peer, { kind: 'Connect', ...connection.header, port: remote.port, fromPort: local.port });
+    connection.socket = { connected: (error) => owner.connected(error), changed } satisfies Socket;
     return connection;
   }
 
   write(connection: Connection, bytes: Uint8Array): string | undefined {
-    if (!this.#connections.has(connection.key)) return 'EPIPE';
-    connection.unsent.push(bytes);
-    this.#writing.add(connection);
-    return undefined;
-  }
-
-  end(connection: Connection): void {
-    this.#flushOne(connection);
-    if (connection.hasEnded || !this.#connections.has(connection.key)) return;
-    connection.hasEnded = true;
-    this.#send(connection.peer, { kind: 'End', ...connection.header, offset: connection.sentBytes });
+    return connection.write(bytes);
   }
 
   close(connection: Connection): void {
-    this.end(connection);
-    this.#connections.delete(connection.key);
+    connection.close();
   }
 
-  reset(connection: Connection): void {
-    this.#flushOne(connection);
-    if (this.#connections.delete(connection.key)) this.#send(connection.peer, { kind: 'Reset', ...connection.header });
+  /** Begins a connection, for which the caller sets the socket. */
+  open({ address: given, port }: Endpoint, bound: Endpoint | undefined): Connection | string {
+    const { hosts } = this.#machine;
+    const remote = { address: destinationOf(given), port };
+    const peer = hosts.reach(remote);
+    if (peer === undefined) return 'ENETUNREACH';
+    const address = bound === undefined || isWildcard(bound.address) ? hosts.sourceFor(remote.address) : bound.address;
+    if (peer !== hosts.self && isLoopback(address)) return 'EINVAL';
+    return this.#dial(peer, { address, port: bound?.port ?? this.ports.freePort() }, remote);
+  }
+
+  openPath(path: string): Connection {
+    return this.#dial(this.#machine.hosts.self, { address: '', port: 0 }, { address: path, port: 0 });
+  }
+
+  #dial(peer: NodeId, local: Endpoint, remote: Endpoint): Connection {
+    const { self, incarnation } = this.#machine.identity;
+    this.#connects += 1;
+    const name = `${self}#${incarnation}:${this.#connects}`;
+    const connection = this.#add({ name, isClient: true, peer, local, remote });
+    connection.probe();
+    return connection;
+  }
+
+  #add(route: Route): Connection {
+    this.#sweep();
+    const isLocal = route.peer === this.#machine.hosts.self;
+    const chance = isLocal ? undefined : (this.#chance ??= new ReadChance(this.#machine.random('reads')));
+    const connection = new Connection(route, this, chance);
+    this.#connections.set(keyOf(route.name, route.isClient), connection);
+    return connection;
+  }
+
+  /** A timer for each closed connection would cost a step. */
+  #sweep(): void {
+    const beforeUs = this.clock.monoUs - lingerUs;
+    if (this.#sweptUs > beforeUs) return;
+    this.#sweptUs = this.clock.monoUs;
+    for (const connection of this.#connections.values()) if (connection.isSpentSince(beforeUs)) this.remove(connection);
+  }
+
+  remove({ route }: Connection): void {
+    this.#connections.delete(keyOf(route.name, route.isClient));
   }
 
   closeAll(): void {
-    this.#listeners.clear();
-    for (const connection of this.#connections.values()) this.close(connection);
+    this.ports.clear();
+    this.paths.clear();
+    for (const connection of this.#connections.values()) connection.close();
   }
 
-  /** The writes of one step travel together. */
-  flush(): void {
-    for (const connection of this.#writing) this.#flushOne(connection);
-  }
-
-  #flushOne(connection: Connection): void {
-    if (!this.#writing.delete(connection)) return;
-    const all = concatBytes(...connection.unsent.splice(0));
-    for (let start = 0; start < all.length; start += segmentBytes) {
-      const bytes = all.slice(start, start + segmentBytes);
-      this.#send(connection.peer, { kind: 'Data', ...connection.header, offset: connection.sentBytes, bytes });
-      connection.sentBytes += bytes.length;
-    }
-  }
-
-  #send(to: NodeId, message: Segment): void {
+  send(to: NodeId, message: Segment): void {
     if (to === this.#machine.hosts.self) this.#loopback.push(message);
     else this.#machine.issue({ type: 'send', to, message });
   }
 
+  flushLater(connection: Connection): void {
+    this.#unflushed[connection.route.peer === this.#machine.hosts.self ? 'local' : 'remote'].add(connection);
+  }
+
+  /** The writes of one step travel together. */
+  flush(): void {
+    flushAll(this.#unflushed.remote);
+  }
+
   get isBusy(): boolean {
-    return this.#loopback.length > 0 || this.#writing.size > 0;
+    return this.#loopback.length > 0 || this.#unflushed.local.size > 0;
   }
 
   poll(): void {
-    this.flush();
+    if (!this.isBusy) return;
+    flushAll(this.#unflushed.local);
     const segments = this.#loopback;
     this.#loopback = [];
     for (const segment of segments) this.receive(this.#machine.hosts.self, segment);
   }
 
   receive(from: NodeId, segment: Segment): void {
-    const connection = this.#connections.get(`${segment.connection} ${segment.toClient}`);
-    if (segment.kind === 'Connect' && this.#listeners.has(segment.port)) return this.#accept(from, segment);
-    if (connection === undefined) {
-      if (segment.kind === 'Reset' || segment.kind === 'End') return;
-      return this.#send(from, { kind: 'Reset', connection: segment.connection, toClient: !segment.toClient });
+    const connection = this.#connections.get(keyOf(segment.connection, segment.toClient));
+    if (connection !== undefined) return connection.receive(segment);
+    if (segment.kind === 'Reset' || segment.kind === 'Ack') return;
+    if (segment.kind === 'Connect' && this.#accept(from, segment)) return;
+    this.send(from, { kind: 'Reset', connection: segment.connection, toClient: !segment.toClient, isAnswer: true });
+  }
+
+  #accept(peer: NodeId, { connection: name, address, port, fromAddress, fromPort }: Connect): boolean {
+    const local = { address, port };
+    const listeners = this.ports.at(local);
+    const listener = port === 0 ? this.paths.get(address) : listeners[fromPort % listeners.length];
+    if (listener === undefined) {
+      if (peer !== this.#machine.hosts.self) this.#explainRefusal(peer, port);
+      return false;
     }
-    if (segment.kind === 'Accept') {
-      connection.isConnecting = false;
-      return connection.owner?.connected();
-    }
-    const isInOrder = 'offset' in segment && segment.offset === connection.receivedBytes;
-    if (!isInOrder) return this.#fail(connection, 'ECONNREFUSED', 'ECONNRESET');
-    if (segment.kind === 'End') return connection.owner?.received('EOF');
-    connection.receivedBytes += segment.bytes.length;
-    connection.owner?.received(segment.bytes);
+    const connection = this.#add({
+      name,
+      isClient: false,
+      peer,
+      local,
+      remote: { address: fromAddress, port: fromPort },
+    });
+    connection.accept();
+    listener.accept(connection);
+    return true;
   }
 
-  #accept(from: NodeId, { connection: name, port, fromPort }: Extract<Segment, { kind: 'Connect' }>): void {
-    const { hosts } = this.#machine;
-    const addressOf = (node: NodeId): string => (from === hosts.self ? '127.0.0.1' : hosts.addressOf(node));
-    const local = { address: addressOf(hosts.self), port };
-    const connection = new Connection(name, false, from, local, { address: addressOf(from), port: fromPort });
-    this.#connections.set(connection.key, connection);
-    this.#send(from, { kind: 'Accept', ...connection.header });
-    this.#listeners.get(port)!(connection);
+  #explainRefusal(peer: NodeId, port: number): void {
+    const [hidden] = ['127.0.0.1', '::1'].flatMap((address) => this.ports.at({ address, port }));
+    if (hidden === undefined) return;
+    this.#machine.note(`${peer} is refused: ${endpointText(hidden)} is not open to other nodes; listen without a host`);
   }
 
-  #fail(connection: Connection, whileConnecting: string, otherwise: string): void {
-    this.#connections.delete(connection.key);
-    this.#writing.delete(connection);
-    if (connection.isConnecting) connection.owner?.connected(whileConnecting);
-    else connection.owner?.received(otherwise);
-  }
-
-  linkDown(peer: NodeId, reason: string): void {
-    const isRefused = reason === 'reset' || reason === 'refused';
+  /** `silentUs` is how long ago the link stopped carrying frames. */
+  linkDown(peer: NodeId, reason: string, silentUs: Micros): void {
+    if (reason === 'unknownProtocol') this.#machine.note(`${peer} is no program, so it refuses all connections`);
+    const sinceUs = this.clock.monoUs - silentUs;
     for (const connection of this.#connections.values()) {
-      if (connection.peer !== peer || (reason === 'replaced' && !connection.isConnecting)) continue;
-      if (isRefused) this.#fail(connection, 'ECONNREFUSED', 'ECONNRESET');
-      else this.#fail(connection, 'ETIMEDOUT', 'ETIMEDOUT');
+      if (connection.route.peer !== peer) continue;
+      if (reason === 'broken') connection.fail('ECONNRESET');
+      else if (reason === 'queueFull') connection.missedSegment();
+      else if (meansNoProcess(reason, connection.isConnecting)) connection.peerDied(sinceUs);
+      else connection.linkLost(sinceUs);
     }
   }
+}
+
+/** After a link has ended, the peer may have started again. Only a new dial tells that. */
+function meansNoProcess(reason: string, isConnecting: boolean): boolean {
+  if (reason === 'reset' || reason === 'closed') return !isConnecting;
+  return reason === 'refused' || reason === 'unknownProtocol' || reason === 'unknownPeer';
+}
+
+function flushAll(connections: Set<Connection>): void {
+  if (connections.size === 0) return;
+  for (const connection of connections) connection.flush();
+  connections.clear();
 }
