@@ -36,7 +36,7 @@ export async function loadProgram(
   properties: readonly Property[] = [],
   inputs = new Set<string>(),
 ): Promise<LoadedProgram | string> {
-  const code = await findCode(file, inputs);
+  const code = await findCode(file, options.files ?? [], inputs);
   if (typeof code === 'string') return code;
   const program = { bundle: code.bundle, options };
   return { program, role: programRole(name, program, properties), known: knownProgram(code, options) };

@@ -6,6 +6,7 @@ type Text = string | number | boolean;
 export interface ProgramOptions {
   readonly args?: readonly Text[];
   readonly env?: Readonly<Record<string, Text>>;
+  readonly files?: readonly string[];
   readonly properties?: string;
   readonly kinds?: readonly string[];
   readonly http?: HttpWords;
@@ -17,6 +18,8 @@ export interface Bundle {
   readonly main: string;
   /** A script whose value is an async function of `require`. */
   readonly code: string;
+  /** Set if the first file is CommonJS. The function is not async then. */
+  readonly isCommonJs?: true;
   /** The source map of `code`, as JSON. */
   readonly map: string;
   /** The files that a disk begins with: base64, by absolute path. */

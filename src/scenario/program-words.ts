@@ -23,6 +23,10 @@ export const programWords = Schema.Struct({
     optional(Schema.Record(Schema.String, Text)),
     'Its environment variables, with the same placeholders.',
   ),
+  files: described(
+    optional(Schema.Array(Schema.String)),
+    'Files and folders that it reads, by their paths from the folder of its package.json.',
+  ),
   http: described(optional(httpWords), 'Operations that `operate` and `workload` call by HTTP.'),
   properties: described(optional(Schema.String), 'The path of a module that exports properties of its observations.'),
   kinds: described(

@@ -2,17 +2,18 @@
 import { hash } from 'node:crypto';
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join, relative, sep } from 'node:path';
+import { join } from 'node:path';
 import { readEntry, writeEntry } from '../../platform/code-cache/store.ts';
 import { programLimits } from '../limits.ts';
 import type { Bundle } from '../program.ts';
+import { nameIn, projectRootOf } from './project.ts';
 import { isOfPackage, stampOfInputs } from './stamps.ts';
 
 export interface FoundBundle {
   readonly bundle: Bundle;
   /** SHA-256 of the bundle, in hexadecimal. */
   readonly digest: string;
-  /** For debuggers: the texts of its files but for packages, by their paths as seen from the first file's folder. */
+  /** For debuggers: the texts of its files but for packages, by their paths in the project. */
   readonly texts: Readonly<Record<string, string>>;
 }
 
@@ -51,8 +52,8 @@ function keptEntry(file: string): Entry | undefined {
 
 function textsOf(file: string, inputs: readonly string[]): FoundBundle['texts'] {
   const own = inputs.filter((path) => !isOfPackage(path) && statSync(path, { throwIfNoEntry: false })?.isFile());
-  const nameOf = (path: string): string => relative(dirname(file), path).split(sep).join('/');
-  return Object.fromEntries(own.map((path) => [nameOf(path), readFileSync(path, 'utf8')]));
+  const root = projectRootOf(file);
+  return Object.fromEntries(own.map((path) => [nameIn(root, path), readFileSync(path, 'utf8')]));
 }
 
 /** The bundle of the program in `file`, or what is wrong with it. The files that it needs are added to `inputs`. */

@@ -20,7 +20,7 @@ export class CompiledBundle {
     this.#map ??= new SourceMap(JSON.parse(this.#mapText) as SourceMapPayload);
     const entry = this.#map.findEntry(line - 1, column - 1);
     if (!('originalSource' in entry) || entry.generatedLine !== line - 1) return undefined;
-    if (/^(?:builtin:|<stdin>)/u.test(entry.originalSource)) return undefined;
+    if (/^(?:orrery:|<stdin>)|\.node$/u.test(entry.originalSource)) return undefined;
     return `${entry.originalSource}:${entry.originalLine + 1}:${entry.originalColumn + 1}`;
   }
 }

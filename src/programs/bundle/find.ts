@@ -1,7 +1,9 @@
 /** Finds the bundle that a scenario's `program` means: that of a source file, or one that a run folder holds. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { bundleOf, type FoundBundle } from './cache.ts';
+import { bundleOf, digestOfBundle, type FoundBundle } from './cache.ts';
+import { dataFilesOf } from './data-files.ts';
+import { projectRootOf } from './project.ts';
 import { readStoredBundle } from './stored.ts';
 
 export const storedSuffix = '.bundle';
@@ -13,16 +15,34 @@ export interface ProgramCode extends FoundBundle {
   readonly isCurrent: boolean;
 }
 
+/** Data files are read each time, so the cache need not follow their folders. */
+async function wholeBundleOf(
+  file: string,
+  dataFiles: readonly string[],
+  inputs: Set<string>,
+): Promise<FoundBundle | string> {
+  const found = await bundleOf(file, inputs);
+  if (typeof found === 'string' || dataFiles.length === 0) return found;
+  const files = dataFilesOf(projectRootOf(file), dataFiles, inputs);
+  if (typeof files === 'string') return files;
+  const bundle = { ...found.bundle, files };
+  return { ...found, bundle, digest: digestOfBundle(bundle) };
+}
+
 /** The code in `file`, or what is wrong with it. The files that it depends on are added to `inputs`. */
-export async function findCode(file: string, inputs: Set<string>): Promise<ProgramCode | string> {
+export async function findCode(
+  file: string,
+  dataFiles: readonly string[],
+  inputs: Set<string>,
+): Promise<ProgramCode | string> {
   if (!file.endsWith(storedSuffix)) {
-    const found = await bundleOf(file, inputs);
+    const found = await wholeBundleOf(file, dataFiles, inputs);
     return typeof found === 'string' ? found : { ...found, source: file, isCurrent: true };
   }
   inputs.add(file);
   const stored = readStoredBundle(file);
   if (typeof stored === 'string') return stored;
   const source = resolve(dirname(file), stored.source);
-  const current = existsSync(source) ? await bundleOf(source, new Set()) : 'gone';
+  const current = existsSync(source) ? await wholeBundleOf(source, dataFiles, new Set()) : 'gone';
   return { ...stored, source, isCurrent: typeof current !== 'string' && current.digest === stored.digest };
 }

@@ -1,60 +1,94 @@
 /** Makes one script of a program and its packages. */
-import { builtinModules } from 'node:module';
-import { basename, dirname } from 'node:path';
-import { build, type BuildFailure, type Plugin } from 'esbuild';
-import { programFolder, type Bundle } from '../program.ts';
+import { realpathSync } from 'node:fs';
+import { build, type BuildFailure, type BuildOptions, type Message } from 'esbuild';
+import type { Bundle } from '../program.ts';
+import { placeless } from './placeless.ts';
+import { asInNode, leavingOut } from './plugins.ts';
+import { isModule, type Project } from './prelude.ts';
+import { nameIn, projectRootOf, simulatedPath, withoutOutside } from './project.ts';
+import { definitions, supportCode } from './support.ts';
 
-const builtInPattern = new RegExp(`^(?:node:.*|${builtinModules.join('|')})$`);
-
-/** A script cannot import, so Node's modules come from the `require` that its process passes in. */
-const builtIns: Plugin = {
-  name: 'built-in modules',
-  setup(bundler) {
-    bundler.onResolve({ filter: builtInPattern }, ({ path, namespace }) =>
-      namespace === 'builtin' ? { path, external: true } : { path, namespace: 'builtin' },
-    );
-    bundler.onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({
-      contents: `module.exports = require(${JSON.stringify(path)});`,
-    }));
-  },
+const asNodeWould: BuildOptions = {
+  bundle: true,
+  platform: 'node',
+  target: 'node24',
+  mainFields: ['main'],
+  conditions: ['module-sync', 'node-addons'],
+  // What is not in the bundle is then asked of `require`.
+  supported: { 'dynamic-import': false },
+  keepNames: true,
+  ignoreAnnotations: true,
+  define: definitions,
 };
 
-/** A build that fails has no list of its inputs, and `--watch` needs one then too. */
-const notingInputs = (inputs: Set<string>): Plugin => ({
-  name: 'inputs',
-  setup: (bundler) => bundler.onLoad({ filter: /./, namespace: 'file' }, ({ path }) => void inputs.add(path)),
-});
+interface Attempt extends Project {
+  readonly isCommonJs: boolean;
+  /** Only ES modules have a top-level `await`, and only CommonJS has `with` and other sloppy syntax. */
+  readonly format: 'cjs' | 'esm';
+  readonly absent: ReadonlySet<string>;
+}
+
+async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inputs: Set<string>): Promise<Bundle> {
+  const entry = JSON.stringify(`./${nameIn(root, main)}`);
+  // A first file that asks about itself replaces this `require.main` by its own module.
+  const asMain = `__orrery.file(${JSON.stringify(simulatedPath(root, main))}, { isMain: true }, { exports: {} });`;
+  const head = isCommonJs ? '(function (require) {' : "(async function (require) { 'use strict';";
+  const { outputFiles } = await build({
+    ...asNodeWould,
+    // The exports of the first file have no place in a script.
+    stdin: { contents: isCommonJs ? `${asMain} require(${entry});` : `import ${entry};`, resolveDir: root },
+    absWorkingDir: root,
+    outfile: 'bundle.js',
+    write: false,
+    format,
+    sourcemap: 'external',
+    sourcesContent: false,
+    banner: { js: `${head} const __orrery = ${supportCode};` },
+    footer: { js: '})' },
+    plugins: [asInNode({ root, main }, inputs), leavingOut(absent)],
+    logLevel: 'silent',
+  });
+  const textOf = (name: string): string => outputFiles.find(({ path }) => path.endsWith(name))!.text;
+  return {
+    main: simulatedPath(root, main),
+    ...placeless(textOf('bundle.js'), textOf('bundle.js.map')),
+    ...(isCommonJs && { isCommonJs }),
+  };
+}
+
+const absentIn = ({ text }: Message): string | undefined => /^Could not resolve "(.*)"$/u.exec(text)?.[1];
+
+/** Another attempt that may get over these errors. */
+function mended(attempt: Attempt, errors: readonly Message[]): Attempt | undefined {
+  const absent = new Set([...attempt.absent, ...errors.flatMap((error) => absentIn(error) ?? [])]);
+  const hasAwait = errors.some(({ text }) => text.startsWith('Top-level await is currently not supported'));
+  return absent.size > attempt.absent.size || hasAwait
+    ? { ...attempt, absent, ...(hasAwait && { format: 'esm' }) }
+    : undefined;
+}
+
+function wordsOf(error: Message): string {
+  const { text, location } = error;
+  const place = location === null ? '' : ` (${withoutOutside(location.file)}:${location.line})`;
+  const absent = absentIn(error);
+  if (absent === undefined) return text + place;
+  return `${text}${place}: ${absent.startsWith('.') ? 'correct the path' : 'run "npm install", or correct the name'}`;
+}
 
 /** The bundle of the program in `file`, or what is wrong with it, as the end of a sentence. It fills `inputs`. */
 export async function makeBundle(file: string, inputs: Set<string>): Promise<Bundle | string> {
-  const main = `${programFolder}/${basename(file)}`;
-  try {
-    const { outputFiles } = await build({
-      // The exports of the first file have no place in a script.
-      stdin: { contents: `import ${JSON.stringify(`./${basename(file)}`)};`, resolveDir: dirname(file) },
-      absWorkingDir: dirname(file),
-      outfile: 'bundle.js',
-      bundle: true,
-      write: false,
-      platform: 'node',
-      format: 'esm',
-      target: 'node24',
-      keepNames: true,
-      ignoreAnnotations: true,
-      sourcemap: 'external',
-      sourcesContent: false,
-      banner: { js: "(async function (require) { 'use strict';" },
-      footer: { js: '})' },
-      define: { 'import.meta.url': JSON.stringify(`file://${main}`) },
-      plugins: [builtIns, notingInputs(inputs)],
-      logLevel: 'silent',
-    });
-    const textOf = (name: string): string => outputFiles.find(({ path }) => path.endsWith(name))!.text;
-    return { main, code: textOf('bundle.js'), map: textOf('bundle.js.map') };
-  } catch (error) {
-    const [first] = (error as Partial<BuildFailure>).errors ?? [];
-    if (first === undefined) throw error;
-    const place = first.location === null ? '' : ` (${first.location.file}:${first.location.line})`;
-    return `cannot be bundled: ${first.text}${place}`;
+  const [root, main] = [projectRootOf(file), realpathSync(file)];
+  const isCommonJs = !(await isModule(main));
+  let attempt: Attempt = { root, main, isCommonJs, format: isCommonJs ? 'cjs' : 'esm', absent: new Set() };
+  for (;;) {
+    try {
+      return await bundled(attempt, inputs);
+    } catch (error) {
+      const { errors = [] } = error as Partial<BuildFailure>;
+      if (errors.length === 0) throw error;
+      const next = mended(attempt, errors);
+      if (next === undefined) return `cannot be bundled: ${wordsOf(errors[0]!)}`;
+      attempt = next;
+    }
   }
 }

@@ -11,6 +11,7 @@ import { Library } from './library.ts';
 import { Loop, type LoopCallbacks } from './loop.ts';
 import { fillProcess } from './process-object.ts';
 import { Realm } from './realm.ts';
+import { required } from './required.ts';
 import type { Runtime } from './runtime.ts';
 import { callerIn, mapStacks, wordsOfUncaught } from './stacks.ts';
 
@@ -92,16 +93,14 @@ export class NodeProcess implements Runtime {
       loaded();
       this.uncaught(error, false);
     });
+    const load = realm.own((name: string) => required(this, name));
+    if (this.program.bundle.isCommonJs === true) {
+      loaded();
+      return loop.run(() => void main(load));
+    }
     // An ES module runs as a microtask, so its promises settle before its ticks run.
-    const begin = realm.own(() => void main(realm.own((name: string) => this.#required(name))).then(loaded, failed));
+    const begin = realm.own(() => void main(load).then(loaded, failed));
     loop.run(() => void realm.global.Promise.resolve().then(begin));
-  }
-
-  #required(name: string): unknown {
-    const module = this.library.builtIn(name);
-    if (module !== undefined) return module;
-    const error = new this.realm.global.Error(`Cannot find module '${name}'`);
-    throw Object.assign(error, { code: 'MODULE_NOT_FOUND' });
   }
 
   uncaught(error: unknown, isRejection: boolean): void {

@@ -1,0 +1,63 @@
+/** Reads the files that a program's `files` names. Run folders get copies of them, so nothing is taken by accident. */
+import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { grouped } from '../../kernel/plain-words.ts';
+import { programLimits } from '../limits.ts';
+import { simulatedPath } from './project.ts';
+
+/** Hidden files, packages and keys: these are taken only by their own names. */
+const leftOutPattern = /^\.|^node_modules$|^id_(?:rsa|dsa|ecdsa|ed25519)|\.(?:env|pem|key|p12|pfx|jks|keystore)$/iu;
+
+/** Links are not followed. */
+function* filesBelow(folder: string): Generator<string> {
+  const entries = readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !leftOutPattern.test(name));
+  for (const entry of entries) {
+    if (entry.isDirectory()) yield* filesBelow(join(folder, entry.name));
+    else if (entry.isFile()) yield join(folder, entry.name);
+  }
+}
+
+function filesAt(root: string, written: string): Iterable<string> | string {
+  const path = resolve(root, written);
+  const inside = relative(root, path);
+  if (inside === '') return 'is the whole project: name its files or folders';
+  if (isAbsolute(inside) || inside.split(sep)[0] === '..') return `is outside of the project ${root}: copy it there`;
+  const status = statSync(path, { throwIfNoEntry: false });
+  if (status?.isDirectory() === true) return filesBelow(path);
+  return status?.isFile() === true ? [path] : `does not exist: paths begin at the project's folder, ${root}`;
+}
+
+function read(root: string, list: readonly string[], inputs: Set<string>): Record<string, string> | string {
+  const { dataFilesMax, dataFileBytesMax } = programLimits;
+  const sizes = new Map<string, number>();
+  for (const written of list) {
+    const paths = filesAt(root, written);
+    if (typeof paths === 'string') return `"${written}" ${paths}`;
+    for (const path of paths) {
+      sizes.set(path, statSync(path).size);
+      if (sizes.size > dataFilesMax) return `there are over ${grouped(dataFilesMax)} files: name fewer`;
+    }
+  }
+  if ([...sizes.values()].reduce((sum, size) => sum + size, 0) > dataFileBytesMax) {
+    return `they have over ${dataFileBytesMax / 2 ** 20} MiB: name fewer`;
+  }
+  const paths = [...sizes.keys()].sort();
+  for (const path of paths) inputs.add(path);
+  return Object.fromEntries(paths.map((path) => [simulatedPath(root, path), readFileSync(path, 'base64')]));
+}
+
+/** The files as a bundle has them, or what is wrong, as the end of a sentence. They are added to `inputs`. */
+export function dataFilesOf(
+  root: string,
+  list: readonly string[],
+  inputs: Set<string>,
+): Record<string, string> | string {
+  let files: ReturnType<typeof read>;
+  try {
+    files = read(root, list, inputs);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    files = (error as Error).message;
+  }
+  return typeof files === 'string' ? `cannot be given its \`files\`: ${files}` : files;
+}

@@ -1,0 +1,147 @@
+/** Projects of several files print the same under Node and as a bundle. */
+import { execFile } from 'node:child_process';
+import { realpathSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { findCode } from '../../src/programs/bundle/find.ts';
+import { programLimits } from '../../src/programs/limits.ts';
+import { folderWith } from '../support/programs.ts';
+import { printedAlone } from './alone.ts';
+
+type Files = Readonly<Record<string, string>>;
+
+const manifest = (fields: object): string => JSON.stringify(fields);
+const packages: Files = {
+  'node_modules/dual/package.json': manifest({
+    exports: { browser: './no.js', module: './no.js', node: { import: './a.mjs', require: './b.cjs' } },
+  }),
+  'node_modules/dual/a.mjs': "export default 'imported ' + import.meta.url;",
+  'node_modules/dual/b.cjs': "module.exports = 'required ' + __dirname + ' ' + !module.parent;",
+  'node_modules/old/package.json': manifest({ main: 'main.js', module: 'no.js', sideEffects: false }),
+  'node_modules/old/main.js': `/* strict */ 'use strict';
+    console.log('effect', __filename, (function () { return this; })());
+    try { require('absent'); } catch (error) { console.log(error.code); }
+    exports.never = () => [require('absent-too'), import('absent-three')];`,
+  'data.json': '{ "a": [1] }',
+};
+
+const esm: Files = {
+  ...packages,
+  'package.json': manifest({ type: 'module', imports: { '#lib': './lib/names.ts' } }),
+  'src/main.ts': `#!/usr/bin/env node
+    import { createRequire } from 'node:module';
+    import dual from 'dual';
+    import 'old';
+    import data from '../data.json' with { type: 'json' };
+    import * as names from '#lib';
+    class Fault extends Error { static make(): Fault { return new Fault(); } }
+    function helper(): void {}
+    const require = createRequire(import.meta.url);
+    console.log(dual, data, require('../data.json'), require('dual'), require('node:path').sep);
+    console.log(createRequire(import.meta.url)('../data.json').a, require.resolve('old'));
+    console.log(import.meta.main, import.meta.url, import.meta.dirname, import.meta.filename === process.argv[1]);
+    console.log(import.meta.resolve('./x.txt'), typeof __dirname, process.env.NODE_ENV);
+    console.log(Fault.make().constructor.name, helper.name, names.Fault.name, names.helper.name, names.place);
+    console.log((await import('../lib/late.js')).default, await import('absent').catch(() => 'absent'));
+    try { (Object.freeze({}) as { a: number }).a = 1; } catch (error) { console.log((error as Error).name); }`,
+  'lib/names.ts': `export class Fault {} export const helper = (): void => {};
+    export const place = [import.meta.main, import.meta.filename];`,
+  'lib/late.js': 'export default await Promise.resolve(7);',
+};
+
+const commonJs: Files = {
+  ...packages,
+  'package.json': manifest({}),
+  'bin/www': `#!/usr/bin/env node
+    implicit = 010;
+    with ({ a: 1 }) console.log(a, implicit, this === module.exports);
+    Promise.resolve().then(() => console.log('promise'));
+    process.nextTick(() => console.log('tick'));
+    console.log(require.main === module, module.id, __filename === process.argv[1], __dirname, require('..'));
+    console.log(require('dual'), Object.keys(require('old')), require('../data'), require.resolve('../data'));
+    console.log(require('../es.mjs').value, require('../routes/' + ['a'][0] + '.js'));
+    import('../es.mjs').then(({ value }) => setTimeout(console.log, 1, value));`,
+  'index.js': 'module.exports = [require.main === module, require.main.filename, __dirname];',
+  'es.mjs': 'export const value = 3;',
+  'routes/a.js': "module.exports = 'route';",
+};
+
+test.each([
+  ['src/main.ts', esm],
+  ['bin/www', commonJs],
+  ['a.cjs', { 'a.cjs': "import('./b.mjs').then(() => console.log(2));", 'b.mjs': 'console.log(await 1);' }],
+])('%s prints what it prints under Node', async (main, files) => {
+  const folder = realpathSync(folderWith({ 'package.json': '{}', ...files }));
+  const { stdout } = await promisify(execFile)(process.execPath, [main], { cwd: folder, env: {} });
+  const words = (text: string): string => text.replaceAll(/\s+/gu, ' ').trim();
+  expect(words((await printedAlone(join(folder, main))).join('\n'))).toBe(words(stdout.replaceAll(folder, '/app')));
+});
+
+const printedBy = async (files: Files, main = 'main.js'): Promise<string> =>
+  (await printedAlone(join(folderWith({ 'package.json': '{}', ...files }), main))).join('\n');
+
+test('TypeScript that is written for CommonJS knows its folder, and that it is the first file', async () => {
+  const main = "import { sep } from 'path'; if (require.main === module) console.log(__dirname + sep);";
+  expect(await printedBy({ 'src/main.ts': main }, 'src/main.ts')).toBe('/app/src/');
+});
+
+test.each([
+  ["require('./build/fast.node')", 'node_modules/fast/build/fast.node'],
+  ["require('node-gyp-build')(__dirname)", '*.node'],
+  ["require('bindings')('fast')", '*.node'],
+  ["require(__dirname + '/build/fast.node')", 'fast.node'],
+])('the addon of %s is refused, unless the program does without it', async (loading, name) => {
+  const addon = { 'node_modules/fast/index.js': `\n${loading};`, 'node_modules/fast/build/fast.node': '\0' };
+  const crash = await printedBy({ ...addon, 'main.js': "require('fast');" });
+  expect(crash).toMatch(/does not simulate native addons, and node_modules\/fast\/index.js:2:\d+ loads/u);
+  expect(crash).toContain(`${name}: use a package`);
+  expect(await printedBy({ ...addon, 'main.js': "try { require('fast'); } catch { console.log('slow'); }" })).toBe(
+    'slow',
+  );
+});
+
+test.each([
+  ["require('./' + ['b'][0]);", /Cannot find module '.\/b'\n.* write its name out, as in require\('.\/b'\)/u],
+  ["await import(['./b.js'][0]);", /Cannot find module '.\/b.js'\n.* write its name out/u],
+  ["\nimport 'absent';", /^cannot be bundled: Could not resolve "absent" \(main.js:2\): run "npm install"/u],
+  ['\nconst = 1;', /^cannot be bundled: .* \(main.js:2\)$/u],
+])('%j says what to do', async (main, words) => {
+  expect(await printedBy({ 'main.js': main, 'b.js': '' })).toMatch(words);
+});
+
+test.each([
+  ["require('./index.js'); require('old');", 'module.exports = __dirname;'],
+  [
+    "import a, * as all from './index.js'; import 'dual'; console.log(a, all); import('./index.js');",
+    'export default 1;',
+  ],
+])('a bundle is the same wherever its project and packages lie: %s', async (main, index) => {
+  const own = { 'package.json': '{}', 'main.js': main, 'index.js': index };
+  const below = Object.fromEntries(Object.entries(own).map(([name, text]) => [`deep/er/${name}`, text]));
+  const linked = folderWith(own);
+  symlinkSync(join(folderWith(packages), 'node_modules'), join(linked, 'node_modules'));
+  const folders = [folderWith({ ...packages, ...own }), join(folderWith({ ...packages, ...below }), 'deep/er'), linked];
+  const found = await Promise.all(folders.map((folder) => findCode(join(folder, 'main.js'), [], new Set())));
+  const [first, ...others] = found.map((code) => (typeof code === 'string' ? code : code.bundle));
+  expect(first).toMatchObject({ main: '/app/main.js' });
+  expect(others).toEqual([first, first]);
+});
+
+test('`files` takes what is named, and no secret of a folder', async () => {
+  const names = ['a.txt', '.env', 'pub/a/b.html', 'pub/.env', 'pub/tls.key', 'pub/node_modules/c', 'other.txt'];
+  const files = { ...Object.fromEntries(names.map((name) => [name, 'x'])), 'package.json': '{}', 'src/main.js': '' };
+  const folder = folderWith({ ...files, big: 'x'.repeat(programLimits.dataFileBytesMax + 1) });
+  symlinkSync('../other.txt', join(folder, 'pub/link'));
+  const given = async (...list: string[]): Promise<unknown> => {
+    const code = await findCode(join(folder, 'src/main.js'), list, new Set());
+    return typeof code === 'string' ? code : code.bundle.files;
+  };
+  const x = btoa('x');
+  expect(await given('pub', './a.txt', '.env')).toEqual({ '/app/.env': x, '/app/a.txt': x, '/app/pub/a/b.html': x });
+  expect(await given('b.txt')).toContain('"b.txt" does not exist: paths begin at');
+  expect(await given('../a.txt')).toContain('is outside of the project');
+  expect(await given('.')).toContain('is the whole project');
+  expect(await given('big')).toContain('over 16 MiB');
+  expect(await given('a.txt/b')).toContain('cannot be given its `files`');
+});
