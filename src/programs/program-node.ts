@@ -43,6 +43,7 @@ export class ProgramNode {
       this.#calls.begin(input['id'] as string, input['name'] as string, input['input'] as ValueMap);
     }
     this.#process ??= new NodeProcess(this.#program, machine);
+    if (input.type === 'leaving') this.#process.leave();
     try {
       return machine.endStep(this.#process.run());
     } catch (error) {

@@ -1,6 +1,7 @@
 /** The bindings of timers, ticks, microtasks and asynchronous context. */
 import { ignore, lent } from '../runtime/binding.ts';
-import type { RejectionHandler } from '../runtime/isolate.ts';
+import { realBinding } from '../runtime/internals.ts';
+import { borrowPromiseHooks, type RejectionHandler } from '../runtime/isolate.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
 
 function taskQueue({ realm, loop }: Runtime): object {
@@ -19,13 +20,44 @@ function taskQueue({ realm, loop }: Runtime): object {
   return binding;
 }
 
-function asyncWrap({ realm }: Runtime): object {
+interface AsyncWrap {
+  readonly constants: Readonly<Record<string, number>>;
+  readonly async_hook_fields: Uint32Array;
+  readonly async_id_fields: Float64Array;
+}
+
+const nestedContextsMax = 1_024;
+
+/** Timers, ticks, promises and `AsyncResource` reach the hooks. Simulated handles and requests do not. */
+function asyncWrap(runtime: Runtime): object {
+  const { realm, library, loop } = runtime;
+  const { constants: at, ...real } = realBinding<AsyncWrap>('async_wrap');
+  const counts = new realm.global.Uint32Array(real.async_hook_fields.length);
+  const ids = new realm.global.Float64Array(real.async_id_fields.length);
+  const resources = realm.adopt([]);
+  ids[at['kAsyncIdCounter']!] = 1;
+  ids[at['kDefaultTriggerAsyncId']!] = -1;
+  const hooks = (): { nativeHooks: { destroy(id: number): void } } => library.require('internal/async_hooks');
+  const clearAsyncIdStack = (): void => {
+    ids[at['kExecutionAsyncId']!] = ids[at['kTriggerAsyncId']!] = 0;
+    counts[at['kStackLength']!] = resources.length = 0;
+  };
   return {
-    async_ids_stack: new realm.global.Float64Array(2_048),
-    execution_async_resources: realm.adopt([]),
+    async_hook_fields: counts,
+    async_id_fields: ids,
+    async_ids_stack: new realm.global.Float64Array(2 * nestedContextsMax),
+    execution_async_resources: resources,
+    pushAsyncContext: () => runtime.refuse(`more than ${nestedContextsMax} nested asynchronous contexts`),
+    popAsyncContext: clearAsyncIdStack,
+    clearAsyncIdStack,
+    executionAsyncResource: ignore,
     setCallbackTrampoline: ignore,
     registerDestroyHook: ignore,
-    clearAsyncIdStack: ignore,
+    queueDestroyAsyncId: (id: number) => loop.post(() => hooks().nativeHooks.destroy(id)),
+    setPromiseHooks(...given: unknown[]): void {
+      runtime.promiseHooks = given.some((hook) => hook !== undefined) ? given : undefined;
+      borrowPromiseHooks(given);
+    },
   };
 }
 

@@ -1,12 +1,26 @@
 /** What a process knows of itself: options, clocks and errors. */
-import { ignore, lent } from '../runtime/binding.ts';
-import { realBinding, realModule, type Members } from '../runtime/internals.ts';
+import { constants } from 'node:os';
+import { errorNumber, ignore, lent, owned } from '../runtime/binding.ts';
+import { nodeMajor } from '../runtime/globals.ts';
+import { realBinding, type Members } from '../runtime/internals.ts';
+import { defaultLocale } from '../runtime/locale.ts';
+import { refusals } from '../runtime/refusals.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
+import { hardware } from './os.ts';
 
 interface RealOptions {
   getCLIOptionsValues(): Members;
   getCLIOptionsInfo(): { options: Map<string, { defaultIsTrue?: boolean }> };
 }
+
+/** Node does not say what the default of a number is. These are the ones that its library reads. */
+const defaultNumbers = {
+  '--max-http-header-size': 16_384,
+  '--network-family-autoselection-attempt-timeout': nodeMajor < 25 ? 250 : 500,
+  '--stack-trace-limit': 10,
+  '--secure-heap': 0,
+  '--heapsnapshot-near-heap-limit': 0,
+};
 
 let defaultOptions: Members | undefined;
 
@@ -22,13 +36,35 @@ function optionsWithoutFlags(): Members {
     return options.get(name)?.defaultIsTrue === true;
   };
   const values = Object.entries(real.getCLIOptionsValues());
-  return Object.fromEntries(values.map(([name, value]) => [name, defaultOf(name, value)]));
+  const defaults = Object.fromEntries(values.map(([name, value]) => [name, defaultOf(name, value)]));
+  const { defaultCoreCipherList } = realBinding<{ crypto: Members }>('constants').crypto;
+  return { ...defaults, ...defaultNumbers, '--tls-cipher-list': defaultCoreCipherList };
 }
 
-function processMethods({ realm, machine }: Runtime): object {
+function processMethods(runtime: Runtime): object {
+  const { realm, machine, process } = runtime;
   const hrtimeBuffer = new realm.global.Uint32Array(3);
   const nanoseconds = new BigUint64Array(hrtimeBuffer.buffer, 0, 1);
+  const { residentBytes, heapBytes, usedHeapBytes, freeBytes } = hardware;
+  const rare = owned(runtime, {
+    memoryUsage: (into: Float64Array) => into.set([residentBytes, heapBytes, usedHeapBytes, 0, 0]),
+    rss: () => residentBytes,
+    availableMemory: () => freeBytes,
+    constrainedMemory: () => 0,
+    cpuUsage: ignore,
+    threadCpuUsage: ignore,
+    resourceUsage: (into: Float64Array) => into.set([0, 0, residentBytes / 1_024]),
+    _rawDebug: (text: string) => void process.stderr.write(`${text}\n`),
+    execve: () => runtime.refuse(...refusals.children),
+    _kill(pid: number | string, number: number): number {
+      if (Math.abs(Number(pid)) > process.pid) return errorNumber('ESRCH');
+      const [name] = Object.entries(constants.signals).find(([, one]) => one === number) ?? [];
+      if (name !== undefined) runtime.signal(name);
+      return name === undefined && number !== 0 ? errorNumber('EINVAL') : 0;
+    },
+  });
   return {
+    ...rare,
     hrtimeBuffer,
     hrtime(): void {
       const nowUs = machine.clock.readMonoUs();
@@ -40,16 +76,18 @@ function processMethods({ realm, machine }: Runtime): object {
   };
 }
 
-function performance({ realm, machine: { clock } }: Runtime): object {
-  const { constants, milestones: real } = realBinding<{ constants: Members; milestones: Float64Array }>('performance');
-  const milestones = new realm.global.Float64Array(real.length);
-  milestones[constants['NODE_PERFORMANCE_MILESTONE_TIME_ORIGIN_TIMESTAMP'] as number] =
-    clock.readWallUs() - clock.monoUs;
-  return { milestones, now: () => clock.readMonoUs() / 1_000, setupObservers: ignore };
+/** The line of a failed `assert.ok`. The bundler has renamed the module, which is undone without moving a column. */
+function assertedSource(error: object): object {
+  type Errors = { getErrorSourcePositions(error: object): { sourceLine: string } };
+  const positions = realBinding<Errors>('errors').getErrorSourcePositions(error);
+  const renamed = /\(0, import_\w+\.(\w+)\)|\bimport_\w+\.(\w+)/gu;
+  const plain = (whole: string, called?: string, read?: string): string =>
+    (called ?? read)!.replace(/^default$/u, 'assert').padStart(whole.length);
+  return { ...positions, sourceLine: positions.sourceLine.replaceAll(renamed, plain) };
 }
 
 export const processBindings: Makers = {
-  config: () => ({ hasInspector: false, hasTracing: false, getDefaultLocale: () => 'en-US' }),
+  config: () => ({ hasInspector: false, hasTracing: false, getDefaultLocale: () => defaultLocale }),
   diagnostics_channel: () => ({
     linkNativeChannel: ignore,
     notifyChannelActive: ignore,
@@ -57,13 +95,13 @@ export const processBindings: Makers = {
   }),
   errors: (runtime) => ({
     ...lent(runtime, 'errors', ['noSideEffectsToString']),
+    getErrorSourcePositions: assertedSource,
     triggerUncaughtException: (error: unknown, isRejection: boolean) => runtime.uncaught(error, isRejection),
   }),
   options: () => ({
     getCLIOptionsValues: () => (defaultOptions ??= optionsWithoutFlags()),
     getEmbedderOptions: () => ({}),
   }),
-  performance,
   process_methods: processMethods,
   trace_events: () => ({ getCategoryEnabledBuffer: () => [0], trace: ignore, available: false }),
 };
@@ -82,14 +120,7 @@ function debugLog({ library, process }: Runtime): object {
 }
 
 export const processModules: Makers = {
-  // `listen` asks this module whether it runs in a worker. Node's own would load all of child_process.
-  cluster: (runtime) => {
-    const EventEmitter = runtime.library.require<new () => object>('events');
-    const fork = runtime.realm.own(() => runtime.refuse('child processes (cluster.fork)'), 'fork');
-    return Object.assign(new EventEmitter(), { isPrimary: true, isMaster: true, isWorker: false, fork });
-  },
   console: globalConsole,
-  'internal/bootstrap/realm': () => ({ BuiltinModule: realModule('internal/bootstrap/realm')['BuiltinModule'] }),
   'internal/util/debuglog': debugLog,
   process: ({ process }) => process,
 };

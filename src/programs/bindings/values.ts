@@ -1,8 +1,10 @@
 /** The bindings that only compute: bytes, text, URLs and the inspection of values. Nearly all of them is lent. */
-import { ignore, lent } from '../runtime/binding.ts';
+import type Url from 'node:url';
+import { ignore, lent, lentClass } from '../runtime/binding.ts';
 import { defineLazy } from '../runtime/globals.ts';
 import { realBinding } from '../runtime/internals.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
+import { framesNow } from '../runtime/stacks.ts';
 import { fileConstants } from './files/bindings.ts';
 
 const inspecting =
@@ -15,20 +17,48 @@ function util(runtime: Runtime): object {
     ...lent(runtime, 'util', inspecting),
     privateSymbols: real['privateSymbols'],
     isInsideNodeModules: () => true,
+    getCallSites: (count: number) => runtime.realm.adopt(callSites(runtime, count)),
     defineLazyProperties(target: object, id: string, names: readonly string[], enumerable = true): void {
       for (const name of names) defineLazy(target, name, () => runtime.library.require(id)[name], enumerable);
     },
   };
 }
 
-function messaging(runtime: Runtime): object {
-  const binding = lent(runtime, 'messaging', ['structuredClone']);
-  let exceptions: Record<string, unknown> | undefined;
-  for (const name of ['DOMException', 'QuotaExceededError']) {
-    defineLazy(binding, name, () => (exceptions ??= runtime.library.runForContext('domexception'))[name]);
-  }
+/** Copies, because a program could change the real ones for all nodes. Each part is copied when it is first read. */
+function constants({ realm }: Runtime): object {
+  const binding = {};
+  const copyOf = (real: unknown): unknown => {
+    if (typeof real !== 'object' || real === null) return real;
+    const copy = Object.getPrototypeOf(real) === null ? (Object.create(null) as object) : realm.adopt({});
+    for (const [name, { value, ...flags }] of Object.entries(Object.getOwnPropertyDescriptors(real))) {
+      // Node adds accessors of its own process.
+      if (!('get' in flags)) Object.defineProperty(copy, name, { ...flags, value: copyOf(value) });
+    }
+    return copy;
+  };
+  for (const [name, real] of Object.entries({ ...realBinding('constants'), fs: fileConstants() })) defineLazy(binding, name, () => copyOf(real), true);
   return binding;
 }
+
+function callSites(runtime: Runtime, count: number): object[] {
+  // The innermost frame is that of `util.getCallSites`.
+  return framesNow(runtime)
+    .slice(1, 1 + count)
+    .map(({ site, place }) => {
+      const column = place?.column ?? site.getColumnNumber();
+      const scriptName = place?.file ?? site.getFileName() ?? '';
+      const lineNumber = place?.line ?? site.getLineNumber();
+      return { functionName: site.getFunctionName() ?? '', scriptId: '0', scriptName, lineNumber, column, columnNumber: column };
+    });
+}
+
+function urlModule({ library }: Runtime): object {
+  const module = library.original<{ installObjectURLMethods(): void }>('internal/url');
+  module.installObjectURLMethods();
+  return module;
+}
+
+export const valueModules: Makers = { 'internal/url': urlModule };
 
 export const valueBindings: Makers = {
   buffer: (runtime) => ({
@@ -38,16 +68,16 @@ export const valueBindings: Makers = {
     arrayBufferAlignedOffset: () => 0,
     setBufferPrototype: ignore,
   }),
-  constants: () => ({ ...realBinding('constants'), fs: fileConstants() }),
+  constants,
   encoding_binding: (runtime) => ({
     ...lent(runtime, 'encoding_binding', 'all'),
     encodeIntoResults: realBinding('encoding_binding')['encodeIntoResults'],
   }),
   icu: (runtime) => lent(runtime, 'icu', 'all'),
-  messaging,
   string_decoder: (runtime) => lent(runtime, 'string_decoder', 'all'),
   types: (runtime) => lent(runtime, 'types', 'all'),
   url: (runtime) => ({ ...lent(runtime, 'url', 'all'), urlComponents: realBinding('url')['urlComponents'] }),
+  url_pattern: (runtime) => ({ URLPattern: lentClass(runtime, realBinding<typeof Url>('url_pattern').URLPattern) }),
   util,
   uv: (runtime) => lent(runtime, 'uv', ['getErrorMap', 'getErrorMessage', 'errname']),
 };

@@ -3,6 +3,13 @@ import { SourceMap, type SourceMapPayload } from 'node:module';
 import vm from 'node:vm';
 import type { Bundle } from '../program.ts';
 
+/** Lines and columns count from 1. */
+export interface Place {
+  readonly file: string;
+  readonly line: number;
+  readonly column: number;
+}
+
 export class CompiledBundle {
   readonly filename: string;
   readonly script: vm.Script;
@@ -15,13 +22,13 @@ export class CompiledBundle {
     this.#mapText = map;
   }
 
-  /** `FILE:LINE:COLUMN` in the sources; undefined for the bundler's own code. Lines and columns count from 1. */
-  placeOf(line: number, column: number): string | undefined {
+  /** The place in the sources; undefined for the bundler's own code. */
+  placeOf(line: number, column: number): Place | undefined {
     this.#map ??= new SourceMap(JSON.parse(this.#mapText) as SourceMapPayload);
     const entry = this.#map.findEntry(line - 1, column - 1);
     if (!('originalSource' in entry) || entry.generatedLine !== line - 1) return undefined;
     if (/^(?:orrery:|<stdin>)|\.node$/u.test(entry.originalSource)) return undefined;
-    return `${entry.originalSource}:${entry.originalLine + 1}:${entry.originalColumn + 1}`;
+    return { file: entry.originalSource, line: entry.originalLine + 1, column: entry.originalColumn + 1 };
   }
 }
 

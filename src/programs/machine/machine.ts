@@ -114,6 +114,7 @@ export class Machine {
       case 'saved':
       case 'saveFailed':
         return this.drive.take(input);
+      case 'leaving':
       case 'operation':
         return;
       case 'linkDown':

@@ -1,6 +1,7 @@
 /** Bindings are Node's way to native code. Those of a simulated process have nothing that was not simulated or lent. */
 import { realBinding } from './internals.ts';
 import type { Call } from './realm.ts';
+import { refusalsOfBindings, type Refusal } from './refusals.ts';
 import type { Runtime } from './runtime.ts';
 
 export const ignore = (): void => undefined;
@@ -18,22 +19,36 @@ export function lent({ realm }: Runtime, binding: string, names: readonly string
   return members;
 }
 
+/** An object of the realm with these members, whose functions are lent. */
+export function owned<Members extends object>({ realm }: Runtime, members: Members): Members {
+  const copy = realm.adopt({}) as Members;
+  for (const [name, member] of Object.entries(members)) {
+    Reflect.set(copy, name, typeof member === 'function' ? realm.lend(member as Call, name) : member);
+  }
+  return copy;
+}
+
+/** A function or class of the realm that ends the run when it is used. */
+export function refuser(runtime: Runtime, name: string, refusal: readonly [what: string, advice?: string]): Call {
+  return Object.defineProperty(runtime.realm.own(() => runtime.refuse(...refusal)), 'name', { value: name });
+}
+
 /** The number by which libuv reports an error such as `ECONNRESET`, and 0 for none. */
 export const errorNumber = (name: string | undefined): number =>
   name === undefined ? 0 : (realBinding('uv')[`UV_${name}`] as number);
 
 /** What stands in for a member that a simulated binding does not have. */
-function blankOf(runtime: Runtime, title: string, real: unknown): unknown {
+function blankOf(runtime: Runtime, title: string, real: unknown, refusal: Refusal | undefined): unknown {
   const { realm } = runtime;
-  if (typeof real === 'function') return realm.own(() => runtime.refuse(title));
+  if (typeof real === 'function') return refuser(runtime, real.name, refusal ?? [`the native call ${title}`]);
   if (typeof real !== 'object' || real === null) return real;
   if (ArrayBuffer.isView(real)) {
     return realm.adopt(Reflect.construct(real.constructor, [Reflect.get(real, 'length')]) as unknown);
   }
-  if (Array.isArray(real)) return realm.adopt(real.map((item) => blankOf(runtime, title, item)));
+  if (Array.isArray(real)) return realm.adopt(real.map((item) => blankOf(runtime, title, item, refusal)));
   const copy = Object.getPrototypeOf(real) === null ? (Object.create(null) as object) : realm.adopt({});
   for (const [key, { value, enumerable, writable }] of Object.entries(Object.getOwnPropertyDescriptors(real))) {
-    const member = { value: blankOf(runtime, `${title}.${key}`, value), enumerable, writable };
+    const member = { value: blankOf(runtime, `${title}.${key}`, value, refusal), enumerable, writable };
     Object.defineProperty(copy, key, { ...member, configurable: writable } as PropertyDescriptor);
   }
   return copy;
@@ -44,7 +59,7 @@ export function completedBinding(runtime: Runtime, name: string, members: object
   const blanks = new Map<string, unknown>();
   const get = (_: object, key: string | symbol): unknown => {
     if (typeof key === 'symbol') return undefined;
-    if (!blanks.has(key)) blanks.set(key, blankOf(runtime, `the native call ${name}.${key}`, realBinding(name)[key]));
+    if (!blanks.has(key)) blanks.set(key, blankOf(runtime, `${name}.${key}`, realBinding(name)[key], refusalsOfBindings[name]));
     return blanks.get(key);
   };
   return Object.setPrototypeOf(members, new Proxy({}, { get })) as object;

@@ -1,5 +1,4 @@
-/** The globals of a program: Node's own, loaded when first used, and V8's, with simulated time and chance. */
-import vm from 'node:vm';
+/** The globals that Node gives a program. Each is loaded when it is first used. */
 import type { Runtime } from './runtime.ts';
 
 /** By the module that exports them. */
@@ -15,18 +14,26 @@ const lazyGlobals: Readonly<Record<string, string>> = {
   'internal/abort_controller': 'AbortController AbortSignal',
   'internal/blob': 'Blob',
   'internal/crypto/webcrypto': 'crypto Crypto CryptoKey SubtleCrypto',
-  'internal/deps/undici/undici': 'fetch FormData Headers Request Response MessageEvent CloseEvent WebSocket',
+  'internal/deps/undici/undici': 'fetch FormData Headers Request Response MessageEvent CloseEvent WebSocket EventSource',
   'internal/encoding': 'TextEncoder TextDecoder',
   'internal/event_target': 'Event EventTarget CustomEvent',
   'internal/file': 'File',
+  'internal/navigator': 'navigator Navigator',
   'internal/process/task_queues': 'queueMicrotask',
-  'internal/url': 'URL URLSearchParams',
+  'internal/url': 'URL URLSearchParams URLPattern',
   'internal/worker/io': 'BroadcastChannel MessageChannel MessagePort',
   'internal/worker/js_transferable': 'structuredClone',
 };
 const lazyNames = Object.entries(lazyGlobals).flatMap(([id, names]) =>
   names.split(/\s+/u).map((name) => ({ id, name })),
 );
+
+const enumerableNames = new Set(
+  `setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate queueMicrotask structuredClone atob btoa
+  performance fetch crypto navigator`.split(/\s+/u),
+);
+
+export const nodeMajor = Number.parseInt(process.versions.node, 10);
 
 /** A property that is made when it is first read, and that may be replaced. */
 export function defineLazy(target: object, name: string, make: () => unknown, enumerable = false): void {
@@ -43,44 +50,13 @@ export function defineLazy(target: object, name: string, make: () => unknown, en
 
 export function defineGlobals({ realm, library, process }: Runtime): void {
   const { global } = realm;
-  Object.assign(global, { global, process });
+  global.global = global;
+  Object.defineProperty(global, 'process', { value: process, writable: true, configurable: true });
   Object.defineProperty(global, Symbol.toStringTag, { value: 'global', configurable: true });
-  for (const { id, name } of lazyNames) defineLazy(global, name, () => library.require(id)[name]);
+  for (const { id, name } of lazyNames) defineLazy(global, name, () => library.require(id)[name], enumerableNames.has(name));
   defineLazy(global, 'console', () => library.require('console'));
   defineLazy(global, 'DOMException', () => library.binding('messaging')['DOMException']);
-}
-
-/** The garbage collector and V8's threads must not show, also not to Node's library. */
-const withoutThreads = new vm.Script(
-  `'use strict';
-  globalThis.WeakRef = class WeakRef {
-    #target;
-    constructor(target) { this.#target = target; }
-    deref() { return this.#target; }
-  };
-  globalThis.FinalizationRegistry = class FinalizationRegistry {
-    register() {}
-    unregister() { return false; }
-  };
-  WebAssembly.compile = async (bytes) => new WebAssembly.Module(bytes);
-  WebAssembly.instantiate = async (source, imports) => {
-    if (source instanceof WebAssembly.Module) return new WebAssembly.Instance(source, imports);
-    const module = new WebAssembly.Module(source);
-    return { module, instance: new WebAssembly.Instance(module, imports) };
-  };`,
-  { filename: 'orrery:ambient' },
-);
-
-/** Replaces what V8 itself knows of the real machine. Node's library takes its copies of the globals after this. */
-export function hideAmbient({ realm, machine }: Pick<Runtime, 'realm' | 'machine'>): void {
-  const { global } = realm;
-  realm.evaluate(withoutThreads);
-  const nowMs = (): number => Math.floor(machine.clock.readWallUs() / 1_000);
-  const RealDate = global.Date;
-  RealDate.now = realm.own(nowMs, 'now');
-  global.Date = RealDate.prototype.constructor = new Proxy(RealDate, {
-    construct: (target, given, kind) => Reflect.construct(target, given.length === 0 ? [nowMs()] : given, kind) as Date,
-    apply: () => new RealDate(nowMs()).toString(),
-  });
-  global.Math.random = realm.own(() => machine.random('Math.random').uniform(), 'random');
+  if (nodeMajor < 25) return;
+  defineLazy(global, 'QuotaExceededError', () => library.binding('messaging')['QuotaExceededError']);
+  defineLazy(global, 'ErrorEvent', () => library.require('internal/deps/undici/undici')['ErrorEvent']);
 }

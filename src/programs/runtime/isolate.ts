@@ -1,4 +1,5 @@
 /** What V8 has once for all realms, and a process therefore borrows for the time of a step. */
+import { types } from 'node:util';
 import { capturedBy, realBinding, realModule } from './internals.ts';
 
 export type RejectionHandler = (type: number, promise: Promise<unknown>, reason: unknown) => void;
@@ -26,23 +27,61 @@ function routeRejections(): void {
   const ofOrrery = capturedBy<RejectionHandler>(listenForRejections, 'promiseRejectHandler');
   const queue = realBinding<{ setPromiseRejectCallback(handler: RejectionHandler): void }>('task_queue');
   queue.setPromiseRejectCallback((type, promise, reason) => {
-    // A step that the watchdog has ended leaves its handler behind.
     const handler = promise instanceof Promise ? ofOrrery : (handlerOfStep ?? ofOrrery);
     handler(type, promise, reason);
   });
   isRouted = true;
 }
 
-/** Runs the step of a process, whose rejected promises go to `rejected`. */
-export function withIsolate<Result>(rejected: RejectionHandler, step: () => Result): Result {
+type PrepareStack = (error: object, sites: NodeJS.CallSite[]) => unknown;
+
+/** By the `Object.prototype` of a realm. */
+let stackMakers: WeakMap<object, PrepareStack> | undefined;
+
+/** An error of Orrery's realm may have been moved into a program's. */
+function stackMakerOf(global: typeof globalThis, error: object): PrepareStack | undefined {
+  let root = error;
+  while (!types.isProxy(root) && Object.getPrototypeOf(root) !== null) root = Object.getPrototypeOf(root) as object;
+  return stackMakers!.get(root) ?? stackMakers!.get(global);
+}
+
+/** Lets `prepare` make the stacks of a realm's errors. A program cannot replace it, as it could `prepareStackTrace`. */
+export function routeStacks(global: typeof globalThis, prepare: PrepareStack): void {
+  if (stackMakers === undefined) {
+    type Callback = (global: typeof globalThis, error: object, sites: NodeJS.CallSite[]) => unknown;
+    const ofOrrery = realModule('internal/errors')['prepareStackTraceCallback'] as Callback;
+    realBinding<{ setPrepareStackTraceCallback(callback: Callback): void }>('errors').setPrepareStackTraceCallback(
+      (from, error, sites) => (stackMakerOf(from, error) ?? ofOrrery.bind(undefined, from))(error, sites),
+    );
+  }
+  (stackMakers ??= new WeakMap()).set(global, prepare).set(global.Object.prototype, prepare);
+}
+
+interface HookBinding {
+  getPromiseHooks(): readonly unknown[];
+  setPromiseHooks(...hooks: readonly unknown[]): void;
+}
+
+/** Those of Orrery's own process, while a program's are in their place. */
+let displacedHooks: readonly unknown[] | undefined;
+
+/** Sets V8's hooks of promises until the end of the step. */
+export function borrowPromiseHooks(hooks: readonly unknown[]): void {
+  const binding = realBinding<HookBinding>('async_wrap');
+  displacedHooks ??= binding.getPromiseHooks();
+  binding.setPromiseHooks(...hooks);
+}
+
+/** Lends the isolate to the step of a process, whose rejected promises go to `rejected`. The result takes it back. */
+export function lendIsolate(rejected: RejectionHandler): () => void {
   if (!isRouted) routeRejections();
   const frame = asyncFrames.current();
   handlerOfStep = rejected;
   asyncFrames.set(undefined);
-  try {
-    return step();
-  } finally {
+  return () => {
     handlerOfStep = undefined;
     asyncFrames.set(frame);
-  }
+    if (displacedHooks !== undefined) realBinding<HookBinding>('async_wrap').setPromiseHooks(...displacedHooks);
+    displacedHooks = undefined;
+  };
 }

@@ -1,12 +1,15 @@
 /** One process of Node on a simulated machine, from its start to its exit or crash. */
+import { constants } from 'node:os';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { compiled } from '../bundle/compiled.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Program } from '../program.ts';
 import { exitKind } from '../protocol.ts';
-import { defineGlobals, hideAmbient } from './globals.ts';
-import { withIsolate, type RejectionHandler } from './isolate.ts';
+import { hideAmbient } from './ambient.ts';
+import { owned } from './binding.ts';
+import { defineGlobals } from './globals.ts';
+import { borrowPromiseHooks, lendIsolate, type RejectionHandler } from './isolate.ts';
 import { Library } from './library.ts';
 import { Loop, type LoopCallbacks } from './loop.ts';
 import { fillProcess } from './process-object.ts';
@@ -23,6 +26,9 @@ type Tasks = { setupTaskQueue(): { nextTick: NodeJS.Process['nextTick']; runNext
 
 /** Node's exit code for a top-level `await` that nothing can settle any more. */
 const unsettledAwait = 13;
+/** The code by which a shell reports SIGTERM. Programs that handle the signal often exit with it. */
+const terminated = 143;
+const harmlessSignals = new Set(['SIGCHLD', 'SIGCONT', 'SIGPIPE', 'SIGURG', 'SIGUSR1', 'SIGWINCH', 'SIGXFSZ']);
 
 export class NodeProcess implements Runtime {
   readonly program: Program;
@@ -32,7 +38,11 @@ export class NodeProcess implements Runtime {
   readonly loop: Loop;
   readonly process: NodeJS.Process;
   readonly natives = new Set<{ close(): void }>();
+  promiseHooks: readonly unknown[] | undefined;
+  /** What `setUncaughtExceptionCaptureCallback` was given. */
+  #capture: ((error: unknown) => void) | null = null;
   #state: 'new' | 'loading' | 'loaded' | 'ended' = 'new';
+  #isLeaving = false;
   /** Why the run ends with this step. */
   #crash: string | undefined;
 
@@ -48,12 +58,16 @@ export class NodeProcess implements Runtime {
 
   /** Runs what is due, and says when the next step is needed. A crash is thrown. */
   run(): Micros {
-    const dueUs = withIsolate(this.#rejected, () => {
+    const takeBack = lendIsolate(this.#rejected);
+    try {
+      if (this.promiseHooks !== undefined) borrowPromiseHooks(this.promiseHooks);
       if (this.#state === 'new') this.#start();
-      return this.loop.turnUntilIdle(() => this.#idle());
-    });
-    if (this.#crash !== undefined) throw new InvariantViolation(this.#crash);
-    return dueUs;
+      const dueUs = this.loop.turnUntilIdle(() => this.#idle());
+      if (this.#crash !== undefined) throw new InvariantViolation(this.#crash);
+      return dueUs;
+    } finally {
+      takeBack();
+    }
   }
 
   dispose(): void {
@@ -69,7 +83,27 @@ export class NodeProcess implements Runtime {
 
   exit(code: number): never {
     this.#exitWith(code);
-    throw new this.realm.global.Error('the process has ended');
+    throw new this.library.primordials.Error('the process has ended');
+  }
+
+  signal(name: string): void {
+    if (!this.#takes(name)) this.exit(0);
+  }
+
+  /** Gives a signal to its listeners, or does what Linux does without one. Returns false if the process has ended. */
+  #takes(name: string): boolean {
+    const process: NodeJS.EventEmitter = this.process;
+    if (process.listenerCount(name) > 0 && name !== 'SIGKILL' && name !== 'SIGABRT') {
+      this.loop.post(() => process.emit(name, name, constants.signals[name as 'SIGTERM']), undefined);
+    } else if (this.#isLeaving) this.#exitWith(0);
+    else if (!harmlessSignals.has(name)) this.#end(`the program was ended by ${name}, which ${callerIn(this)} sent`);
+    return !this.hasEnded;
+  }
+
+  /** The node leaves, and the process gets SIGTERM in its next run. */
+  leave(): void {
+    this.#isLeaving = true;
+    if (this.#state !== 'new') this.loop.post(() => this.#takes('SIGTERM'), undefined);
   }
 
   readonly #rejected: RejectionHandler = (type, promise, reason) => {
@@ -85,7 +119,12 @@ export class NodeProcess implements Runtime {
     mapStacks(this);
     defineGlobals(this);
     const { nextTick, runNextTicks } = library.require<Tasks>('internal/process/task_queues').setupTaskQueue();
-    process.nextTick = nextTick;
+    const setCapture = (capture: ((error: unknown) => void) | null): void => void (this.#capture = capture);
+    const captures = owned(this, {
+      setUncaughtExceptionCaptureCallback: setCapture,
+      hasUncaughtExceptionCaptureCallback: () => this.#capture !== null,
+    });
+    Object.assign(process, captures, { nextTick });
     const timers = library.require<Timers>('internal/timers').getTimerCallbacks(runNextTicks);
     loop.start({ ...timers, runNextTicks, uncaught: (error) => this.uncaught(error, false) });
     const loaded = realm.own(() => void (this.#state === 'loading' && (this.#state = 'loaded')));
@@ -109,7 +148,8 @@ export class NodeProcess implements Runtime {
     const process: NodeJS.EventEmitter = this.process;
     try {
       process.emit('uncaughtExceptionMonitor', error, origin);
-      if (!process.emit('uncaughtException', error, origin)) throw error;
+      if (this.#capture !== null) this.#capture(error);
+      else if (!process.emit('uncaughtException', error, origin)) throw error;
       this.library.require<{ clearAsyncIdStack(): void }>('internal/async_hooks').clearAsyncIdStack();
     } catch (fatal) {
       this.#end(wordsOfUncaught(this, fatal));
@@ -129,7 +169,8 @@ export class NodeProcess implements Runtime {
     if (this.#state === 'ended') return;
     const isStuck = code === unsettledAwait && this.#state === 'loading';
     const reason = isStuck ? ': its top-level `await` waits for something that cannot happen any more' : '';
-    this.#end(code === 0 ? undefined : `the program exited with code ${code}${reason}`);
+    const isClean = code === 0 || (code === terminated && this.#isLeaving);
+    this.#end(isClean ? undefined : `the program exited with code ${code}${reason}`);
     this.machine.issue({ type: 'record', kind: exitKind, data: {} });
   }
 

@@ -1,47 +1,71 @@
 /** The `process` of a program. */
-import type Stream from 'node:stream';
 import { fileMethods } from '../bindings/files/process.ts';
-import type { Printer } from '../machine/printer.ts';
 import { commandOf } from '../placeholders.ts';
 import { programFolder } from '../program.ts';
+import { ignore, owned, refuser } from './binding.ts';
 import { defineLazy } from './globals.ts';
+import { refusals } from './refusals.ts';
 import type { Runtime } from './runtime.ts';
+import { inputStream, outputStream } from './standard-streams.ts';
+
+type Method = (...given: never[]) => unknown;
+
+const features = {
+  ...{ inspector: false, debug: false, uv: true, ipv6: true, cached_builtins: true, require_module: true },
+  ...{ tls: true, tls_alpn: true, tls_sni: true, tls_ocsp: true, openssl_is_boringssl: false, typescript: 'strip' },
+};
 
 function factsOf({ program, machine }: Runtime): object {
-  const { args, env } = commandOf(program.options, machine.identity);
+  const { args } = commandOf(program.options, machine.identity);
   return {
     title: 'node',
     argv0: 'node',
     execPath: '/usr/bin/node',
     execArgv: [],
     argv: ['/usr/bin/node', program.bundle.main, ...args],
-    env: { HOME: '/root', HOSTNAME: machine.identity.self, PWD: programFolder, ...env },
     pid: 1,
     ppid: 0,
+    debugPort: 9_229,
     platform: 'linux',
     arch: 'x64',
     version: process.version,
     versions: { ...process.versions },
     release: { name: 'node' },
-    features: { inspector: false, ipv6: true, tls: true, uv: true },
-    config: { variables: {} },
+    features: { ...features },
+    config: { target_defaults: {}, variables: {} },
+    moduleLoadList: [],
+    sourceMapsEnabled: false,
     domain: null,
-    exitCode: undefined,
     _exiting: false,
   };
 }
 
-function methodsOf(runtime: Runtime): Record<string, (...given: never[]) => unknown> {
+/** As in Node, all values become text. */
+function environmentOf({ program, machine, realm }: Runtime): object {
+  const { env } = commandOf(program.options, machine.identity);
+  const variables = realm.adopt({ HOME: '/root', HOSTNAME: machine.identity.self, PWD: programFolder, ...env });
+  const set = (_: object, name: string, value: unknown): boolean => Reflect.set(variables, name, `${value as string}`);
+  return new Proxy(variables, { set, defineProperty: (_, name: string, { value }) => set(_, name, value) });
+}
+
+/** Old packages read limits and constants from these. */
+const openBindings = new Set(['buffer', 'config', 'constants', 'uv']);
+
+function methodsOf(runtime: Runtime): Record<string, Method> {
   const { library, machine, process } = runtime;
   return {
     ...fileMethods(runtime),
     uptime: () => machine.clock.readMonoUs() / 1e6,
     getBuiltinModule: (name: string) => library.builtIn(name),
+    binding(name: string): unknown {
+      if (openBindings.has(name)) return library.binding(name);
+      throw new Error(`No such module: ${name}`);
+    },
+    openStdin: () => process.stdin.resume(),
+    abort: () => runtime.signal('SIGABRT'),
     reallyExit: (code: number | string) => runtime.exit(Number(code)),
-    emitWarning: (...given: never[]) =>
-      Reflect.apply(library.require<NodeJS.Process>('internal/process/warning').emitWarning, process, given) as void,
-    exit(code?: number) {
-      if (code !== undefined) process.exitCode = code;
+    exit(...code: [number?]) {
+      if (code.length > 0) process.exitCode = code[0];
       if (Reflect.get(process, '_exiting') !== true) {
         Reflect.set(process, '_exiting', true);
         process.emit('exit', Number(process.exitCode ?? 0));
@@ -51,30 +75,60 @@ function methodsOf(runtime: Runtime): Record<string, (...given: never[]) => unkn
   };
 }
 
-function outputStream(runtime: Runtime, printer: Printer, fd: number): object {
-  const { Writable } = runtime.library.require<typeof Stream>('stream');
-  const write = (chunk: string | Uint8Array, encoding: BufferEncoding, done: () => void): void => {
-    const isEncoded = typeof chunk === 'string' && encoding !== 'utf8';
-    if (!runtime.hasEnded) printer.write(isEncoded ? Buffer.from(chunk, encoding) : chunk);
-    done();
+/** These need nothing but a fixed answer. */
+const answers: Readonly<Record<string, () => unknown>> = {
+  'getuid geteuid getgid getegid': () => 0,
+  getgroups: () => [0],
+  'setuid seteuid setgid setegid setgroups initgroups setSourceMapsEnabled': ignore,
+  'getActiveResourcesInfo _getActiveHandles _getActiveRequests': () => [],
+};
+
+const wrappedByNode = '_rawDebug cpuUsage threadCpuUsage resourceUsage memoryUsage kill execve';
+
+function defineLazyMembers(runtime: Runtime): void {
+  const { realm, library, machine, process } = runtime;
+  const lazy = (names: string, make: (name: string) => unknown): void => {
+    for (const name of names.split(' ')) defineLazy(process, name, () => make(name), true);
   };
-  return Object.assign(new Writable({ decodeStrings: false, write }), { fd, _isStdio: true });
+  const perThread = (): Record<string, (binding?: object) => Record<string, unknown>> =>
+    library.require('internal/process/per_thread');
+  lazy('stdout', () => outputStream(runtime, machine.stdout, 1));
+  lazy('stderr', () => outputStream(runtime, machine.stderr, 2));
+  lazy('stdin', () => inputStream(runtime));
+  lazy('hrtime', () => Object.assign(perThread()['hrtime']!, { bigint: perThread()['hrtimeBigInt'] }));
+  lazy('ref unref', (name) => perThread()[name]);
+  lazy(wrappedByNode, (name) => perThread()['wrapProcessMethods']!(library.binding('process_methods'))[name]);
+  lazy('_kill availableMemory constrainedMemory', (name) => library.binding('process_methods')[name]);
+  lazy('emitWarning', (name) => library.require('internal/process/warning')[name]);
+  lazy('report', (name) => library.require('internal/process/report')[name]);
+  lazy('finalization', () => library.require<Record<string, Method>>('internal/process/finalization')['createFinalization']!());
+  lazy('allowedNodeEnvironmentFlags', () => realm.adopt(new Set()));
+  lazy('dlopen', (name) => refuser(runtime, name, refusals.addons));
+  for (const [names, answer] of Object.entries(answers)) lazy(names, (name) => realm.lend(answer, name));
+}
+
+function defineExitCode({ library, realm, process }: Runtime): void {
+  let exitCode: unknown;
+  const set = (code: unknown): void => {
+    const isNumeral = typeof code === 'string' && code !== '' && !Number.isNaN(Number(code));
+    const value = isNumeral ? Number(code) : (code ?? undefined);
+    type Validators = { validateInteger(value: unknown, name: string): void };
+    if (value !== undefined) library.require<Validators>('internal/validators').validateInteger(value, 'code');
+    exitCode = value;
+  };
+  Object.defineProperty(process, 'exitCode', { get: realm.own(() => exitCode), set: realm.own(set), enumerable: true });
 }
 
 export function fillProcess(runtime: Runtime): void {
-  const { realm, library, machine, process } = runtime;
-  Object.assign(process, realm.adopt(factsOf(runtime)));
-  for (const [name, call] of Object.entries(methodsOf(runtime))) Reflect.set(process, name, realm.lend(call, name));
+  const { realm, library, process } = runtime;
+  Object.assign(process, realm.adopt(factsOf(runtime)), { env: environmentOf(runtime) });
+  Object.assign(process, owned(runtime, methodsOf(runtime)));
+  defineExitCode(runtime);
+  defineLazyMembers(runtime);
   Object.defineProperty(process, Symbol.toStringTag, { value: 'process', writable: true });
   const EventEmitter = library.require<new () => object>('events');
-  Object.setPrototypeOf(process, EventEmitter.prototype as object);
+  Object.setPrototypeOf(process, Object.create(EventEmitter.prototype as object) as object);
   Reflect.apply(EventEmitter, process, []);
-  const lazy = (name: string, make: () => unknown): void => defineLazy(process, name, make, true);
-  lazy('stdout', () => outputStream(runtime, machine.stdout, 1));
-  lazy('stderr', () => outputStream(runtime, machine.stderr, 2));
-  lazy('stdin', () => library.require<typeof Stream>('stream').Readable.from(realm.adopt([])));
-  lazy('hrtime', () => {
-    const { hrtime, hrtimeBigInt } = library.require<Record<string, object>>('internal/process/per_thread');
-    return Object.assign(hrtime!, { bigint: hrtimeBigInt });
-  });
+  const warnings = (): { onWarning(warning: Error): void } => library.require('internal/process/warning');
+  process.on('warning', realm.own((warning: Error) => warnings().onWarning(warning), 'onWarning'));
 }

@@ -15,10 +15,14 @@ export interface Runtime {
   readonly process: NodeJS.Process;
   /** Native objects that keep the realm alive until they are closed. */
   readonly natives: Set<{ close(): void }>;
+  /** The hooks of promises that `node:async_hooks` has asked for. */
+  promiseHooks: readonly unknown[] | undefined;
   /** Ends the run, even if the program catches what this throws. `what` is a noun, such as `worker threads`. */
   refuse(what: string, advice?: string): never;
   /** Ends the process. It throws, to unwind the program's stack. */
   exit(code: number): never;
+  /** Sends the process a signal from itself. It throws if that ends the process. */
+  signal(name: string): void;
   /** Gives an error to the program's `uncaughtException`, or else crashes it. */
   uncaught(error: unknown, isRejection: boolean): void;
   /** Code of the program may still run while its stack unwinds. It must have no effect then. */

@@ -1,45 +1,112 @@
 /** Stack traces of a program: with the places of its source files, and without Orrery's frames. */
-import { compiled } from '../bundle/compiled.ts';
+import { compiled, type Place } from '../bundle/compiled.ts';
+import { lentClass } from './binding.ts';
+import { routeStacks } from './isolate.ts';
 import type { Runtime } from './runtime.ts';
 
-type Errors = { defaultPrepareStackTrace(error: unknown, frames: readonly string[]): string };
+interface Errors {
+  ErrorPrepareStackTrace(error: unknown, sites: readonly object[]): unknown;
+  prepareStackTraceCallback(global: object, error: unknown, sites: readonly object[]): unknown;
+}
+
+export interface Frame {
+  readonly site: NodeJS.CallSite;
+  /** Undefined in Node's library, in V8's built-ins and in evaluated code. */
+  readonly place: Place | undefined;
+}
 
 /** The frames that a program may see. Those below its event loop depend on who steps it. */
-function framesOf({ program }: Runtime, sites: readonly NodeJS.CallSite[]): string[] {
+function framesOf({ program }: Runtime, sites: readonly NodeJS.CallSite[]): Frame[] {
   const bundle = compiled(program.bundle);
-  const frames: string[] = [];
+  const frames: Frame[] = [];
   for (const site of sites) {
     const file = site.getFileName() ?? '';
-    if (/\/programs\/runtime\/(?:loop|node-process)\.[jt]s$/u.test(file) && frames.length > 0) break;
-    if (file === 'node:vm') break;
-    if (file === bundle.filename) {
-      const [line, column] = [site.getLineNumber()!, site.getColumnNumber()!];
-      const place = bundle.placeOf(line, column);
-      if (place !== undefined) frames.push(String(site).replace(`${file}:${line}:${column}`, () => place));
-    } else if (file === '' || file.startsWith('node:')) frames.push(String(site));
+    if (file === 'node:vm' || /[\\/]programs[\\/]runtime[\\/]loop\.[jt]s$/u.test(file)) break;
+    const place = file === bundle.filename ? bundle.placeOf(site.getLineNumber()!, site.getColumnNumber()!) : undefined;
+    if (place !== undefined || file === '' || file.startsWith('node:')) frames.push({ site, place });
   }
   return frames;
 }
 
+const wordsOf = ({ file, line, column }: Place): string => `${file}:${line}:${column}`;
+
+const passedOn = `getThis getTypeName getFunction getFunctionName getMethodName getEvalOrigin getPromiseIndex getPosition
+  getScriptHash getEnclosingLineNumber getEnclosingColumnNumber isToplevel isEval isNative isConstructor isAsync
+  isPromiseAll`;
+
+/** What a program's own `Error.prepareStackTrace` gets in place of V8's call sites. */
+class CallSite {
+  readonly #site: NodeJS.CallSite;
+  readonly #place: Place | undefined;
+
+  constructor({ site, place }: Frame) {
+    this.#site = site;
+    this.#place = place;
+  }
+
+  getFileName(): string | null {
+    return this.#place?.file ?? this.#site.getFileName();
+  }
+
+  getScriptNameOrSourceURL(): string | null {
+    return this.#place?.file ?? this.#site.getScriptNameOrSourceURL();
+  }
+
+  getLineNumber(): number | null {
+    return this.#place?.line ?? this.#site.getLineNumber();
+  }
+
+  getColumnNumber(): number | null {
+    return this.#place?.column ?? this.#site.getColumnNumber();
+  }
+
+  toString(): string {
+    const [site, place] = [this.#site, this.#place];
+    if (place === undefined) return String(site);
+    return String(site).replace(`${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}`, () => wordsOf(place));
+  }
+
+  static {
+    for (const name of passedOn.split(/\s+/u)) {
+      Reflect.set(this.prototype, name, function (this: CallSite): unknown {
+        return this.#site[name as 'getThis']();
+      });
+    }
+  }
+}
+
 export function mapStacks(runtime: Runtime): void {
   const { realm, library } = runtime;
-  const prepare = (error: unknown, sites: NodeJS.CallSite[]): string =>
-    library.require<Errors>('internal/errors').defaultPrepareStackTrace(error, framesOf(runtime, sites));
-  const value = realm.own(prepare, 'ErrorPrepareStackTrace');
+  const errors = library.require<Errors>('internal/errors');
+  let Site: typeof CallSite | undefined;
+  routeStacks(realm.global, (error, sites) => {
+    const Own = (Site ??= lentClass(runtime, CallSite));
+    const seen = framesOf(runtime, sites).map((frame) => new Own(frame));
+    return errors.prepareStackTraceCallback(realm.global, error, realm.adopt(seen));
+  });
+  const value = errors.ErrorPrepareStackTrace;
   Object.defineProperty(realm.global.Error, 'prepareStackTrace', { value, writable: true, configurable: true });
 }
 
-/** The innermost place on the stack that is a file of the program or of a package. */
-export function callerIn({ program }: Runtime): string {
-  const bundle = compiled(program.bundle);
+const sitesMax = 300;
+
+/** The frames of the program that are on the stack now. */
+export function framesNow(runtime: Runtime): Frame[] {
   const holder: { stack?: readonly NodeJS.CallSite[] } = {};
   const { prepareStackTrace, stackTraceLimit } = Error;
-  Object.assign(Error, { prepareStackTrace: (_: Error, sites: unknown) => sites, stackTraceLimit: 100 });
-  Error.captureStackTrace(holder);
-  const sites = holder.stack!.filter((site) => site.getFileName() === bundle.filename);
-  Object.assign(Error, { prepareStackTrace, stackTraceLimit });
-  const places = sites.map((site) => bundle.placeOf(site.getLineNumber()!, site.getColumnNumber()!));
-  return places.find((place) => place !== undefined) ?? 'the program';
+  Object.assign(Error, { prepareStackTrace: (_: Error, sites: unknown) => sites, stackTraceLimit: sitesMax });
+  try {
+    Error.captureStackTrace(holder);
+    return framesOf(runtime, holder.stack!);
+  } finally {
+    Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+  }
+}
+
+/** The innermost place on the stack that is a file of the program or of a package. */
+export function callerIn(runtime: Runtime): string {
+  const place = framesNow(runtime).find((frame) => frame.place !== undefined)?.place;
+  return place === undefined ? 'the program' : wordsOf(place);
 }
 
 /** An uncaught error, as Node would print it. */
