@@ -76,14 +76,20 @@ function processMethods(runtime: Runtime): object {
   };
 }
 
-/** The line of a failed `assert.ok`. The bundler has renamed the module, which is undone without moving a column. */
+const renamedImport = /\(0, import_(?:node_)?(\w+?)\d*\.(\w+)\)|\bimport_(?:node_)?(\w+?)\d*\.(\w+)/gu;
+
+/** The line of a failed `assert.ok`, with the names of imports as they probably were before bundling. */
 function assertedSource(error: object): object {
-  type Errors = { getErrorSourcePositions(error: object): { sourceLine: string } };
+  type Errors = { getErrorSourcePositions(error: object): { sourceLine: string; startColumn: number } };
   const positions = realBinding<Errors>('errors').getErrorSourcePositions(error);
-  const renamed = /\(0, import_\w+\.(\w+)\)|\bimport_\w+\.(\w+)/gu;
-  const plain = (whole: string, called?: string, read?: string): string =>
-    (called ?? read)!.replace(/^default$/u, 'assert').padStart(whole.length);
-  return { ...positions, sourceLine: positions.sourceLine.replaceAll(renamed, plain) };
+  const plain = (code: string): string =>
+    code.replaceAll(renamedImport, (_, ...[a, b, module = a, name = b]: string[]) => (name === 'default' ? module! : name!));
+  const { sourceLine, startColumn } = positions;
+  const around = [...sourceLine.matchAll(renamedImport)].find(
+    ({ index, 0: { length } }) => index <= startColumn && startColumn <= index + length,
+  );
+  const before = sourceLine.slice(0, around?.index ?? startColumn);
+  return { ...positions, sourceLine: plain(sourceLine), startColumn: plain(before).length };
 }
 
 export const processBindings: Makers = {

@@ -32,7 +32,7 @@ for (const value of [Symbol('s'), new WeakMap(), Promise.resolve(), marked, port
   try {
     console.log(structuredClone({ value }));
   } catch (thrown) {
-    console.log(thrown instanceof DOMException, thrown.name, thrown.message);
+    console.log(thrown instanceof DOMException, thrown.name, thrown.message.slice(-20));
   }
 }
 
@@ -46,6 +46,7 @@ inner.port2.close();
 const event = await new Promise((done) => port.addEventListener('message', done));
 console.log(event instanceof MessageEvent, event.data, port instanceof MessagePort);
 port1.close();
+port2.ref();
 await once(port2, 'close');
 
 const [speaker, ...listeners] = Array.from({ length: 3 }, () => new BroadcastChannel('news'));

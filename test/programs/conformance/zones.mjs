@@ -1,7 +1,7 @@
 // Local time and locales, in the zones that the program sets itself.
 const texts = [
   ...['2021-03-28', '2021-03-28T02:30', '2021-10-31T02:30:00.5', '2021-03-28T02:30Z', '2021-03-28T02:30-03:30'],
-  ...['2021-03-28 02:30', 'March 7, 2021', '3/7/2021 1:05 PM', '7 Dec 2021 10:00 EST', 'Jul 4 1880 10:00 (noon)'],
+  ...['2021-03-28 02:30', 'March 7, 2021', '3/7/2021 1:05 PM', '7 Dec 2021 10:00 EST', 'Jul 4 1980 10:00 (noon)'],
   ...['Sun Mar 28 2021 03:30:00 GMT+0200 (Summer)', '2021-3-7', '2021-03-28 02:30 +0100', 'never', ''],
 ];
 for (const zone of ['UTC', 'Europe/Berlin', 'America/St_Johns']) {

@@ -1,5 +1,5 @@
 /** The binding `crypto`. What draws nothing is lent, what draws is seeded, and all that is not listed is refused. */
-import { lent, lentClass } from '../../runtime/binding.ts';
+import { ignore, lent, lentClass } from '../../runtime/binding.ts';
 import { realBinding } from '../../runtime/internals.ts';
 import type { Makers, Runtime } from '../../runtime/runtime.ts';
 import { certificateMembers } from './certificates.ts';
@@ -12,7 +12,7 @@ import { schemeMembers, schemePlans } from './random-schemes.ts';
 const pureFunctions =
   `getSSLCiphers getCiphers getCipherInfo ECDHConvertKey getCurves getHashes getCachedAliases getMacs
   getCachedMacAliases oneShotDigest getPqcKeyTypes certVerifySpkac certExportPublicKey certExportChallenge
-  timingSafeEqual getFipsCrypto getFipsCryptoGeneration getOpenSSLSecLevelCrypto`.split(/\s+/u);
+  timingSafeEqual getFipsCrypto getFipsCryptoGeneration getOpenSSLSecLevelCrypto getBundledRootCertificates`.split(/\s+/u);
 const pureWithKeys = ['privateDecrypt', 'privateEncrypt', 'publicDecrypt'];
 const pureClasses = ['CipherBase', 'Hash', 'Hmac', 'Mac', 'Verify'];
 const pureJobs = `AESCipher ChaCha20Poly1305Cipher DHBits Hash CShake HKDF Hmac PBKDF2 CheckPrime Argon2 KEMDecapsulate
@@ -55,7 +55,8 @@ function crypto(runtime: Runtime): object {
     ...schemeMembers(runtime),
     ...certificateMembers(runtime, keys),
     secureBuffer: (size: number) => new library.primordials.Uint8Array(size),
-    secureHeapUsed: () => undefined,
+    secureHeapUsed: ignore,
+    startLoadingCertificatesOffThread: ignore,
   };
   for (const name of pureClasses) if (name in real) members[name] = lentClass(runtime, real[name]!);
   for (const name of pureWithKeys) {
