@@ -24,7 +24,16 @@ type ProgramContext = {
 };
 
 const protocols = [tcpProtocol, udpProtocol];
-const hostEvents = ['restored', 'leaving', 'saved', 'saveFailed', 'diskChanged', 'linkDown', 'sendRefused', 'operation'];
+const hostEvents = [
+  'restored',
+  'leaving',
+  'saved',
+  'saveFailed',
+  'diskChanged',
+  'linkDown',
+  'sendRefused',
+  'operation',
+];
 
 function firstContext({ self, incarnation, config }: StartInput): ProgramContext {
   return { self, incarnation, known: config['known'] as KnownNodes, journal: emptyJournal };

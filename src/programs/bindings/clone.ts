@@ -107,7 +107,9 @@ export class Clone {
 
   #copyOfError(error: Error): Error {
     const name = (errorNames.has(error.name) ? error.name : 'Error') as 'Error';
-    const copy = new this.#runtime.library.primordials[name](Object.hasOwn(error, 'message') ? error.message : undefined);
+    const copy = new this.#runtime.library.primordials[name](
+      Object.hasOwn(error, 'message') ? error.message : undefined,
+    );
     this.#copies.set(error, copy);
     copy.stack = error.stack!;
     if (!Object.hasOwn(error, 'cause')) return copy;
@@ -131,7 +133,12 @@ export class Clone {
     }
     const copy = kept(Array.isArray(value) ? new global.Array(value.length) : new global.Object());
     for (const [key, item] of Object.entries(value)) {
-      Object.defineProperty(copy, key, { value: this.#copy(item), enumerable: true, writable: true, configurable: true });
+      Object.defineProperty(copy, key, {
+        value: this.#copy(item),
+        enumerable: true,
+        writable: true,
+        configurable: true,
+      });
     }
     return copy;
   }

@@ -30,7 +30,9 @@ class Ports implements Movable {
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
     this.#Port = this.#classOf('MessagePort', () => {
-      throw Object.assign(new runtime.realm.global.TypeError('Illegal constructor'), { code: 'ERR_CONSTRUCT_CALL_INVALID' });
+      throw Object.assign(new runtime.realm.global.TypeError('Illegal constructor'), {
+        code: 'ERR_CONSTRUCT_CALL_INVALID',
+      });
     });
     const { active } = runtime.loop;
     const methods: Record<string, (end: End, ...given: never[]) => unknown> = {
@@ -114,7 +116,8 @@ class Ports implements Movable {
   }
 
   #send(from: End, value: unknown, transfer: Transfer): boolean {
-    const list = transfer === undefined || transfer === null || Symbol.iterator in transfer ? transfer : transfer.transfer;
+    const list =
+      transfer === undefined || transfer === null || Symbol.iterator in transfer ? transfer : transfer.transfer;
     const others = [...from.group].filter((end) => end !== from);
     if (others.length === 0) new Clone(this.#runtime, this).of(value, list ?? []);
     for (const end of others) {

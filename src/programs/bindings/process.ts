@@ -83,7 +83,9 @@ function assertedSource(error: object): object {
   type Errors = { getErrorSourcePositions(error: object): { sourceLine: string; startColumn: number } };
   const positions = realBinding<Errors>('errors').getErrorSourcePositions(error);
   const plain = (code: string): string =>
-    code.replaceAll(renamedImport, (_, ...[a, b, module = a, name = b]: string[]) => (name === 'default' ? module! : name!));
+    code.replaceAll(renamedImport, (_, ...[a, b, module = a, name = b]: string[]) =>
+      name === 'default' ? module! : name!,
+    );
   const { sourceLine, startColumn } = positions;
   const around = [...sourceLine.matchAll(renamedImport)].find(
     ({ index, 0: { length } }) => index <= startColumn && startColumn <= index + length,
@@ -112,10 +114,12 @@ export const processBindings: Makers = {
   trace_events: () => ({ getCategoryEnabledBuffer: () => [0], trace: ignore, available: false }),
 };
 
-function globalConsole({ library, process }: Runtime): object {
+function globalConsole({ library, process, realm }: Runtime): object {
   const console = library.require<Record<symbol, (process: object) => void>>('internal/console/global');
   const { kBindStreamsLazy } = library.require<Record<string, symbol>>('internal/console/constructor');
   console[kBindStreamsLazy!]!(process);
+  // V8 has these for debuggers.
+  for (const name of ['profile', 'profileEnd', 'timeStamp']) Reflect.set(console, name, realm.own(ignore, name));
   return console;
 }
 

@@ -31,7 +31,11 @@ function cluster(runtime: Runtime): object {
   const EventEmitter = runtime.library.require<new () => object>('events');
   const facts = { isPrimary: true, isMaster: true, isWorker: false, workers: {}, settings: {} };
   const policies = { SCHED_NONE: 1, SCHED_RR: 2, schedulingPolicy: 2 };
-  const methods = { setupPrimary: ignore, setupMaster: ignore, disconnect: (done?: () => void) => done && runtime.process.nextTick(done) };
+  const methods = {
+    setupPrimary: ignore,
+    setupMaster: ignore,
+    disconnect: (done?: () => void) => done && runtime.process.nextTick(done),
+  };
   const members = owned(runtime, runtime.realm.adopt({ ...facts, ...policies, ...methods }));
   return Object.assign(new EventEmitter(), members, refusers(runtime, 'fork Worker', refusals.children));
 }
@@ -46,7 +50,7 @@ const loaderFunctions = `_findPath _nodeModulePaths _resolveLookupPaths _load _r
   registerHooks runMain register findPackageJSON stripTypeScriptTypes`;
 
 /** A program is one bundle, so nothing is left to load. */
-function module(runtime: Runtime): object {
+function loader(runtime: Runtime): object {
   const { library, realm } = runtime;
   const Module = Object.defineProperty(realm.own(ignore), 'name', { value: 'Module' });
   const members = realm.adopt({
@@ -67,7 +71,9 @@ function module(runtime: Runtime): object {
     setSourceMapsSupport: ignore,
   });
   defineLazy(Module, 'SourceMap', () => library.require('internal/source_map/source_map')['SourceMap'], true);
-  return Object.assign(Module, owned(runtime, members), refusers(runtime, loaderFunctions, refusals.loader), { Module });
+  return Object.assign(Module, owned(runtime, members), refusers(runtime, loaderFunctions, refusals.loader), {
+    Module,
+  });
 }
 
 const testFunctions = `after afterEach before beforeEach describe it run suite test skip todo only expectFailure
@@ -75,16 +81,18 @@ const testFunctions = `after afterEach before beforeEach describe it run suite t
 
 export const standInModules: Makers = {
   cluster,
+  ffi: (runtime) => refusers(runtime, 'dlopen dlsym dlclose DynamicLibrary', refusals.addons),
   http2,
   inspector,
   'inspector/promises': inspector,
   'internal/bootstrap/realm': () => ({
     BuiltinModule: { exists: (id: string) => librarySource(id) !== undefined, getSchemeOnlyModuleNames: () => [] },
   }),
-  module,
+  module: loader,
   repl: (runtime) => refusers(runtime, 'start REPLServer', ['node:repl', 'leave it out of the program under test']),
   sqlite: (runtime) => refusers(runtime, 'DatabaseSync StatementSync Session backup', refusals.sqlite),
-  test: (runtime) => Object.assign(refuser(runtime, 'test', refusals.tests), refusers(runtime, testFunctions, refusals.tests)),
+  test: (runtime) =>
+    Object.assign(refuser(runtime, 'test', refusals.tests), refusers(runtime, testFunctions, refusals.tests)),
   trace_events: (runtime) =>
     owned(runtime, {
       createTracing: () => runtime.refuse('trace events'),

@@ -36,7 +36,9 @@ function constants({ realm }: Runtime): object {
     }
     return copy;
   };
-  for (const [name, real] of Object.entries({ ...realBinding('constants'), fs: fileConstants() })) defineLazy(binding, name, () => copyOf(real), true);
+  for (const [name, real] of Object.entries({ ...realBinding('constants'), fs: fileConstants() })) {
+    defineLazy(binding, name, () => copyOf(real), true);
+  }
   return binding;
 }
 
@@ -48,7 +50,14 @@ function callSites(runtime: Runtime, count: number): object[] {
       const column = place?.column ?? site.getColumnNumber();
       const scriptName = place?.file ?? site.getFileName() ?? '';
       const lineNumber = place?.line ?? site.getLineNumber();
-      return { functionName: site.getFunctionName() ?? '', scriptId: '0', scriptName, lineNumber, column, columnNumber: column };
+      return {
+        functionName: site.getFunctionName() ?? '',
+        scriptId: '0',
+        scriptName,
+        lineNumber,
+        column,
+        columnNumber: column,
+      };
     });
 }
 

@@ -1,7 +1,7 @@
 /** Replaces what V8 itself knows of the real machine. Node's library takes its copies of the globals after this. */
 import vm from 'node:vm';
-import { hideLocale } from './locale.ts';
 import { hideLocalTime } from './local-time.ts';
+import { hideLocale } from './locale.ts';
 import type { Runtime } from './runtime.ts';
 import { TimeZone } from './time-zone.ts';
 

@@ -30,7 +30,11 @@ export function owned<Members extends object>({ realm }: Runtime, members: Membe
 
 /** A function or class of the realm that ends the run when it is used. */
 export function refuser(runtime: Runtime, name: string, refusal: readonly [what: string, advice?: string]): Call {
-  return Object.defineProperty(runtime.realm.own(() => runtime.refuse(...refusal)), 'name', { value: name });
+  return Object.defineProperty(
+    runtime.realm.own(() => runtime.refuse(...refusal)),
+    'name',
+    { value: name },
+  );
 }
 
 /** The number by which libuv reports an error such as `ECONNRESET`, and 0 for none. */
@@ -59,7 +63,9 @@ export function completedBinding(runtime: Runtime, name: string, members: object
   const blanks = new Map<string, unknown>();
   const get = (_: object, key: string | symbol): unknown => {
     if (typeof key === 'symbol') return undefined;
-    if (!blanks.has(key)) blanks.set(key, blankOf(runtime, `${name}.${key}`, realBinding(name)[key], refusalsOfBindings[name]));
+    if (!blanks.has(key)) {
+      blanks.set(key, blankOf(runtime, `${name}.${key}`, realBinding(name)[key], refusalsOfBindings[name]));
+    }
     return blanks.get(key);
   };
   return Object.setPrototypeOf(members, new Proxy({}, { get })) as object;

@@ -14,7 +14,8 @@ const lazyGlobals: Readonly<Record<string, string>> = {
   'internal/abort_controller': 'AbortController AbortSignal',
   'internal/blob': 'Blob',
   'internal/crypto/webcrypto': 'crypto Crypto CryptoKey SubtleCrypto',
-  'internal/deps/undici/undici': 'fetch FormData Headers Request Response MessageEvent CloseEvent WebSocket EventSource',
+  'internal/deps/undici/undici':
+    'fetch FormData Headers Request Response MessageEvent CloseEvent WebSocket EventSource',
   'internal/encoding': 'TextEncoder TextDecoder',
   'internal/event_target': 'Event EventTarget CustomEvent',
   'internal/file': 'File',
@@ -53,7 +54,9 @@ export function defineGlobals({ realm, library, process }: Runtime): void {
   global.global = global;
   Object.defineProperty(global, 'process', { value: process, writable: true, configurable: true });
   Object.defineProperty(global, Symbol.toStringTag, { value: 'global', configurable: true });
-  for (const { id, name } of lazyNames) defineLazy(global, name, () => library.require(id)[name], enumerableNames.has(name));
+  for (const { id, name } of lazyNames) {
+    defineLazy(global, name, () => library.require(id)[name], enumerableNames.has(name));
+  }
   defineLazy(global, 'console', () => library.require('console'));
   defineLazy(global, 'DOMException', () => library.binding('messaging')['DOMException']);
   if (nodeMajor < 25) return;

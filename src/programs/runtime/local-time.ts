@@ -60,7 +60,9 @@ function localMethods(zone: TimeZone): Record<string, Method> {
     toDateString: writer((words) => words[0]!),
     toTimeString: writer((words) => words.at(-1)!),
   };
-  for (const field of fields) Object.assign(methods, { [`get${field}`]: getter(field), [`set${field}`]: setter(field) });
+  for (const field of fields) {
+    Object.assign(methods, { [`get${field}`]: getter(field), [`set${field}`]: setter(field) });
+  }
   return methods;
 }
 

@@ -80,9 +80,13 @@ function completeTemporal(realm: Realm, zone: TimeZone, nowMs: () => number): vo
 export function hideLocale(realm: Realm, zone: TimeZone, nowMs: () => number): void {
   const { String, Number, BigInt, Date } = realm.global;
   for (const { prototype } of [Number, BigInt]) completeMethod(realm, prototype, 'toLocaleString', withLocale);
-  for (const name of ['toLocaleLowerCase', 'toLocaleUpperCase']) completeMethod(realm, String.prototype, name, withLocale);
+  for (const name of ['toLocaleLowerCase', 'toLocaleUpperCase']) {
+    completeMethod(realm, String.prototype, name, withLocale);
+  }
   completeMethod(realm, String.prototype, 'localeCompare', ([other, ...rest]) => [other, ...withLocale(rest)]);
-  for (const part of ['', 'Date', 'Time']) completeMethod(realm, Date.prototype, `toLocale${part}String`, withZone(zone));
+  for (const part of ['', 'Date', 'Time']) {
+    completeMethod(realm, Date.prototype, `toLocale${part}String`, withZone(zone));
+  }
   completeIntl(realm, zone, nowMs);
   completeTemporal(realm, zone, nowMs);
 }

@@ -11,8 +11,17 @@ import { inputStream, outputStream } from './standard-streams.ts';
 type Method = (...given: never[]) => unknown;
 
 const features = {
-  ...{ inspector: false, debug: false, uv: true, ipv6: true, cached_builtins: true, require_module: true },
-  ...{ tls: true, tls_alpn: true, tls_sni: true, tls_ocsp: true, openssl_is_boringssl: false, typescript: 'strip' },
+  inspector: false,
+  debug: false,
+  uv: true,
+  ipv6: true,
+  tls: true,
+  tls_alpn: true,
+  tls_sni: true,
+  tls_ocsp: true,
+  openssl_is_boringssl: false,
+  require_module: true,
+  typescript: 'strip',
 };
 
 function factsOf({ program, machine }: Runtime): object {
@@ -101,7 +110,9 @@ function defineLazyMembers(runtime: Runtime): void {
   lazy('_kill availableMemory constrainedMemory', (name) => library.binding('process_methods')[name]);
   lazy('emitWarning', (name) => library.require('internal/process/warning')[name]);
   lazy('report', (name) => library.require('internal/process/report')[name]);
-  lazy('finalization', () => library.require<Record<string, Method>>('internal/process/finalization')['createFinalization']!());
+  lazy('finalization', () =>
+    library.require<Record<string, Method>>('internal/process/finalization')['createFinalization']!(),
+  );
   lazy('allowedNodeEnvironmentFlags', () => realm.adopt(new Set()));
   lazy('dlopen', (name) => refuser(runtime, name, refusals.addons));
   for (const [names, answer] of Object.entries(answers)) lazy(names, (name) => realm.lend(answer, name));
@@ -130,5 +141,8 @@ export function fillProcess(runtime: Runtime): void {
   Object.setPrototypeOf(process, Object.create(EventEmitter.prototype as object) as object);
   Reflect.apply(EventEmitter, process, []);
   const warnings = (): { onWarning(warning: Error): void } => library.require('internal/process/warning');
-  process.on('warning', realm.own((warning: Error) => warnings().onWarning(warning), 'onWarning'));
+  process.on(
+    'warning',
+    realm.own((warning: Error) => warnings().onWarning(warning), 'onWarning'),
+  );
 }

@@ -63,7 +63,9 @@ class CallSite {
   toString(): string {
     const [site, place] = [this.#site, this.#place];
     if (place === undefined) return String(site);
-    return String(site).replace(`${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}`, () => wordsOf(place));
+    return String(site).replace(`${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}`, () =>
+      wordsOf(place),
+    );
   }
 
   static {

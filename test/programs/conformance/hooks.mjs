@@ -1,5 +1,11 @@
 // Asynchronous context, hooks, diagnostics and measures.
-import { AsyncLocalStorage, AsyncResource, createHook, executionAsyncId, executionAsyncResource } from 'node:async_hooks';
+import {
+  AsyncLocalStorage,
+  AsyncResource,
+  createHook,
+  executionAsyncId,
+  executionAsyncResource,
+} from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
 import channels from 'node:diagnostics_channel';
 import { createHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
@@ -53,18 +59,28 @@ await tracing.tracePromise(async () => 7);
 const observed = new Promise((done) => new PerformanceObserver(done).observe({ entryTypes: ['measure'] }));
 performance.mark('a', { startTime: 1, detail: { a: 1 } });
 performance.measure('span', { start: 'a', end: 5 });
-console.log((await observed).getEntries().map(({ name, duration }) => [name, duration]), performance.getEntriesByName('a')[0].detail);
+console.log(
+  (await observed).getEntries().map(({ name, duration }) => [name, duration]),
+  performance.getEntriesByName('a')[0].detail,
+);
 const histogram = createHistogram();
 for (const value of [1, 2, 9]) histogram.record(value);
 console.log(histogram.mean, histogram.percentile(50), histogram.percentiles, histogram.maxBigInt);
 const delay = monitorEventLoopDelay({ resolution: 1 });
 delay.enable();
 while (delay.count < 2) await sleep(2);
-console.log(delay.disable(), delay.max > 5e5, Object.keys(performance.eventLoopUtilization()), performance.nodeTiming.name);
+console.log(
+  delay.disable(),
+  delay.max > 5e5,
+  Object.keys(performance.eventLoopUtilization()),
+  performance.nodeTiming.name,
+);
 
 const domain = process.getBuiltinModule('domain').create();
 const caught = new Promise((done) => domain.on('error', done));
-domain.run(() => setTimeout(() => {
-  throw new Error('in a domain');
-}));
+domain.run(() =>
+  setTimeout(() => {
+    throw new Error('in a domain');
+  }),
+);
 console.log((await caught).message);

@@ -12,7 +12,9 @@ const rich = {
   pattern: /a/giu,
   views: [bytes, new DataView(bytes.buffer, 1, 2)],
   holes: Object.assign([], { 2: 'c', name: 'd' }),
-  instance: new (class Point { x = -0; })(),
+  instance: new (class Point {
+    x = -0;
+  })(),
 };
 rich.self = rich;
 for (const copy of [structuredClone(rich), v8.deserialize(v8.serialize(rich))]) {
@@ -21,14 +23,27 @@ for (const copy of [structuredClone(rich), v8.deserialize(v8.serialize(rich))]) 
 }
 console.log(v8.serialize({ a: Buffer.from('b') }), v8.getHeapStatistics().heap_size_limit > 0);
 const error = structuredClone(new RangeError('far', { cause: [1] }));
-console.log(error instanceof RangeError, error.message, error.cause, structuredClone(new DOMException('a', 'AbortError')).code);
+console.log(
+  error instanceof RangeError,
+  error.message,
+  error.cause,
+  structuredClone(new DOMException('a', 'AbortError')).code,
+);
 const moved = structuredClone(bytes, { transfer: [bytes.buffer] });
 console.log(moved, bytes.length);
 
 const marked = {};
 threads.markAsUncloneable(marked);
 const { port1, port2 } = new MessageChannel();
-for (const value of [Symbol('s'), new WeakMap(), Promise.resolve(), marked, port1, new ReadableStream(), new URL('a:b')]) {
+for (const value of [
+  Symbol('s'),
+  new WeakMap(),
+  Promise.resolve(),
+  marked,
+  port1,
+  new ReadableStream(),
+  new URL('a:b'),
+]) {
   try {
     console.log(structuredClone({ value }));
   } catch (thrown) {
@@ -50,7 +65,7 @@ port2.ref();
 await once(port2, 'close');
 
 const [speaker, ...listeners] = Array.from({ length: 3 }, () => new BroadcastChannel('news'));
-speaker.postMessage({ a: 1 });
+speaker.postMessage({ a: 1 }, []);
 for (const [heard] of await Promise.all(listeners.map((one) => once(one, 'message')))) console.log(heard.data);
 for (const channel of [speaker, ...listeners]) channel.close();
 

@@ -12,7 +12,9 @@ import { schemeMembers, schemePlans } from './random-schemes.ts';
 const pureFunctions =
   `getSSLCiphers getCiphers getCipherInfo ECDHConvertKey getCurves getHashes getCachedAliases getMacs
   getCachedMacAliases oneShotDigest getPqcKeyTypes certVerifySpkac certExportPublicKey certExportChallenge
-  timingSafeEqual getFipsCrypto getFipsCryptoGeneration getOpenSSLSecLevelCrypto getBundledRootCertificates`.split(/\s+/u);
+  timingSafeEqual getFipsCrypto getFipsCryptoGeneration getOpenSSLSecLevelCrypto getBundledRootCertificates`.split(
+    /\s+/u,
+  );
 const pureWithKeys = ['privateDecrypt', 'privateEncrypt', 'publicDecrypt'];
 const pureClasses = ['CipherBase', 'Hash', 'Hmac', 'Mac', 'Verify'];
 const pureJobs = `AESCipher ChaCha20Poly1305Cipher DHBits Hash CShake HKDF Hmac PBKDF2 CheckPrime Argon2 KEMDecapsulate
