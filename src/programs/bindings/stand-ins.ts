@@ -4,6 +4,7 @@ import { ignore, owned, refuser } from '../runtime/binding.ts';
 import { defineLazy } from '../runtime/globals.ts';
 import { librarySource } from '../runtime/internals.ts';
 import { refusals, type Refusal } from '../runtime/refusals.ts';
+import { required } from '../runtime/required.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
 
 function refusers(runtime: Runtime, names: string, refusal: Refusal): Record<string, unknown> {
