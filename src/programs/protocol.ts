@@ -19,8 +19,8 @@ const tcpMessages = [
   defineMessage('End', data, key),
   defineMessage('Ack', receipt, key),
   defineMessage('Probe', receipt, key),
-  // An answer is the reset of a machine that does not know the connection.
-  defineMessage('Reset', { ...connection, isAnswer: Schema.Boolean }, key),
+  // A machine that does not know a connection says whether it has had a process before, whose end closed it.
+  defineMessage('Reset', { ...connection, cause: Schema.Literals(['aborted', 'unknown', 'processEnded']) }, key),
 ] as const;
 
 const fragment = { datagram: Schema.String, index: CountSchema, count: CountSchema, bytes: Schema.Uint8Array };

@@ -120,6 +120,7 @@ export class Lifecycle {
     if (node.up || node.hosted.incarnation + 1 !== incarnation) return; // another restart came first
     if (this.isAbsent(id)) return;
     node.install(this.#members.versionOf(id));
+    const boot = node.hosted.role.isProgram === true && node.status === 'closed' ? { isSameBoot: true } : {};
     this.#restarting.delete(id);
     this.#changes += 1;
     const key = chance.ofNode(id, incarnation, 'life', 0);
@@ -147,7 +148,7 @@ export class Lifecycle {
     if (!node.up) return; // a fault struck while it started
     (told ?? intake).inform(
       node,
-      { type: 'restored', records, damaged, ...diskStateOf(node, timeline.now) },
+      { type: 'restored', records, damaged, ...boot, ...diskStateOf(node, timeline.now) },
       chance.ofNode(id, incarnation, 'restored', 0),
     );
     if (devices !== undefined) devices.tell(node);

@@ -210,14 +210,15 @@ export function informLink(
 }
 
 /**
- * The event that tells an end that its connection is over. A program also learns since when nothing has crossed it:
+ * The event that tells an end that its connection is over. A program also learns the `mono` at which it fell silent:
  * its own TCP goes on, and has to know what the peer would have acknowledged.
  */
 export function linkDownOf({ world }: NetworkParts, connection: Connection, node: NodeId, reason: string): InputEvent {
   const event = { type: 'linkDown', peer: peerOf(connection, node), reason };
   if (!world.isProgram(node)) return event;
   const cutSince = connection.cutSince < 0 ? world.now : connection.cutSince;
-  return { ...event, silentUs: world.now - Math.min(cutSince, connection.forth.severedAt, connection.back.severedAt) };
+  const silentUs = world.now - Math.min(cutSince, connection.forth.severedAt, connection.back.severedAt);
+  return { ...event, since: Math.max(0, world.node(node).clock.mono(world.now) - silentUs) };
 }
 
 /** Queues a frame at its sender, with so many bytes of blobs; returns when its last bits have left. */

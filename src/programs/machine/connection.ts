@@ -134,7 +134,7 @@ export class Connection implements Interrupted {
     if (this.#isOver) return;
     this.#out.isEnding &&= !this.#out.hasUnsent;
     this.flush();
-    this.#stack.send(this.route.peer, { kind: 'Reset', ...this.#header, isAnswer: false });
+    this.#stack.send(this.route.peer, { kind: 'Reset', ...this.#header, cause: 'aborted' });
     this.#finish();
   }
 
@@ -198,7 +198,7 @@ export class Connection implements Interrupted {
   }
 
   receive(segment: Segment): void {
-    if (segment.kind === 'Reset') return this.#wasReset(segment.isAnswer);
+    if (segment.kind === 'Reset') return this.#wasReset(segment.cause);
     if (segment.kind === 'Connect') return this.accept();
     this.#heard();
     if (segment.kind === 'Accept') return;
@@ -235,10 +235,11 @@ export class Connection implements Interrupted {
     });
   }
 
-  #wasReset(isAnswer: boolean): void {
+  #wasReset(cause: Extract<Segment, { kind: 'Reset' }>['cause']): void {
     if (this.isConnecting) this.fail('ECONNREFUSED');
-    else if (isAnswer && !this.isClosed && this.#outage?.isQuiet === true) this.#outage.forgotten();
-    else this.fail('ECONNRESET');
+    else if (cause === 'aborted' || this.isClosed || this.#outage?.isQuiet !== true) this.fail('ECONNRESET');
+    else if (cause === 'processEnded') this.peerDied(this.#stack.clock.monoUs);
+    else this.#outage.forgotten();
   }
 
   /** Whether Linux would still wait for an acknowledgement from a peer that has been silent since then. */
@@ -270,8 +271,9 @@ export class Connection implements Interrupted {
     if (this.isConnecting) return this.fail('ECONNREFUSED');
     if (this.#isWaiting(sinceUs) || this.isClosed) return this.fail('ECONNRESET');
     if (this.#outage?.isForgotten === true) return;
-    this.#outage?.end();
-    this.#outage = undefined;
+    // A later write still has to ask, and to be reset.
+    this.#outage ??= new Outage(this.#stack.clock, this, sinceUs, false);
+    this.#outage.forgotten();
     this.#in.hasEnded = true;
     this.socket?.changed();
   }

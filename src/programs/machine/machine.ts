@@ -108,6 +108,7 @@ export class Machine {
       case 'restored': {
         const word = expand(input.dice, 'program');
         this.#seed = `${this.identity.self} ${this.identity.incarnation} ${word(0)} ${word(1)}`;
+        this.tcp.isSameBoot = input['isSameBoot'] === true;
         return this.drive.take(input);
       }
       case 'diskChanged':
@@ -118,10 +119,14 @@ export class Machine {
       case 'operation':
         return;
       case 'linkDown':
-        return this.tcp.linkDown(input['peer'] as NodeId, input['reason'] as string, Number(input['silentUs'] ?? 0));
+        return this.tcp.linkDown(
+          input['peer'] as NodeId,
+          input['reason'] as string,
+          input['since'] as Micros | undefined,
+        );
       case 'sendRefused':
         if (isPacketKind(input['kind'] as string)) return this.udp.refused(input['reason'] as string);
-        return this.tcp.linkDown(input['to'] as NodeId, input['reason'] as string, 0);
+        return this.tcp.linkDown(input['to'] as NodeId, input['reason'] as string);
       case 'Datagram':
       case 'Unreachable':
         return this.udp.receive(input['from'] as NodeId, input['message'] as Packet);

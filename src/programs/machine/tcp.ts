@@ -34,6 +34,8 @@ export class Tcp implements Stack {
   readonly ports: Ports<Listener>;
   /** Listeners of Unix sockets. */
   readonly paths = new Map<string, Listener>();
+  /** Whether the machine has had power since its previous process ended. */
+  isSameBoot = false;
   readonly #machine: Machine;
   readonly #connections = new Map<string, Connection>();
   /** Those that write to the loopback, and those that write to other nodes. */
@@ -154,7 +156,8 @@ export class Tcp implements Stack {
     if (connection !== undefined) return connection.receive(segment);
     if (segment.kind === 'Reset' || segment.kind === 'Ack') return;
     if (segment.kind === 'Connect' && this.#accept(from, segment)) return;
-    this.send(from, { kind: 'Reset', connection: segment.connection, toClient: !segment.toClient, isAnswer: true });
+    const cause = this.isSameBoot ? 'processEnded' : 'unknown';
+    this.send(from, { kind: 'Reset', connection: segment.connection, toClient: !segment.toClient, cause });
   }
 
   #accept(peer: NodeId, { connection: name, address, port, fromAddress, fromPort }: Connect): boolean {
@@ -183,10 +186,9 @@ export class Tcp implements Stack {
     this.#machine.note(`${peer} is refused: ${endpointText(hidden)} is not open to other nodes; listen without a host`);
   }
 
-  /** `silentUs` is how long ago the link stopped carrying frames. */
-  linkDown(peer: NodeId, reason: string, silentUs: Micros): void {
+  /** `sinceUs` is when the link stopped carrying frames. */
+  linkDown(peer: NodeId, reason: string, sinceUs: Micros = this.clock.monoUs): void {
     if (reason === 'unknownProtocol') this.#machine.note(`${peer} is no program, so it refuses all connections`);
-    const sinceUs = this.clock.monoUs - silentUs;
     for (const connection of this.#connections.values()) {
       if (connection.route.peer !== peer) continue;
       if (reason === 'broken') connection.fail('ECONNRESET');

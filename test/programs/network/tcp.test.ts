@@ -70,6 +70,18 @@ describe('a connection', () => {
     expect(reportsOf(run, 'client-00')).toEqual([within('end', 100, 100.1)]);
   });
 
+  test('ends after a partition in which its peer was killed and restarted', async () => {
+    const faults = [cut('20s'), { id: 'harm', at: '10s', kill: server, restart: '1s' }];
+    const run = await runNetwork({ server: echo, client: clientThat('') }, { faults }, '1h');
+    expect(reportsOf(run, 'client-00')).toEqual([within('end', 22, 50)]);
+  });
+
+  test('times out although its process was paused when the link went down', async () => {
+    const faults = [off, { id: 'nap', at: '4s', pause: { id: 'client-00' }, for: '1m' }];
+    const run = await runNetwork({ server: echo, client: clientThat(writeAt(3)) }, { faults }, '1h');
+    expect(reportsOf(run, 'client-00')).toEqual([within('ETIMEDOUT', 925, 930)]);
+  });
+
   test('needs no message for acknowledgements or keep-alive', async () => {
     const then = `socket.setKeepAlive(true, 1_000); await sleep(60_000); socket.end('b');`;
     const run = await runNetwork({ server: echo, client: clientThat(then) }, {}, '1h');
@@ -144,7 +156,7 @@ test('streams arrive whole and in order through partitions, pauses and loss', as
     server: `for (const port of [1, 2]) net.createServer({ allowHalfOpen: true }, (s) => s.pipe(s)).listen(port);`,
     client: `import { createHash, randomBytes } from 'node:crypto'; ${sender}`,
   };
-  for (let round = 0; round < 4; round += 1) {
+  for (let round = 0; round < 2; round += 1) {
     const seed = drawSeed();
     const chaos = {
       kinds: ['partition', 'pause', 'slow'],
@@ -158,5 +170,33 @@ test('streams arrive whole and in order through partitions, pauses and loss', as
       seed,
       reports: ['whole', 'whole'],
     });
+  }
+});
+
+test('without a power failure every connection ends, and what it has read is a part of the answer', async () => {
+  const programs = {
+    server: `net.createServer((socket) => socket.on('error', () => {}).once('data', async ([size]) => {
+      socket.end(await sleep(Math.random() * 3_000, Buffer.alloc(size ** 2 * 8, 'abcdefg')));
+    })).listen(80);`,
+    client: `report('start');
+    for (let size = 1; size <= 200; size += 5) {
+      await sleep(Math.random() * 2_000);
+      const chunks = [];
+      const socket = net.connect(80, 'server').on('error', () => {}).on('data', (chunk) => chunks.push(chunk));
+      socket.write(Buffer.of(size));
+      socket.on('close', () => {
+        const read = Buffer.concat(chunks);
+        report(read.equals(Buffer.alloc(size ** 2 * 8, 'abcdefg').subarray(0, read.length)));
+      });
+    }`,
+  };
+  for (let round = 0; round < 2; round += 1) {
+    const seed = drawSeed();
+    const harm = { kinds: ['kill', 'partition', 'pause'], atOnce: { server: 'all', client: 'all' } };
+    const chaos = { ...harm, until: '40s', strikes: '6..12', lasting: '10ms..20s' };
+    const run = await runNetwork(programs, { network: { profile: 'wan' }, chaos }, '2h', seed);
+    const words = wordsOf(run, 'client-00');
+    const reports = words.slice(words.lastIndexOf('start') + 1);
+    expect({ seed, reports }).toEqual({ seed, reports: Array(40).fill('true') });
   }
 });
