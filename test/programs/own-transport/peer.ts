@@ -74,6 +74,7 @@ function sendBursts(peer: string, first: number): void {
   setTimeout(() => sendBursts(peer, last + 1), randomInt(pauseMs.min, pauseMs.max));
 }
 
+print('started', {});
 const transport = await startTransport({
   id: self,
   secret: secretOf(self),

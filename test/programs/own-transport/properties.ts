@@ -12,6 +12,7 @@ import {
 import type { Micros } from '../../../src/kernel/time.ts';
 
 export type Printed = {
+  started: Record<string, never>;
   sent: { peer: string; first: number; last: number };
   /** `life` grows with each start of the sender, whose numbers then begin again. */
   received: { peer: string; life: number; number: number };
@@ -36,11 +37,11 @@ type Links = Record<string, Record<string, { isUp: boolean; last: Frames | null 
 export const inOrder: Property<Links> = property({
   name: 'frames arrive once and in order, and none is missing while a link is up',
   kind: 'always',
-  watches: ['received', 'link-up', 'link-down', 'world-restored'],
+  watches: ['received', 'link-up', 'link-down', 'started'],
   start: () => ({}),
   observe(links, observation) {
     const { kind, node, data } = observation;
-    if (kind === 'world-restored') {
+    if (kind === 'started') {
       links[node] = {};
       return irrelevant;
     }
@@ -80,13 +81,13 @@ type Talk = Weather & { heard: Record<string, Record<string, Seen>> };
 export const talkAgain: Property<Talk> = property({
   name: 'every pair talks again within a minute after faults have healed',
   kind: 'always',
-  watches: ['sent', 'received', 'world-fault-hit', 'world-restored', 'world-killed'],
+  watches: ['sent', 'received', 'world-fault-hit', 'started', 'world-killed'],
   start: () => ({ ...calm(), heard: {} }),
   observe(talk, observation) {
     const { kind, node, at, data } = observation;
     const { heard } = talk;
     if (kind === 'world-fault-hit') return noteHit(talk, observation);
-    if (kind === 'world-restored') heard[node] = { [node]: factOf(observation, 'started') };
+    if (kind === 'started') heard[node] = { [node]: factOf(observation, 'started') };
     if (kind === 'world-killed') Reflect.deleteProperty(heard, node);
     if (kind === 'received') heard[node]![data.peer] = factOf(observation, `got frame ${data.number} of ${data.peer}`);
     if (kind !== 'sent') return irrelevant;
