@@ -12,6 +12,7 @@ import type { DeclaredFault } from '../judge/tally.ts';
 import { present } from '../kernel/assert.ts';
 import type { Property } from '../kernel/properties.ts';
 import { findMeasure } from '../protocols/named-measures.ts';
+import { fileOfRole, isProgramPath, programAt } from './program-roles.ts';
 import { propertyOfPhrase } from './expectations.ts';
 import { linearizablePropertyOf } from './linearizable.ts';
 import { ownProperty } from './own-parts.ts';
@@ -62,7 +63,8 @@ function filesOfProperties(
   { roles, versions }: Registry,
 ): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
-  for (const [name, file] of Object.entries(files)) {
+  for (const [name, path] of Object.entries(files)) {
+    const file = (isProgramPath(path) && programAt(path).properties) || fileOfRole(path);
     const role = roles.get(name) ?? versions?.get(name);
     for (const { invariants = [], phrases = [] } of role === undefined ? [] : [role, ...role.protocols]) {
       for (const property of [...invariants, ...phrases]) found.set(property.name, file);

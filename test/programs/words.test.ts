@@ -19,6 +19,7 @@ const files = {
     say(['put', 'together'].join('-'), 0);`,
   'checks.ts': checks('counted'),
   'misspelt.ts': checks('countd'),
+  'throws.ts': checks('counted').replace('n < 3', 'n.a.b'),
   'empty.ts': 'export const a = 1;',
 };
 
@@ -65,6 +66,11 @@ test('the properties of a module judge what a program prints', async () => {
   const classOf = async (to: number): Promise<string> =>
     (await runScenario(file, { set: { 'roles.app.env.TO': to } })).verdict;
   expect([await classOf(1), await classOf(2), await classOf(3)]).toEqual(['stalled', 'pass', 'fail']);
+});
+
+test('an error in a property names its module', async () => {
+  const { findings } = await runScenario(fileOf('{ program: ./count.ts, properties: ./throws.ts }'));
+  expect(findings[0]!.message).toMatch(/^\.\/throws\.ts: the property "counts stay small" is wrong/u);
 });
 
 test.each([
