@@ -12,10 +12,10 @@ import type { DeclaredFault } from '../judge/tally.ts';
 import { present } from '../kernel/assert.ts';
 import type { Property } from '../kernel/properties.ts';
 import { findMeasure } from '../protocols/named-measures.ts';
-import { fileOfRole, isProgramPath, programAt } from './program-roles.ts';
 import { propertyOfPhrase } from './expectations.ts';
 import { linearizablePropertyOf } from './linearizable.ts';
 import { ownProperty } from './own-parts.ts';
+import { fileOfRole, isProgramPath, programAt } from './program-roles.ts';
 import { vocabularyOf, type Registry } from './registry.ts';
 import type { Expectation, ResolvedScenario } from './resolved.ts';
 

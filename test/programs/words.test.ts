@@ -1,9 +1,10 @@
 /** The words of a program in a scenario: arguments, variables, kinds of observations and properties. */
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { problemText } from '../../src/scenario/problems.ts';
 import { runScenario, type ScenarioRun } from '../../src/testing/testing.ts';
+import { orreryHere } from '../support/orrery-here.ts';
 import { folderWith, logOf } from '../support/programs.ts';
 
 const orrery = JSON.stringify(join(import.meta.dirname, '../../src/index.ts'));
@@ -66,6 +67,13 @@ test('the properties of a module judge what a program prints', async () => {
   const classOf = async (to: number): Promise<string> =>
     (await runScenario(file, { set: { 'roles.app.env.TO': to } })).verdict;
   expect([await classOf(1), await classOf(2), await classOf(3)]).toEqual(['stalled', 'pass', 'fail']);
+});
+
+test('the processes of a hunt have the properties too', async () => {
+  const role = '{ program: ./count.ts, properties: ./checks.ts, env: { TO: 3 } }';
+  const file = fileOf(role, 'expect: [{ eventually: two is reached }]');
+  const { stdout } = await orreryHere(['hunt', file, '--seeds', '1', '--jobs', '1'], { folder: dirname(file) });
+  expect(stdout).toContain('first with seed 1: fail "counts stay small"');
 });
 
 test('an error in a property names its module', async () => {

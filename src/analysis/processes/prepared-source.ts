@@ -4,6 +4,7 @@
  * Only the seed-dependent work is done for each run. The parent process has resolved the text before, so that most
  * errors are excluded.
  */
+import { dirname, resolve } from 'node:path';
 import type { RoleDefinition } from '../../actors/define.ts';
 import { assert } from '../../kernel/assert.ts';
 import { isModulePath } from '../../kernel/modules.ts';
@@ -13,11 +14,12 @@ import { runIdOf } from '../../scenario/identity.ts';
 import { loadSystems, roleNamesIn } from '../../scenario/needed-systems.ts';
 import { digestOfFile } from '../../scenario/prepare.ts';
 import { problemText } from '../../scenario/problems.ts';
+import { isProgramPath, programAt } from '../../scenario/program-roles.ts';
 import { programKey } from '../../scenario/programs.ts';
 import { createRegistry, withRoles, type Registry } from '../../scenario/registry.ts';
 import { openScenario, resolverOfSeeds, type Resolution } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { importKnownFiles, namesRole, ownRolesOf, roleFileDigest } from '../../scenario/role-files.ts';
+import { importKnownFiles, namesRole, ownRolesOf, roleFileDigest, type OwnRole } from '../../scenario/role-files.ts';
 import { versionFilesIn } from '../../scenario/role-versions.ts';
 import { nodeAt, plainValue, type SourceNode } from '../../scenario/source.ts';
 import { systemsOnDemand } from '../../scenario/systems-on-demand.ts';
@@ -56,13 +58,14 @@ export class PreparedSource {
     const root = rootOf(source);
     const names = (source.roleNames ?? namesOfRoles(root)).filter(namesRole);
     const filesOf = (keys: readonly string[]) => keys.map((name, index) => ({ name, path: source.roleFiles[index]! }));
-    await importKnownFiles(filesOf(names)); // One of them may define what `upgrade` means.
+    const properties = propertyModulesOf(source, root);
+    await importKnownFiles([...properties, ...filesOf(names)]); // One of them may define what `upgrade` means.
     const versions = root === null || source.roleNames !== undefined ? [] : versionFilesIn(root);
     const files = filesOf([...names, ...versions.map(({ title }) => title)]);
     const prepared = new PreparedSource(
       source,
       root,
-      await registryFor(root, await importKnownFiles(files)),
+      await registryFor(root, await importKnownFiles([...properties, ...files])),
       dataFolder,
     );
     for (const { name, path } of files) prepared.#digests.set(name, roleFileDigest(path));
@@ -134,6 +137,16 @@ function namesOfRoles(root: SourceNode | null): readonly string[] {
   const roles = root === null ? undefined : nodeAt(root, ['roles']);
   const listed = roles === undefined ? [] : Object.keys((plainValue(roles) ?? {}) as object);
   return listed.filter((name) => !isModulePath(name));
+}
+
+/** The modules under `properties` of programs. A program's role is incomplete without its own. */
+function propertyModulesOf({ roleFiles, roleNames, file }: ScenarioSource, root: SourceNode | null): OwnRole[] {
+  const names = roleFiles.filter(isProgramPath).flatMap((path) => programAt(path).properties ?? []);
+  return names.map((name) => {
+    const listed = root === null ? undefined : nodeAt(root, ['roles', name]);
+    const written = listed === undefined ? name : (plainValue(listed) as string);
+    return { name, path: roleFiles[roleNames?.indexOf(name) ?? -1] ?? resolve(dirname(file), written) };
+  });
 }
 
 function rootOf({ text, file, overrides }: ScenarioSource): SourceNode | null {
