@@ -140,6 +140,12 @@ export class HostedNode implements ChartPosition {
     return this.configuration?.isActive !== true && this.running && isFinished(this.#state!);
   }
 
+  /** Whether the actor is a program that has not exited. A node that leaves waits for that. */
+  get runsProgram(): boolean {
+    if (this.role.isProgram !== true) return false;
+    return (valuesOf(this.#state!)[0] as { hasExited?: true }).hasExited !== true;
+  }
+
   /** Its charts as they stand: one, or those of an adversary's copies; none while it is down. */
   get charts(): readonly Snapshot[] {
     return this.#state === undefined ? [] : chartsOf(this.#state);

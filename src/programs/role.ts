@@ -13,7 +13,7 @@ import { fileDamage } from './machine/files/damage.ts';
 import type { KnownNodes } from './machine/hosts.ts';
 import { Processes } from './processes.ts';
 import type { Program } from './program.ts';
-import { linesIn, tcpProtocol, udpProtocol } from './protocol.ts';
+import { exitKind, linesIn, tcpProtocol, udpProtocol } from './protocol.ts';
 
 /** A process cannot be written down, so the snapshot holds the inputs from which it follows. */
 type ProgramContext = {
@@ -21,6 +21,7 @@ type ProgramContext = {
   readonly incarnation: number;
   readonly known: KnownNodes;
   readonly journal: Journal;
+  readonly hasExited?: true;
 };
 
 const protocols = [tcpProtocol, udpProtocol];
@@ -45,8 +46,12 @@ export function programRole(name: string, program: Program, properties: readonly
   const take = act<ProgramContext, InputEvent & Stamp>(({ context, event }) => {
     const { journal, commands } = processes.step(context, event);
     showProgramLog(() => linesIn(commands));
+    const exits = commands.some((command) => command.type === 'record' && command.kind === exitKind);
     // Hosts also accept timers here, which `Effects` does not promise to the authors of charts.
-    return { wholeContext: { ...context, journal }, commands: commands as readonly IssuedCommand[] };
+    return {
+      wholeContext: { ...context, journal, ...(exits && { hasExited: true }) },
+      commands: commands as readonly IssuedCommand[],
+    };
   });
   const kinds = protocols.flatMap(({ messages }) => messages.map(({ kind }) => kind));
   const on = Object.fromEntries([...hostEvents, ...kinds, wakeEvent].map((type) => [type, { actions: take }]));

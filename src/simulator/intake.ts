@@ -30,6 +30,9 @@ export interface IntakeParts {
   readonly playback: Playback | undefined;
 }
 
+/** A program that leaves has got SIGTERM, and goes on with all its inputs until it exits. */
+const isWindingDown = (node: SimNode): boolean => node.isLeaving && node.hosted.role.isProgram !== true;
+
 export class Intake {
   readonly #parts: IntakeParts;
 
@@ -42,7 +45,7 @@ export class Intake {
     const { byIndex, recorder, wire, playback, timeline, serviceUs } = this.#parts;
     const frame = wire === 'bytes' ? readAgain(sent) : sent;
     const node = byIndex[frame.receiver!]!;
-    if (!node.up || node.isLeaving) return recorder.fate(frame, 'lost');
+    if (!node.up || isWindingDown(node)) return recorder.fate(frame, 'lost');
     if (frame.isChecked === true && node.isPlain && playback === undefined && node.idleAt(timeline.now)) {
       node.receive(frame, timeline.now, serviceUs);
       return this.leaveIfFinished(node);
@@ -65,7 +68,7 @@ export class Intake {
   /** Gives a node something: at once, or later where it is busy. Nothing when the node is down. */
   hand(node: SimNode, pending: Pending): void {
     if (!node.up) return;
-    if (node.isLeaving && !(pending.kind === 'host' && reachesLeavingNode(pending.event))) return;
+    if (isWindingDown(node) && !(pending.kind === 'host' && reachesLeavingNode(pending.event))) return;
     const { playback, timeline } = this.#parts;
     const recorded = playback === undefined || node.paused ? undefined : playback.take(node, pending, timeline.now);
     // The live node was free to handle it at this moment.

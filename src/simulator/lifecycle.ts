@@ -198,7 +198,8 @@ export class Lifecycle {
     const key = chance.ofNode(node.id, event.incarnation, 'leaving', now - event.since);
     if (now === event.since && hearsOfLeaving(node.hosted.role)) intake.inform(node, { type: 'leaving' }, key);
     if (!node.up) return;
-    if (node.idleAt(now) && node.disk.busyUntil < now && node.stalledSaves.length === 0) this.leave(node);
+    const isDone = node.idleAt(now) && node.disk.busyUntil < now && node.stalledSaves.length === 0;
+    if (isDone && !node.hosted.runsProgram) this.leave(node);
     else if (now - event.since >= limits.leavingUsMax) this.#end(node, 'closed', 'kill');
     else timeline.push(now + leavingCheckUs, key, event);
   }

@@ -18,6 +18,8 @@ function sizeOf({ drive }: Machine, inode: Inode): number {
   return inode.kind === kinds.folder ? blockBytes : 0;
 }
 
+export const statFieldCount = 18;
+
 /** The fields of `Stats`, in Node's order. */
 export function statOf(machine: Machine, inode: Inode): number[] {
   const { mode, uid, gid, atimeUs, mtimeUs, ctimeUs, birthtimeUs } = inode.attributes;

@@ -7,6 +7,7 @@ import { FileCalls } from './calls.ts';
 import { descriptorCalls, handleCalls, wholeFileCalls } from './contents.ts';
 import { nameCalls, openFolderCalls } from './folders.ts';
 import { treeCalls } from './trees.ts';
+import { ChangeWatcher, PollingWatcher } from './watching.ts';
 
 function fs(runtime: Runtime): object {
   const calls = new FileCalls(runtime);
@@ -22,6 +23,11 @@ function fs(runtime: Runtime): object {
     ...handleCalls(calls),
     ...wholeFileCalls(calls),
     ...treeCalls(calls),
+    StatWatcher: class StatWatcher extends PollingWatcher {
+      constructor(isBig: boolean) {
+        super(runtime, isBig);
+      }
+    },
   };
 }
 
@@ -37,7 +43,12 @@ export const fileConstants = (): object =>
 
 export const fileBindings: Makers = {
   fs,
-  // node:fs/promises loads node:os.
-  os: () => ({ getOSInformation: () => ['Linux', '#1', '6.1.0', 'x86_64'] }),
   fs_dir: (runtime) => openFolderCalls(callsOf(runtime)),
+  fs_event_wrap: (runtime) => ({
+    FSEvent: class FSEvent extends ChangeWatcher {
+      constructor() {
+        super(runtime);
+      }
+    },
+  }),
 };

@@ -44,8 +44,7 @@ export class FileCalls {
 
   constructor(runtime: Runtime) {
     this.runtime = runtime;
-    const promise = runtime.realm.compile('return (async () => {})();', [], 'orrery:promise')() as object;
-    this.#Promise = promise.constructor as PromiseConstructor;
+    this.#Promise = runtime.library.primordials['Promise'] as PromiseConstructor;
   }
 
   /** The error that libuv and Node make of a failed call. */

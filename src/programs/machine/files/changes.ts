@@ -35,7 +35,7 @@ export type Change =
   | { readonly type: 'sync'; readonly inode: number; readonly missed: number; readonly lie: string }
   /** All earlier changes are safe. */
   | { readonly type: 'settle' }
-  /** These files of the bundle have been put on the disk. */
+  /** These are the files of the bundle that have been put on the disk. */
   | { readonly type: 'install'; readonly paths: readonly string[] };
 
 /** The changes in one record. `atUs` counts from the start of the run. */

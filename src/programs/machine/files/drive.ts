@@ -30,6 +30,7 @@ export class Drive {
   /** What the call under way wants on the disk before it returns. */
   #toSync: Inode | undefined;
   readonly #waiting = new Map<string, () => void>();
+  readonly #due = new Map<Micros, (() => void)[]>();
   #tickets = 0;
   #underWay = 0;
   #chain = { calls: 0, endUs: -Infinity };
@@ -110,10 +111,9 @@ export class Drive {
 
   /** An asynchronous call. It takes effect after a drawn time, as on a thread of a pool. */
   request<Result>(work: () => Result, done: (result: Result | FileError) => void): void {
-    const { clock } = this.#machine;
-    clock.after(this.#delayUs(), () => {
+    this.#after(this.#delayUs(), () => {
       this.#underWay -= 1;
-      this.#chain.endUs = clock.monoUs;
+      this.#chain.endUs = this.#machine.clock.monoUs;
       const { result, synced } = this.#perform(work);
       if (synced === undefined) return done(result);
       const ticket = `sync ${this.#tickets++}`;
@@ -124,6 +124,20 @@ export class Drive {
       });
     });
     this.#underWay += 1;
+  }
+
+  /** The calls that end in one tick share an alarm, and so a step. */
+  #after(delayUs: Micros, call: () => void): void {
+    const { clock } = this.#machine;
+    if (delayUs === 0) return void clock.after(0, call);
+    const dueUs = Math.floor((clock.monoUs + delayUs) / tickUs) * tickUs;
+    if (this.#due.has(dueUs)) return void this.#due.get(dueUs)!.push(call);
+    const calls = [call];
+    this.#due.set(dueUs, calls);
+    clock.after(dueUs - clock.monoUs, () => {
+      this.#due.delete(dueUs);
+      for (const one of calls) one();
+    });
   }
 
   #delayUs(): Micros {

@@ -87,7 +87,6 @@ export class Names {
       return first ?? (own instanceof FileError ? undefined : path);
     }
     if (error.code !== 'EEXIST') fail(error.code);
-    if (isParent && this.lookUp(path) === undefined) fail('ENOTDIR');
     return this.find(path).kind === kinds.folder ? undefined : fail(isParent ? 'ENOTDIR' : 'EEXIST');
   }
 

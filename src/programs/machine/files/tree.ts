@@ -64,7 +64,7 @@ export class Inode {
 export class Tree {
   readonly root = new Inode(1, kinds.folder | 0o755, 0);
   readonly inodes = new Map([[1, this.root]]);
-  readonly installed = new Set<string>();
+  installed: ReadonlySet<string> = new Set();
   lastNumber = 1;
   usedBytes = 0;
 
@@ -75,7 +75,7 @@ export class Tree {
 
   apply(change: Change): void {
     if (change.type === 'settle' || change.type === 'sync') return;
-    if (change.type === 'install') return change.paths.forEach((path) => this.installed.add(path));
+    if (change.type === 'install') return void (this.installed = new Set(change.paths));
     this.lastNumber = Math.max(this.lastNumber, change.inode);
     if (change.type === 'make') {
       this.inodes.set(change.inode, new Inode(change.inode, change.mode, change.timeUs, change.target));

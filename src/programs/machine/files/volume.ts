@@ -34,10 +34,15 @@ export class Volume {
   /** A file of the bundle is put on the disk once, as a reference. So an upgrade renews it, unless it was changed. */
   #install(): void {
     const { installed } = this.tree;
-    const paths = [...firstFolders, ...Object.keys(this.#bundle)].filter((path) => !installed.has(path));
-    if (paths.length === 0) return;
+    const paths = [...firstFolders, ...Object.keys(this.#bundle)];
+    const added = paths.filter((path) => !installed.has(path));
+    if (added.length === 0 && paths.length === installed.size) return;
+    for (const { number: inode, isFromBundle, target, parent, name } of this.tree.inodes.values()) {
+      if (!isFromBundle || target in this.#bundle) continue;
+      this.change({ type: 'unlink', folder: parent.number, name, inode, timeUs: this.timeUs });
+    }
     if (installed.size === 0) for (const name of devices) this.#put(`/dev/${name}`, kinds.device | 0o666, name);
-    for (const path of paths) {
+    for (const path of added) {
       if (firstFolders.includes(path)) this.#put(path, kinds.folder | 0o755, '');
       else this.#put(path, kinds.file | 0o644, path);
     }

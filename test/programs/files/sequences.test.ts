@@ -1,0 +1,85 @@
+/** Random sequences of calls give the same results on the simulated file system as on the real one. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { folderWith } from '../../support/programs.ts';
+import { randomInt } from '../../support/random.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { printedAlone } from '../alone.ts';
+
+const pick = <Item>(...items: Item[]): Item => items[randomInt(items.length)]!;
+const name = (): string => pick('a', 'b', 'c');
+/** Links only point downwards, so no path leaves the folder of its sequence. */
+const plainPath = (): string => pick(name(), name(), name(), `${name()}/${name()}`, `${name()}/${name()}/${name()}`);
+const path = (): string => plainPath() + (randomInt(8) === 0 ? pick('/', '/.', '/..', '//a') : '');
+const text = (): string => pick('', 'x', 'hello', 'é€', '0123456789');
+const flags = (): string => pick('r', 'r+', 'w', 'w+', 'wx', 'a', 'a+', 'ax');
+const slot = (): object => ({ slot: randomInt(3) });
+const position = (): number | null => pick(null, null, 0, randomInt(20));
+
+const calls: Record<string, () => unknown[]> = {
+  writeFile: () => [path(), text(), { flag: pick('w', 'w', flags()) }],
+  readFile: () => [path(), 'utf8'],
+  mkdir: () => (randomInt(2) === 0 ? [path()] : [plainPath(), { recursive: true }]),
+  rmdir: () => [path()],
+  unlink: () => [path()],
+  rm: () => [plainPath(), { recursive: randomInt(2) === 0 }],
+  rename: () => [path(), path()],
+  link: () => [path(), path()],
+  symlink: () => [plainPath(), path()],
+  readlink: () => [path()],
+  copyFile: () => [path(), path(), randomInt(2)],
+  truncate: () => [path(), randomInt(12)],
+  chmod: () => [path(), pick(0o700, 0o755)],
+  stat: () => [path()],
+  lstat: () => [path()],
+  exists: () => [path()],
+  readdir: () => [path()],
+  open: () => [pick(name(), path()), flags()],
+  close: () => [slot()],
+  write: () => [slot(), pick('x', 'hello'), position()],
+  read: () => [slot(), 1 + randomInt(8), position()],
+  ftruncate: () => [slot(), randomInt(12)],
+  fstat: () => [slot()],
+  fsync: () => [slot()],
+};
+
+const player = `
+  import fs from 'node:fs';
+  process.umask(0o022);
+  const open = [];
+  function play(name, first, ...rest) {
+    const file = typeof first === 'object' ? (open.at(-1 - first.slot) ?? 9999) : first;
+    if (name === 'open') return void open.push(fs.openSync(file, ...rest));
+    if (name === 'close' && file !== 9999) open.splice(-1 - first.slot, 1);
+    if (name !== 'read') return fs[name + 'Sync'](file, ...rest);
+    const bytes = Buffer.alloc(rest[0]);
+    return bytes.toString('hex', 0, fs.readSync(file, bytes, 0, ...rest));
+  }
+  const shown = (one) => (one instanceof fs.Stats ? [one.mode, one.isDirectory() || [one.nlink, one.size]] : one);
+  for (const [index, sequence] of sequences.entries()) {
+    fs.mkdirSync(String(index));
+    process.chdir(String(index));
+    for (const call of sequence) {
+      try {
+        console.log(index, JSON.stringify([call, shown(play(...call))]));
+      } catch (error) {
+        console.log(index, JSON.stringify([call, error.message]));
+      }
+    }
+    for (const file of open.splice(0)) fs.closeSync(file);
+    process.chdir('..');
+  }`;
+
+test.skipIf(process.platform !== 'linux')('4,000 calls have the results of real ones (needs Linux)', async () => {
+  const names = [...Object.keys(calls), 'mkdir', 'mkdir', 'writeFile', 'rename', 'open', 'write'];
+  const call = (kind: string): unknown[] => [kind, ...calls[kind]!()];
+  const sequences = Array.from({ length: 50 }, () => Array.from({ length: 80 }, () => call(pick(...names))));
+  const folder = folderWith({ 'play.mjs': `const sequences = ${JSON.stringify(sequences)};${player}` });
+  const file = join(folder, 'play.mjs');
+  const real = execFileSync(process.execPath, [file], { cwd: temporaryFolder(), encoding: 'utf8' }).trim().split('\n');
+  const simulated = await printedAlone(file);
+  const first = real.findIndex((line, index) => line !== simulated[index]);
+  expect(simulated[first]).toBe(real[first]);
+  expect(simulated).toHaveLength(4_000);
+});
