@@ -30,6 +30,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Manifest } from '../src/platform/release/manifest.ts';
 import { verifyRelease } from '../src/platform/release/verify.ts';
 import { exitCodes } from '../src/terminal/exit-codes.ts';
+import { followProgramReadme } from './support/guided-pages.ts';
 import { testSeed } from './support/seed.ts';
 import { hasSshKeygen, makeSshKey, writeFiles } from './support/signed-release.ts';
 import { repositoryRoot } from './tidy/sources.ts';
@@ -244,6 +245,17 @@ describe.each([
     const shrunk = buggy(`../${launcher} shrink ${find} --out small.yaml`);
     expect(shrunk).toMatch(/shrink=minimal \S+ faults=\d+\.\.\d nodes=5\.\.\d /u);
     expect(buggy(`../${launcher} why small.yaml`)).toContain(cause);
+  });
+
+  test('the template program leads to its lost write, and to the fix', async () => {
+    const folder = join(project, 'store');
+    shell(`${launcher} init store --template program`);
+    expect(shellIn(folder, version)('npm run check && npm test')).toContain('pass 2');
+    await followProgramReadme(folder, (words) => {
+      const options = { cwd: folder, env: environmentWith(version), encoding: 'utf8' } as const;
+      const { stdout, stderr } = spawnSync(join(project, launcher), words, options);
+      return stdout + stderr;
+    });
   });
 
   test.each([nodes.oldestWithoutWarnings, nodes.bundled])(

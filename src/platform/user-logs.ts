@@ -52,9 +52,10 @@ function writeLines(text: string): void {
   });
 }
 
-/** From now on, the logs of programs are shown. */
-export function showProgramLogs(): void {
+/** Shows the logs of programs while `run` is under way. */
+export function showingProgramLogs<Result>(run: () => Promise<Result>): Promise<Result> {
   programLinesLeft = programLinesMax;
+  return run().finally(() => (programLinesLeft = 0));
 }
 
 export function showProgramLog(lines: () => readonly string[]): void {

@@ -44,6 +44,13 @@ test.each(templateNames)('the template %s is complete, and its bug changes only 
   expect(paths).toContain(JSON.parse(read(plain, '.vscode/launch.json')).configurations[0].args[1]);
 });
 
+test('the template program has its bug without a flag, and names its guide also where a README exists', async () => {
+  const folder = project();
+  writeFileSync(join(folder, 'README.md'), 'mine');
+  expect((await init(folder, '--template', 'program')).stderr).toContain('orrery/assets/templates/program/README.md');
+  expect(read(folder, 'src/store.ts')).toContain('if (flushed < wanted)');
+});
+
 test('the package.json of npm install is completed', async () => {
   const folder = project();
   await init(folder);

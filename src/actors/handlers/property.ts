@@ -51,6 +51,15 @@ export interface PropertyParts<Observations extends Kinds, Memory> {
   >;
 }
 
+/** Nothing declares what a program prints. As a method, a handler may state the type of its data. */
+interface Undeclared<Memory> {
+  check(data: Readonly<Record<string, unknown>>, seen: Seen<Memory>): boolean | Outcome;
+}
+
+type Handlers<Observations extends Kinds, Memory> = string extends keyof Observations
+  ? { readonly [kind: string]: Undeclared<Memory>['check'] }
+  : PropertyParts<Observations, Memory>['on'];
+
 /** `Listed` are the protocols of a list, and `Observations` those of a single one. */
 type PropertyMaker = <
   Observations extends Kinds,
@@ -64,7 +73,7 @@ type PropertyMaker = <
     readonly protocol?: Protocol<Kinds, Observations> | readonly Listed[];
     readonly memory?: Memory;
     readonly on?: NoInfer<
-      PropertyParts<[Listed] extends [never] ? Observations : FieldsIn<readonly Listed[], 'observations'>, Memory>['on']
+      Handlers<[Listed] extends [never] ? Observations : FieldsIn<readonly Listed[], 'observations'>, Memory>
     >;
   },
 ) => Property;

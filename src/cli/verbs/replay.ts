@@ -7,6 +7,7 @@
 import { stat } from 'node:fs/promises';
 import { shellWord } from '../../kernel/plain-words.ts';
 import { FolderRefused } from '../../platform/refused.ts';
+import { showingProgramLogs } from '../../platform/user-logs.ts';
 import { openInspector, type BreakPoint } from '../../run/break-point.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
@@ -33,7 +34,7 @@ export async function replay(run: string, flags: ReplayFlags, surroundings: Surr
     const message = run === 'latest' ? 'there is no run yet: runs/latest does not exist' : `${run} does not exist`;
     return endInvalid(request, undefined, [`orrery: ${message}`]);
   }
-  return replayFolder(path, request, flags, surroundings);
+  return showingProgramLogs(() => replayFolder(path, request, flags, surroundings));
 }
 
 async function replayFolder(

@@ -3,7 +3,7 @@ import { reasonForReference } from '../../host/step.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import { BackendUnavailable } from '../../kernel/tasks.ts';
 import { FolderRefused } from '../../platform/refused.ts';
-import { showProgramLogs } from '../../platform/user-logs.ts';
+import { showingProgramLogs } from '../../platform/user-logs.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { defaultPlace } from '../../run/folder/place.ts';
 import type { RunResult } from '../../run/result.ts';
@@ -32,7 +32,6 @@ export async function runScenario(
   if (flags.steps !== undefined) {
     throw new CommandRefused('--steps applies only to models (.ts), and to a scenario with --budget');
   }
-  showProgramLogs();
   const { systems, ...rest } = await engine();
   const usesWebGpu = flags.webgpu !== undefined;
   const earlier =
@@ -84,7 +83,7 @@ export async function runScenario(
   try {
     const ready = live?.into(loaded, data) ?? { loaded, data };
     const switched = { ...request, flags: { ...request.flags, set: [...flags.set, ...overridesOf(loaded.switched)] } };
-    const result = await execute(ready.loaded, ready.data, switched, rest);
+    const result = await showingProgramLogs(() => execute(ready.loaded, ready.data, switched, rest));
     observer?.ended(result);
     return endRun(switched, result);
   } catch (error) {

@@ -1,5 +1,5 @@
 name: store
-about: Three clients write and read while the store is killed and loses power.
+about: Four clients write and read while the store is killed and loses power.
 draws: 3
 roles:
   store:
@@ -11,11 +11,12 @@ roles:
         put: { request: 'PUT /kv/{key}', body: '{value}' }
         get: 'GET /kv/{key}'
 nodes: { store: 1 }
-disk: { save: 40ms }
-workload: { clients: 3, keys: 3, every: 300ms }
+# A slow disk makes requests overlap.
+disk: { save: 250ms }
+workload: { clients: 4, keys: 4, every: 1s }
 # Each seed draws other faults within these bounds.
 chaos:
-  until: 10s
+  until: 20s
   atOnce: { store: 1 }
   strikes: 2..4
   lasting: 100ms..500ms

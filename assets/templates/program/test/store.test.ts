@@ -17,7 +17,7 @@ test('a write survives a loss of power', async () => {
     nodes: { store: 1 },
     operate: [
       { at: '1s', name: 'put', expect: 'answered' },
-      { at: '4s', name: 'get', expect: { result: 'x' } },
+      { at: '5s', name: 'get', expect: { result: 'x' } },
     ],
     faults: [{ id: 'cut', at: '2s', powerOff: { store: 1 }, restart: '1s' }],
   });
