@@ -25,7 +25,6 @@ export function addInit(program: Command, surroundings: Surroundings, end: (exit
       'after',
       examples(
         ['start here, with a bug to find', 'orrery init --with-bug'],
-        ['start a replicated state machine in a new folder', 'orrery init bank --template raft'],
         ['find a lost write in an ordinary HTTP service', 'orrery init store --template program'],
       ),
     )

@@ -86,6 +86,13 @@ test('TypeScript that is written for CommonJS knows its folder, and that it is t
   expect(await printedBy({ 'src/main.ts': main }, 'src/main.ts')).toBe('/app/src/');
 });
 
+test('the folder of a file that asks for it exists', async () => {
+  const main = `const fs = require('fs');
+    fs.writeFileSync(__dirname + '/../a.txt', 'x');
+    console.log(fs.readdirSync('src').join());`;
+  expect(await printedBy({ 'src/deep/main.js': main }, 'src/deep/main.js')).toBe('a.txt,deep');
+});
+
 test.each([
   ["require('./build/fast.node')", 'node_modules/fast/build/fast.node'],
   ["require('node-gyp-build')(__dirname)", '*.node'],

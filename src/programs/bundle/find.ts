@@ -25,7 +25,7 @@ async function wholeBundleOf(
   if (typeof found === 'string' || dataFiles.length === 0) return found;
   const files = dataFilesOf(projectRootOf(file), dataFiles, inputs);
   if (typeof files === 'string') return files;
-  const bundle = { ...found.bundle, files };
+  const bundle = { ...found.bundle, files: { ...found.bundle.files, ...files } };
   return { ...found, bundle, digest: digestOfBundle(bundle) };
 }
 

@@ -1,7 +1,7 @@
 /** Makes one script of a program and its packages. */
 import { realpathSync } from 'node:fs';
 import { build, type BuildFailure, type BuildOptions, type Message } from 'esbuild';
-import type { Bundle } from '../program.ts';
+import { programFolder, type Bundle } from '../program.ts';
 import { placeless } from './placeless.ts';
 import { asInNode, leavingOut } from './plugins.ts';
 import { isModule, type Project } from './prelude.ts';
@@ -33,6 +33,7 @@ async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inpu
   // A first file that asks about itself replaces this `require.main` by its own module.
   const asMain = `__orrery.file(${JSON.stringify(simulatedPath(root, main))}, { isMain: true }, { exports: {} });`;
   const head = isCommonJs ? '(function (require) {' : "(async function (require) { 'use strict';";
+  const folders = new Set<string>();
   const { outputFiles } = await build({
     ...asNodeWould,
     // The exports of the first file have no place in a script.
@@ -45,14 +46,17 @@ async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inpu
     sourcesContent: false,
     banner: { js: `${head} const __orrery = ${supportCode};` },
     footer: { js: '})' },
-    plugins: [asInNode({ root, main }, inputs), leavingOut(absent)],
+    plugins: [asInNode({ root, main }, inputs, folders), leavingOut(absent)],
     logLevel: 'silent',
   });
   const textOf = (name: string): string => outputFiles.find(({ path }) => path.endsWith(name))!.text;
+  folders.delete(programFolder);
+  const files = Object.fromEntries([...folders].sort().map((folder) => [`${folder}/`, '']));
   return {
     main: simulatedPath(root, main),
     ...placeless(textOf('bundle.js'), textOf('bundle.js.map')),
     ...(isCommonJs && { isCommonJs }),
+    ...(folders.size > 0 && { files }),
   };
 }
 

@@ -24,7 +24,7 @@ const loadedLater = (name: string): string => `module.exports = __orrery.load(${
 
 const loaders: Readonly<Record<string, Loader>> = { '': 'js', '.js': 'js', '.jsx': 'jsx', '.ts': 'ts', '.tsx': 'tsx' };
 
-async function loadFile(path: string, project: Project): Promise<OnLoadResult | undefined> {
+async function loadFile(path: string, project: Project, folders: Set<string>): Promise<OnLoadResult | undefined> {
   const extension = extname(path).replace(/^\.[cm](?=[jt]s$)/u, '.');
   if (extension === '.json') return undefined;
   const loader = loaders[extension];
@@ -32,11 +32,16 @@ async function loadFile(path: string, project: Project): Promise<OnLoadResult | 
   if (loader === undefined) return { contents: loadedLater(nameIn(project.root, path)) };
   const written = await readFile(path, 'utf8');
   const contents = await preparedText(written, path, project);
-  return contents === written ? undefined : { contents, loader };
+  if (contents === written) return undefined;
+  folders.add(simulatedPath(project.root, dirname(path)));
+  return { contents, loader };
 }
 
-/** A script cannot import, so Node's modules come from the `require` that its process passes in. */
-export const asInNode = (project: Project, inputs: Set<string>): Plugin => ({
+/**
+ * A script cannot import, so Node's modules come from the `require` that its process passes in. `folders` gets those of
+ * the files that ask where they are: `__dirname + '/../data'` leads nowhere unless they exist.
+ */
+export const asInNode = (project: Project, inputs: Set<string>, folders: Set<string>): Plugin => ({
   name: 'as in Node',
   setup(bundler) {
     bundler.onResolve({ filter: builtInPattern }, ({ path }) =>
@@ -55,7 +60,7 @@ export const asInNode = (project: Project, inputs: Set<string>): Plugin => ({
     // A build that fails has no list of its inputs, and `--watch` needs one then too.
     bundler.onLoad({ filter: /./, namespace: 'file' }, ({ path }) => {
       inputs.add(path);
-      return loadFile(path, project);
+      return loadFile(path, project, folders);
     });
   },
 });

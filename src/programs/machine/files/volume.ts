@@ -8,7 +8,7 @@ import { ChangeLog } from './log.ts';
 import { fail } from './paths.ts';
 import { kinds, type Inode, type Tree } from './tree.ts';
 
-/** Base64, by absolute path. */
+/** Base64, by absolute path. That of an empty folder ends with a slash. */
 export type BundleFiles = Readonly<Record<string, string>>;
 
 const firstFolders = [programFolder, '/tmp', '/root'];
@@ -43,8 +43,9 @@ export class Volume {
     }
     if (installed.size === 0) for (const name of devices) this.#put(`/dev/${name}`, kinds.device | 0o666, name);
     for (const path of added) {
-      if (firstFolders.includes(path)) this.#put(path, kinds.folder | 0o755, '');
-      else this.#put(path, kinds.file | 0o644, path);
+      if (firstFolders.includes(path) || path.endsWith('/')) {
+        this.#put(path.replace(/\/$/u, ''), kinds.folder | 0o755, '');
+      } else this.#put(path, kinds.file | 0o644, path);
     }
     this.change({ type: 'install', paths });
     this.change({ type: 'settle' });
