@@ -6,6 +6,7 @@ import { BranchDialog } from './dialogs/branch-dialog.tsx';
 import { HelpDialog } from './dialogs/help-dialog.tsx';
 import { StartDialog } from './dialogs/start-dialog.tsx';
 import { EventView } from './inspector/event-view.tsx';
+import { LogView } from './inspector/log-view.tsx';
 import { RunView } from './inspector/run-view.tsx';
 import { Overview } from './overview/overview.tsx';
 import { Transport } from './overview/transport.tsx';
@@ -75,6 +76,7 @@ export function App({ explorer, loader, jobs, hunts, branches, search }: AppProp
         <JobView jobs={jobs} />
         <DifferenceWords explorer={explorer} />
         <SearchView explorer={explorer} search={search} />
+        {run?.summary.hasPrograms === true ? <LogView key={run.summary.run} explorer={explorer} run={run} /> : null}
         {event === undefined ? (
           <OpenRun explorer={explorer} />
         ) : (

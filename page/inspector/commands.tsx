@@ -1,5 +1,7 @@
 /** The commands of one step, in order; a sent message links to its arrival. */
 import type { JSX } from 'preact';
+import { abridged } from '../../src/kernel/plain-words.ts';
+import { logKind } from '../../src/kernel/program-texts.ts';
 import { withTimerNames } from '../../src/kernel/timer-names.ts';
 import { durationWords } from '../diagram/time-scale.ts';
 import { ValueTree } from './value-tree.tsx';
@@ -72,7 +74,7 @@ const actsOf = ({ acts, calls }: Fields): readonly unknown[] =>
 
 /** A command in a few words. */
 export function commandWords(fields: Fields): string {
-  const { type, to, message, id, delayUs, task, key, kind, reason, changes } = fields;
+  const { type, to, message, id, delayUs, task, key, kind, reason, changes, data } = fields;
   if (type === 'send') {
     return `send ${String((message as Fields)['kind'])} to ${String(to)}${'session' in fields ? ', sealed' : ''}`;
   }
@@ -83,6 +85,7 @@ export function commandWords(fields: Fields): string {
     const others = Array.isArray(changes) ? changes.length - 1 : 0;
     return others > 0 ? `save ${String(key)} and ${others} more` : `save ${String(key)}`;
   }
+  if (type === 'record' && kind === logKind) return `print ${abridged(String((data as Fields)['line']), 80)}`;
   if (type === 'record') return `observe ${String(kind)}`;
   if (type === 'reject') return `reject: ${String(reason)}`;
   if (type === 'vault') return `vault: ${actsOf(fields).join(', ')}`;

@@ -80,6 +80,7 @@ export function EventView({ explorer, event: shown, isStale, branchHere }: Event
         <FindingView key={index} explorer={explorer} run={selected.run} finding={finding} event={detail.event} />
       ))}
       <FaultsInForce faults={selected.run.summary.faults} detail={detail} sentAtUs={sentAt ?? atUs} />
+      <Payloads detail={detail} />
       <section class="values">
         <h3>{isLost ? 'Message' : 'Input'}</h3>
         <ValueTree name={source === 'message' || isLost ? 'message' : source} value={detail.input as Json} open={2} />
@@ -92,6 +93,19 @@ export function EventView({ explorer, event: shown, isStale, branchHere }: Event
       )}
       {before === null && after === null ? null : <StateDifference before={before} after={after} />}
     </article>
+  );
+}
+
+function Payloads({ detail: { payloads = [] } }: { readonly detail: EventDetail }): JSX.Element {
+  return (
+    <>
+      {payloads.map(({ words, text }, index) => (
+        <section key={index} class="payload">
+          <h3>{words}</h3>
+          <pre>{text}</pre>
+        </section>
+      ))}
+    </>
   );
 }
 

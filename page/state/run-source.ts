@@ -6,6 +6,7 @@ import type {
   FaultBand,
   Found,
   NextEvent,
+  ProgramLog,
   RunMeasures,
   RunSummary,
   ScenarioText,
@@ -52,6 +53,8 @@ export class RunSource {
     this.#transport.json(`${runPath(run)}/charts/${encodeURIComponent(role)}`);
   difference = (run: string, other: string): Promise<Difference> =>
     this.#transport.json(`${runPath(run)}/difference${query({ with: other })}`);
+  log = (run: string, wanted: Parameters): Promise<ProgramLog> =>
+    this.#transport.json(`${runPath(run)}/log${query(wanted)}`);
   faults = (run: string): Promise<FaultBand[]> => this.#transport.json(`${runPath(run)}/faults`);
   measures = (run: string): Promise<RunMeasures> => this.#transport.json(`${runPath(run)}/measures`);
   scenario = (run: string): Promise<ScenarioText> => this.#transport.json(`${runPath(run)}/scenario`);

@@ -35,6 +35,8 @@ export interface RoleDefinition {
   readonly knows: readonly string[];
   /** Set on an ordinary Node program (src/programs). It knows the nodes of all roles. */
   readonly isProgram?: true;
+  /** Of a program: stops an attached debugger when this node next runs the program's own code. */
+  readonly stopInside?: (node: NodeId) => void;
   /** Set on a program, whose records hold files. */
   readonly fileDamage?: FileDamage;
   /** What a program may observe without declaring it. */

@@ -105,7 +105,8 @@ function resultsOf(
   roles: ReadonlyMap<string, RoleDefinition>,
   wallSeconds: number,
 ): HuntResults {
-  const coverage = new IntentTally(roles);
+  // The chart of a program has one state, and says nothing about its code.
+  const coverage = new IntentTally(new Map([...roles].filter(([, role]) => role.isProgram !== true)));
   const talliers = plan.scenarios.map(({ faultKinds }) => new HuntTallier(faultKinds));
   conducted.eachEntry((scenario, entry) => {
     talliers[scenario]!.add(entry);

@@ -16,6 +16,7 @@
  *     GET    /runs/:run/events/:event/causality?limit                        Causality
  *     GET    /runs/:run/next?from&direction=forward|back&to=event|finding&node   NextEvent
  *     GET    /runs/:run/search?text&role&node&kind&after&limit               Found
+ *     GET    /runs/:run/log?node&text&limit                                  ProgramLog
  *     GET    /runs/:run/charts/:role                                         Chart
  *     GET    /runs/:run/difference?with=RUN                                  Difference
  *     GET    /runs/:run/faults                                               FaultBand[]; executes the roles
@@ -179,6 +180,7 @@ export const RunSummary = Schema.Struct({
   ),
   notes: Schema.Array(Schema.String).annotate(about('What cannot be shown of it and why, a sentence each.')),
   replay: Schema.String.annotate(about('The command that repeats it.')),
+  hasPrograms: Schema.optionalKey(Schema.Literal(true)),
   views: optional(Schema.Array(OfferedView)).annotate(about('The views that its systems add, if there are any.')),
 });
 export type RunSummary = typeof RunSummary.Type;
@@ -213,6 +215,11 @@ export const EventDetail = Schema.Struct({
   cause: Schema.NullOr(Sequence).annotate(about('The event whose step sent, armed or asked for it.')),
   words: Schema.String.annotate(about('What it is, in words.')),
   wallUs: Schema.NullOr(Schema.Finite).annotate(about('The local clock of the node; null for a lost message.')),
+  payloads: Schema.optionalKey(
+    Schema.Array(Schema.Struct({ words: Schema.String, text: Schema.String })).annotate(
+      about('What a program received and sent in this step, as far as it is text.'),
+    ),
+  ),
   input: Schema.Json.annotate(about('What the node was given, or the message that was lost; values as in a snapshot.')),
   commands: Schema.Array(Schema.Json).annotate(about('The commands of this step, in order; the type is in `type`.')),
   arrivals: Schema.Array(Schema.NullOr(Sequence)).annotate(
@@ -255,6 +262,15 @@ export const Found = Schema.Struct({
   ),
 });
 export type Found = typeof Found.Type;
+
+export const ProgramLog = Schema.Struct({
+  lines: Schema.Array(
+    Schema.Struct({ event: Sequence, atUs: Micros, node: NodeName, isError: Schema.Boolean, line: Schema.String }),
+  ).annotate(about('The last lines that match.')),
+  earlier: Schema.Int.annotate(about('Lines that match, and come before these.')),
+  dropped: Schema.Int.annotate(about('The first lines of a very long log, which are not searched.')),
+});
+export type ProgramLog = typeof ProgramLog.Type;
 
 /**
  * One state of a chart. `parent` is null for the chart itself, which is never listed as active; parents come

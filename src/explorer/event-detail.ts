@@ -10,7 +10,9 @@ import type { InputEvent } from '../kernel/contract.ts';
 import { parseNodeId } from '../kernel/ids.ts';
 import { labelsOf } from '../kernel/labels.ts';
 import { titleOf } from '../kernel/modules.ts';
-import { withoutTrees } from '../kernel/rich-values.ts';
+import { counted } from '../kernel/plain-words.ts';
+import { payloadOf, payloadText } from '../kernel/program-texts.ts';
+import { isRecord, withoutTrees } from '../kernel/rich-values.ts';
 import { jsonOf } from '../platform/json-value.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import type { EventReader, StoredEvent } from '../run/folder/event-reader.ts';
@@ -49,6 +51,7 @@ async function inputDetail(opened: ShownRun, event: StoredEvent, common: Common)
     const upgraded = states.upgradedRoleOf(step);
     return {
       ...base,
+      ...payloadsOf([input.event, ...step.commands]),
       ...(upgraded && { role: titleOf(upgraded) }),
       words: inputWords(input.event, keyFieldsOf(registry)),
       commands: step.commands.map((command) => toJson(command as unknown as Value)),
@@ -83,6 +86,24 @@ function commandOf(value: Value): Value {
   const [type = null, first = null, second = null, third = null, fourth = null] = value as readonly Value[];
   if (type === 'send') return { type, to: first, message: second, ...(third === null ? {} : { session: third }) };
   return { type, id: first, generation: second, delayUs: third, event: fourth };
+}
+
+const [payloadsMax, payloadBytesMax] = [8, 8_192];
+
+/** The texts in the messages of an input and its commands. */
+function payloadsOf(holders: readonly object[]): Pick<EventDetail, 'payloads'> {
+  const payloads = holders.flatMap((holder) => {
+    const { message, from, to } = holder as ValueMap;
+    const bytes = isRecord(message) ? payloadOf(message) : undefined;
+    const text = bytes && payloadText(bytes.subarray(0, payloadBytesMax));
+    if (bytes === undefined || text === undefined) return [];
+    const way = to === undefined ? (from === undefined ? 'Lost' : `From ${String(from)}`) : `To ${String(to)}`;
+    return {
+      words: `${way}, ${counted(bytes.length, 'byte')}`,
+      text: bytes.length > payloadBytesMax ? `${text}…` : text,
+    };
+  });
+  return payloads.length === 0 ? {} : { payloads: payloads.slice(0, payloadsMax) };
 }
 
 function stateOf(state: ActorState | undefined): NodeState | null {
@@ -128,6 +149,7 @@ function lostDetail(opened: ShownRun, event: StoredEvent, common: Common): Event
   const message = sent.find((one) => isNamed(one, identity))?.message;
   return {
     ...common,
+    ...payloadsOf([{ message }]),
     fate,
     words: `${event.kind} that never arrived: ${fate}`,
     wallUs: null,

@@ -8,6 +8,7 @@ import { densityBytes, eventBytes } from './answer-columns.ts';
 import type { Causality, Chart, Found, NextEvent } from './api.ts';
 import { densityCountsMax } from './event-columns.ts';
 import { detailOf } from './event-detail.ts';
+import { answerLog } from './program-log.ts';
 import { wholeNumber, type Query } from './query.ts';
 import { RequestRefused } from './request-refused.ts';
 import { chartOf } from './role-chart.ts';
@@ -38,6 +39,8 @@ export async function answerAboutRun(run: ShownRun, words: readonly string[], qu
       return answerNext(run, query);
     case 'search':
       return answerSearch(run, query);
+    case 'log':
+      return answerLog(run, query);
     case 'faults':
       return faultsWithStates(run);
     case 'measures':

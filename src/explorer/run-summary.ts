@@ -65,6 +65,7 @@ export function summaryOf(run: string, opened: ShownRun, { of, edits }: BranchWo
     edits,
     notes: [...notes, ...(standing.notes ?? [])],
     replay: standing.replay,
+    ...(standing.node !== undefined && { hasPrograms: true }),
     ...(views.length === 0 ? {} : { views }),
   };
 }

@@ -29,7 +29,7 @@ type AlwaysKnown =
   | 'trace';
 
 /** The verdict of a run, or its progress so far. */
-export interface RunStatus extends Pick<VerdictFile, AlwaysKnown> {
+export interface RunStatus extends Pick<VerdictFile, AlwaysKnown | 'node'> {
   /** null while the run is in progress, as are its messages. */
   readonly verdict: VerdictFile['verdict'] | null;
   readonly messages: number | null;

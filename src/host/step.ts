@@ -122,6 +122,7 @@ function stopBefore(
   event: StampedEvent | StartInput,
 ): unknown {
   stopping = false;
+  if (role.stopInside !== undefined) return role.stopInside(node);
   debugger; // `replay --break-at` stops here: step out, and then into the role's chart.
   return [role, node, snapshot, event];
 }

@@ -4,6 +4,8 @@ export const programLimits = {
   journalBytesMax: 128 * 1024 * 1024,
   /** Processes that stay in memory for one node id. `--pure` and `--twice` step two of them in turn. */
   processesOfNodeMax: 2,
+  /** Kinds of observations whose latest data the state of a node shows. */
+  summaryKindsMax: 16,
   /** The file of one bundle in a run folder. */
   storedBundleBytesMax: 64 * 1024 * 1024,
   /** Bundles that are kept between commands. */

@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import type { RoleDefinition } from '../actors/define.ts';
 import { encode, type ValueMap } from '../kernel/codec.ts';
 import type { Property } from '../kernel/properties.ts';
+import { debuggedBundle } from './bundle/debugging.ts';
 import { findCode, type ProgramCode } from './bundle/find.ts';
 import { storedBytesOf } from './bundle/stored.ts';
 import type { Program, ProgramOptions } from './program.ts';
@@ -38,6 +39,6 @@ export async function loadProgram(
 ): Promise<LoadedProgram | string> {
   const code = await findCode(file, options.files ?? [], inputs);
   if (typeof code === 'string') return code;
-  const program = { bundle: code.bundle, options };
+  const program = { bundle: debuggedBundle(code), options };
   return { program, role: programRole(name, program, properties), known: knownProgram(code, options) };
 }

@@ -28,13 +28,16 @@ export class Processes {
     this.#wakeEvent = wakeEvent;
   }
 
-  step(incarnation: Incarnation, input: MachineInput): { journal: Journal; commands: readonly StepCommand[] } {
+  step(
+    incarnation: Incarnation,
+    input: MachineInput,
+  ): { journal: Journal; commands: readonly StepCommand[]; node: ProgramNode } {
     const kept = this.#find(incarnation) ?? this.#make(incarnation);
     const journal = withEntry(begun(incarnation), encode(input));
     kept.digest = undefined;
     const commands = kept.node.step(input);
     kept.digest = journal.digest;
-    return { journal, commands };
+    return { journal, commands, node: kept.node };
   }
 
   #find({ self, journal }: Incarnation): Kept | undefined {

@@ -51,6 +51,10 @@ export class ProgramNode {
     }
   }
 
+  get openHandles(): number {
+    return this.#process?.hasEnded === false ? this.#process.loop.active.size : 0;
+  }
+
   dispose(): void {
     this.#process?.dispose();
   }

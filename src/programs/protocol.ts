@@ -1,5 +1,6 @@
 /** What the machines of programs send each other, and what they observe by themselves. */
 import * as Schema from 'effect/Schema';
+import { logKind } from '../kernel/program-texts.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { CountSchema, defineMessage, defineProtocol, type MessageIn } from '../protocols/define.ts';
 
@@ -35,7 +36,7 @@ export type Packet = MessageIn<typeof udpMessages>;
 
 export const isPacketKind = (kind: string): boolean => udpMessages.some((message) => message.kind === kind);
 
-export const logKind = 'program-log';
+export { logKind };
 export const exitKind = 'program-exited';
 
 /** The lines of the log among the commands of a step. */

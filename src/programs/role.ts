@@ -6,6 +6,8 @@ import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
 import type { Property } from '../kernel/properties.ts';
 import { asItWas } from '../kernel/recovery.ts';
 import { showProgramLog } from '../platform/user-logs.ts';
+import { compiled } from './bundle/compiled.ts';
+import { Stop } from './bundle/debugging.ts';
 import { definitionsOf } from './calls/operations.ts';
 import { emptyJournal, type Journal } from './journal.ts';
 import { printedKindsOf } from './kinds.ts';
@@ -14,6 +16,7 @@ import type { KnownNodes } from './machine/hosts.ts';
 import { Processes } from './processes.ts';
 import type { Program } from './program.ts';
 import { exitKind, linesIn, tcpProtocol, udpProtocol } from './protocol.ts';
+import { firstSummary, summaryAfter, type Summary } from './summary.ts';
 
 /** A process cannot be written down, so the snapshot holds the inputs from which it follows. */
 type ProgramContext = {
@@ -22,6 +25,7 @@ type ProgramContext = {
   readonly known: KnownNodes;
   readonly journal: Journal;
   readonly hasExited?: true;
+  readonly processSummary: Summary;
 };
 
 const protocols = [tcpProtocol, udpProtocol];
@@ -37,19 +41,29 @@ const hostEvents = [
 ];
 
 function firstContext({ self, incarnation, config }: StartInput): ProgramContext {
-  return { self, incarnation, known: config['known'] as KnownNodes, journal: emptyJournal };
+  return {
+    self,
+    incarnation,
+    known: config['known'] as KnownNodes,
+    journal: emptyJournal,
+    processSummary: firstSummary,
+  };
 }
 
 export function programRole(name: string, program: Program, properties: readonly Property[]): RoleDefinition {
   const wakeEvent = timerId(name, 'wake');
   const processes = new Processes(program, wakeEvent);
+  const stops = new Map<string, Stop>();
   const take = act<ProgramContext, InputEvent & Stamp>(({ context, event }) => {
-    const { journal, commands } = processes.step(context, event);
+    const stop = stops.get(context.self);
+    const { journal, commands, node } =
+      stop === undefined ? processes.step(context, event) : stop.around(() => processes.step(context, event));
+    const processSummary = summaryAfter(context.processSummary, event, commands, node.openHandles);
     showProgramLog(() => linesIn(commands));
     const exits = commands.some((command) => command.type === 'record' && command.kind === exitKind);
     // Hosts also accept timers here, which `Effects` does not promise to the authors of charts.
     return {
-      wholeContext: { ...context, journal, ...(exits && { hasExited: true }) },
+      wholeContext: { ...context, journal, processSummary, ...(exits && { hasExited: true }) },
       commands: commands as readonly IssuedCommand[],
     };
   });
@@ -68,6 +82,7 @@ export function programRole(name: string, program: Program, properties: readonly
     protocols,
     knows: [],
     isProgram: true,
+    stopInside: (node) => void stops.set(node, new Stop(compiled(program.bundle))),
     fileDamage,
     recovery: asItWas,
     printedKinds: printedKindsOf(program),

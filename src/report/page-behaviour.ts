@@ -106,9 +106,23 @@ function makeButtonsCopy(): void {
   }
 }
 
+/** Typing into the filter of the logs opens them, and hides the lines without that text. */
+function makeLogsFiltered(): void {
+  const filter = document.querySelector<HTMLInputElement>('#log-filter');
+  if (filter === null) return;
+  filter.hidden = false;
+  filter.addEventListener('input', () => {
+    for (const log of document.querySelectorAll<HTMLDetailsElement>('details.log')) {
+      const lines = [...log.querySelectorAll<HTMLElement>(':scope > div > div')];
+      for (const line of lines) line.hidden = !line.textContent.toLowerCase().includes(filter.value.toLowerCase());
+      log.open = lines.some(({ hidden }) => !hidden);
+    }
+  });
+}
+
 /** The functions as one program that calls them. */
 export function behaviourScript(): string {
-  const functions = [makeChartsInteractive, makeInteractive, makeTip, showTip, makeButtonsCopy];
+  const functions = [makeChartsInteractive, makeInteractive, makeTip, showTip, makeButtonsCopy, makeLogsFiltered];
   const program = functions.map(String).join('\n');
-  return `'use strict';\n${program}\nmakeButtonsCopy();\nmakeChartsInteractive();\n`;
+  return `'use strict';\n${program}\nmakeButtonsCopy();\nmakeLogsFiltered();\nmakeChartsInteractive();\n`;
 }

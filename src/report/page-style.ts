@@ -36,6 +36,10 @@ td code { white-space: nowrap; font-size: 12.5px; }
 td.number, th.number { text-align: right; white-space: nowrap; }
 td.wide { width: 100%; }
 .table { overflow-x: auto; }
+.log > div { font: 13px/1.5 ui-monospace, monospace; max-height: 420px; overflow: auto; }
+.log > div > div { white-space: pre-wrap; overflow-wrap: anywhere; }
+.log time { opacity: 0.7; }
+#log-filter { font: inherit; margin-bottom: 8px; }
 .metrics { margin-top: 24px; } .metrics td { white-space: nowrap; } .metrics th.number { white-space: normal; vertical-align: bottom; }
 dl.facts { display: grid; grid-template-columns: repeat(auto-fill, minmax(140px, 1fr)); gap: 12px 24px; margin: 0; }
 dl.facts dt { color: var(--quiet); font-size: 12.5px; }

@@ -7,7 +7,8 @@
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { TraceRefused } from '../judge/trace-format.ts';
-import { capitalized } from '../kernel/plain-words.ts';
+import { capitalized, counted } from '../kernel/plain-words.ts';
+import { toSecondsText } from '../kernel/time.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { ArtifactWords } from '../protocols/define.ts';
@@ -20,6 +21,7 @@ import { slugOf } from './figure.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
 import { pageOf, type PageSection } from './page.ts';
 import { runChartsOf, type RunCharts } from './run-charts.ts';
+import type { NodeLog } from './run-tables/program-logs.ts';
 import { seconds } from './run-tables/reading.ts';
 import { runTablesOf, type RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
@@ -107,6 +109,7 @@ function sectionsOf(
     ...(Object.keys(verdict.faultHits).length + tables.faults.length === 0
       ? []
       : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),
+    ...(tables.logs.length === 0 ? [] : [logsSection(tables.logs)]),
     ...tables.listings.map(({ title, lead, table }) => ({ title, lead, body: listingOf(table) })),
     {
       title: charts.rounds.every(({ name }) => name.endsWith('-by-time')) ? 'Measures' : 'Rounds',
@@ -130,6 +133,17 @@ function sectionsOf(
       body: scenarioBody(scenarioText),
     },
   ];
+}
+
+function logsSection(logs: readonly NodeLog[]): PageSection {
+  const ofNode = ({ node, count, lines }: NodeLog): VNode => {
+    const size = `${lines.length < count ? `the last ${lines.length} of ` : ''}${counted(count, 'line')}`;
+    const rows = lines.map(({ at, line }) => html`<div><time>${toSecondsText(at)}</time> ${line}</div>`);
+    return html`<details class="log"><summary>${node}: ${size}</summary><div>${rows}</div></details>` as VNode;
+  };
+  const filter = html`<input id="log-filter" type="search" placeholder="Filter" aria-label="Filter the logs" hidden />`;
+  const lead = 'What the programs printed. In orrery ui, a line leads to its step.';
+  return { title: 'Logs', lead, body: html`<div>${filter}${logs.map(ofNode)}</div>` as VNode };
 }
 
 function scenarioBody(text: string): VNode {

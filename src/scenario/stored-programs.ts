@@ -18,7 +18,8 @@ export function copiesOfPrograms(roles: readonly (readonly [name: string, path: 
   for (const [role, path] of roles.filter(([, one]) => isProgramPath(one))) {
     const { code, storedBytes } = importedProgram(path);
     const name = `${programsFolder}/${basename(code.source)}-${code.digest.slice(0, 8)}.bundle`;
-    const secret = Object.keys(code.texts).find((file) => file !== basename(code.source) && isSecret(basename(file)));
+    const others = Object.keys(code.texts).filter((file) => basename(file) !== basename(code.source));
+    const secret = others.find((file) => isSecret(basename(file)));
     const bytes = secret === undefined ? storedBytes(seenFrom(join(place, programsFolder), code.source)) : undefined;
     if (bytes === undefined) {
       const why = secret === undefined ? 'too large' : `it contains ${secret}, whose name suggests a secret`;

@@ -3,7 +3,7 @@
  *
  * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details of the
  * steps that are predicted to matter (focus.ts). Only if the prediction was wrong does a second execution collect the
- * details; it ends right after the failure. Memory is bounded: 4,194,304 steps in the step log, 100,000 details and
+ * details; it ends right after the failure. Programs are always followed in such a second one. Memory is bounded: 4,194,304 steps in the step log, 100,000 details and
  * 50,000 disrupted frames, the newest of each.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -31,6 +31,7 @@ import { StepLog } from './step-log.ts';
 import { keyFieldsOf } from './step-words.ts';
 import { FaultWatch } from './story/fault-watch.ts';
 import { rankOf } from './story/moments.ts';
+import { followPrograms, type FollowedPrograms } from './story/program-watch.ts';
 import { StepWatch, windowRecords } from './story/step-watch.ts';
 import { storyOf, type Story } from './story/story.ts';
 
@@ -112,7 +113,8 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   if (typeof finding === 'string') return { kind: 'nothing', message: finding, trace };
   const focus = focusOf(seen.log, finding);
   const first = windowStart(focus?.facts.at(-1) ?? stallEnd(basisOf(request, seen, finding, focus), seen.hits));
-  if (!isDeepStrictEqual(focus, predicted) || first !== seen.steps.first) await watchAgain(request, seen, focus, first);
+  const isPredicted = isDeepStrictEqual(focus, predicted) && first === seen.steps.first;
+  if (!isPredicted || programNodesOf(request).size > 0) await watchAgain(request, seen, focus, first);
   if (signal.aborted) return { kind: 'interrupted' };
   const failure = { finding, shape: finding === findings[0] ? shape : null };
   const needs = await needsOf(request, failure, suspectsOf(seen.hits, endOf(seen.log, finding, focus)));
@@ -145,17 +147,29 @@ function suspectsOf({ strikes, messages }: FaultWatch, endAt: Micros): string[] 
 async function watchAgain(request: WhyRequest, seen: Seen, focus: Focus, first: number): Promise<void> {
   const { scenario, registry, files, trials, signal } = request;
   const keyFields = keyFieldsOf(registry);
-  const over = new AbortController();
   const hasSteps = first === seen.steps.first;
-  seen.details = new StepDetails(focus, keyFields, () => over.abort());
-  if (!hasSteps) seen.steps = new StepWatch(first, keyFields);
-  await trials.execute(scenario, {
-    registry,
-    files,
-    witness: hasSteps ? seen.details : bothWitnesses(seen.details, witnessOfSteps(seen.steps)),
-    signal: AbortSignal.any([signal, over.signal]),
-    ...progressOf(request, 'second'),
-  });
+  const execute = (other?: Witness): Promise<unknown> => {
+    const over = new AbortController();
+    seen.details = new StepDetails(focus, keyFields, () => over.abort());
+    if (!hasSteps) seen.steps = new StepWatch(first, keyFields);
+    const own = hasSteps ? seen.details : bothWitnesses(seen.details, witnessOfSteps(seen.steps));
+    return trials.execute(scenario, {
+      registry,
+      files,
+      witness: other === undefined ? own : bothWitnesses(own, other),
+      signal: AbortSignal.any([signal, over.signal]),
+      ...progressOf(request, 'second'),
+    });
+  };
+  const nodes = programNodesOf(request);
+  const window = { log: seen.log, first, last: focus?.facts.at(-1) ?? first };
+  if (nodes.size > 0) seen.programs = await followPrograms(nodes, window, execute);
+  if (seen.programs === undefined) await execute();
+}
+
+function programNodesOf({ scenario, registry }: WhyRequest): Set<NodeId> {
+  const programs = Object.entries(scenario.nodes).filter(([role]) => registry.roles.get(role)?.isProgram === true);
+  return new Set(programs.flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index))));
 }
 
 /** The progress callback for one of the executions, if the request has one. */
@@ -171,6 +185,7 @@ interface Seen {
   readonly hits: FaultWatch;
   readonly watch: StandstillWatch;
   readonly calls: CallWatch;
+  programs?: FollowedPrograms | undefined;
 }
 
 function witnessOfSteps(steps: StepWatch): Witness {
@@ -251,6 +266,7 @@ function tell(
     cut: causalSliceOf(log, details, options),
     faults: request.scenario.faults,
     isAbsence: focus === null,
+    programs: seen.programs,
     carriers: new Set(request.scenario.carry?.flatMap(({ carriers }) => carriers)),
   });
   const main = story.moments.filter(({ reason }) => rankOf(reason) <= rankOf('value'));
@@ -260,7 +276,14 @@ function tell(
   };
   const cut = causalSliceOf(log, details, { ...options, told });
   const followedFrom = seen.steps.first === 0 ? 0 : (steps[0]?.at ?? 0);
-  return { ...basis, cut, story, followedFrom, ...(calls.length > 0 && { calls }) };
+  const isUnfollowed = seen.programs === undefined && programNodesOf(request).size > 0;
+  return {
+    ...basis,
+    cut,
+    story: isUnfollowed ? { ...story, programs: 'unfollowed' } : story,
+    followedFrom,
+    ...(calls.length > 0 && { calls }),
+  };
 }
 
 type Basis = Pick<Explanation, 'ancestors' | 'facts' | 'watches' | 'standstill'> & { readonly options: SliceOptions };

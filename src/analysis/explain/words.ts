@@ -18,6 +18,12 @@ const twoScreens = 100;
 /** The room that each fault beyond `usualCulpritsMax` adds. */
 const linesPerFault = 6;
 
+const programLimits = {
+  followed:
+    'in programs the story follows messages, promises, timers and callbacks, but not what one step leaves in a variable or a file for another',
+  unfollowed: 'a program ran differently when its promises were followed, so the story has only messages and timers',
+};
+
 export interface WhyNames {
   readonly scenario: string;
   readonly seed: number;
@@ -51,6 +57,7 @@ function headLines(explanation: Explanation, { scenario, seed }: WhyNames): stri
     ...(standstill === null ? [] : standstillLines(standstill)),
     ...needLines(needs).flatMap((line) => wrapped(line, '  ', 10)),
     ...wrapped(`${counted(ancestors, 'step')} happened before it${follows}`, '  ', 2),
+    ...(story.programs === undefined ? [] : wrapped(programLimits[story.programs], '  ', 2)),
     ...(forgotten === 0 ? [] : [`the first ${forgotten} steps of the run were dropped to limit memory`]),
   ].map(shortened);
   const ofCalls = explanation.calls === undefined ? '' : ' > a call,';

@@ -6,6 +6,7 @@
  */
 import { withRunClock } from '../../host/tripwires.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { logKind, shapeOf, shapeOfPayload } from '../../kernel/program-texts.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
 import type { Witness } from '../../simulator/recorder.ts';
@@ -284,13 +285,15 @@ export class Brancher {
         if (command.type === 'arm') this.#step.timer = hashOfName(command.event);
         if (this.#isRepeating) return;
         if (command.type === 'arm') return this.timeouts.armed(command.event, command.delayUs);
-        const kind = hashOfName(frame?.kind ?? command.type);
+        const shape = frame === undefined ? '' : shapeOfPayload(frame.message);
+        const kind = hashOfName((frame?.kind ?? command.type) + shape);
         note(kind);
         const occasion = mix(kind, hashOfName(this.#step.event.type));
         if (frame !== undefined) this.#mover?.sending(this.#step, frame, occasion, this.#sends.rarityOf(occasion));
       },
-      observed: ({ kind, node }) => {
-        if (node === this.#step?.node.id && note(hashOfName(kind))) this.#step.observed ^= hashOfName(kind);
+      observed: ({ kind, node, data }) => {
+        const hash = hashOfName(kind === logKind ? shapeOf(String(data['line'])) : kind);
+        if (node === this.#step?.node.id && note(hash)) this.#step.observed ^= hash;
       },
       hit: (_at, _node, fault, what, frame) => {
         if (what !== 'delay' || frame === undefined) return;

@@ -1,9 +1,10 @@
 /**
  * Turns the steps of a run into *situations*: hashes of what happened, abstract enough to recur. It knows no protocol.
  */
-import type { Value } from '../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { shapeOfPayload, summaryIn } from '../../kernel/program-texts.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
 import type { SimNode } from '../../simulator/sim-node.ts';
 import { AbstractState, hashOfColumns, refresh, rowsMax, type Column, type Contrast } from './abstract-state.ts';
@@ -163,12 +164,15 @@ export class Situations {
   }
 
   /** The kind of an input, how its counts compare with the node's own, and whether it comes from before a restart. */
-  #hashOfInput({ event, cause }: Step, { role, index }: Seat, before: Readings): number {
+  #hashOfInput(step: Step, { role, index }: Seat, before: Readings): number {
+    const { event, cause } = step;
     const { type, message, from, name } = event;
     let hash = mix(role.conditions.hash, hashOfName(type === 'operation' ? String(name) : type));
     if (!isRecord(message) || cause === null) return hash;
     const sender = this.#seats.get(String(from));
     hash = mix(hash, Number(cause < this.#starts[index]!) + 2 * Number(cause < this.#starts[sender?.index ?? index]!));
+    // The numbers of a program's segment are ports and offsets.
+    if (step.node.hosted.role.isProgram === true) return mix(hash, hashOfName(shapeOfPayload(message)));
     for (const key in message) {
       const value = message[key];
       if (isCount(value)) sender?.role.echoes.learn(key, value, sender.role.readings[sender.row]!);
@@ -251,10 +255,26 @@ export class Situations {
   }
 }
 
+const programStates = new WeakMap<ValueMap, ValueMap>();
+
+/** Each kind of observation is a field. The shapes of logged lines count as observations of their own. */
+function stateOfProgram(summary: ValueMap): ValueMap {
+  const { observed, pendingSyncs = 0, openHandles = 0 } = summary;
+  const state = programStates.get(summary) ?? {
+    isSyncing: pendingSyncs !== 0,
+    isRunning: openHandles !== 0,
+    ...(observed as ValueMap),
+  };
+  programStates.set(summary, state);
+  return state;
+}
+
 /** The `state` of a handler role, or the context and the active states of a chart. */
 function stateOf({ hosted }: SimNode): Value {
   const context: Value = hosted.context ?? hosted.charts[0]?.context;
   if (!isRecord(context)) return null;
+  const summary = summaryIn(context);
+  if (summary !== undefined) return stateOfProgram(summary);
   if ('periods' in context && 'saving' in context) return context['state']!;
   return { ...context, $states: hosted.charts[0]!.value };
 }

@@ -14,6 +14,8 @@ import { InvariantViolation, present } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Input } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { summaryIn } from '../../kernel/program-texts.ts';
+import { isRecord } from '../../kernel/rich-values.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { eventOrigins, eventsPerBlock } from '../../run/folder/event-format.ts';
 import type { EventReader, StoredEvent } from '../../run/folder/event-reader.ts';
@@ -193,7 +195,7 @@ interface ShownChart {
 export function shownState(state: ActorState): Value {
   const charts = chartsOf(state).map((chart) => {
     const { value, context } = chart as unknown as ShownChart;
-    return { value: value as Value, context };
+    return { value: value as Value, context: (isRecord(context) ? summaryIn(context) : undefined) ?? context };
   });
   return 'copies' in state ? { copies: charts, memory: state.memory } : charts[0]!;
 }

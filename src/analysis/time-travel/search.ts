@@ -8,6 +8,9 @@
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
+import { payloadOf, payloadText } from '../../kernel/program-texts.ts';
+import { isRecord } from '../../kernel/rich-values.ts';
+import { isList } from '../../kernel/sparse-tree.ts';
 import { valueToJson } from '../../platform/json-value.ts';
 import type { EventReader, StoredEvent } from '../../run/folder/event-reader.ts';
 import type { TraceRecords } from './trace-records.ts';
@@ -69,11 +72,19 @@ const plain = (text: string): string => text.toLowerCase().replaceAll(/["\s]/gu,
 /** Characters around what was found. */
 const aroundMax = 60;
 
+/** What the message of a program carries, as text. */
+function payloadsIn(value: Value): string {
+  if (isList(value)) return value.filter(isRecord).map(payloadsIn).join('');
+  if (!isRecord(value)) return '';
+  const bytes = payloadOf(isRecord(value['message']) ? value['message'] : value);
+  return (bytes && payloadText(bytes)) ?? '';
+}
+
 /** The text around the first place where it is found; undefined where it is not. */
 function excerptOf({ kind, value }: TraceRecord, text: string): string | undefined {
   // An input begins with clocks and dice, whose digits would be found everywhere.
   const told = kind === 'input' && Array.isArray(value) ? (value as readonly Value[]).slice(3) : value;
-  const whole = plain(valueToJson(told));
+  const whole = plain(payloadsIn(told) + valueToJson(told));
   const at = whole.indexOf(text);
   if (at < 0) return undefined;
   const [from, to] = [Math.max(0, at - aroundMax), Math.min(whole.length, at + text.length + aroundMax)];

@@ -50,10 +50,13 @@ function keptEntry(file: string): Entry | undefined {
   return entry?.stamp === (entry && stampOfInputs(entry.inputs)) ? entry : undefined;
 }
 
+/** Of data files, which the bundle holds already, only the names are kept. */
+const textOf = (path: string): string => (/\.[cm]?[jt]sx?$/u.test(path) ? readFileSync(path, 'utf8') : '');
+
 function textsOf(file: string, inputs: readonly string[]): FoundBundle['texts'] {
   const own = inputs.filter((path) => !isOfPackage(path) && statSync(path, { throwIfNoEntry: false })?.isFile());
   const root = projectRootOf(file);
-  return Object.fromEntries(own.map((path) => [nameIn(root, path), readFileSync(path, 'utf8')]));
+  return Object.fromEntries(own.map((path) => [nameIn(root, path), textOf(path)]));
 }
 
 /** The bundle of the program in `file`, or what is wrong with it. The files that it needs are added to `inputs`. */

@@ -18,6 +18,12 @@ export const asyncFrames = {
   set: (frame: unknown): void => frameBinding().setContinuationPreservedEmbedderData(frame),
 };
 
+/** `why` listens here (causes/taps.ts). */
+export const promiseEvents = {
+  hooksOf: (hooks: readonly unknown[]): readonly unknown[] => hooks,
+  deliver: (handler: RejectionHandler, ...given: Parameters<RejectionHandler>): void => handler(...given),
+};
+
 let handlerOfStep: RejectionHandler | undefined;
 let isRouted = false;
 
@@ -28,7 +34,7 @@ function routeRejections(): void {
   const queue = realBinding<{ setPromiseRejectCallback(handler: RejectionHandler): void }>('task_queue');
   queue.setPromiseRejectCallback((type, promise, reason) => {
     const handler = promise instanceof Promise ? ofOrrery : (handlerOfStep ?? ofOrrery);
-    handler(type, promise, reason);
+    promiseEvents.deliver(handler, type, promise, reason);
   });
   isRouted = true;
 }
@@ -69,7 +75,7 @@ let displacedHooks: readonly unknown[] | undefined;
 export function borrowPromiseHooks(hooks: readonly unknown[]): void {
   const binding = realBinding<HookBinding>('async_wrap');
   displacedHooks ??= binding.getPromiseHooks();
-  binding.setPromiseHooks(...hooks);
+  binding.setPromiseHooks(...promiseEvents.hooksOf(hooks));
 }
 
 /** Lends the isolate to the step of a process, whose rejected promises go to `rejected`. The result takes it back. */

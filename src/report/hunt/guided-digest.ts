@@ -156,7 +156,8 @@ function neverReceived({ subject: { scenario, registry }, tally }: SearchOutcome
   const inputs = Object.values(tally.inputs).flatMap((counts) => Object.entries(counts));
   const received = new Set(inputs.filter(([, count]) => count > 0).map(([kind]) => kind));
   const roles = Object.keys(scenario.nodes).flatMap((name) => registry.roles.get(name) ?? []);
-  const handled = roles.flatMap(({ protocols, machine }) => {
+  const handled = roles.flatMap(({ protocols, machine, isProgram }) => {
+    if (isProgram === true) return [];
     const used = protocols.filter(({ isUsed }) => isUsed?.(scenario.sections) !== false);
     return used
       .flatMap(({ messages }) => messages.map(({ kind }) => kind))

@@ -13,6 +13,7 @@ import { Measures, type MeasuredTable } from './measures.ts';
 import { NodeLives, shownNodes } from './node-lives.ts';
 import { nodeMetricsReaders, type NodeMetrics } from './node-metrics.ts';
 import { ObservationCounts } from './observation-counts.ts';
+import { ProgramLogs, type NodeLog } from './program-logs.ts';
 import { qualityCostOf } from './quality-cost.ts';
 import { isMap, readRun } from './reading.ts';
 import type { StoredScenario } from './stored-scenario.ts';
@@ -55,6 +56,7 @@ export interface RunTables {
   readonly temperatures: Table;
   readonly observationsByKind: Table;
   readonly observationsByTime: Table;
+  readonly logs: readonly NodeLog[];
   readonly faults: readonly FaultTime[];
   readonly traceReadUntilUs: Micros | undefined;
 }
@@ -91,7 +93,8 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const nodeMetrics = nodeMetricsReaders(systems, byzantine);
   const devices = new DeviceReadings();
   const systemReaders = reports.map(({ reader }) => reader);
-  const readers = [ledger, faultTimes, lives, devices, ...systemReaders, measures, counts, ...nodeMetrics];
+  const logs = new ProgramLogs(nodes.length);
+  const readers = [logs, ledger, faultTimes, lives, devices, ...systemReaders, measures, counts, ...nodeMetrics];
   const { traceReadUntilUs } = readRun({ trace, observations }, readers);
   const faults = faultTimes.inOrder((adversary) => registry.adversaries.get(adversary)?.isCurious === true);
   const spans = lives.spans(faults, faultTimes.lastingHits);
@@ -138,6 +141,7 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
     temperatures: devices.table('celsius', endUs),
     observationsByKind: counts.byKind(),
     observationsByTime: counts.byTime(),
+    logs: logs.logs(),
     faults,
     traceReadUntilUs,
   };

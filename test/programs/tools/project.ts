@@ -59,3 +59,47 @@ export function edit(folder: string, name: string, from: string | RegExp, to: st
 }
 
 export const fixCounter = (folder: string): void => edit(folder, 'server.ts', 'before + stride', 'count + stride');
+
+/** A deep bug: the balance is lost only if a kill interrupts a rotation, and a second one interrupts its repair. */
+export const ledgerFiles = {
+  'ledger.ts': `import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+async function archive(text: string) {
+  const file = await open('archive', 'a');
+  await file.write(text);
+  await file.sync();
+  await file.close();
+}
+if (existsSync('rotating')) {
+  console.log('repairing an interrupted rotation');
+  const kept = readFileSync('rotating', 'utf8');
+  rmSync('rotating');
+  await archive(kept);
+  writeFileSync('balance', kept);
+}
+if (!existsSync('balance') && existsSync('founded')) throw new Error('the balance is lost');
+if (!existsSync('balance')) writeFileSync('balance', '0');
+writeFileSync('founded', '');
+for (let balance = Number(readFileSync('balance', 'utf8')) + 1; ; balance += 1) {
+  await sleep(200);
+  if (balance % 10 === 0) {
+    console.log('rotating at ' + balance);
+    renameSync('balance', 'rotating');
+    await archive(String(balance));
+  }
+  writeFileSync('balance', String(balance));
+  rmSync('rotating', { force: true });
+  console.log(JSON.stringify({ kind: 'booked', balance }));
+}
+`,
+  'ledger.yaml': `name: ledger
+draws: 3
+roles: { ledger: { program: ./ledger.ts } }
+nodes: { ledger: 1 }
+disk: { save: 5ms }
+chaos: { until: 8s, atOnce: { ledger: 1 }, strikes: 2..4, lasting: 50ms..300ms, kinds: [kill] }
+expect: [{ sometimes: booked }]
+limits: { virtualTime: 10s }
+`,
+};

@@ -1,6 +1,7 @@
 /** What a step changed in the state of its node. States share their unchanged parts, which are not looked into. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { summaryIn } from '../../../kernel/program-texts.ts';
 import { isRecord, withoutTrees } from '../../../kernel/rich-values.ts';
 import { isList, spanAt } from '../../../kernel/sparse-tree.ts';
 import { fieldsOfEntries, isFieldName, keyText, sketchOf } from './sketches.ts';
@@ -25,7 +26,7 @@ export function stateOf({ value, context }: { readonly value: Value; readonly co
   if (!isRecord(context)) return { chart: value };
   const { state } = context;
   if (isRecord(state) && 'periods' in context && 'saving' in context) return state;
-  return { chart: value, ...context, incarnation: 0 };
+  return summaryIn(context) ?? { chart: value, ...context, incarnation: 0 };
 }
 
 export function changesBetween(before: ValueMap, after: ValueMap): Change[] {

@@ -4,6 +4,7 @@ import type { StepCommand } from '../../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Input, InputEvent } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { payloadOf, payloadWords } from '../../../kernel/program-texts.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { isRecord } from '../../../kernel/rich-values.ts';
 import { changesOf } from '../../../kernel/saves.ts';
@@ -53,7 +54,8 @@ interface WatchedNode {
 }
 
 export function messageOf({ kind, ...fields }: ValueMap): Said {
-  return { kind: String(kind), fields: sketchOf(fields) };
+  const bytes = payloadOf(fields);
+  return { kind: String(kind), fields: sketchOf(bytes === undefined ? fields : payloadWords(bytes)) };
 }
 
 export class StepWatch {

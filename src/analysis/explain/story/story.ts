@@ -16,6 +16,8 @@ import { fateOf, faultMoment, messageWords, type Deeds } from './fault-moments.t
 import type { FaultWatch, MetMessage, NodeStrike } from './fault-watch.ts';
 import { rankOf, type Moment } from './moments.ts';
 import { movesOf, type Move } from './moves.ts';
+import { withProgramMoments } from './program-moments.ts';
+import type { FollowedPrograms } from './program-watch.ts';
 import { Routine } from './routine.ts';
 import { fewOf, toldOf, toldOfSlice } from './step-moments.ts';
 import type { FullStep } from './step-watch.ts';
@@ -25,6 +27,8 @@ export interface Story {
   readonly disputed: readonly string[];
   /** In the order of time. */
   readonly moments: readonly Moment[];
+  /** Present if the run has programs: whether their promises and callbacks could be followed. */
+  readonly programs?: 'followed' | 'unfollowed';
 }
 
 export interface Sources extends Evidence {
@@ -39,6 +43,7 @@ export interface Sources extends Evidence {
   readonly isAbsence: boolean;
   /** Nodes whose steps only carry the messages of others. They are told if a fact is at one of them. */
   readonly carriers: ReadonlySet<NodeId>;
+  readonly programs?: FollowedPrograms | undefined;
 }
 
 const stepsMax = 300;
@@ -47,9 +52,11 @@ export const usualCulpritsMax = 12;
 const culpritsMax = 50;
 
 export function storyOf(sources: Sources): Story {
-  const { steps, hits, endAt, isAbsence } = sources;
+  const { steps, hits, endAt, isAbsence, programs } = sources;
   const counterpart = isAbsence ? [] : counterpartOf(sources);
-  const values = isAbsence ? [] : disputedValuesOf({ ...sources, facts: [...counterpart, ...sources.facts] });
+  const hasValues =
+    !isAbsence && sources.facts.some((fact) => programs?.nodes.has(sources.log.step(fact)?.node ?? '') !== true);
+  const values = hasValues ? disputedValuesOf({ ...sources, facts: [...counterpart, ...sources.facts] }) : [];
   const moves = movesOf(steps.values(), new Disputed(values));
   const disputed = nearestOf(moves);
   const messages = hits.messages
@@ -77,7 +84,9 @@ export function storyOf(sources: Sources): Story {
     ...others.map((one) => faultMoment(one, ties.get(one)! > 0 ? 'other fault' : 'background', disputed)),
     ...lostByChance(messages, disputed, sources.cut),
   ];
-  return { disputed: disputed.values.map(({ words }) => words), moments: moments.sort((a, b) => a.at - b.at) };
+  const story = { disputed: disputed.values.map(({ words }) => words), moments: moments.sort((a, b) => a.at - b.at) };
+  if (programs === undefined) return story;
+  return { ...story, moments: withProgramMoments(moments, { ...sources, programs }), programs: 'followed' };
 }
 
 /** Of the values that move, those that the failure is most about. */

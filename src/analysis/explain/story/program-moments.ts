@@ -1,0 +1,185 @@
+/**
+ * The steps of programs in a story. From the facts it goes back along messages, timers, callbacks and promises, so that
+ * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
+ */
+import type { Finding } from '../../../judge/verdict.ts';
+import { abridged } from '../../../kernel/plain-words.ts';
+import { logKind, shapeOf } from '../../../kernel/program-texts.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { Activity, Deed, Request } from '../../../programs/causes/activity.ts';
+import type { StepLog } from '../step-log.ts';
+import { observationWords } from '../step-words.ts';
+import { rankOf, type Moment, type Reason } from './moments.ts';
+import type { FollowedPrograms } from './program-watch.ts';
+
+export interface ProgramSources {
+  readonly programs: FollowedPrograms;
+  readonly finding: Finding;
+  readonly facts: readonly number[];
+  readonly watches: ReadonlySet<string>;
+  readonly log: StepLog;
+  readonly endAt: Micros;
+}
+
+type Calls = ReadonlySet<string | undefined>;
+type Chosen = Map<Activity, Reason>;
+
+/** So many told steps back from a fact are main ones, and so many are told at all. */
+const [mainDistance, distanceMax] = [6, 14];
+/** A chain ends where it has met the same thing so often, as in a loop. */
+const repeatsMax = 3;
+const rivalsMax = 3;
+const quoteLettersMax = 64;
+
+const isTold = ({ isNotable, resumes, deeds }: Activity): boolean =>
+  isNotable || resumes !== undefined || deeds.some(({ type }) => type !== 'answer');
+
+/** The activities that the finding names. The world may see a deed some steps later, after a synchronous `fsync`. */
+function factsOf({ programs, finding, facts, watches, log }: ProgramSources, calls: Calls): Activity[] {
+  const { activities, crashed } = programs;
+  const isNamed = (deed: Deed): boolean =>
+    deed.type === 'answer'
+      ? calls.size === 0 || calls.has(deed.call)
+      : deed.type === 'record' && watches.has(deed.kind);
+  return facts.flatMap((fact) => {
+    const step = log.step(fact);
+    if (finding.class === 'crash' && crashed?.sequence === fact) return crashed;
+    const earlier = activities.filter(({ node, sequence }) => node === step?.node && sequence <= fact);
+    const isLate = step?.event === 'saved';
+    const last = isLate ? earlier.findLast(({ deeds }) => deeds.some(isNamed))?.sequence : undefined;
+    const ofStep = earlier.filter(({ sequence }) => sequence === (last ?? fact));
+    const named = ofStep.filter(({ deeds }) => deeds.some(isNamed));
+    return named.length > 0 ? named : ofStep.slice(-1);
+  });
+}
+
+/** The calls that show why a history is not linearizable. */
+function namedCalls({ programs: { activities }, finding: { timeline } }: ProgramSources): Calls {
+  const isNamed = ({ node, at }: Activity): boolean =>
+    timeline?.calls.some((call) => call.node === node && call.calledAt === at) === true;
+  const calls = new Set(activities.filter((one) => one.trigger === undefined && isNamed(one)).map(({ call }) => call));
+  calls.delete(undefined);
+  return calls;
+}
+
+function requestsAndAnswersOf(calls: Calls, activities: readonly Activity[]): Activity[] {
+  return activities.filter(
+    ({ call, request, sequence, deeds }) =>
+      (calls.has(call) && request?.sequence === sequence) ||
+      deeds.some((deed) => deed.type === 'answer' && calls.has(deed.call)),
+  );
+}
+
+function addCauses(chosen: Chosen): void {
+  const met = new Map<string, number>();
+  let nearest = [...chosen.keys()];
+  for (let distance = 1; distance <= distanceMax; distance += 1) {
+    const next: Activity[] = [];
+    // The list grows: what is not told, or lies in the same step, adds no distance.
+    for (const effect of nearest) {
+      for (const cause of [effect.waiter, effect.trigger, ...effect.sources]) {
+        if (cause === undefined || chosen.has(cause)) continue;
+        const isFarther = isTold(cause) && cause.sequence !== effect.sequence;
+        const likeness = `${cause.node} ${shapeOf(cause.words)} ${cause.resumes}`;
+        if (isFarther) met.set(likeness, (met.get(likeness) ?? 0) + 1);
+        if (isFarther && distance > 2 && met.get(likeness)! > repeatsMax) continue;
+        chosen.set(cause, distance <= mainDistance ? 'value' : 'related');
+        (isFarther ? next : nearest).push(cause);
+      }
+    }
+    nearest = next;
+  }
+}
+
+/**
+ * Adds what the main requests did beside their answers, and gives the requests for the same target that ran meanwhile,
+ * which may share variables with them.
+ */
+function addRequests(chosen: Chosen, activities: readonly Activity[]): Set<Request | undefined> {
+  const served = Map.groupBy(activities, ({ request }) => request);
+  const main = [...chosen].filter(([{ request }, reason]) => request !== undefined && reason !== 'related');
+  const ends = new Map(main.toSorted(([a], [b]) => a.sequence - b.sequence).map(([one]) => [one.request!, one]));
+  const rivals = [...served].filter(
+    ([other, own]) =>
+      other !== undefined &&
+      !ends.has(other) &&
+      [...ends].some(
+        ([{ target, sequence: from }, { node, sequence: to }]) =>
+          target === other.target && own.some((one) => one.node === node && one.sequence > from && one.sequence < to),
+      ),
+  );
+  const told = rivals.slice(-rivalsMax);
+  const aside = [...ends.keys()].flatMap((request) =>
+    (served.get(request) ?? []).filter(({ deeds }) => deeds.some(({ type }) => type === 'file')).slice(0, mainDistance),
+  );
+  for (const one of [...aside, ...told.flatMap(([, own]) => own.filter(isTold).slice(0, mainDistance))]) {
+    if (rankOf(chosen.get(one) ?? 'related') > rankOf('cause')) chosen.set(one, 'cause');
+  }
+  return new Set(told.map(([request]) => request));
+}
+
+function deedWords(deed: Deed): string[] {
+  if (deed.type === 'answer') return [];
+  if (deed.type === 'file') return [`calls ${deed.words}${deed.isDone ? '' : ' (still pending)'}`];
+  if (deed.type === 'write') {
+    const quoted = `\`${abridged(deed.words, quoteLettersMax)}\``;
+    return [deed.to === undefined ? `answers ${quoted}` : `sends ${quoted} to ${deed.to}`];
+  }
+  if (deed.kind !== logKind) return [observationWords(deed.kind, deed.data)];
+  return [`prints "${abridged(String(deed.data['line']), quoteLettersMax)}"`];
+}
+
+/** The pieces of one write to a socket follow each other. */
+function effectsOf(activities: readonly Activity[]): string[] {
+  const deeds: Deed[] = [];
+  for (const deed of activities.flatMap((one) => one.deeds)) {
+    const before = deeds.at(-1);
+    if (deed.type !== 'write' || before?.type !== 'write' || deed.way === '' || before.way !== deed.way) {
+      deeds.push(deed);
+    } else deeds.splice(-1, 1, { ...deed, words: `${before.words} ${deed.words}`.trim() });
+  }
+  return [...new Set(deeds.flatMap(deedWords))];
+}
+
+function momentOf(own: readonly Activity[], chosen: Chosen, rivals: ReadonlySet<Request | undefined>): Moment {
+  const { at, sequence, node } = own[0]!;
+  const [reason = 'related'] = own.map((one) => chosen.get(one)!).sort((a, b) => rankOf(a) - rankOf(b));
+  const inputs = [...new Set(own.flatMap(({ words }) => words || []))];
+  const resumed = own.findLast(({ resumes }) => resumes !== undefined);
+  const waiter = resumed?.waiter ?? resumed?.trigger;
+  const resumes = resumed === undefined ? [] : [`step ${waiter?.sequence} resumes at ${resumed.resumes}`];
+  const remark = own.every(({ request }) => rivals.has(request)) ? 'meanwhile: ' : '';
+  const words = remark + ([...inputs.slice(-2), ...resumes].join(', ') || 'goes on');
+  return { at, event: sequence, mark: reason === 'fact' ? '*' : ' ', node, reason, words, effects: effectsOf(own) };
+}
+
+/** The moments of a story, with those of programs told in their own terms. */
+export function withProgramMoments(moments: readonly Moment[], sources: ProgramSources): Moment[] {
+  const { programs, endAt } = sources;
+  const activities = programs.activities.filter(({ at }) => at <= endAt);
+  const chosen: Chosen = new Map();
+  const calls = namedCalls(sources);
+  for (const one of requestsAndAnswersOf(calls, activities)) chosen.set(one, 'value');
+  for (const one of factsOf(sources, calls)) chosen.set(one, 'fact');
+  addCauses(chosen);
+  const rivals = addRequests(chosen, activities);
+  const restarts = new Set(moments.filter(({ reason }) => reason === 'effect').map(({ event }) => event));
+  const isRestart = (one: Activity): boolean => one.words === 'starts' && restarts.has(one.sequence);
+  for (const one of activities.filter(isRestart)) if (chosen.get(one) !== 'fact') chosen.set(one, 'effect');
+  const steps = Map.groupBy(
+    activities.filter((one) => chosen.has(one)),
+    ({ sequence }) => sequence,
+  );
+  const told = [...steps.values()]
+    .filter((own) => own.some((one) => isTold(one) || isRestart(one) || chosen.get(one) === 'fact'))
+    .map((own) => momentOf(own, chosen, rivals));
+  const isKept = ({ event, node, mark }: Moment): boolean =>
+    event === null || !programs.nodes.has(node) || (mark === '*' && !told.some((one) => one.node === node));
+  const withLosses = (moment: Moment): Moment => {
+    const loss = programs.losses.find(
+      ({ at, node }) => moment.mark === '!' && at === moment.at && node === moment.node,
+    );
+    return loss === undefined ? moment : { ...moment, effects: [...moment.effects, `lost: ${loss.lost.join(', ')}`] };
+  };
+  return [...moments.filter(isKept).map(withLosses), ...told].sort((a, b) => a.at - b.at);
+}

@@ -1,0 +1,56 @@
+/** Follows the programs of a run through their promises and callbacks, in a window of its steps. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { Activity } from '../../../programs/causes/activity.ts';
+import type { Witness } from '../../../simulator/recorder.ts';
+import type { StepLog } from '../step-log.ts';
+import { windowRecords } from './step-watch.ts';
+
+export interface FollowedPrograms {
+  readonly nodes: ReadonlySet<NodeId>;
+  readonly activities: readonly Activity[];
+  readonly crashed: Activity | undefined;
+  /** What losses of power took from files. */
+  readonly losses: readonly { readonly at: Micros; readonly node: NodeId; readonly lost: readonly string[] }[];
+}
+
+export interface Window {
+  /** The steps of the run when it was not followed. */
+  readonly log: StepLog;
+  readonly first: number;
+  /** The last step that is needed. */
+  readonly last: number;
+}
+
+/** `execute` makes the run with a witness. Undefined if it then takes other steps, as it may if a program sees a tap. */
+export async function followPrograms(
+  nodes: ReadonlySet<NodeId>,
+  { log, first, last }: Window,
+  execute: (witness: Witness) => Promise<unknown>,
+): Promise<FollowedPrograms | undefined> {
+  const { Follower } = await import('../../../programs/causes/follower.ts');
+  const { tapPrograms } = await import('../../../programs/causes/taps.ts');
+  const follower = new Follower();
+  const losses: FollowedPrograms['losses'][number][] = [];
+  const progress = { isSame: true, isOver: false };
+  const ignore = (): void => {};
+  const witness: Witness = {
+    input: (sequence, at, node) => {
+      const isInWindow = sequence >= first && sequence <= first + windowRecords;
+      follower.stepBegins(isInWindow ? { sequence, at, node } : undefined);
+      const known = isInWindow ? log.step(sequence) : undefined;
+      if (sequence <= last && isInWindow) progress.isSame &&= known?.node === node && known.at === at;
+      progress.isOver ||= sequence >= last;
+    },
+    observed: ({ at, node, kind, data: { lost } }) => {
+      if (kind === 'world-killed' && Array.isArray(lost)) losses.push({ at, node, lost: lost.map(String) });
+    },
+    command: ignore,
+    fate: ignore,
+    hit: ignore,
+  };
+  const stop = tapPrograms(follower);
+  await execute(witness).finally(stop);
+  if (!progress.isSame || !progress.isOver) return undefined;
+  return { nodes, activities: follower.activities, crashed: follower.crashed, losses };
+}

@@ -1,0 +1,46 @@
+/** The lines that the programs of a run have logged. They are read from its observations once. */
+import { logKind } from '../kernel/program-texts.ts';
+import { isMap } from '../report/run-tables/reading.ts';
+import type { ProgramLog } from './api.ts';
+import type { Query } from './query.ts';
+import { eventUpTo, type ShownRun } from './shown-run.ts';
+
+type Line = ProgramLog['lines'][number];
+
+/** The latest lines are kept, up to so many characters. */
+const charactersMax = 32 * 1024 * 1024;
+const answerLinesMax = 5_000;
+const observationsPerBatch = 20_000;
+
+const logs = new WeakMap<ShownRun, Promise<{ readonly lines: readonly Line[]; readonly dropped: number }>>();
+
+async function read({ observations }: ShownRun): Promise<{ lines: Line[]; dropped: number }> {
+  const lines: Line[] = [];
+  let [count, characters, dropped] = [0, 0, 0];
+  for (const { at, node, sequence, value } of observations?.reader.records(true) ?? []) {
+    count += 1;
+    if (count % observationsPerBatch === 0) await new Promise((done) => setTimeout(done));
+    const [kind, data] = Array.isArray(value) ? (value as readonly unknown[]) : [];
+    if (kind !== logKind || !isMap(data)) continue;
+    const line = String(data['line']);
+    lines.push({ event: sequence, atUs: at, node, isError: data['stream'] === 'stderr', line });
+    characters += line.length + node.length;
+    if (characters <= charactersMax) continue;
+    const earlier = lines.splice(0, lines.length >> 2);
+    characters -= earlier.reduce((sum, one) => sum + one.line.length + one.node.length, 0);
+    dropped += earlier.length;
+  }
+  return { lines, dropped };
+}
+
+/** The last lines that match. */
+export async function answerLog(run: ShownRun, query: Query): Promise<ProgramLog> {
+  const [node, text] = [query.text('node'), query.text('text')?.toLowerCase() ?? ''];
+  const limit = query.number('limit', { max: answerLinesMax, otherwise: answerLinesMax });
+  if (!logs.has(run)) logs.set(run, read(run));
+  const { lines, dropped } = await logs.get(run)!;
+  const found = lines.filter((one) => (node ?? one.node) === one.node && one.line.toLowerCase().includes(text));
+  const shown = found.slice(Math.max(0, found.length - limit));
+  const earlier = found.length - shown.length;
+  return { lines: shown.map((one) => ({ ...one, event: eventUpTo(run.events, one.event) })), earlier, dropped };
+}

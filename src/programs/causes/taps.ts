@@ -1,0 +1,193 @@
+/**
+ * Connects a follower to machines, event loops and promises. The methods are wrapped only while `why` replays a run, so
+ * other runs pay nothing. No tap changes what a program can observe.
+ */
+import { promiseHooks } from 'node:v8';
+import type { ValueMap } from '../../kernel/codec.ts';
+import { bindings } from '../bindings/tables.ts';
+import { compiled } from '../bundle/compiled.ts';
+import { Connection } from '../machine/connection.ts';
+import { Drive } from '../machine/files/drive.ts';
+import { Machine } from '../machine/machine.ts';
+import { Tcp } from '../machine/tcp.ts';
+import { Udp } from '../machine/udp.ts';
+import { asyncFrames, promiseEvents } from '../runtime/isolate.ts';
+import { Loop } from '../runtime/loop.ts';
+import { NodeProcess } from '../runtime/node-process.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import type { Activity } from './activity.ts';
+import { wayOf, type Follower, type Wait } from './follower.ts';
+
+type Method = (...given: never[]) => unknown;
+type Stores = Map<unknown, unknown> & { disable(store: unknown): void };
+
+/**
+ * Node keeps the frame of `AsyncLocalStorage` with each timer, tick and request, and sets it before their callbacks. A
+ * mark stands in for the frame, and so says whose callback begins.
+ */
+class Mark {
+  readonly frame: Stores | undefined;
+  readonly wait: Wait | undefined;
+  readonly poster: Activity | undefined;
+
+  constructor(frame: unknown, wait: Wait | undefined, poster?: Activity) {
+    this.frame = frame as Stores | undefined;
+    this.wait = wait;
+    this.poster = poster;
+  }
+
+  has = (store: unknown): boolean => this.frame?.has(store) ?? false;
+  get = (store: unknown): unknown => this.frame?.get(store);
+  disable = (store: unknown): void => this.frame?.disable(store);
+
+  [Symbol.iterator](): Iterator<unknown> {
+    return (this.frame ?? [])[Symbol.iterator]();
+  }
+
+  /** A program may print a timer. */
+  [Symbol.for('nodejs.util.inspect.custom')](): unknown {
+    return this.frame;
+  }
+}
+
+class Taps {
+  readonly undo: (() => void)[] = [];
+
+  replace<Owner extends object, Name extends keyof Owner>(
+    owner: Owner,
+    name: Name,
+    make: (original: Owner[Name]) => Owner[Name],
+  ): void {
+    const original = owner[name];
+    Reflect.set(owner, name, make(original));
+    this.undo.push(() => void Reflect.set(owner, name, original));
+  }
+
+  /** Calls `note` before each call of a method. */
+  before<Name extends string, Owner extends Record<Name, Method>>(
+    owner: Owner,
+    name: Name,
+    note: (self: Owner, ...given: Parameters<Owner[Name]>) => unknown,
+  ): void {
+    const wrap = (original: Owner[Name]): Method =>
+      function (this: Owner, ...given: Parameters<Owner[Name]>): unknown {
+        note(this, ...given);
+        return Reflect.apply(original, this, given);
+      };
+    this.replace(owner, name, (original) => wrap(original) as Owner[Name]);
+  }
+}
+
+function tapCallbacks(taps: Taps, follower: Follower): void {
+  taps.replace(asyncFrames, 'current', (current) => () => {
+    const wait = follower.waits();
+    return wait === undefined ? current() : new Mark(current(), wait);
+  });
+  taps.replace(asyncFrames, 'set', (set) => (frame) => {
+    if (!(frame instanceof Mark)) return set(frame);
+    follower.callsBack(frame.wait, frame.poster);
+    set(frame.frame);
+  });
+  taps.replace(bindings, 'async_context_frame', () => ({ realm }: Runtime) => ({
+    getContinuationPreservedEmbedderData: realm.own(() => asyncFrames.current()),
+    setContinuationPreservedEmbedderData: realm.own((frame: unknown) => asyncFrames.set(frame)),
+  }));
+  const posted = (frame: unknown): Mark =>
+    frame instanceof Mark
+      ? new Mark(frame.frame, frame.wait, follower.current)
+      : new Mark(frame, undefined, follower.current);
+  taps.replace(
+    Loop.prototype,
+    'post',
+    (post) =>
+      function (this: Loop, call, frame = asyncFrames.current()): void {
+        post.call(this, call, posted(frame));
+      },
+  );
+}
+
+function tapNetwork(taps: Taps, follower: Follower): void {
+  /** Bytes leave at the end of a step. By connection and direction. */
+  const writers = new Map<string, Activity | undefined>();
+  const written = ({ route }: Connection): void =>
+    void writers.set(wayOf(route.name, !route.isClient), follower.current);
+  taps.before(Connection.prototype, 'write', (connection, bytes) => {
+    written(connection);
+    follower.writes(connection.route.peer, connection.route.name, bytes);
+  });
+  taps.before(Connection.prototype, 'end', written);
+  taps.before(Connection.prototype, 'read', ({ route }) => follower.reads(wayOf(route.name, route.isClient)));
+  taps.before(Tcp.prototype, 'send', (_, to, segment) => {
+    const writer = 'bytes' in segment ? writers.get(wayOf(segment.connection, segment.toClient)) : undefined;
+    follower.sends(to, segment, writer);
+  });
+  for (const stack of [Tcp.prototype, Udp.prototype] as { receive(from: string, message: ValueMap): void }[]) {
+    taps.before(stack, 'receive', (_, from, message) => {
+      if (from === follower.current?.node) follower.receivesOwn(message);
+    });
+  }
+  taps.before(Machine.prototype, 'issue', (_, command) => {
+    if (command.type !== 'send' || 'connection' in command.message) return follower.issues(command);
+    const { bytes } = command.message as ValueMap;
+    if (bytes instanceof Uint8Array) follower.writes(command.to, '', bytes);
+    follower.sends(command.to, command.message);
+  });
+}
+
+function tapFiles(taps: Taps, follower: Follower): void {
+  taps.before(Drive.prototype, 'call', () => Object.assign(follower.callsFiles() ?? {}, { isDone: true }));
+  taps.replace(
+    Drive.prototype,
+    'request',
+    (request) =>
+      function (this: Drive, work, done): void {
+        const deed = follower.callsFiles();
+        const finish: typeof done = (result) => {
+          if (deed !== undefined) deed.isDone = true;
+          done(result);
+        };
+        Reflect.apply(request, this, [work, finish]);
+      },
+  );
+}
+
+function tapPromises(taps: Taps, follower: Follower): void {
+  type Hook = (promise: object, parent?: object) => void;
+  const init: Hook = (promise, parent) => parent !== undefined && follower.awaits(promise, parent);
+  const before: Hook = (promise) => follower.reacts(promise);
+  const settled: Hook = (promise) => follower.settles(promise);
+  const stop = promiseHooks.createHook({ init, before, settled });
+  taps.undo.push(() => void stop());
+  // V8 has one hook of each kind, and a program may have set its own.
+  const both =
+    (ours: Hook | undefined, theirs: unknown): Hook =>
+    (promise, parent) => {
+      ours?.(promise, parent);
+      (theirs as Hook | undefined)?.(promise, parent);
+    };
+  const ordered = [init, before, undefined, settled];
+  taps.replace(promiseEvents, 'hooksOf', () => (hooks) => ordered.map((ours, index) => both(ours, hooks[index])));
+  taps.before(promiseEvents, 'deliver', (_, ...given) => follower.rejects(given.at(-1)));
+}
+
+/** Programs that start from now on are followed. Gives the function that ends it. */
+export function tapPrograms(follower: Follower): () => void {
+  const taps = new Taps();
+  taps.before(Machine.prototype, 'take', (_, input) => follower.takes(input));
+  let running: Runtime | undefined;
+  taps.before(NodeProcess.prototype, 'run', (process) => {
+    running = process;
+    follower.runs(compiled(process.program.bundle));
+  });
+  // Node keeps no frames until this is first read.
+  taps.before(Loop.prototype, 'start', () => running?.library.require('internal/async_context_frame')['enabled']);
+  taps.before(NodeProcess.prototype, 'uncaught', (_, error) => follower.fails(error));
+  taps.before(NodeProcess.prototype, 'exit', () => follower.fails(Symbol('exit')));
+  tapCallbacks(taps, follower);
+  tapNetwork(taps, follower);
+  tapFiles(taps, follower);
+  tapPromises(taps, follower);
+  return () => {
+    for (const undo of taps.undo.toReversed()) undo();
+  };
+}

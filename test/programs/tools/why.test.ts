@@ -1,0 +1,129 @@
+/** `why` follows a failure through promises, timers and callbacks, and leaves out what only ran beside it. */
+import { expect, test } from 'vitest';
+import { orreryHere } from '../../support/orrery-here.ts';
+import { folderWith } from '../../support/programs.ts';
+
+const checks = ', properties: ./checks.mts';
+const checksText = `import { always } from '${new URL('../../../src/index.ts', import.meta.url).href}';
+export const never = always('nothing is seen', { on: { seen: () => false } });`;
+
+/** The story on one line for each moment. It is told only if the followed run has the trace of the stored one. */
+async function storyOf(files: Readonly<Record<string, string>>): Promise<string[]> {
+  const names = Object.keys(files).map((file) => file.replace('.ts', ''));
+  const roles = names
+    .map((name) => `${name}: { program: ./${name}.ts${files[`${name}.ts`]!.includes("'seen'") ? checks : ''} }`)
+    .join(', ');
+  const nodes = names.map((name) => `${name}: 1`).join(', ');
+  const text = `name: s\ndraws: 3\nroles: { ${roles} }\nnodes: { ${nodes} }\nlimits: { virtualTime: 3s }\nexpect: [{ sometimes: program-log }]`;
+  const folder = folderWith({ ...files, 's.yaml': text, 'checks.mts': checksText });
+  await orreryHere(['run', 's.yaml', '--no-report', '--out', 'run'], { folder });
+  const { exitCode, stdout, stderr } = await orreryHere(['why', 'run', '--json'], { folder });
+  expect(exitCode, stderr).toBe(0);
+  type Moment = { node: string; mark: string; words: string; effects: string[] };
+  const { moments } = (JSON.parse(stdout) as { story: { moments: Moment[] } }).story;
+  return moments.map((one) => `${one.mark} ${one.node} ${one.words} → ${one.effects.join('; ')}`.trim());
+}
+
+const client = `const later = (ms, path) => setTimeout(() => fetch('http://server-00' + path, { method: 'PUT' }), ms);
+for (let index = 0; index < 12; index += 1) later(100 + 60 * index, '/noise/' + index);
+later(200, '/wait');
+later(600, '/open');
+`;
+
+const gate = (failure: string): string => `import { createServer } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
+const gate = Promise.withResolvers();
+createServer(async (request, response) => {
+  console.log('begins ' + request.url);
+  if (request.url === '/wait') {
+    const key = await gate.promise;
+    ${failure};
+  } else if (request.url === '/open') setTimeout(() => gate.resolve('wrong'), 150);
+  else await sleep(300).then(() => console.log('ends ' + request.url));
+  response.end();
+}).listen(80);
+`;
+
+test.each([
+  ['a crash', "throw new Error('the key is ' + key)", ''],
+  [
+    'a crash beside hooks',
+    'throw new Error(key)',
+    '',
+    "import { createHook } from 'node:async_hooks'; createHook({ init() {} }).enable();",
+  ],
+  ['an observation', "console.log(JSON.stringify({ kind: 'seen', key }))", 'seen key=wrong'],
+])(
+  '%s is traced to the request that waited, and to the one that settled its promise',
+  async (_, code, effect, more = '') => {
+    const story = await storyOf({ 'server.ts': gate(code) + more, 'client.ts': client });
+    const ofServer = story.filter((one) => one.includes('server-00 ') && !one.startsWith('client'));
+    expect(ofServer.filter((one) => one.includes('receives'))).toEqual([
+      expect.stringContaining('server-00 receives `PUT /wait` from client-00'),
+      expect.stringContaining('server-00 receives `PUT /open` from client-00'),
+    ]);
+    expect(ofServer.join('\n')).toContain('prints "begins /wait"');
+    expect(story.at(-1)).toMatch(/^\* server-00 timer set at server\.ts:9 fires, step \d+ resumes at server\.ts:7 →/u);
+    expect(story.at(-1)).toContain(effect);
+    expect(story.join('\n')).toContain('client-00 timer set at client.ts:1 fires');
+    expect(story.join('\n')).not.toContain('noise');
+  },
+);
+
+test('requests that end in one step are told apart', async () => {
+  const server = gate("throw new Error('late')").replace('await sleep(300)', 'await gate.promise');
+  const story = await storyOf({ 'server.ts': server, 'client.ts': client });
+  expect(story.join('\n')).toContain('`PUT /wait`');
+  expect(story.join('\n')).not.toContain('noise');
+});
+
+test('a value that an earlier step left in a promise leads to that step, and stores and timers print as ever', async () => {
+  const main = `import { AsyncLocalStorage } from 'node:async_hooks';
+const storage = new AsyncLocalStorage();
+let cached;
+setTimeout(() => { console.log('caches'); cached = Promise.resolve('stale'); }, 100);
+setTimeout(() => console.log('noise', setTimeout(() => {}, 1)), 200);
+storage.run('kept', () => setTimeout(async () => {
+  console.log(JSON.stringify({ kind: 'seen', value: await cached, store: storage.getStore() }));
+}, 300));
+`;
+  expect(await storyOf({ 'main.ts': main })).toEqual([
+    'main-00 timer set at main.ts:4 fires → prints "caches"',
+    expect.stringMatching(/^\* main-00 timer set at main\.ts:6 fires → seen (?=.*value=stale)(?=.*store=kept)/u),
+  ]);
+});
+
+test('a lost write shows the fsync that was still pending', async () => {
+  const store = `import { open, readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+const file = await open('data', 'a');
+createServer(async (request, response) => {
+  if (request.method === 'GET') return void response.end(await readFile('data', 'utf8'));
+  response.end();
+  await file.sync();
+  await file.write(request.url.split('/').pop());
+}).listen(80);
+`;
+  const folder = folderWith({
+    'store.ts': store,
+    's.yaml': `name: s
+draws: 3
+roles:
+  store:
+    program: ./store.ts
+    http: { port: 80, operations: { put: 'PUT /{key}/{value}', get: 'GET /{key}' } }
+nodes: { store: 1 }
+disk: { save: 200ms }
+operate:
+  - { at: 1s, node: store-00, name: put, input: { key: a, value: v1 } }
+  - { at: 2s, node: store-00, name: get, input: { key: a } }
+faults: [{ id: death, at: 1100ms, kill: { store: 1 }, restart: 100ms }]
+expect: [{ always: linearizable }]
+limits: { virtualTime: 3s }
+`,
+  });
+  const { stdout, stderr } = await orreryHere(['why', 's.yaml'], { folder });
+  const text = stdout.replaceAll(/\s+/gu, ' ');
+  expect(text, stderr).toContain('receives `PUT /a/v1` → answers `200 OK`; calls fsync at store.ts:7 (still pending)');
+  expect(text).toContain('but not what one step leaves in a variable or a file for another');
+});
