@@ -126,6 +126,11 @@ export const figures: readonly FigureSource[] = [
     byNameOnly: true,
     take: async (repeat) => (await import('./carried-training.ts')).carriedTrainingFigures(repeat),
   },
+  {
+    name: 'programs',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./programs.ts')).programFigures(repeat),
+  },
   { name: 'http-abuse', byNameOnly: true, take: async () => (await import('./abuse/measure.ts')).abuseFigures() },
   {
     name: 'explorer',

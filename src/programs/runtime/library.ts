@@ -4,6 +4,7 @@ import { bindings, modules } from '../bindings/tables.ts';
 import { completedBinding } from './binding.ts';
 import { librarySource, realBinding } from './internals.ts';
 import { withLateErrors } from './late-errors.ts';
+import { withLateImports } from './late-imports.ts';
 import { makePrimordials } from './primordials.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -84,7 +85,7 @@ export class Library {
     this.#modules.set(id, module);
     const text = id === 'internal/errors' ? withLateErrors(source) : source;
     const run = realm.compile(text, moduleParameters, `node:${id}`);
-    run(module.exports, require, module, process, this.#binding, this.#primordials);
+    run(module.exports, withLateImports(this.#runtime, id, require), module, process, this.#binding, this.#primordials);
     return module;
   }
 }
