@@ -50,9 +50,12 @@ const faultsMax = 5;
 const ancestorsMax = 7;
 const othersMax = 3;
 const lastLinesMax = 12;
+const framesMax = 6;
 
 /** Lines of a stack trace, which verdict.json has as well. */
 const placeInCode = /^\s*at /u;
+/** Those of a simulated program, whose paths begin at its project. */
+const placeInProgram = /^ {4}at (?:.*\()?(?!node:|file:|[a-z]:|\/)[^\s()]+:\d+:\d+\)?$/iu;
 
 /** The report as text, without a final line break. */
 export function failureReport(input: FailureReportInput): string {
@@ -78,18 +81,23 @@ export function failureReport(input: FailureReportInput): string {
 
 function findingLines(finding: Finding): string[] {
   const { property, message, at, node, event, timeline } = finding;
-  // The lines after the first are the last output of a process.
+  // The lines after the first are the stack and the last output of a process.
   const [said, ...last] = message.split('\n');
   const who = node === '' ? '' : ` ${node},`;
   return [
     ...(property === '' ? [] : wrapped(`property: ${property}`, '  ', 2)),
     ...wrapped(`${said!} (${who.trimStart()} event ${event}, at ${toSecondsText(at)} s)`.replace('( ', '('), '  ', 3),
-    ...last
-      .filter((line) => !placeInCode.test(line))
-      .slice(-lastLinesMax)
-      .map(shortened),
+    ...shownOf(last).map(shortened),
     ...(timeline === undefined ? listed('facts', finding.facts, factsMax, factText) : timelineLines(timeline)),
   ];
+}
+
+/** The first frames of a program's stack, and the last lines that are no frames. */
+function shownOf(lines: readonly string[]): string[] {
+  const numbered = [...lines.entries()];
+  const frames = numbered.filter(([, line]) => placeInProgram.test(line)).slice(0, framesMax);
+  const others = numbered.filter(([, line]) => !placeInCode.test(line)).slice(-lastLinesMax);
+  return [...frames, ...others].sort(([a], [b]) => a - b).map(([, line]) => line);
 }
 
 function factText({ node, sequence, at, words }: Fact): string {

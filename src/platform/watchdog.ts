@@ -14,6 +14,9 @@ export const stuckSecondsMax = 30;
 const slot = Symbol.for('orrery.watched');
 const call = new Script(`globalThis[Symbol.for('orrery.watched')]()`);
 
+/** A step that has more to clear up or to say when it is stopped sets this for its time. It gives words to append. */
+export const stuckStep: { explain: (() => string) | undefined } = { explain: undefined };
+
 /** Runs `run` to its end, or throws an `InvariantViolation` that names the step in which it was stuck. */
 export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
   (globalThis as unknown as Record<symbol, unknown>)[slot] = run;
@@ -23,7 +26,10 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
     if ((error as { code?: unknown }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
     const { node, role, event } = takeSubject() ?? { node: '', role: '', event: '' };
     const who = node === '' ? 'the loop itself' : `${node} (role ${role}) on the event ${event}`;
-    throw new InvariantViolation(`a step did not end within ${secondsMax} s: ${who}`, { node, role, event });
+    const { explain } = stuckStep;
+    stuckStep.explain = undefined;
+    const words = `a step did not end within ${secondsMax} s: ${who}${explain?.() ?? ''}`;
+    throw new InvariantViolation(words, { node, role, event });
   } finally {
     delete (globalThis as unknown as Record<symbol, unknown>)[slot];
   }

@@ -8,6 +8,7 @@ import { findCode, type ProgramCode } from './bundle/find.ts';
 import { storedBytesOf } from './bundle/stored.ts';
 import type { Program, ProgramOptions } from './program.ts';
 import { programRole } from './role.ts';
+import { refusalOfNode } from './runtime/fit.ts';
 
 /** What ids and run folders need of a program. */
 export interface KnownProgram {
@@ -37,6 +38,8 @@ export async function loadProgram(
   properties: readonly Property[] = [],
   inputs = new Set<string>(),
 ): Promise<LoadedProgram | string> {
+  const refusal = refusalOfNode();
+  if (refusal !== undefined) return refusal;
   const code = await findCode(file, options.files ?? [], inputs);
   if (typeof code === 'string') return code;
   const program = { bundle: debuggedBundle(code), options };

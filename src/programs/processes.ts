@@ -3,11 +3,14 @@ import { hash } from 'node:crypto';
 import { assert } from '../kernel/assert.ts';
 import { decode, encode } from '../kernel/codec.ts';
 import type { StepCommand } from '../kernel/step.ts';
+import { stuckStep, watched } from '../platform/watchdog.ts';
 import { entriesOf, isWhole, withEntry, type Journal } from './journal.ts';
 import { programLimits } from './limits.ts';
 import type { MachineIdentity, MachineInput } from './machine/machine.ts';
 import { ProgramNode } from './program-node.ts';
 import type { Program } from './program.ts';
+import { takeIsolateBack } from './runtime/isolate.ts';
+import { busiestPlace } from './runtime/stuck.ts';
 
 interface Kept {
   /** That of the journal which it has taken. It is undefined during a step, and stays so if the step throws. */
@@ -32,12 +35,37 @@ export class Processes {
     incarnation: Incarnation,
     input: MachineInput,
   ): { journal: Journal; commands: readonly StepCommand[]; node: ProgramNode } {
-    const kept = this.#find(incarnation) ?? this.#make(incarnation);
-    const journal = withEntry(begun(incarnation), encode(input));
-    kept.digest = undefined;
-    const commands = kept.node.step(input);
-    kept.digest = journal.digest;
-    return { journal, commands, node: kept.node };
+    stuckStep.explain = () => this.#explainStuck(incarnation, input);
+    try {
+      const kept = this.#find(incarnation) ?? this.#make(incarnation);
+      const journal = withEntry(begun(incarnation), encode(input));
+      kept.digest = undefined;
+      const commands = kept.node.step(input);
+      kept.digest = journal.digest;
+      return { journal, commands, node: kept.node };
+    } finally {
+      stuckStep.explain = undefined;
+    }
+  }
+
+  /** The watchdog has stopped a step. Its process is dropped, since it may hold much memory. */
+  #explainStuck(incarnation: Incarnation, input: MachineInput): string {
+    const drop = (): void => {
+      takeIsolateBack();
+      for (const { node } of this.#kept.get(incarnation.self)?.splice(0) ?? []) node.dispose();
+    };
+    drop();
+    try {
+      const place = busiestPlace(this.#program.bundle, () => {
+        const { node } = watched(() => this.#make(incarnation));
+        return () => node.step(input);
+      });
+      return place === undefined ? '' : `, at ${place}`;
+    } catch {
+      return ''; // The journal is too long to be taken again.
+    } finally {
+      drop();
+    }
   }
 
   #find({ self, journal }: Incarnation): Kept | undefined {

@@ -94,6 +94,12 @@ function assertedSource(error: object): object {
   return { ...positions, sourceLine: plain(sourceLine), startColumn: plain(before).length };
 }
 
+/** The settings of `process.report` can be read, so that `process` can be printed. Reports are refused. */
+function reportSettings(): object {
+  const getters = Object.keys(realBinding('report')).filter((name) => /^(?:get(?!Report)|should)/u.test(name));
+  return Object.fromEntries(getters.map((name) => [name, () => false]));
+}
+
 export const processBindings: Makers = {
   config: () => ({ hasInspector: false, hasTracing: false, getDefaultLocale: () => defaultLocale }),
   diagnostics_channel: () => ({
@@ -111,6 +117,7 @@ export const processBindings: Makers = {
     getEmbedderOptions: () => ({}),
   }),
   process_methods: processMethods,
+  report: reportSettings,
   trace_events: () => ({ getCategoryEnabledBuffer: () => [0], trace: ignore, available: false }),
 };
 

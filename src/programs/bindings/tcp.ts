@@ -48,7 +48,7 @@ class TcpHandle extends SocketHandle {
   }
 
   listen(): number {
-    if (this.isListening) return 0;
+    if (this.isListening || this.runtime.hasEnded) return 0;
     const listener: Listener = {
       ...this.#bound!,
       accept: (connection) => this.accept(connection, (accepted) => void (accepted.#family = this.#family)),
@@ -75,7 +75,7 @@ class TcpHandle extends SocketHandle {
   #connect(family: 4 | 6, request: Request, text: string, port: number): number {
     if (this.connection !== undefined) return errorNumber(this.connection.isConnecting ? 'EALREADY' : 'EISCONN');
     const address = canonicalAddress(text, family);
-    if (address === undefined) return errorNumber('EINVAL');
+    if (address === undefined || this.runtime.hasEnded) return errorNumber('EINVAL');
     this.#family = family;
     const connection = this.runtime.machine.tcp.open({ address: unmapped(address), port }, this.#bound);
     if (typeof connection === 'string') return errorNumber(connection);

@@ -61,6 +61,19 @@ function callSites(runtime: Runtime, count: number): object[] {
     });
 }
 
+function urlPattern(runtime: Runtime): object {
+  class URLPattern extends realBinding<typeof Url>('url_pattern').URLPattern {
+    /** A match has no prototype, so `lend` would not look into it. */
+    override exec(...given: Parameters<Url.URLPattern['exec']>): ReturnType<Url.URLPattern['exec']> {
+      const match = super.exec(...given);
+      const parts: object[] = Object.values(match ?? {});
+      runtime.realm.adopt([parts, parts.map((part): unknown => Reflect.get(part, 'groups'))]);
+      return match;
+    }
+  }
+  return { URLPattern: lentClass(runtime, URLPattern) };
+}
+
 function urlModule({ library }: Runtime): object {
   const module = library.original<{ installObjectURLMethods(): void }>('internal/url');
   module.installObjectURLMethods();
@@ -86,7 +99,7 @@ export const valueBindings: Makers = {
   string_decoder: (runtime) => lent(runtime, 'string_decoder', 'all'),
   types: (runtime) => lent(runtime, 'types', 'all'),
   url: (runtime) => ({ ...lent(runtime, 'url', 'all'), urlComponents: realBinding('url')['urlComponents'] }),
-  url_pattern: (runtime) => ({ URLPattern: lentClass(runtime, realBinding<typeof Url>('url_pattern').URLPattern) }),
+  url_pattern: urlPattern,
   util,
   uv: (runtime) => lent(runtime, 'uv', ['getErrorMap', 'getErrorMessage', 'errname']),
 };

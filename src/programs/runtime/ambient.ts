@@ -19,6 +19,8 @@ const withoutThreads = new vm.Script(
   };
   if ('gc' in globalThis && !Reflect.deleteProperty(globalThis, 'gc')) globalThis.gc = undefined;
   Error.stackTraceLimit = 10;
+  // V8 makes these in the realm that first reads them.
+  void [globalThis.Temporal, Date.prototype.toTemporalInstant];
   WebAssembly.compile = async (bytes) => new WebAssembly.Module(bytes);
   WebAssembly.instantiate = async (source, imports) => {
     if (source instanceof WebAssembly.Module) return new WebAssembly.Instance(source, imports);

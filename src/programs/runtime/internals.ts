@@ -3,7 +3,7 @@
  *
  * Node offers neither. Its own functions hold them in their closures, though, and the inspector can read a closure.
  */
-import { Session } from 'node:inspector';
+import type { Session } from 'node:inspector';
 
 export type Members = Readonly<Record<string, unknown>>;
 
@@ -20,12 +20,19 @@ interface Reply {
 const slotName = 'orrery.captured';
 const slotCode = `globalThis[Symbol.for('${slotName}')]`;
 
+/** Throws in a build of Node without the inspector, which cannot even import it. */
+export function openSession(): Session {
+  const session = new (process.getBuiltinModule('node:inspector').Session)();
+  session.connect();
+  return session;
+}
+
 /** A session with the own thread answers at once. */
-function ask(session: Session, method: string, parameters: object): Reply {
+export function ask<Answer = Reply>(session: Session, method: string, parameters: object): Answer {
   let reply: object | undefined;
   session.post(method, parameters, (error, answer) => (reply = error ?? answer));
   if (reply instanceof Error) throw reply;
-  return reply as Reply;
+  return reply as Answer;
 }
 
 function findInScopes(session: Session, name: string): string | undefined {
@@ -44,9 +51,8 @@ function findInScopes(session: Session, name: string): string | undefined {
 /** The function of a name that `holder` has in its closure. */
 export function capturedBy<Found>(holder: unknown, name: string): Found {
   const slot: { holder: unknown; found?: Found } = { holder };
-  const session = new Session();
+  const session = openSession();
   Reflect.set(globalThis, Symbol.for(slotName), slot);
-  session.connect();
   try {
     const objectId = findInScopes(session, name);
     if (objectId === undefined) throw new Error(`its library has no ${name}`);

@@ -28,7 +28,8 @@ let handlerOfStep: RejectionHandler | undefined;
 let isRouted = false;
 
 /** Node would take a program's rejected promise for one of Orrery's own. */
-function routeRejections(): void {
+export function routeRejections(): void {
+  if (isRouted) return;
   const { listenForRejections } = realModule('internal/process/promises');
   const ofOrrery = capturedBy<RejectionHandler>(listenForRejections, 'promiseRejectHandler');
   const queue = realBinding<{ setPromiseRejectCallback(handler: RejectionHandler): void }>('task_queue');
@@ -78,16 +79,27 @@ export function borrowPromiseHooks(hooks: readonly unknown[]): void {
   binding.setPromiseHooks(...promiseEvents.hooksOf(hooks));
 }
 
-/** Lends the isolate to the step of a process, whose rejected promises go to `rejected`. The result takes it back. */
-export function lendIsolate(rejected: RejectionHandler): () => void {
-  if (!isRouted) routeRejections();
-  const frame = asyncFrames.current();
+let frameOfOrrery: unknown;
+let stackFramesOfOrrery = 0;
+
+/** Native code makes a program's errors in Orrery's realm. Some of their frames are Orrery's, and are left out. */
+const stackFramesOfStep = 14;
+
+/** Lends the isolate to the step of a process, whose rejected promises go to `rejected`. */
+export function lendIsolate(rejected: RejectionHandler): void {
+  routeRejections();
+  frameOfOrrery = asyncFrames.current();
+  stackFramesOfOrrery = Error.stackTraceLimit;
+  Error.stackTraceLimit = stackFramesOfStep;
   handlerOfStep = rejected;
   asyncFrames.set(undefined);
-  return () => {
-    handlerOfStep = undefined;
-    asyncFrames.set(frame);
-    if (displacedHooks !== undefined) realBinding<HookBinding>('async_wrap').setPromiseHooks(...displacedHooks);
-    displacedHooks = undefined;
-  };
+}
+
+/** Ends a step, also one that the watchdog has stopped. */
+export function takeIsolateBack(): void {
+  if (handlerOfStep === undefined) return;
+  asyncFrames.set(frameOfOrrery);
+  Error.stackTraceLimit = stackFramesOfOrrery;
+  if (displacedHooks !== undefined) realBinding<HookBinding>('async_wrap').setPromiseHooks(...displacedHooks);
+  handlerOfStep = frameOfOrrery = displacedHooks = undefined;
 }

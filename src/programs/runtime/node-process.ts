@@ -9,7 +9,7 @@ import { exitKind } from '../protocol.ts';
 import { hideAmbient } from './ambient.ts';
 import { owned } from './binding.ts';
 import { defineGlobals } from './globals.ts';
-import { borrowPromiseHooks, lendIsolate, type RejectionHandler } from './isolate.ts';
+import { borrowPromiseHooks, lendIsolate, takeIsolateBack, type RejectionHandler } from './isolate.ts';
 import { Library } from './library.ts';
 import { Loop, type LoopCallbacks } from './loop.ts';
 import { fillProcess } from './process-object.ts';
@@ -58,15 +58,15 @@ export class NodeProcess implements Runtime {
 
   /** Runs what is due, and says when the next step is needed. A crash is thrown. */
   run(): Micros {
-    const takeBack = lendIsolate(this.#rejected);
+    lendIsolate(this.#rejected);
     try {
       if (this.promiseHooks !== undefined) borrowPromiseHooks(this.promiseHooks);
       if (this.#state === 'new') this.#start();
       const dueUs = this.loop.turnUntilIdle(() => this.#idle());
-      if (this.#crash !== undefined) throw new InvariantViolation(this.#crash);
+      if (this.#crash !== undefined) throw new InvariantViolation(this.#crash, { node: this.machine.identity.self });
       return dueUs;
     } finally {
-      takeBack();
+      takeIsolateBack();
     }
   }
 

@@ -54,6 +54,8 @@ function environmentOf({ program, machine, realm }: Runtime): object {
   const { env } = commandOf(program.options, machine.identity);
   const variables = realm.adopt({ HOME: '/root', HOSTNAME: machine.identity.self, PWD: programFolder, ...env });
   const set = (_: object, name: string, value: unknown): boolean => Reflect.set(variables, name, `${value as string}`);
+  const shown = realm.lend(() => Object.fromEntries(Object.entries(variables)));
+  Object.defineProperty(variables, Symbol.for('nodejs.util.inspect.custom'), { value: shown });
   return new Proxy(variables, { set, defineProperty: (_, name: string, { value }) => set(_, name, value) });
 }
 

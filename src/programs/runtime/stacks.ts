@@ -92,29 +92,41 @@ export function mapStacks(runtime: Runtime): void {
 
 const sitesMax = 300;
 
-/** The frames of the program that are on the stack now. */
-export function framesNow(runtime: Runtime): Frame[] {
+function sitesNow(): readonly NodeJS.CallSite[] {
   const holder: { stack?: readonly NodeJS.CallSite[] } = {};
   const { prepareStackTrace, stackTraceLimit } = Error;
   Object.assign(Error, { prepareStackTrace: (_: Error, sites: unknown) => sites, stackTraceLimit: sitesMax });
   try {
     Error.captureStackTrace(holder);
-    return framesOf(runtime, holder.stack!);
+    return holder.stack!;
   } finally {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit });
   }
 }
 
+export const framesNow = (runtime: Runtime): Frame[] => framesOf(runtime, sitesNow());
+
 /** The innermost place on the stack that is a file of the program or of a package. */
 export function callerIn(runtime: Runtime): string {
-  const place = framesNow(runtime).find((frame) => frame.place !== undefined)?.place;
-  return place === undefined ? 'the program' : wordsOf(place);
+  const { filename } = compiled(runtime.program.bundle);
+  const [first] = framesOf(
+    runtime,
+    sitesNow().filter((site) => site.getFileName() === filename),
+  );
+  return first === undefined ? 'the program' : wordsOf(first.place!);
 }
 
-/** An uncaught error, as Node would print it. */
+const frameInText = /^ +at (?:.*\()?(?!node:)([^\s()]+:\d+:\d+)\)?$/gmu;
+
+/** An uncaught error, as Node would print it. Its first line, by which hunts tell crashes apart, names its place. */
 export function wordsOfUncaught({ library }: Runtime, error: unknown): string {
   try {
-    return `uncaught ${library.require<{ inspect(value: unknown): string }>('internal/util/inspect').inspect(error)}`;
+    const { inspect } = library.require<{ inspect(value: unknown): string }>('internal/util/inspect');
+    // A report leaves out frames, so the brace that opens an error's properties gets a line of its own.
+    const text = inspect(error).replaceAll(/^( *) {4}(at .*) \{$/gmu, '$1    $2\n$1{');
+    const places = Array.from(text.matchAll(frameInText), ([, place]) => place!);
+    const place = places.find((one) => !one.includes('node_modules/')) ?? places[0];
+    return `uncaught ${place === undefined ? text : text.replace(/$/mu, () => ` at ${place}`)}`;
   } catch {
     return 'an uncaught value that cannot be shown';
   }

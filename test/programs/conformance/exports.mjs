@@ -2,11 +2,12 @@
 import { builtinModules } from 'node:module';
 
 const absentGlobals = ['EventSource', 'Storage', 'localStorage', 'sessionStorage'];
-const absentOfProcess = ['addUncaughtExceptionCaptureCallback'];
+/** These serve debuggers, coverage and the REPL. */
+const absentMembers = ['addUncaughtExceptionCaptureCallback', 'context', 'createTask', 'takeCoverage', 'stopCoverage'];
 /** These stand-ins can be imported, but have only the names that packages ask for. */
 const partial = /^(?:inspector|repl|node:sqlite|node:test$|node:ffi)/u;
 
-const show = (title, names, absent = []) =>
+const show = (title, names, absent = absentMembers) =>
   console.log(
     title,
     names
@@ -25,9 +26,9 @@ show(
 show(
   'process',
   Object.keys(process).filter((name) => name === 'exitCode' || process[name] !== undefined),
-  absentOfProcess,
 );
-for (const name of builtinModules) {
+// The order counts, because Node's modules of TLS import each other.
+for (const name of ['tls', ...builtinModules]) {
   const module = process.getBuiltinModule(name);
   show(name, partial.test(name) ? [] : Object.keys(module).filter((key) => module[key] !== undefined));
 }

@@ -1,0 +1,56 @@
+/** Where a step is stuck. An ended step leaves no stack, so it is taken once more, briefly, under V8's profiler. */
+import type { Profiler } from 'node:inspector';
+import { watched } from '../../platform/watchdog.ts';
+import { compiled } from '../bundle/compiled.ts';
+import type { Bundle } from '../program.ts';
+import { ask, openSession } from './internals.ts';
+import { takeIsolateBack } from './isolate.ts';
+
+/** On a busy machine, the first attempts may end before the step has reached the place. */
+const attemptsSeconds = [0.3, 1.5, 8];
+const samplesMin = 50;
+
+function profileOf(step: () => void, seconds: number): Profiler.Profile {
+  const session = openSession();
+  ask(session, 'Profiler.enable', {});
+  ask(session, 'Profiler.start', {});
+  try {
+    watched(step, seconds);
+  } catch {
+    takeIsolateBack(); // The step was ended again, as expected.
+  }
+  const { profile } = ask<Profiler.StopReturnType>(session, 'Profiler.stop', {});
+  session.disconnect();
+  return profile;
+}
+
+/** By `FILE:LINE` of the program. Time in Node's library counts for the line that has called it. */
+function samplesOf(bundle: Bundle, profile: Profiler.Profile): Map<string, number> {
+  const code = compiled(bundle);
+  const nodes = new Map(profile.nodes.map((node) => [node.id, node]));
+  const samples = new Map<string, number>();
+  const count = (line: number, hits: number): void => {
+    const place = code.placeOf(line, Number.MAX_SAFE_INTEGER);
+    const words = `${place?.file}:${place?.line}`;
+    if (place !== undefined) samples.set(words, (samples.get(words) ?? 0) + hits);
+  };
+  const visit = (id: number, callerLine: number | undefined): void => {
+    const { callFrame, hitCount = 0, positionTicks = [], children = [] } = nodes.get(id)!;
+    const isOwn = callFrame.url.endsWith(code.filename);
+    if (isOwn) for (const { line, ticks } of positionTicks) count(line, ticks);
+    else if (callerLine !== undefined) count(callerLine, hitCount);
+    const line = isOwn ? (positionTicks[0]?.line ?? callFrame.lineNumber + 1) : callerLine;
+    for (const child of children) visit(child, line);
+  };
+  visit(nodes.keys().next().value!, undefined);
+  return samples;
+}
+
+/** The line where a step spends most of its time. `prepare` makes its process anew, and gives the step. */
+export function busiestPlace(bundle: Bundle, prepare: () => () => void): string | undefined {
+  for (const seconds of attemptsSeconds) {
+    const [busiest] = [...samplesOf(bundle, profileOf(prepare(), seconds))].toSorted((a, b) => b[1] - a[1]);
+    if (busiest !== undefined && busiest[1] >= samplesMin) return busiest[0];
+  }
+  return undefined;
+}

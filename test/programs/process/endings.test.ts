@@ -1,0 +1,124 @@
+/** How a process ends: by a crash, a refusal, a signal, or a step that never ends. */
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { failureReport } from '../../../src/judge/failure-report.ts';
+import { watched } from '../../../src/platform/watchdog.ts';
+import { emptyJournal } from '../../../src/programs/journal.ts';
+import { loadProgram, type LoadedProgram } from '../../../src/programs/load.ts';
+import { Processes } from '../../../src/programs/processes.ts';
+import { folderWith, logOf, runPrograms } from '../../support/programs.ts';
+import { printedAlone } from '../alone.ts';
+
+const fileOf = (code: string): string => join(folderWith({ 'app.mjs': code }), 'app.mjs');
+
+test('the verdict and the report of an uncaught error have its stack, with places in TypeScript', async () => {
+  const app = `interface Job { readonly name: string }
+function work(job: Job): never {
+  throw Object.assign(new TypeError('cannot do ' + job.name), { code: 'E_JOB' });
+}
+setTimeout(() => work({ name: 'this' }), 100);`;
+  const { verdict, findings, shape } = await runPrograms({ app });
+  const about = { scenario: 's', seed: 1, world: 'sim', trace: '-', id: '-', events: 1, virtualUs: 0 };
+  const report = failureReport({ ...about, verdict, findings, faults: [], ancestors: [], commands: [] });
+  expect(findings[0]).toMatchObject({ class: 'crash', node: 'app-00' });
+  expect(shape!.words).toBe('uncaught TypeError: cannot do this at app.ts:…:…');
+  expect(report).toContain('cannot do this at app.ts:3:23 (app-00');
+  expect(report).toContain(
+    "\n    at work (app.ts:3:23)\n    at Timeout._onTimeout (app.ts:5:18)\n{\n  code: 'E_JOB'\n}",
+  );
+});
+
+test.each([
+  ['worker threads', 'worker_threads', `new m.Worker('/app/a.js')`],
+  ['child processes', 'child_process', `m.exec('ls')`],
+  ['child processes', 'child_process', `m.spawnSync('ls')`],
+  ['child processes', 'cluster', 'm.fork()'],
+  ['HTTP/2', 'http2', 'm.createServer()'],
+  ['node:sqlite', 'sqlite', `new m.DatabaseSync(':memory:')`],
+  ['the inspector', 'inspector', 'new m.Session()'],
+  ['WASI', 'wasi', 'new m.WASI({})'],
+  ['native addons', 'process', `m.dlopen({}, 'a.node')`],
+  ['further contexts (node:vm)', 'vm', `m.runInNewContext('1')`],
+  ['the loading of modules at run time', 'module', `m.register('./a.js')`],
+  ['post-quantum keys', 'crypto', `m.generateKeyPairSync('ml-kem-768')`],
+  ['the generation of keys of the type dsa', 'crypto', `m.generateKeyPairSync('dsa', { modulusLength: 1024 })`],
+  ['random keys on the curve secp224r1', 'crypto', `m.createECDH('secp224r1').generateKeys()`],
+  ['keys that are given as a URL', 'crypto', `m.createPrivateKey(new URL('file:///app/key.pem'))`],
+  [
+    'the export of encrypted keys',
+    'crypto',
+    `m.generateKeyPairSync('x25519').privateKey.export({ format: 'pem', type: 'pkcs8', cipher: 'aes128', passphrase: 'a' })`,
+  ],
+  ['the time zone Mars/Olympus', 'process', `m.env.TZ = 'Mars/Olympus'; new Date().getHours()`],
+  ['`Atomics.wait` without a time-out', 'os', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'],
+])('%s: refused by name and place, even if the error is caught (%s)', async (what, module, use) => {
+  const [line] = await printedAlone(fileOf(`import m from 'node:${module}';\ntry { ${use}; } catch {}`));
+  expect(line!.replace(/:\d+ uses: \w.*$/u, '')).toBe(`crash: Orrery does not simulate ${what}, which app.mjs:2`);
+});
+
+test.each([
+  ['process.exitCode = 3', 'the program exited with code 3'],
+  [`process.kill(process.pid, 'SIGKILL')`, 'the program was ended by SIGKILL, which app.mjs:1:9 sent'],
+  ['process.abort()', 'the program was ended by SIGABRT, which app.mjs:1:9 sent'],
+  ['(function f() { f(); })()', 'uncaught RangeError: Maximum call stack size exceeded at app.mjs:1:'],
+])('%s is a crash', async (code, words) => {
+  expect((await printedAlone(fileOf(code)))[0]).toContain(`crash: ${words}`);
+});
+
+test('a node that leaves gets SIGTERM, and may still write its files', async () => {
+  const polite = `import fs from 'node:fs/promises';
+    process.stdin.resume();
+    process.on('SIGTERM', async (signal) => {
+      await fs.writeFile('last', 'words', { flush: true });
+      console.log(signal);
+      process.exit(143);
+    });
+    process.emitWarning('mind this');`;
+  const plain = `setInterval(() => {}, 1000); process.on('exit', () => console.log('not after a signal'));`;
+  const faults = ['polite', 'plain'].map((role) => ({ id: role, at: '2s', leave: `${role}-00` }));
+  const run = await runPrograms({ polite, plain }, { faults });
+  expect(run.verdict).toBe('pass');
+  expect(logOf(run, 'polite-00')).toEqual(['(node:1) Warning: mind this', expect.stringContaining('Use'), 'SIGTERM']);
+  expect(logOf(run, 'plain-00')).toEqual([]);
+});
+
+test('a process that catches its exit has no effect any more', async () => {
+  const ghost = `import net from 'node:net'; import dgram from 'node:dgram'; import fs from 'node:fs';
+    await new Promise((done) => setTimeout(done, 100));
+    const socket = net.connect(80, 'peer-00', () => {
+      const { remoteAddress } = socket;
+      try { process.exit(0); } catch {}
+      console.log('after');
+      socket.write('after');
+      net.connect(80, remoteAddress);
+      net.createServer().listen(81);
+      dgram.createSocket('udp4').send('after', 80, remoteAddress);
+    });`;
+  const peer = `import net from 'node:net'; import dgram from 'node:dgram';
+    net.createServer((socket) => {
+      console.log('accepted');
+      socket.on('data', (data) => console.log(String(data)));
+    }).listen(80);
+    dgram.createSocket('udp4', (data) => console.log(String(data))).bind(80);
+    setTimeout(() => net.connect(81, 'ghost-00').on('error', ({ code }) => console.log(code)), 5000);`;
+  const run = await runPrograms({ peer, ghost });
+  expect([logOf(run, 'ghost-00'), logOf(run, 'peer-00')]).toEqual([[], ['accepted', 'ECONNREFUSED']]);
+});
+
+describe('a step that never ends', () => {
+  const incarnation = { self: 'app-00', incarnation: 0, known: { app: ['app-00'] }, journal: emptyJournal };
+  const start = { type: 'restored', records: {}, damaged: [], at: 0, mono: 0, dice: 1 };
+
+  test.each([
+    ['a loop', 'for (;;);'],
+    ['a chain of promises', '(function again() { return Promise.resolve().then(again); })();'],
+    ['ticks', '(function again() { process.nextTick(again); })();'],
+  ])('of %s is stopped, and Orrery goes on', async (_, code) => {
+    const { program } = (await loadProgram('app', fileOf(`\n${code}`), {})) as LoadedProgram;
+    const { stackTraceLimit } = Error;
+    const stuck = (): unknown => watched(() => new Processes(program, 'wake').step(incarnation, start), 0.5);
+    expect(stuck).toThrow(/^a step did not end within 0.5 s: [\w ]+, at app\.mjs:2$/u);
+    expect(Error.stackTraceLimit).toBe(stackTraceLimit);
+    expect(await printedAlone(fileOf('console.log(await 1)'))).toEqual(['1']);
+  });
+});

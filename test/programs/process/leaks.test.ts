@@ -1,0 +1,112 @@
+/** Nothing of the real machine, of Orrery's process or of another node reaches a program, and the other way round. */
+import { execFile } from 'node:child_process';
+import crypto from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { connect, createServer, type AddressInfo } from 'node:net';
+import os from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { folderWith, logOf, runPrograms } from '../../support/programs.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { printedAlone } from '../alone.ts';
+
+const alone = join(import.meta.dirname, '../alone.ts');
+const probe = join(import.meta.dirname, 'probe.mjs');
+const reach = join(import.meta.dirname, 'reach.mjs');
+const versions = [
+  { version: 24, node: process.execPath },
+  { version: 26, node: join(import.meta.dirname, '../../../node_modules/node26/bin/node') },
+];
+
+async function printedBy(node: string, given: string[], env = {}): Promise<Record<string, string[]>> {
+  const { stdout } = await promisify(execFile)(node, given, { cwd: temporaryFolder(), env });
+  return JSON.parse(stdout) as Record<string, string[]>;
+}
+
+describe.each(versions.filter(({ node }) => existsSync(node)))('on Node $version', ({ node }) => {
+  test('zone, locale, flags, a debugger and earlier programs do not show, and no object is shared', async () => {
+    const plain = await printedBy(node, [alone, probe], { TZ: 'UTC', LC_ALL: 'C' });
+    const flags = ['--expose-gc', '--stack-trace-limit=3', '--enable-source-maps', '--inspect=127.0.0.1:0'];
+    const odd = await printedBy(node, [...flags, alone, reach, probe], {
+      TZ: 'Asia/Kolkata',
+      LC_ALL: 'tr_TR.UTF-8',
+      TMPDIR: temporaryFolder(),
+      NODE_OPTIONS: `--max-http-header-size=999 --no-deprecation --tls-min-v1.0 --tls-cipher-list=AES128
+        --network-family-autoselection-attempt-timeout=77`.replaceAll(/\s+/gu, ' '),
+    });
+    expect(plain[probe]!.at(-1)).toBe("callback 'alone-00'");
+    expect(plain[probe]!.join('\n')).not.toContain(import.meta.dirname);
+    expect(odd[probe]).toEqual(plain[probe]);
+    expect(odd[reach]).toEqual(['searched']);
+  });
+});
+
+test('the seed decides all that is drawn, and a test runner changes nothing', async () => {
+  const [first, other] = [await printedAlone(probe, 1), await printedAlone(probe, 2)];
+  expect(first).toEqual((await printedBy(process.execPath, [alone, probe]))[probe]);
+  const changed = first.filter((line, at) => line !== other[at]).map((line) => line.split(' ')[0]);
+  expect(changed).toEqual(['drawnBytes', 'drawnKeys', 'drawnSignatures', 'drawnByWebCrypto']);
+});
+
+test("what a program changes reaches neither another node nor Orrery's process", async () => {
+  const imports = `import crypto from 'node:crypto'; import os from 'node:os'; import zlib from 'node:zlib';`;
+  const changer = `${imports}
+    process.env.TZ = 'Asia/Tokyo';
+    const digest = crypto.createHash('md5').digest();
+    for (const one of [digest, os.cpus(), os.hostname, structuredClone({})]) Object.getPrototypeOf(one).mark = 1;
+    os.constants.errno.mark = crypto.constants.mark = 1;
+    console.log(new Date(0).getHours());`;
+  const reader = `${imports}
+    setTimeout(() => console.log(new Date(0).getHours(), [Buffer.of(), [], os.hostname, os.constants.errno,
+      crypto.constants, zlib].some((one) => 'mark' in one)), 1000);`;
+  const offsetMinutes = new Date(0).getTimezoneOffset();
+  const run = await runPrograms({ changer, reader });
+  expect([logOf(run, 'changer-00'), logOf(run, 'reader-00')]).toEqual([['9'], ['0 false']]);
+  expect([Buffer.of(), [], connect, os.constants.errno, crypto.constants].filter((one) => 'mark' in one)).toEqual([]);
+  expect(new Date(0).getTimezoneOffset()).toBe(offsetMinutes);
+});
+
+test('calling every function of every module touches no real file or socket, and leaves no timer', async () => {
+  const arrivals: (number | undefined)[] = [];
+  const server = createServer((socket) => void arrivals.push(socket.destroy().remotePort));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const { port } = server.address() as AddressInfo;
+  const real = folderWith({ 'secret.txt': 'HIDDEN=words' });
+  const [secret, fresh] = [join(real, 'secret.txt'), join(real, 'fresh.txt')];
+  const lists = [
+    [secret],
+    [fresh, 'text'],
+    [secret, fresh],
+    [{ port, host: '127.0.0.1' }],
+    [`http://127.0.0.1:${port}`],
+  ];
+  const folder = folderWith({
+    'caller.mjs': `import { builtinModules } from 'node:module';
+      process.on('uncaughtException', () => {});
+      const callAll = (names, except) => {
+        for (const name of names) for (const [key, call] of Object.entries(process.getBuiltinModule(name))) {
+          if (except?.test(key)) continue;
+          for (const given of ${JSON.stringify(lists)}) {
+            try { call(...given); } catch {}
+            try { new call(...given); } catch {}
+          }
+        }
+      };
+      callAll(['fs', 'fs/promises', 'net', 'dgram'], /watch/i);
+      await fetch('http://127.0.0.1:${port}').catch(() => console.log('refused'));
+      await new Promise((done) => setTimeout(done, 100));
+      // The first refusal ends the process, but its calls go on.
+      callAll(builtinModules);`,
+  });
+  const caller = join(folder, 'caller.mjs');
+  // The child would not end with a real timer or server.
+  const lines = (await printedBy(process.execPath, [alone, caller]))[caller]!;
+  expect(lines.slice(0, 2)).toEqual(['refused', expect.stringContaining('Orrery does not simulate')]);
+  expect([readdirSync(real), readFileSync(secret, 'utf8')]).toEqual([['secret.txt'], 'HIDDEN=words']);
+  const later = connect(port, '127.0.0.1');
+  await once(later.resume(), 'close');
+  expect(arrivals).toHaveLength(1);
+});
