@@ -109,8 +109,11 @@ test.each([
 });
 
 test.each([
-  ["require('./' + ['b'][0]);", /Cannot find module '.\/b'\n.* write its name out, as in require\('.\/b'\)/u],
-  ["await import(['./b.js'][0]);", /Cannot find module '.\/b.js'\n.* write its name out/u],
+  [
+    "require('./' + ['b'][0]);",
+    /Cannot find module '.\/b' at main.js:1:1\n.* write its name out, as in require\('.\/b'\)/u,
+  ],
+  ["await import(['./b.js'][0]);", /Cannot find module '.\/b.js' at main.js:1:7\n.* write its name out/u],
   ["\nimport 'absent';", /^cannot be bundled: Could not resolve "absent" \(main.js:2\): run "npm install"/u],
   ['\nconst = 1;', /^cannot be bundled: .* \(main.js:2\)$/u],
 ])('%j says what to do', async (main, words) => {

@@ -122,7 +122,7 @@ export const processBindings: Makers = {
 };
 
 function globalConsole({ library, process, realm }: Runtime): object {
-  const console = library.require<Record<symbol, (process: object) => void>>('internal/console/global');
+  const console = library.original<Record<symbol, (process: object) => void>>('internal/console/global');
   const { kBindStreamsLazy } = library.require<Record<string, symbol>>('internal/console/constructor');
   console[kBindStreamsLazy!]!(process);
   // V8 has these for debuggers.
@@ -137,7 +137,7 @@ function debugLog({ library, process }: Runtime): object {
 }
 
 export const processModules: Makers = {
-  console: globalConsole,
+  'internal/console/global': globalConsole,
   'internal/util/debuglog': debugLog,
   process: ({ process }) => process,
 };

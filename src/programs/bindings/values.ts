@@ -66,8 +66,10 @@ function urlPattern(runtime: Runtime): object {
     /** A match has no prototype, so `lend` would not look into it. */
     override exec(...given: Parameters<Url.URLPattern['exec']>): ReturnType<Url.URLPattern['exec']> {
       const match = super.exec(...given);
-      const parts: object[] = Object.values(match ?? {});
-      runtime.realm.adopt([parts, parts.map((part): unknown => Reflect.get(part, 'groups'))]);
+      for (const part of Object.values(match ?? {}) as { groups?: object }[]) {
+        if (part.groups !== undefined) part.groups = { ...part.groups };
+        runtime.realm.adopt(part);
+      }
       return match;
     }
   }

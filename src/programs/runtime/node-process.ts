@@ -95,7 +95,7 @@ export class NodeProcess implements Runtime {
     const process: NodeJS.EventEmitter = this.process;
     if (process.listenerCount(name) > 0 && name !== 'SIGKILL' && name !== 'SIGABRT') {
       this.loop.post(() => process.emit(name, name, constants.signals[name as 'SIGTERM']), undefined);
-    } else if (this.#isLeaving) this.#exitWith(0);
+    } else if (this.#isLeaving && name === 'SIGTERM') this.#exitWith(0);
     else if (!harmlessSignals.has(name)) this.#end(`the program was ended by ${name}, which ${callerIn(this)} sent`);
     return !this.hasEnded;
   }

@@ -77,7 +77,7 @@ test('a node that leaves gets SIGTERM, and may still write its files', async () 
   const plain = `setInterval(() => {}, 1000); process.on('exit', () => console.log('not after a signal'));`;
   const faults = ['polite', 'plain'].map((role) => ({ id: role, at: '2s', leave: `${role}-00` }));
   const run = await runPrograms({ polite, plain }, { faults });
-  expect(run.verdict).toBe('pass');
+  expect(run.findings).toEqual([]);
   expect(logOf(run, 'polite-00')).toEqual(['(node:1) Warning: mind this', expect.stringContaining('Use'), 'SIGTERM']);
   expect(logOf(run, 'plain-00')).toEqual([]);
 });
