@@ -2,19 +2,19 @@
 import { kinds, type Inode } from './tree.ts';
 
 /** A failed system call. `code` is a name such as `ENOENT`. */
-export class FileError {
+export class FileError extends Error {
   readonly code: string;
   /** Set by a call that consists of several. */
   readonly syscall: string | undefined;
 
   constructor(code: string, syscall?: string) {
+    super(code);
     this.code = code;
     this.syscall = syscall;
   }
 }
 
 export function fail(code: string, syscall?: string): never {
-  // oxlint-disable-next-line typescript/only-throw-error -- Programs fail often, and a stack would cost time.
   throw new FileError(code, syscall);
 }
 
