@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { shellWord } from '../kernel/plain-words.ts';
-import { importedProgram, isProgramPath, withProgramFile } from './program-roles.ts';
+import { importedProgram } from './program-imports.ts';
+import { isProgramPath, withProgramFile } from './program-roles.ts';
 import { isSecret, type CopiedFile, type RoleCopies } from './stored-roles.ts';
 
 /** The folder of a run with the bundles. */
