@@ -98,7 +98,9 @@ const makerOf =
     const on = (parts.on ?? {}) as Readonly<Record<string, Check<unknown, Value>>>;
     const owner = `the property "${name}"`;
     const watchesCalls = Object.keys({ ...parts.called, ...parts.answered }).length > 0;
-    const protocols = 'protocol' in parts ? listOfProtocols(owner, parts.protocol ?? []) : [];
+    // An undefined `protocol` beside `on` is usually an import that failed.
+    const hasNone = parts.protocol === undefined && (watchesCalls || !('protocol' in parts));
+    const protocols = hasNone ? [] : listOfProtocols(owner, parts.protocol ?? []);
     checkDisjoint(owner, protocols, 'observation');
     const protocol = joined(protocols);
     const speaker = protocols.length === 0 ? 'the world' : `the protocol "${protocol.name}"`;
