@@ -34,8 +34,11 @@ export const httpWords = Schema.Struct({
   port: described(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 })), 'Where the program listens.'),
   headers: described(optional(Headers), 'Headers of all requests.'),
   operations: described(
-    Schema.Record(Schema.String, Schema.Union([Request, operationWords])),
-    'By name: a request such as `GET /items/{key}`, or a map.',
+    Schema.Record(
+      Schema.String,
+      described(Schema.Union([Request, operationWords]), 'Its `request`, or a map.'),
+    ).annotate({ entry: 'NAME' }),
+    'The operations by name.',
   ),
 });
 

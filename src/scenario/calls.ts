@@ -133,7 +133,11 @@ class CallReader {
     // A node whose operations all take secrets is called only on request.
     const isPlain = (name: string, role: string): boolean => !this.#operationsOf(role)[name]!.privateFields?.length;
     const nodes = named.length > 0 ? named : having(isPlain);
-    if (nodes.length === 0) this.#report(path, 'has nothing to call: no role of this scenario has `operations`');
+    const hasProgram = [...this.#context.vocabulary.roles.values()].some(({ isProgram }) => isProgram);
+    const remedy = hasProgram ? ': give a program the key `http`' : '';
+    if (nodes.length === 0) {
+      this.#report(path, `has nothing to call: no role of this scenario has \`operations\`${remedy}`);
+    }
     return nodes;
   }
 

@@ -105,8 +105,9 @@ function wrongWithProgram(program: SourceNode, roles: readonly string[]): readon
 
 /** The mistakes in the words of all programs. They are found before a program is bundled. */
 export function problemsOfPrograms(root: SourceNode): Problem[] {
-  const nodes = nodeAt(root, ['nodes']);
-  const roles = nodes?.kind === 'map' ? [...nodes.entries.keys()] : [];
+  // Shrinking may leave a role without nodes.
+  const lists = [nodeAt(root, ['nodes']), nodeAt(root, ['roles'])];
+  const roles = lists.flatMap((list) => (list?.kind === 'map' ? [...list.entries.keys()] : []));
   return programsIn(root).flatMap(([name, program]) =>
     wrongWithProgram(program, roles).map(({ path, message, nearest }) => ({
       ...placeOf(root, ['roles', name, ...path]),

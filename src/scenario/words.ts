@@ -80,8 +80,12 @@ function builtInWords(registry: Registry) {
     ),
     nodes: Schema.Struct(ofRoles).annotate({ title: 'role', description: 'The nodes of each role.' }),
     roles: optional(
-      Schema.Record(Schema.String, Schema.Union([Schema.String, programWords])).annotate({
-        description: 'Your own roles by name: the path of a role file, or an ordinary Node program.',
+      Schema.Record(
+        Schema.String,
+        described(Schema.Union([Schema.String, programWords]), 'The path of a role file, or a program.'),
+      ).annotate({
+        entry: 'NAME',
+        description: 'Your own roles by name: role files, and ordinary Node programs.',
       }),
     ),
     ...environmentWords,

@@ -1,7 +1,7 @@
 /** What a user types: the guide, the template, and a service that does not ship. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
@@ -110,4 +110,24 @@ test('an existing service is run, hunted, shrunk and mended', async () => {
   expect(await run('run small.yaml --no-report')).toMatch(/verdict=fail.*calls that matter/su);
   writeFileSync(join(folder, 'server.js'), flags['server.js'].replace('before !==', 'flags.get(name) !=='));
   expect(await run('hunt test/flags.yaml --seeds 1..10 --jobs 1')).toContain('hunt=clean');
+});
+
+test('the properties of a program judge a hunt, and stay with a run folder', async () => {
+  const folder = folderWith({
+    'app/dice.js': "console.log(JSON.stringify({ kind: 'thrown', eyes: Number(require('fs').readFileSync('eyes')) }));",
+    'app/eyes': '7',
+    'checks.mts': `import { always } from 'orrery';
+      export default [always('a die has six sides', { on: { thrown: ({ eyes }) => eyes <= 6 } })];`,
+    'dice.yaml': `name: dice
+roles: { die: { program: ./app/dice.js, files: [eyes], properties: ./checks.mts } }
+nodes: { die: 2 }
+expect: [{ sometimes: thrown }]`,
+  });
+  const run = (line: string): ReturnType<Orrery> => orreryIn(folder)(line.split(' '));
+  expect(await run('hunt dice.yaml --seeds 1..2 --jobs 1')).toContain('fail "a die has six sides"');
+  expect(await run('run dice.yaml --out failed --no-report')).toContain('verdict=fail');
+  writeFileSync(join(folder, 'app/eyes'), '6');
+  expect(await run('hunt dice.yaml --seeds 1..2 --jobs 1')).toContain('hunt=clean');
+  for (const name of ['app', 'checks.mts']) rmSync(join(folder, name), { recursive: true });
+  expect(await run('replay failed')).toMatch(/verdict=fail.*a die has six sides/su);
 });

@@ -107,3 +107,7 @@ test.each([
   const words = /unknown \w+ "countd": no program has that text .*`kinds`\); did you mean "counted"\?/u;
   expect(await problemsOf(fileOf('{ program: ./count.ts }', rest))).toMatch(words);
 });
+
+test('a workload without `http` is told about it', async () => {
+  expect(await problemsOf(fileOf('{ program: ./echo.ts }', 'workload: {}'))).toContain('give a program the key `http`');
+});

@@ -58,7 +58,7 @@ function valuesOf(json: JsonSchema): string[] {
   }
 }
 
-/** The keys directly under a schema. Maps by role have one entry, `ROLE`. */
+/** The keys directly under a schema. Maps by role have one entry, `ROLE`; other maps may name theirs as `entry`. */
 function childrenOf(ast: AST.AST): (readonly [string, AST.AST])[] {
   if (Object.hasOwn(links, AST.resolveIdentifier(ast) ?? '')) return [];
   if (ast._tag === 'Union') return [...new Map(ast.types.flatMap(childrenOf))];
@@ -66,6 +66,8 @@ function childrenOf(ast: AST.AST): (readonly [string, AST.AST])[] {
   // A range is text in a file, and a map only after decoding.
   if (ast._tag !== 'Objects' || AST.toEncoded(ast)._tag !== 'Objects') return [];
   if (AST.resolveTitle(ast) === 'role') return ast.propertySignatures.slice(0, 1).map(({ type }) => ['ROLE', type]);
+  const entry = ast.annotations?.['entry'];
+  if (typeof entry === 'string') return ast.indexSignatures.map(({ type }) => [entry, type]);
   return ast.propertySignatures.map(({ name, type }) => [String(name), type]);
 }
 
