@@ -30,7 +30,6 @@ test.skipIf(chromiumPath === undefined)('a log is shown as text, and leads to it
   expect(text).toContain('GET /add/0 HTTP/1.1\nHost: server-00');
   expect(text).toMatch(/lastLine .*→ read 0 for/u);
   expect(text).not.toContain('journal');
-  await page.screenshot({ path: '/tmp/x/tools-ui.png' });
   await page.getByLabel('Log of').selectOption('client-00');
   await expect.poll(() => lines.count(), patiently).toBe(0);
 
@@ -39,5 +38,4 @@ test.skipIf(chromiumPath === undefined)('a log is shown as text, and leads to it
   expect(await page.locator('.log > div > div:visible').allInnerTexts()).toEqual([
     expect.stringContaining('listening <b>now</b>'),
   ]);
-  await page.locator('.log').screenshot({ path: '/tmp/x/tools-report.png' });
 });

@@ -19,7 +19,7 @@ function optionsTable(): string {
 
 const refusalRows = refusals.map(({ one, other, reason, remedy }) => [one.label, other.label, reason, remedy]);
 
-export const combinationsPage = (): string => `# Combinations of learning options
+export const combinationsPage = (): string => `# Combinations of options
 
 <!-- \`npm run reference\` writes this page from tools/reference/learning-options.ts. -->
 
@@ -53,4 +53,16 @@ Only \`training\` takes [\`dataset: sites\`](../learning/data.md#data-that-stay-
 | \`scaffold\` | takes the share of sites that are asked for the share of samples, with a warning |
 | the adversary \`label-flip\` | fails to train where the trainer reads the data |
 | the adversary \`curious\` | measures nothing: it compares with the shards that it dealt |
+
+## Programs
+
+| with a [program](../guides/programs.md), this is refused | because | instead |
+|---|---|---|
+| the worlds \`memory\` and \`tcp\`, \`node\`, \`deploy\`, \`soak\` | its machine exists only in the simulator | start it with plain Node |
+| \`check\` | its states cannot be compared, nor its random numbers enumerated | \`hunt --search guided\` |
+| \`hunt --queue\` | workers may have other packages or another Node | give each machine its own \`--seeds\` |
+| \`hunt --mutate\` | it has no chart, and so no \`--coverage\` either | plant a bug in a copy |
+| \`wrap\` | adversaries work on a role's messages and state | give the misbehaving nodes another program or \`env\` |
+| \`carry\` | it expects the timing and resets of direct TCP | use \`network\` and \`link\` faults |
+| the simulator in a web page | a browser has no Node | use \`orrery ui\` |
 `;

@@ -59,10 +59,10 @@ test('--twice, --pure, a warm start, export and a study work', async () => {
   const warm = ['--seeds', '1..3', '--jobs', '1', '--set', 'warm={ until: 500ms, seed: 1 }'];
   expect((await orrery(['hunt', 'counter.yaml', ...warm], { folder })).stdout).toContain('runs=3 known=0 failed=0');
   const study =
-    'name: pauses\nscenario: ./counter.yaml\naxes:\n  pause: { path: roles.server.env.PAUSE_MS, values: [10, 5000] }\nseeds: 1..2\n';
+    'name: pauses\nabout: Pauses.\nmeasures: [passed]\nscenario: ./counter.yaml\naxes:\n  pause: { path: roles.server.env.PAUSE_MS, values: [1, 5000] }\nseeds: 1..2\n';
   writeFileSync(join(folder, 'pauses.yaml'), study);
   const { stdout, stderr } = await orrery(['study', 'pauses.yaml', '--jobs', '1'], { folder });
-  expect(stdout, stderr).toMatch(/runs=4 .*failed=2/u);
+  expect(stdout + stderr).toMatch(/pause=1: passed 1 .*\npause=5000: passed 0 /u);
 });
 
 test('--watch runs again after an edit of an imported file, also of one that could not be bundled', async () => {

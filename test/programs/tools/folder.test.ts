@@ -132,6 +132,7 @@ test.each([
   ['exists only in the simulator', ['deploy', 'counter.yaml', '--target', 'compose', '--out', 'out']],
   ['the workers of a queue do not run', ['deploy', 'counter.yaml', '--target', 'kubernetes-job', '--out', 'out']],
   ['hunt without a queue', ['hunt', 'counter.yaml', '--queue', 'pglite:queue']],
+  ['use `orrery hunt --search guided`', ['check', 'counter.yaml']],
   ['a program has none', ['hunt', 'counter.yaml', '--mutate', 'server']],
   ['a role of their own', ['run', 'counter.yaml', '--set', 'wrap={ server: { count: 1, as: silence } }']],
 ])('what cannot work is refused with "%s": %j', async (words, command) => {

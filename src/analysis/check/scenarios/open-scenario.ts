@@ -96,6 +96,11 @@ export async function openScenario(request: ScenarioRequest): Promise<OpenScenar
 }
 
 function unfitness({ scenario: { nodes, calls }, registry }: LoadedScenario): string | undefined {
+  const program = Object.keys(nodes).find((role) => registry.roles.get(role)?.isProgram === true);
+  if (program !== undefined) {
+    const reason = 'whose states cannot be compared and whose random numbers cannot be enumerated';
+    return `${program} is a program, ${reason}: use \`orrery hunt --search guided\``;
+  }
   const count = Object.values(nodes).flat().length;
   if (count > nodesMax) return `it has ${count} nodes, and a check takes ${nodesMax}: give --set nodes.ROLE=3`;
   const hosted = Object.keys(nodes).find((role) => registry.roles.get(role)?.hostedOperations !== undefined);
