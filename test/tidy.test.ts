@@ -115,13 +115,20 @@ test('every file of src is reached from the command line, and every file of the 
 });
 
 test('dependencies are pinned, explained and locked without a registry', () => {
-  const manifests = ['package.json', 'test/node26/package.json', 'tools/api-reference/package.json'];
+  const manifests = [
+    'package.json',
+    'test/node26/package.json',
+    'tools/api-reference/package.json',
+    'test/programs/packages/package.json',
+  ];
   const names = manifests.flatMap((file) => [...dependenciesOf(JSON.parse(readText(file)) as Manifest).keys()]);
   const reasons = 'docs/dependencies.md';
   expectNone([
     ...manifests.flatMap((file) => checkPins(file, readText(file))),
     ...checkExplanations(new Set(names), reasons, readText(reasons)),
-    ...checkLock('package-lock.json', readText('package-lock.json')),
+    ...['package-lock.json', 'test/programs/packages/package-lock.json'].flatMap((file) =>
+      checkLock(file, readText(file)),
+    ),
   ]);
 });
 

@@ -6,7 +6,7 @@ export const root = resolve(import.meta.dirname, '../..');
 
 /** Paths from the root, with slashes on every system. */
 export function testFiles(): string[] {
-  return globSync('test/**/*.test.ts', { cwd: root })
+  return globSync('test/**/*.test.ts', { cwd: root, exclude: ['**/node_modules'] })
     .map((file) => file.replaceAll(sep, '/'))
     .sort();
 }

@@ -59,6 +59,11 @@ export const figures: readonly FigureSource[] = [
   },
   { name: 'market-study', byNameOnly: true, take: async () => (await import('./market.ts')).marketStudyFigures() },
   { name: 'chat', take: async (repeat) => (await import('./chat.ts')).chatFigures(repeat) },
+  {
+    name: 'libp2p-programs',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./libp2p-programs.ts')).libp2pProgramFigures(repeat),
+  },
   { name: 'mixnet', take: async (repeat) => (await import('./mixnet.ts')).mixnetFigures(repeat) },
   { name: 'consensus', take: async () => (await import('./consensus.ts')).consensusFigures() },
   {

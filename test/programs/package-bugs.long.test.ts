@@ -1,0 +1,39 @@
+/** The bugs of docs/guides/package-bugs.md: each fails simulated and over real sockets, and its twin passes in both. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { runScenario } from '../../src/testing/testing.ts';
+import { installPackages, packagesFolder } from '../support/published-packages.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+import { bugs, runForReal } from './packages/for-real.ts';
+
+beforeAll(installPackages);
+
+/** A machine that stalls for seconds lets a package's own timers hide its bug. */
+const realAttemptsMax = 5;
+
+test('the page lists these bugs', () => {
+  const page = readFileSync(join(repositoryRoot, 'docs/guides/package-bugs.md'), 'utf8');
+  expect(page.match(/(?<=^\| `)[a-z-]+/gmu)).toEqual(Object.keys(bugs));
+});
+
+describe.each(Object.entries(bugs))('%s', (name, bug) => {
+  const file = join(packagesFolder, 'bugs', `${name}.yaml`);
+
+  test('fails simulated, and its twin passes', async () => {
+    const { verdict, findings } = await runScenario(file);
+    expect(verdict).toBe('crash');
+    expect(findings[0]!.message).toContain(bug.error);
+    const twin = await runScenario(file, { set: { [`roles.${bug.mended}.env.TWIN`]: 'yes' } });
+    expect([twin.verdict, twin.findings]).toEqual(['pass', []]);
+  });
+
+  test('fails over real sockets, and its twin passes', async () => {
+    let outcome = 'recovered';
+    for (let attempt = 0; attempt < realAttemptsMax && outcome === 'recovered'; attempt += 1) {
+      outcome = await runForReal(bug, false);
+    }
+    expect(outcome).toContain(bug.error);
+    expect(await runForReal(bug, true)).toBe('recovered');
+  });
+});

@@ -1,0 +1,78 @@
+/** Published packages run unmodified: alone as under real Node, and as networks under faults. */
+import { execFile } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { runScenario } from '../../src/testing/testing.ts';
+import { orrery, secondNode, verdictLineOf } from '../end-to-end/orrery-process.ts';
+import { installPackages, packagesFolder } from '../support/published-packages.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+
+beforeAll(installPackages);
+
+const jobsFolder = join(packagesFolder, 'jobs');
+const jobs = readdirSync(jobsFolder);
+const networkOf = (name: string): string => join(packagesFolder, 'networks', `${name}.yaml`);
+const versions = [
+  { version: 24, node: process.execPath },
+  ...(secondNode === undefined ? [] : [{ version: 26, node: secondNode }]),
+];
+
+async function outputOf(node: string, given: string[], cwd: string): Promise<string> {
+  return (await promisify(execFile)(node, given, { cwd, env: { TZ: 'UTC', LC_ALL: 'en_US.UTF-8' } })).stdout;
+}
+
+describe.each(versions)('on Node $version', ({ node }) => {
+  let simulated: Promise<string> | undefined;
+
+  test.each(jobs)('%s prints the same as over real sockets', async (name) => {
+    simulated ??= outputOf(node, [join(import.meta.dirname, 'alone.ts'), ...jobs], jobsFolder);
+    const real = (await outputOf(node, [join(jobsFolder, name)], temporaryFolder())).split('\n').slice(0, -1);
+    expect(real.length).toBeGreaterThan(4);
+    expect(JSON.parse(await simulated)[name]).toEqual(real);
+  });
+});
+
+async function verdictOfCommand(name: string, node: string, ...flags: string[]): Promise<Record<string, string>> {
+  const { stdout, stderr } = await orrery(['run', networkOf(name), ...flags], { folder: temporaryFolder(), node });
+  expect(stdout, stderr).toContain('verdict=pass');
+  return verdictLineOf(stdout);
+}
+
+/** How many nodes report a result, and the count in each. */
+const networks = [
+  { name: 'shop', nodes: 2, count: 30 },
+  { name: 'feed', nodes: 3, count: 100 },
+  { name: 'chat', nodes: 3, count: 60 },
+  { name: 'yjs', nodes: 4, count: 120 },
+  { name: 'kad-dht', nodes: 5, count: 5 },
+];
+
+test.each(networks)('$name does its job under faults, and a second process repeats it', async (network) => {
+  const { findings, observations, trace } = await runScenario(networkOf(network.name), { records: ['result'] });
+  expect(findings).toEqual([]);
+  const results = observations.map(({ data }) => data);
+  expect(results).toEqual(Array.from({ length: network.nodes }, () => ({ ...results[0], count: network.count })));
+  expect(await verdictOfCommand(network.name, process.execPath)).toMatchObject({ trace });
+});
+
+// The benchmark `libp2p-programs` has all sixteen peers.
+test('eight peers of gossipsub lose each other and recover, and a second process repeats it', async () => {
+  const { findings, observations, trace } = await runScenario(networkOf('gossipsub'), {
+    records: ['status'],
+    set: { 'nodes.peer': 8 },
+  });
+  expect(findings).toEqual([]);
+  const silent = observations.map(({ at, node, data }) => ({ at, node, count: (data['silent'] as string[]).length }));
+  const cutOff = silent.findLast(({ at, node }) => node === 'peer-00' && at < 40_000_000)!;
+  expect(cutOff.count).toBeGreaterThanOrEqual(3);
+  expect(new Set(silent.filter(({ at }) => at >= 70_000_000).map(({ node }) => node)).size).toBe(8);
+  expect(await verdictOfCommand('gossipsub', process.execPath, '--set', 'nodes.peer=8')).toMatchObject({ trace });
+});
+
+test.skipIf(secondNode === undefined)('networks also pass on Node 26 (needs Node 26)', async () => {
+  for (const scenario of ['shop', 'chat', 'yjs', 'kad-dht']) {
+    expect(await verdictOfCommand(scenario, secondNode!)).toMatchObject({ scenario });
+  }
+});

@@ -1,0 +1,12 @@
+name: socket-io-lost-ack
+about: A connection is reset during calls. In version 4.7.4 of the client, their promises never settle.
+draws: 3
+roles:
+  server: { program: ./socket-io/server.mjs }
+  client: { program: ./socket-io/client.mjs }
+nodes: { server: 1, client: 1 }
+faults:
+  - { id: reset, at: 3s, for: 250ms, link: { from: all, to: all, break: 100% } }
+expect:
+  - eventually: recovered
+limits: { virtualTime: 20s }
