@@ -1,0 +1,46 @@
+/** Orrery's own libp2p transport as a simulated program: it passes, and the stall that a soak once met is found. */
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { runScenario } from '../../../src/testing/testing.ts';
+import { orrery } from '../../end-to-end/orrery-process.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { repositoryRoot } from '../../tidy/sources.ts';
+import { talkAgain } from './properties.ts';
+
+const here = 'test/programs/own-transport';
+const fix = '    peerStore: { maxAddressAge: Infinity, maxPeerAge: Infinity },\n';
+
+/** A whole day takes minutes, so only `--all` has it. */
+const [span, set] =
+  process.env['ORRERY_TEST_ALL'] === undefined
+    ? ['half an hour', { 'limits.virtualTime': '30m', 'chaos.until': '25m', 'chaos.strikes': 8 }]
+    : ['a day', {}];
+
+test(`the transport keeps its promises for ${span} under faults`, async () => {
+  const run = await runScenario(join(repositoryRoot, here, 'day.yaml'), { set, records: ['blob-fetched'] });
+  expect([run.verdict, run.findings]).toEqual(['pass', []]);
+  expect(run.observations).not.toEqual([]);
+  expect(run.sometimes['link-down']).toBeGreaterThan(0);
+});
+
+/** A copy of the project in which libp2p lets addresses expire, as it does by default. */
+function projectWithoutFix(): string {
+  const folder = temporaryFolder();
+  for (const path of ['package.json', 'src', here]) {
+    cpSync(join(repositoryRoot, path), join(folder, path), { recursive: true });
+  }
+  symlinkSync(join(repositoryRoot, 'node_modules'), join(folder, 'node_modules'));
+  const file = join(folder, 'src/live/node/transport/libp2p-node.ts');
+  const text = readFileSync(file, 'utf8');
+  expect(text).toContain(fix);
+  writeFileSync(file, text.replace(fix, ''));
+  return folder;
+}
+
+test('without its fix, a hunt finds that it stalls after an hour', async () => {
+  const words = `hunt ${here}/unrestarted.yaml --seeds 1..3 --first --jobs 1 --run-seconds 1200 --quiet`;
+  const { exitCode, stdout, stderr } = await orrery(words.split(' '), { folder: projectWithoutFix() });
+  expect(exitCode, stdout + stderr).toBe(20);
+  expect(stdout).toContain(`fail "${talkAgain.name}"`);
+});
