@@ -1,5 +1,6 @@
 /** The inputs of one incarnation of a program. Giving them to a new process makes the same process again. */
 import { hash } from 'node:crypto';
+import { decode, encode } from '../kernel/codec.ts';
 import { programLimits } from './limits.ts';
 
 /** Entries are canonical bytes. They lie in pages, so that adding one copies little. */
@@ -7,7 +8,8 @@ export type Journal = {
   /** Names all inputs so far, also those that were not kept. */
   readonly digest: string;
   readonly sizeBytes: number;
-  readonly pages: readonly (readonly Uint8Array[])[];
+  /** Each is the canonical bytes of a list of entries. */
+  readonly pages: readonly Uint8Array[];
   readonly lastPage: readonly Uint8Array[];
 };
 
@@ -23,7 +25,11 @@ export function withEntry(journal: Journal, entry: Uint8Array): Journal {
   const { pages, lastPage } = journal;
   if (sizeBytes > programLimits.journalBytesMax) return { ...emptyJournal, digest, sizeBytes };
   if (lastPage.length < pageEntries) return { digest, sizeBytes, pages, lastPage: [...lastPage, entry] };
-  return { digest, sizeBytes, pages: [...pages, lastPage], lastPage: [entry] };
+  // Without the copy, the journal would keep the encoder's chunks alive, with the bytes of all other nodes.
+  return { digest, sizeBytes, pages: [...pages, encode(lastPage).slice()], lastPage: [entry] };
 }
 
-export const entriesOf = ({ pages, lastPage }: Journal): Uint8Array[] => [...pages.flat(), ...lastPage];
+export const entriesOf = ({ pages, lastPage }: Journal): Uint8Array[] => [
+  ...pages.flatMap((page) => decode(page) as Uint8Array[]),
+  ...lastPage,
+];
