@@ -41,7 +41,7 @@ export const exitKind = 'program-exited';
 
 /** The lines of the log among the commands of a step. */
 export const linesIn = (commands: readonly StepCommand[]): string[] =>
-  commands.flatMap((one) => (one.type === 'record' && one.kind === logKind ? (one.data['line'] as string) : []));
+  commands.flatMap((one) => (one.type === 'record' && one.kind === logKind ? String(one.data['line']) : []));
 
 /** Whether only Orrery may observe a kind. */
 export const isReservedKind = (kind: string): boolean => kind.startsWith('world-') || kind.startsWith('program-');
