@@ -1,11 +1,12 @@
 /** What programs print and send, as people read it and as a search compares it. */
 import type { ValueMap } from './codec.ts';
-import { counted } from './plain-words.ts';
+import { abridged, counted } from './plain-words.ts';
 
 /** The observation of a line that a program has logged. */
 export const logKind = 'program-log';
 
-const headBytes = 512;
+export const headBytes = 512;
+const gistLettersMax = 60;
 const requestPattern = /^([A-Z]{3,9} \S+) HTTP\/1\.[01]\r\n/u;
 const statusPattern = /^HTTP\/1\.[01] (\d{3}[^\r]*)\r\n/u;
 const decoder = new TextDecoder();
@@ -33,14 +34,19 @@ export function payloadText(bytes: Uint8Array): string | undefined {
 export const requestIn = (bytes: Uint8Array): string | undefined =>
   requestPattern.exec(decoder.decode(bytes.subarray(0, headBytes)))?.[1];
 
-/** Bytes in one line: the first line and the body of HTTP, the beginning of a text, or else their number. */
-export function payloadWords(bytes: Uint8Array): string {
-  const head = decoder.decode(bytes.subarray(0, headBytes));
+/** The first line and the body of HTTP, or the beginning of a text. */
+function gistOf(head: string): string | undefined {
   const first = (requestPattern.exec(head) ?? statusPattern.exec(head))?.[1];
-  if (first === undefined) return isReadable(head) ? oneLine(head) : counted(bytes.length, 'byte');
+  if (first === undefined) return isReadable(head) ? oneLine(head) : undefined;
   const [fields = '', body = ''] = head.split('\r\n\r\n');
   const content = /^transfer-encoding: chunked/imu.test(fields) ? (body.split('\r\n')[1] ?? '') : body;
   return `${first} ${isReadable(content) ? oneLine(content) : ''}`.trimEnd();
+}
+
+/** Bytes in a few quoted words, or else their number. `bytes` need only be the first `headBytes` of them. */
+export function payloadWords(bytes: Uint8Array, length: number = bytes.length): string {
+  const gist = gistOf(decoder.decode(bytes.subarray(0, headBytes)));
+  return gist ? `\`${abridged(gist, gistLettersMax)}\`` : counted(length, 'byte');
 }
 
 const oneLine = (text: string): string => text.replaceAll(/[\s\p{Cc}\uFFFD]+/gu, ' ').trim();

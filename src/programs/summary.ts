@@ -36,7 +36,7 @@ export function summaryAfter(
   for (const command of commands) {
     if (command.type === 'save' && command.ticket !== cachedTicket) pendingSyncs += 1;
     if (command.type !== 'record') continue;
-    if (command.kind === logKind) lastLine = command.data['line'] as string;
+    if (command.kind === logKind) lastLine = String(command.data['line']);
     else observed = withLatest(observed, command);
   }
   const hasCounts = openHandles === before.openHandles && pendingSyncs === before.pendingSyncs;

@@ -9,6 +9,7 @@ import { valueText } from '../../judge/first-difference.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import { abridged, printable } from '../../kernel/plain-words.ts';
+import { logKind, payloadOf, payloadWords } from '../../kernel/program-texts.ts';
 import { computedTimerOf } from '../../kernel/timer-names.ts';
 import type { Registry } from '../../scenario/registry.ts';
 
@@ -67,6 +68,8 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
   const { type } = event;
   if ('message' in event) {
     const message = event['message'] as ValueMap;
+    const bytes = payloadOf(message);
+    if (bytes !== undefined) return short(`${payloadWords(bytes)} from ${String(event['from'])}`);
     let words = type;
     for (const field in message) {
       if (isKey(field, message[field], fields)) words += ` ${field}=${String(message[field])}`;
@@ -124,6 +127,7 @@ export function observationWords(kind: string, data: Readonly<Record<string, Val
   if (kind === calledKind) {
     return short(`call ${String(data['call'])}: ${String(data['name'])} ${bareText(data['input'])}`);
   }
+  if (kind === logKind) return short(`prints "${String(data['line'])}"`);
   if (kind === endedKind) {
     const { call, outcome, reason, result } = data;
     return short(`${String(call)} ${String(outcome)}: ${bareText(reason ?? result)}`);

@@ -12,8 +12,8 @@ export interface StepPlace {
 export type Deed =
   | { readonly type: 'record'; readonly kind: string; readonly data: ValueMap }
   | { readonly type: 'answer'; readonly call: string }
-  /** `to` is undefined on the loopback. */
-  | { readonly type: 'write'; readonly to: NodeId | undefined; readonly way: string; readonly words: string }
+  /** The writes in a row to one connection. `to` is undefined on the loopback. */
+  | { readonly type: 'write'; readonly to: NodeId | undefined; readonly way: string; head: Uint8Array; length: number }
   | { readonly type: 'file'; readonly words: string; isDone: boolean };
 
 /** An HTTP request that a program has received. */

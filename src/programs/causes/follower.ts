@@ -3,9 +3,10 @@
  * happens.
  */
 import { hash } from 'node:crypto';
+import { concatBytes } from '../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { payloadWords, requestIn } from '../../kernel/program-texts.ts';
+import { headBytes, payloadWords, requestIn } from '../../kernel/program-texts.ts';
 import type { StepCommand } from '../../kernel/step.ts';
 import type { CompiledBundle } from '../bundle/compiled.ts';
 import type { MachineInput } from '../machine/machine.ts';
@@ -42,7 +43,7 @@ function receiving({ kind, bytes }: ValueMap, from: NodeId | undefined, { sequen
   }
   const target = requestIn(bytes)?.split(' ')[1];
   return {
-    words: `receives \`${payloadWords(bytes)}\`${from === undefined ? '' : ` from ${from}`}`,
+    words: `receives ${payloadWords(bytes)}${from === undefined ? '' : ` from ${from}`}`,
     isNotable: true,
     ...(target !== undefined && { request: { target, sequence } }),
   };
@@ -125,14 +126,19 @@ export class Follower {
     if (sender !== undefined) this.#senders.set(keyOf(sender.node, to, message), sender);
   }
 
+  /** `way` names a connection, and is empty for a datagram. */
   writes(to: NodeId, way: string, bytes: Uint8Array): void {
     const activity = this.current;
     if (activity === undefined || bytes.length === 0) return;
     const isLocal = to === activity.node;
     const isOfCaller = isLocal && activity.call !== undefined && activity.request === undefined;
-    if (!isOfCaller) {
-      addDeed(activity, { type: 'write', to: isLocal ? undefined : to, way, words: payloadWords(bytes) });
-    }
+    if (isOfCaller) return;
+    const last = activity.deeds.at(-1);
+    const isSequel = last?.type === 'write' && last.way === way && way !== '';
+    const deed: Deed = isSequel ? last : { type: 'write', to: isLocal ? undefined : to, way, head: new Uint8Array(), length: 0 };
+    if (!isSequel) addDeed(activity, deed);
+    deed.head = concatBytes(deed.head, bytes.subarray(0, headBytes - deed.head.length));
+    deed.length += bytes.length;
   }
 
   issues(command: StepCommand): void {

@@ -3,8 +3,7 @@
  * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
  */
 import type { Finding } from '../../../judge/verdict.ts';
-import { abridged } from '../../../kernel/plain-words.ts';
-import { logKind, shapeOf } from '../../../kernel/program-texts.ts';
+import { payloadWords, shapeOf } from '../../../kernel/program-texts.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Activity, Deed, Request } from '../../../programs/causes/activity.ts';
 import type { StepLog } from '../step-log.ts';
@@ -29,7 +28,6 @@ const [mainDistance, distanceMax] = [6, 14];
 /** A chain ends where it has met the same thing so often, as in a loop. */
 const repeatsMax = 3;
 const rivalsMax = 3;
-const quoteLettersMax = 64;
 
 const isTold = ({ isNotable, resumes, deeds }: Activity): boolean =>
   isNotable || resumes !== undefined || deeds.some(({ type }) => type !== 'answer');
@@ -122,23 +120,10 @@ function deedWords(deed: Deed): string[] {
   if (deed.type === 'answer') return [];
   if (deed.type === 'file') return [`calls ${deed.words}${deed.isDone ? '' : ' (still pending)'}`];
   if (deed.type === 'write') {
-    const quoted = `\`${abridged(deed.words, quoteLettersMax)}\``;
+    const quoted = payloadWords(deed.head, deed.length);
     return [deed.to === undefined ? `answers ${quoted}` : `sends ${quoted} to ${deed.to}`];
   }
-  if (deed.kind !== logKind) return [observationWords(deed.kind, deed.data)];
-  return [`prints "${abridged(String(deed.data['line']), quoteLettersMax)}"`];
-}
-
-/** The pieces of one write to a socket follow each other. */
-function effectsOf(activities: readonly Activity[]): string[] {
-  const deeds: Deed[] = [];
-  for (const deed of activities.flatMap((one) => one.deeds)) {
-    const before = deeds.at(-1);
-    if (deed.type !== 'write' || before?.type !== 'write' || deed.way === '' || before.way !== deed.way) {
-      deeds.push(deed);
-    } else deeds.splice(-1, 1, { ...deed, words: `${before.words} ${deed.words}`.trim() });
-  }
-  return [...new Set(deeds.flatMap(deedWords))];
+  return [observationWords(deed.kind, deed.data)];
 }
 
 function momentOf(own: readonly Activity[], chosen: Chosen, rivals: ReadonlySet<Request | undefined>): Moment {
@@ -148,9 +133,10 @@ function momentOf(own: readonly Activity[], chosen: Chosen, rivals: ReadonlySet<
   const resumed = own.findLast(({ resumes }) => resumes !== undefined);
   const waiter = resumed?.waiter ?? resumed?.trigger;
   const resumes = resumed === undefined ? [] : [`step ${waiter?.sequence} resumes at ${resumed.resumes}`];
+  const effects = [...new Set(own.flatMap(({ deeds }) => deeds.flatMap(deedWords)))];
   const remark = own.every(({ request }) => rivals.has(request)) ? 'meanwhile: ' : '';
   const words = remark + ([...inputs.slice(-2), ...resumes].join(', ') || 'goes on');
-  return { at, event: sequence, mark: reason === 'fact' ? '*' : ' ', node, reason, words, effects: effectsOf(own) };
+  return { at, event: sequence, mark: reason === 'fact' ? '*' : ' ', node, reason, words, effects };
 }
 
 /** The moments of a story, with those of programs told in their own terms. */
