@@ -135,7 +135,9 @@ export class Follower {
     if (isOfCaller) return;
     const last = activity.deeds.at(-1);
     const isSequel = last?.type === 'write' && last.way === way && way !== '';
-    const deed: Deed = isSequel ? last : { type: 'write', to: isLocal ? undefined : to, way, head: new Uint8Array(), length: 0 };
+    const deed: Deed = isSequel
+      ? last
+      : { type: 'write', to: isLocal ? undefined : to, way, head: new Uint8Array(), length: 0 };
     if (!isSequel) addDeed(activity, deed);
     deed.head = concatBytes(deed.head, bytes.subarray(0, headBytes - deed.head.length));
     deed.length += bytes.length;
