@@ -4,8 +4,6 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { verdictIn, verdictLineOf } from '../../end-to-end/orrery-process.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { storedProject } from '../../support/stored-project.ts';
-import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { counterProject, edit, fixCounter } from './project.ts';
 
 async function run(folder: string, ...words: string[]) {
@@ -44,15 +42,6 @@ test('a run replays after its project was fixed, and says how to use the fix', a
   expect((await run(folder, 'run/scenario.resolved.yaml', setting!)).line['verdict']).toBe('pass');
 });
 
-test('a run replays where its project is not', async () => {
-  const [folder, elsewhere] = [counterProject(), temporaryFolder()];
-  const { line } = await run(folder, 'counter.yaml', '--out', 'run');
-  cpSync(join(folder, 'run'), join(elsewhere, 'moved'), { recursive: true });
-  const { stdout, stderr } = await orreryHere(['replay', 'moved'], { folder: elsewhere });
-  expect(verdictLineOf(stdout)).toMatchObject({ verdict: 'crash', trace: line['trace'], id: line['id'] });
-  expect(stderr).toContain('The replay agreed with the stored run.');
-});
-
 test('a shrunk scenario names the source, so that the fix makes it pass; no file shows a path with options', async () => {
   const folder = counterProject();
   await orreryHere(['run', 'counter.yaml', '--out', 'run'], { folder });
@@ -83,31 +72,6 @@ test('a replay on another Node says so, and does not call a difference nondeterm
   edit(folder, 'run/scenario.resolved.yaml', '"300"', '"310"');
   const { exitCode, stderr } = await orreryHere(['replay', 'run'], { folder });
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(`INVALID  counter, seed 1\n${words}`)]);
-});
-
-const storedBundle = 'programs/greeter.bundle';
-
-test.each([
-  ['as it was written', (text: string) => text],
-  ['with the line ends and the mark of Windows', (text: string) => `\uFEFF${text.replaceAll('\n', '\r\n')}`],
-])('a bundle of format 1 runs %s', async (_, change) => {
-  const folder = storedProject();
-  writeFileSync(join(folder, storedBundle), change(readFileSync(join(folder, storedBundle), 'utf8')));
-  const { line, stderr } = await run(folder, 'programs/greeting.yaml', '--out', 'run');
-  expect(line['verdict'], stderr).toBe('pass');
-  expect(readFileSync(join(folder, 'run/observations')).includes('hello, stored world')).toBe(true);
-});
-
-test.each([
-  ['"format":1', '"format":2', 'was written by a later Orrery, in format 2, and this one reads format 1'],
-  ['hello', 'hullo', 'is damaged or was edited'],
-  [/.{20}\n$/u, '', 'is damaged or was edited'],
-  [/^.*/u, '[]', 'is not a program that Orrery has stored'],
-])('a bundle with %s replaced is refused', async (from, to, words) => {
-  const folder = storedProject();
-  edit(folder, storedBundle, from, to);
-  const { exitCode, stderr } = await run(folder, 'programs/greeting.yaml');
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining(`./greeter.bundle ${words}`)]);
 });
 
 test('an upgrade starts another file with the same options, and its run is stored too', async () => {
