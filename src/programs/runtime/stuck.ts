@@ -1,5 +1,5 @@
 /** Where a step is stuck. An ended step leaves no stack, so it is taken once more, briefly, under V8's profiler. */
-import type { Profiler } from 'node:inspector';
+import type { Profiler, Session } from 'node:inspector';
 import { watched } from '../../platform/watchdog.ts';
 import { compiled } from '../bundle/compiled.ts';
 import type { Bundle } from '../program.ts';
@@ -10,8 +10,11 @@ import { takeIsolateBack } from './isolate.ts';
 const attemptsSeconds = [0.3, 1.5, 8];
 const samplesMin = 50;
 
+/** It stays open, because closing it would also stop a test runner's coverage. */
+let session: Session | undefined;
+
 function profileOf(step: () => void, seconds: number): Profiler.Profile {
-  const session = openSession();
+  session ??= openSession();
   ask(session, 'Profiler.enable', {});
   ask(session, 'Profiler.start', {});
   try {
@@ -19,9 +22,7 @@ function profileOf(step: () => void, seconds: number): Profiler.Profile {
   } catch {
     takeIsolateBack(); // The step was ended again, as expected.
   }
-  const { profile } = ask<Profiler.StopReturnType>(session, 'Profiler.stop', {});
-  session.disconnect();
-  return profile;
+  return ask<Profiler.StopReturnType>(session, 'Profiler.stop', {}).profile;
 }
 
 /** By `FILE:LINE` of the program. Time in Node's library counts for the line that has called it. */
@@ -37,9 +38,9 @@ function samplesOf(bundle: Bundle, profile: Profiler.Profile): Map<string, numbe
   const visit = (id: number, callerLine: number | undefined): void => {
     const { callFrame, hitCount = 0, positionTicks = [], children = [] } = nodes.get(id)!;
     const isOwn = callFrame.url.endsWith(code.filename);
-    if (isOwn) for (const { line, ticks } of positionTicks) count(line, ticks);
-    else if (callerLine !== undefined) count(callerLine, hitCount);
     const line = isOwn ? (positionTicks[0]?.line ?? callFrame.lineNumber + 1) : callerLine;
+    if (isOwn && positionTicks.length > 0) for (const one of positionTicks) count(one.line, one.ticks);
+    else if (line !== undefined) count(line, hitCount);
     for (const child of children) visit(child, line);
   };
   visit(nodes.keys().next().value!, undefined);

@@ -110,7 +110,7 @@ describe('a step that never ends', () => {
   const start = { type: 'restored', records: {}, damaged: [], at: 0, mono: 0, dice: 1 };
 
   test.each([
-    ['a loop', 'for (;;);'],
+    ['a loop', '(function spin() { for (;;); })();'],
     ['a chain of promises', '(function again() { return Promise.resolve().then(again); })();'],
     ['ticks', '(function again() { process.nextTick(again); })();'],
   ])('of %s is stopped, and Orrery goes on', async (_, code) => {

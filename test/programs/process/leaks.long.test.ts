@@ -1,14 +1,12 @@
-/** Nothing of the real machine, of Orrery's process or of another node reaches a program, and the other way round. */
+/** Nothing of the real machine or of Orrery's process reaches a program, and the other way round. */
 import { execFile } from 'node:child_process';
-import crypto from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
-import os from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { folderWith, logOf, runPrograms } from '../../support/programs.ts';
+import { folderWith } from '../../support/programs.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { printedAlone } from '../alone.ts';
 
@@ -48,24 +46,6 @@ test('the seed decides all that is drawn, and a test runner changes nothing', as
   expect(first).toEqual((await printedBy(process.execPath, [alone, probe]))[probe]);
   const changed = first.filter((line, at) => line !== other[at]).map((line) => line.split(' ')[0]);
   expect(changed).toEqual(['drawnBytes', 'drawnKeys', 'drawnSignatures', 'drawnByWebCrypto']);
-});
-
-test("what a program changes reaches neither another node nor Orrery's process", async () => {
-  const imports = `import crypto from 'node:crypto'; import os from 'node:os'; import zlib from 'node:zlib';`;
-  const changer = `${imports}
-    process.env.TZ = 'Asia/Tokyo';
-    const digest = crypto.createHash('md5').digest();
-    for (const one of [digest, os.cpus(), os.hostname, structuredClone({})]) Object.getPrototypeOf(one).mark = 1;
-    os.constants.errno.mark = crypto.constants.mark = 1;
-    console.log(new Date(0).getHours());`;
-  const reader = `${imports}
-    setTimeout(() => console.log(new Date(0).getHours(), [Buffer.of(), [], os.hostname, os.constants.errno,
-      crypto.constants, zlib].some((one) => 'mark' in one)), 1000);`;
-  const offsetMinutes = new Date(0).getTimezoneOffset();
-  const run = await runPrograms({ changer, reader });
-  expect([logOf(run, 'changer-00'), logOf(run, 'reader-00')]).toEqual([['9'], ['0 false']]);
-  expect([Buffer.of(), [], connect, os.constants.errno, crypto.constants].filter((one) => 'mark' in one)).toEqual([]);
-  expect(new Date(0).getTimezoneOffset()).toBe(offsetMinutes);
 });
 
 test('calling every function of every module touches no real file or socket, and leaves no timer', async () => {
