@@ -47,7 +47,7 @@ function samplesOf(bundle: Bundle, profile: Profiler.Profile): Map<string, numbe
   return samples;
 }
 
-/** The line where a step spends most of its time. `prepare` makes its process anew, and gives the step. */
+/** The line where a step spends most of its time. `prepare` makes its process again, and gives the step. */
 export function busiestPlace(bundle: Bundle, prepare: () => () => void): string | undefined {
   for (const seconds of attemptsSeconds) {
     const [busiest] = [...samplesOf(bundle, profileOf(prepare(), seconds))].toSorted((a, b) => b[1] - a[1]);

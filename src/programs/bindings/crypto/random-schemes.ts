@@ -37,8 +37,8 @@ const { RSA_NO_PADDING, RSA_PKCS1_PADDING, RSA_PKCS1_PSS_PADDING, RSA_PSS_SALTLE
 /** Undefined if OpenSSL's signature draws nothing. */
 function seededSignature(runtime: Runtime, signing: Signing): Uint8Array | undefined {
   needKeyFormats(runtime, 'signatures');
-  const [data, format] = signing.key;
-  const handle = typeof format === 'number' ? handleOf('Private', ...signing.key) : (data as KeyHandle);
+  const [source, format] = signing.key;
+  const handle = typeof format === 'number' ? handleOf('Private', ...signing.key) : (source as KeyHandle);
   const type = handle.getAsymmetricKeyType();
   if (type === 'ed25519' || type === 'ed448') return undefined;
   if (type === 'ec') {
@@ -103,9 +103,9 @@ function signClass(runtime: Runtime): NativeCrypto['Sign'] {
       this.#hash = createHash(name);
     }
 
-    override update(data: string | Uint8Array, encoding?: string): void {
-      super.update(data, encoding);
-      this.#hash!.update(data as string, encoding as 'utf8');
+    override update(part: string | Uint8Array, encoding?: string): void {
+      super.update(part, encoding);
+      this.#hash!.update(part as string, encoding as 'utf8');
     }
 
     override sign(...given: unknown[]): Uint8Array {
