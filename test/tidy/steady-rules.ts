@@ -14,7 +14,7 @@ interface Rule {
 const tripwireTests = ['host/tripwires', 'platform/tripwires'];
 
 /** Programs under test, whose timers, ports and chance are simulated. The real runs of them wait for events. */
-const packageProgram = /^test\/programs\/packages\/.*\.mjs$/u;
+const programUnderTest = /^test\/programs\/(?:packages|conformance|process)\/.*\.mjs$/u;
 
 const testTimeoutMs = 600_000;
 const signalTimeoutMsMin = 60_000;
@@ -123,7 +123,7 @@ const rules: readonly Rule[] = [
 
 export function checkSteadiness(source: ParsedSource): Finding[] {
   const file = source.path;
-  if (!file.startsWith('test/') || packageProgram.test(file)) return [];
+  if (!file.startsWith('test/') || programUnderTest.test(file)) return [];
   return rules
     .filter(({ except = [] }) => !except.some((start) => file.startsWith(`test/${start}`)))
     .flatMap(({ what, instead, find }) => find(source).map(({ line }) => ({ file, line, what, instead })));
