@@ -1,5 +1,5 @@
 name: own-transport-unrestarted
-about: The nodes of day.yaml for 90 minutes. None is restarted, because a restart hides what comes with age.
+about: The nodes of day.yaml for 69 minutes. None is restarted, because a restart hides what comes with age.
 draws: 3
 roles:
   peer:
@@ -8,12 +8,12 @@ roles:
     properties: ./properties.ts
 nodes: { peer: 3 }
 chaos:
-  until: 87m
+  until: 66m
   atOnce: { peer: 2 }
   kinds: [pause, partition, gate, link]
   swarm: 0%
-  strikes: 20
-  lasting: 10s..1m
+  strikes: 30
+  lasting: 20s..1m
   strength: { break: 20% }
 expect:
   - always: frames arrive once and in order, and none is missing while a link is up
@@ -21,4 +21,4 @@ expect:
   - always: no link, frame or blob fails without a fault
   - sometimes: blob-fetched
   - sometimes: link-down
-limits: { virtualTime: 90m }
+limits: { virtualTime: 69m }
