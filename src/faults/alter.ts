@@ -1,15 +1,30 @@
 /** Changes a frame on its way: one bit of its message flips. */
 import { decodeMessage, type Frame } from '../host/frames.ts';
+import { encode } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import { drawUniform, purposes } from '../kernel/draws.ts';
+import { payloadOf } from '../kernel/program-texts.ts';
 
 /** What a receiver finds when the bytes no longer decode. No role knows its kind. */
 const garbage: Message = { kind: '' };
 
+function flipped(given: Uint8Array, { drawKey }: Frame): Uint8Array {
+  const bytes = new Uint8Array(given);
+  const bit = Math.floor(drawUniform(drawKey, purposes.corrupt, 1) * bytes.length * 8);
+  bytes[bit >> 3]! ^= 1 << (bit & 7);
+  return bytes;
+}
+
 /** The frame with one keyed bit flipped; its message is what the changed bytes decode to. */
 export function alter(frame: Frame): Frame {
-  const bytes = new Uint8Array(frame.bytes);
-  const bit = Math.floor(drawUniform(frame.drawKey, purposes.corrupt, 1) * bytes.length * 8);
-  bytes[bit >> 3]! ^= 1 << (bit & 7);
+  const bytes = flipped(frame.bytes, frame);
   return { ...frame, bytes, message: decodeMessage(bytes) ?? garbage, isChecked: false };
+}
+
+/** A segment of a program with a bit of its data flipped, if it has any. Its other fields stand for the kernel. */
+export function alterPayload(frame: Frame): Frame {
+  const payload = payloadOf(frame.message);
+  if (payload === undefined) return frame;
+  const message = { ...frame.message, bytes: flipped(payload, frame) };
+  return { ...frame, bytes: encode(message), message, isChecked: false };
 }

@@ -13,9 +13,8 @@ export const programLimits = {
   /** Turns of the event loop in one step. A loop that has more to do goes on after `busyPauseUs`. */
   turnsPerStepMax: 256,
   busyPauseUs: 1_000,
-  /** What a connection holds for a program that does not read, and beyond that for the writer. */
-  receiveBufferBytes: 256 * 1024,
-  sendBufferBytes: 256 * 1024,
+  /** What a connection holds for a program that does not read, before its writer has to wait. */
+  receiveBufferBytes: 512 * 1024,
   /** A segment fits into a frame. Those without an acknowledgement are few against the world's send queue. */
   segmentBytesMax: 60_000,
   segmentsInFlightMax: 64,

@@ -37,6 +37,7 @@ const hostEvents = [
   'diskChanged',
   'linkDown',
   'sendRefused',
+  'segmentLost',
   'operation',
 ];
 

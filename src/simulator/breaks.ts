@@ -146,10 +146,11 @@ export class Breaks {
     if (!connection.alive) return;
     const peer = peerOf(connection, node);
     const key = pairKey(chance, connection, `${node} stopped ${connection.number}`);
-    this.#sever(connection, key, how === 'leave' ? node : '');
+    const isFlushed = world.flushesAt(node, how);
+    this.#sever(connection, key, isFlushed ? node : '');
     if (connection.cutSince >= 0 || world.isToldOfEnd(peer, node)) return;
     if (how === 'powerOff') this.watchSilence(connection, peer);
-    else if (how === 'leave') this.announceClose(connection);
+    else if (isFlushed) this.announceClose(connection);
     else this.#scheduleViewDown(connection, peer, 'reset', world.now + links.latency(key, node, peer), true);
   }
 

@@ -7,6 +7,7 @@
  */
 import { reachesLeavingNode } from '../host/actor.ts';
 import { readAgain, type Frame } from '../host/frames.ts';
+import type { ValueMap } from '../kernel/codec.ts';
 import type { InputEvent, Stamp } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -74,9 +75,27 @@ export class Intake {
     // The live node was free to handle it at this moment.
     if (recorded !== undefined) return this.#handle(node, pending, recorded.stamp);
     if (node.idleAt(timeline.now)) return this.#handle(node, pending);
-    if (pending.kind === 'message' && node.mailboxFull) return this.#refuse(pending.frame, 'mailboxFull');
+    if (pending.kind === 'message' && node.mailboxFull) {
+      this.#refuse(pending.frame, 'mailboxFull');
+      return void this.tellOfLoss(pending.frame);
+    }
     node.enqueue(pending);
     this.scheduleWake(node);
+  }
+
+  /**
+   * A program's TCP sets no timer for each segment, so it is told of one that is lost while the link is up. Nothing
+   * repeats a reset, so its receiver has to ask again. Returns false for any other frame.
+   */
+  tellOfLoss({ transport, sender, receiver, kind, message }: Frame): boolean {
+    const { byIndex } = this.#parts;
+    if (transport !== 'stream' || byIndex[sender!]?.hosted.role.isProgram !== true) return false;
+    const node = byIndex[kind === 'Reset' ? receiver! : sender!]!;
+    if (!node.up) return true;
+    const event = { type: 'segmentLost', connection: (message as ValueMap)['connection']! };
+    node.enqueue({ kind: 'host', event, drawKey: node.wakeKey });
+    this.scheduleWake(node);
+    return true;
   }
 
   /** Hostile load takes the node's processor when its turn comes. */

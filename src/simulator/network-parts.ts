@@ -119,6 +119,11 @@ export class NetworkWorld {
     return this.node(id).hosted.role.isProgram === true;
   }
 
+  /** Whether all that a node has sent still travels after it stops. The kernel of a program outlives a kill. */
+  flushesAt(id: NodeId, how: 'kill' | 'powerOff' | 'leave'): boolean {
+    return how === 'leave' || (how === 'kill' && this.isProgram(id));
+  }
+
   /** Undefined for a node that does not exist. */
   find(id: NodeId): SimNode | undefined {
     return this.#parts.nodes.get(id);
@@ -143,6 +148,10 @@ export class NetworkWorld {
 
   deliver(frame: Frame): void {
     this.#parts.intake.deliver(frame);
+  }
+
+  tellOfLoss(frame: Frame): boolean {
+    return this.#parts.intake.tellOfLoss(frame);
   }
 
   /** What happened to a frame that was not delivered normally. */
@@ -213,11 +222,14 @@ export function informLink(
  * The event that tells an end that its connection is over. A program also learns the `mono` at which it fell silent:
  * its own TCP goes on, and has to know what the peer would have acknowledged.
  */
-export function linkDownOf({ world }: NetworkParts, connection: Connection, node: NodeId, reason: string): InputEvent {
+export function linkDownOf(parts: NetworkParts, connection: Connection, node: NodeId, reason: string): InputEvent {
+  const { world, environment } = parts;
   const event = { type: 'linkDown', peer: peerOf(connection, node), reason };
   if (!world.isProgram(node)) return event;
   const cutSince = connection.cutSince < 0 ? world.now : connection.cutSince;
-  const silentUs = world.now - Math.min(cutSince, connection.forth.severedAt, connection.back.severedAt);
+  const severedAt = Math.min(connection.forth.severedAt, connection.back.severedAt);
+  const stalledUs = reason === 'stalled' ? environment.stallLimitUs : 0;
+  const silentUs = world.now - Math.min(cutSince, severedAt - stalledUs);
   return { ...event, since: Math.max(0, world.node(node).clock.mono(world.now) - silentUs) };
 }
 
@@ -231,6 +243,8 @@ export function leaveSender({ world, environment, links }: NetworkParts, frame: 
 }
 
 /** Tells a sender why its frame was not taken. */
-export function refuse({ world }: NetworkParts, { from, to, kind, drawKey }: Frame, reason: string): void {
+export function refuse({ world }: NetworkParts, frame: Frame, reason: string): void {
+  if (reason === 'queueFull' && world.tellOfLoss(frame)) return;
+  const { from, to, kind, drawKey } = frame;
   world.inform(from, { type: 'sendRefused', to, kind, reason }, numberedKey(drawKey, frameBranches.refusal));
 }

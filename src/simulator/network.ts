@@ -254,7 +254,7 @@ export class Network implements TransportPort {
     this.#parts.world.floods?.stopped(node);
     this.#parts.world.carriage?.nodeStopped(node, how);
     for (const connection of this.#parts.connections.of(node)) this.#breaks.nodeStopped(connection, node, how);
-    if (how !== 'leave') {
+    if (!this.#parts.world.flushesAt(node, how)) {
       for (const links of [this.#parts.links, this.#air?.links]) links?.clearEgress(this.#parts.world.node(node).index);
     }
     const {

@@ -5,7 +5,7 @@
  * everything behind it on its channel; a partition stalls both directions until it heals or an end gives
  * up. A stream never reorders, doubles or corrupts; only what is urgent passes frames that wait for their blobs.
  */
-import { alter } from '../faults/alter.ts';
+import { alter, alterPayload } from '../faults/alter.ts';
 import { judgeFrame, lossOf, type Judgement } from '../faults/rules.ts';
 import type { Frame } from '../host/frames.ts';
 import { bulkBytesOf } from '../host/large-messages.ts';
@@ -116,18 +116,21 @@ export class Streams {
       return world.fate(frame, 'held');
     }
     if (fault !== '') world.hit(fault, frame, verdict.kind);
-    if (verdict.kind === 'drop') return world.fate(frame, 'dropped');
+    if (verdict.kind === 'drop') {
+      world.tellOfLoss(frame);
+      return world.fate(frame, 'dropped');
+    }
     if (verdict.kind === 'break') {
       world.fate(frame, 'broke');
       if (!judgement.named) world.struck(frame, { fault, verdict: 'break', delayUs: 0 });
       return this.#breaks.break(connection, frame.from, 'broken', frame.drawKey);
     }
     if (judgement.delayedBy.length > 0) for (const delaying of judgement.delayedBy) world.hit(delaying, frame, 'delay');
-    if (verdict.kind === 'tamper') {
-      world.fate(frame, 'altered');
-      if (!judgement.named) world.struck(frame, { fault, verdict: 'tamper', delayUs: judgement.delayUs });
-    }
-    this.#launch(connection, direction, channel, verdict.kind === 'tamper' ? alter(frame) : frame, judgement);
+    if (verdict.kind !== 'tamper') return this.#launch(connection, direction, channel, frame, judgement);
+    world.fate(frame, 'altered');
+    if (!judgement.named) world.struck(frame, { fault, verdict: 'tamper', delayUs: judgement.delayUs });
+    const altered = world.isProgram(frame.from) ? alterPayload(frame) : alter(frame);
+    this.#launch(connection, direction, channel, altered, judgement);
   }
 
   #launch(

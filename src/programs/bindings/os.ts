@@ -1,5 +1,5 @@
 /** `node:os` and `node:tty`: every node is the same Linux machine, apart from its name and address. */
-import { loopbackAddress } from '../machine/hosts.ts';
+import { loopbackAddress } from '../machine/addresses.ts';
 import { ignore, owned } from '../runtime/binding.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
 

@@ -1,8 +1,9 @@
 /** The HTTP client of a scenario's calls. It is on the program's machine, so no link fault comes between them. */
 import { programLimits } from '../limits.ts';
-import { loopbackAddress } from '../machine/hosts.ts';
+import { loopbackAddress } from '../machine/addresses.ts';
+import type { Connection } from '../machine/connection.ts';
 import type { Machine } from '../machine/machine.ts';
-import type { Connection, ConnectionOwner } from '../machine/tcp.ts';
+import type { ConnectionOwner } from '../machine/tcp.ts';
 import { AnswerReader, type Answer, type Reading } from './answer-reader.ts';
 import type { Request } from './operations.ts';
 
@@ -75,7 +76,7 @@ export class HttpClient {
   }
 
   #write(line: Line, exchange: Exchange): boolean {
-    if (this.#machine.tcp.write(line.connection!, bytesOf(exchange.request)) !== undefined) return false;
+    if (line.connection!.write(bytesOf(exchange.request)) !== undefined) return false;
     line.exchange = exchange;
     line.reader = new AnswerReader(exchange.request.method);
     this.#busy.add(line);
@@ -84,7 +85,7 @@ export class HttpClient {
 
   #received(line: Line, item: Uint8Array | string): void {
     if (line.exchange === undefined) {
-      if (this.#idle.delete(line)) this.#machine.tcp.close(line.connection!);
+      if (this.#idle.delete(line)) line.connection!.close();
       return;
     }
     const reader = line.reader!;
@@ -98,7 +99,7 @@ export class HttpClient {
     this.#busy.delete(line);
     if (typeof ending !== 'string' && ending.keepsAlive && request.host === 'localhost') {
       this.#idle.set(line, request.port);
-    } else this.#machine.tcp.close(line.connection!);
+    } else line.connection!.close();
     done(typeof ending === 'string' ? { failure: ending, wasSent: true } : ending);
   }
 }

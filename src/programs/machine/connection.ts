@@ -183,10 +183,8 @@ export class Connection implements Interrupted {
   flush(): void {
     if (this.#isOver || this.isConnecting || this.#outage !== undefined) return;
     const pieces = this.#mustRepeat ? [...this.#out.inFlight] : [];
-    for (let piece = this.#out.next(); piece !== undefined; piece = this.#out.next()) {
-      pieces.push(piece);
-      this.#sentUs = this.#stack.clock.monoUs;
-    }
+    for (let piece = this.#out.next(); piece !== undefined; piece = this.#out.next()) pieces.push(piece);
+    if (pieces.length > 0) this.#sentUs = this.#stack.clock.monoUs;
     for (const { offset, bytes, isLast } of pieces) {
       const data = { ...this.#header, ...this.#in.receipt(), offset, bytes };
       this.#stack.send(this.route.peer, isLast ? { kind: 'End', ...data } : { kind: 'Data', ...data });

@@ -5,8 +5,6 @@ import { isIpv6, isLoopback, isWildcard, loopbackAddress, type Endpoint } from '
 /** The nodes of each role. */
 export type KnownNodes = { readonly [role: string]: readonly NodeId[] };
 
-export { loopbackAddress };
-
 /** A role has a /15 network of 10.0.0.0/8, which holds the most nodes that a scenario may have. */
 const networks = 128;
 const hostsPerSubnet = 250;

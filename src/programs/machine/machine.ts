@@ -69,7 +69,9 @@ export class Machine {
     return stream;
   }
 
+  /** An observation may trigger a kill, so what has been written before it leaves first. */
   issue(command: StepCommand): void {
+    if (command.type === 'record' && command.kind !== logKind) this.tcp.flush();
     this.drive.flush();
     this.#commands.push(command);
   }
@@ -127,6 +129,8 @@ export class Machine {
       case 'sendRefused':
         if (isPacketKind(input['kind'] as string)) return this.udp.refused(input['reason'] as string);
         return this.tcp.linkDown(input['to'] as NodeId, input['reason'] as string);
+      case 'segmentLost':
+        return this.tcp.segmentLost(input['connection'] as string);
       case 'Datagram':
       case 'Unreachable':
         return this.udp.receive(input['from'] as NodeId, input['message'] as Packet);

@@ -9,8 +9,6 @@ import type { Machine } from './machine.ts';
 import { Ports, type Bound } from './ports.ts';
 import { ReadChance } from './read-chance.ts';
 
-export type { Connection, Endpoint };
-
 /** A holder of a connection that reads everything at once. Errors are named as in POSIX. */
 export interface ConnectionOwner {
   connected(error?: string): void;
@@ -38,6 +36,8 @@ export class Tcp implements Stack {
   isSameBoot = false;
   readonly #machine: Machine;
   readonly #connections = new Map<string, Connection>();
+  /** Connections that this process has had. The end of the previous one has not closed them. */
+  readonly #removed = new Set<string>();
   /** Those that write to the loopback, and those that write to other nodes. */
   readonly #unflushed = { local: new Set<Connection>(), remote: new Set<Connection>() };
   #loopback: Segment[] = [];
@@ -64,14 +64,6 @@ export class Tcp implements Stack {
     };
     connection.socket = { connected: (error) => owner.connected(error), changed } satisfies Socket;
     return connection;
-  }
-
-  write(connection: Connection, bytes: Uint8Array): string | undefined {
-    return connection.write(bytes);
-  }
-
-  close(connection: Connection): void {
-    connection.close();
   }
 
   /** Begins a connection, for which the caller sets the socket. */
@@ -117,6 +109,7 @@ export class Tcp implements Stack {
 
   remove({ route }: Connection): void {
     this.#connections.delete(keyOf(route.name, route.isClient));
+    if (this.isSameBoot && route.peer !== this.#machine.hosts.self) this.#removed.add(route.name);
   }
 
   closeAll(): void {
@@ -156,7 +149,7 @@ export class Tcp implements Stack {
     if (connection !== undefined) return connection.receive(segment);
     if (segment.kind === 'Reset' || segment.kind === 'Ack') return;
     if (segment.kind === 'Connect' && this.#accept(from, segment)) return;
-    const cause = this.isSameBoot ? 'processEnded' : 'unknown';
+    const cause = this.isSameBoot && !this.#removed.has(segment.connection) ? 'processEnded' : 'unknown';
     this.send(from, { kind: 'Reset', connection: segment.connection, toClient: !segment.toClient, cause });
   }
 
@@ -186,13 +179,17 @@ export class Tcp implements Stack {
     this.#machine.note(`${peer} is refused: ${endpointText(hidden)} is not open to other nodes; listen without a host`);
   }
 
+  /** A segment to or from another node is lost, although the link is up. */
+  segmentLost(name: string): void {
+    (this.#connections.get(keyOf(name, true)) ?? this.#connections.get(keyOf(name, false)))?.missedSegment();
+  }
+
   /** `sinceUs` is when the link stopped carrying frames. */
   linkDown(peer: NodeId, reason: string, sinceUs: Micros = this.clock.monoUs): void {
     if (reason === 'unknownProtocol') this.#machine.note(`${peer} is no program, so it refuses all connections`);
     for (const connection of this.#connections.values()) {
       if (connection.route.peer !== peer) continue;
       if (reason === 'broken') connection.fail('ECONNRESET');
-      else if (reason === 'queueFull') connection.missedSegment();
       else if (meansNoProcess(reason, connection.isConnecting)) connection.peerDied(sinceUs);
       else connection.linkLost(sinceUs);
     }

@@ -15,7 +15,7 @@ export interface Piece {
 /** What each segment says of the other direction: all before `ack` has arrived, and all before `limit` may be sent. */
 export type Receipt = { readonly ack: number; readonly limit: number };
 
-const { receiveBufferBytes, sendBufferBytes, segmentBytesMax, segmentsInFlightMax } = programLimits;
+const { receiveBufferBytes, segmentBytesMax, segmentsInFlightMax } = programLimits;
 
 const endOf = ({ offset, bytes, isLast }: Piece): number => offset + bytes.length + (isLast ? 1 : 0);
 
@@ -28,9 +28,9 @@ export class SendWindow {
   #limit: number = receiveBufferBytes;
   #hasSentEnd = false;
 
-  /** What a program may write before it has to wait. */
+  /** What a program may write before it has to wait. It is no more than the window, so that it can leave at once. */
   get roomBytes(): number {
-    return Math.max(0, this.#limit + sendBufferBytes - this.#offset - this.#unsent.sizeBytes);
+    return Math.max(0, this.#limit - this.#offset - this.#unsent.sizeBytes);
   }
 
   get hasUnsent(): boolean {

@@ -63,7 +63,7 @@ class Computer {
 
   read(path: string): string | undefined {
     const inode = this.machine.names.lookUp(path);
-    return inode && Buffer.from(this.machine.drive.volume.bytesOf(inode)).toString('latin1');
+    return inode && Buffer.from(this.machine.drive.volume.read(inode, 0, Infinity)).toString('latin1');
   }
 
   losePower(seed: number, fault: DiskFault = {}): this {

@@ -13,7 +13,7 @@ const fileSystemType = 0xef53;
 const executable = { asked: 1, bits: 0o111 };
 
 function sizeOf({ drive }: Machine, inode: Inode): number {
-  if (inode.kind === kinds.file) return drive.volume.bytesOf(inode).length;
+  if (inode.kind === kinds.file) return drive.volume.sizeOf(inode);
   if (inode.kind === kinds.link) return Buffer.byteLength(inode.target);
   return inode.kind === kinds.folder ? blockBytes : 0;
 }

@@ -102,8 +102,7 @@ export function wholeFileCalls(calls: FileCalls): object {
     writeFileUtf8: (file: PathLike | number, text: string, flags: number, mode: number) =>
       using(file, flags, mode, (to) => write(to, Buffer.from(text))),
     ReadFileJob: function ReadFileJob(this: Job, given: PathLike, flags: number) {
-      const copyOf = (from: number): Buffer => bytesIn(new Uint8Array(read(from)));
-      const call = atPath('open', given, (path) => withOpen(machine, [path, flags], copyOf));
+      const call = atPath('open', given, (path) => withOpen(machine, [path, flags], read));
       return Object.assign(this, { run: () => calls.later(call, (error, bytes) => this.ondone(error, bytes, -1)) });
     },
     // The file is empty for a while, as it is on a real thread.
@@ -163,7 +162,7 @@ export function copyFile(machine: Machine, from: string, to: string, isExclusive
       const copy = descriptors.inodeOf(target);
       if (copy === descriptors.inodeOf(source)) return;
       const error = attempt(() => {
-        if (drive.volume.bytesOf(copy).length > 0) descriptors.truncate(target, 0);
+        if (drive.volume.sizeOf(copy) > 0) descriptors.truncate(target, 0);
         drive.volume.set(copy, { mode: copy.kind | (mode & 0o7777) });
         descriptors.writeAll(target, descriptors.read(source, Infinity, -1));
       });

@@ -13,6 +13,7 @@ export type Attributes = {
 };
 
 type Named = { readonly folder: number; readonly name: string; readonly inode: number; readonly timeUs: number };
+/** The bytes lie in one page of their file (pages.ts). */
 type Bytes = { readonly inode: number; readonly offset: number; readonly bytes: Uint8Array };
 
 /** `target` is that of a symbolic link, the name of a device, or the path of a file in the bundle. */
@@ -41,15 +42,5 @@ export type Change =
 /** The changes in one record. `atUs` counts from the start of the run. */
 export type Batch = { readonly atUs: Micros; readonly changes: readonly Change[] };
 
-/** Longer data is cut into pieces, so that each fits into a record. */
-export const pieceBytes = 8 * 1024 * 1024;
-
 /** About the memory that a change takes. */
 export const weightOf = (change: Change): number => 128 + ('bytes' in change ? change.bytes.length : 0);
-
-/** Copies of the pieces of `bytes`, each with its offset. */
-export function* piecesOf(bytes: Uint8Array, offset: number): Generator<{ offset: number; bytes: Uint8Array }> {
-  for (let start = 0; start < bytes.length; start += pieceBytes) {
-    yield { offset: offset + start, bytes: new Uint8Array(bytes.subarray(start, start + pieceBytes)) };
-  }
-}

@@ -139,10 +139,11 @@ export const fileDamage: FileDamage = {
   rot(records, seed, share) {
     const [log, random] = [new ChangeLog(records), new RandomStream(seed)];
     const paths: string[] = [];
-    for (const { number: inode, kind, size, bytes, path } of log.tree().inodes.values()) {
+    for (const { number: inode, kind, size, pages, path } of log.tree().inodes.values()) {
       if (kind !== kinds.file || size === 0 || random.uniform() >= share) continue;
       const offset = below(random, size);
-      log.add({ type: 'fill', inode, offset, bytes: Uint8Array.of(bytes[offset]! ^ (1 << below(random, 8))) }, 0);
+      const bytes = pages.read(offset, 1).map((byte) => byte ^ (1 << below(random, 8)));
+      log.add({ type: 'fill', inode, offset, bytes }, 0);
       paths.push(path);
     }
     if (paths.length > 0) log.add({ type: 'settle' }, 0);

@@ -103,7 +103,7 @@ export class Descriptors {
     this.#drive.volume.tree.release(inode);
   }
 
-  /** At most `count` bytes, valid until the next change. A negative `position` stands for the file's own. */
+  /** A copy of at most `count` bytes. A negative `position` stands for the file's own. */
   read(number: number, count: number, position: number): Uint8Array {
     const opening = this.#at(number);
     const { inode, flags } = opening;
@@ -111,7 +111,7 @@ export class Descriptors {
     if (inode.kind === kinds.folder) fail('EISDIR');
     if (inode.kind !== kinds.file) return this.#readDevice(inode.target, count);
     const start = position < 0 ? opening.position : position;
-    const bytes = this.#drive.volume.bytesOf(inode).subarray(start, start + count);
+    const bytes = this.#drive.volume.read(inode, start, count);
     if (position < 0) opening.position += bytes.length;
     return bytes;
   }
@@ -133,7 +133,7 @@ export class Descriptors {
     }
     const { volume } = this.#drive;
     const asked = position < 0 ? opening.position : position;
-    const start = (flags & O_APPEND) === 0 ? asked : volume.bytesOf(inode).length;
+    const start = (flags & O_APPEND) === 0 ? asked : volume.sizeOf(inode);
     const count = volume.write(inode, start, bytes);
     if (position < 0 && count > 0) opening.position = start + count;
     if ((flags & O_DSYNC) !== 0) this.#drive.sync(inode);

@@ -8,7 +8,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordChange } from '../../../kernel/contract.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { programLimits } from '../../limits.ts';
-import { pieceBytes, weightOf, type Batch, type Change } from './changes.ts';
+import { weightOf, type Batch, type Change } from './changes.ts';
 import { Tree } from './tree.ts';
 
 interface Entry extends Batch {
@@ -18,6 +18,8 @@ interface Entry extends Batch {
 
 const [basePrefix, logPrefix] = ['files/base/', 'files/log/'];
 const recordWeight = 1_024;
+/** More changes begin a new record. */
+const batchWeightMax = 8 * 1024 * 1024;
 const summedWeightMin = 64 * 1024;
 
 const keyOf = (prefix: string, number: number): string => prefix + String(number).padStart(10, '0');
@@ -63,7 +65,7 @@ export class ChangeLog {
     this.count += 1;
     this.#open.push(change);
     this.#openWeight += weightOf(change);
-    if (this.#openWeight >= pieceBytes || change.type === 'settle') this.#close(nowUs);
+    if (this.#openWeight >= batchWeightMax || change.type === 'settle') this.#close(nowUs);
   }
 
   get hasUnsaved(): boolean {
@@ -125,7 +127,7 @@ export class ChangeLog {
     const parts: Change[][] = [[]];
     let weight = 0;
     for (const change of new Tree(changesIn(old)).summary()) {
-      if (weight >= pieceBytes) {
+      if (weight >= batchWeightMax) {
         parts.push([]);
         weight = 0;
       }

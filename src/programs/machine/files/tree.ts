@@ -1,10 +1,10 @@
 /** Files and folders in memory. A tree changes only by `apply`, so a list of changes makes the same tree again. */
-import { piecesOf, type Attributes, type Change, type NameChange } from './changes.ts';
+import type { Attributes, Change, NameChange } from './changes.ts';
+import { Pages } from './pages.ts';
 
 /** The bits of a mode that give the kind of an inode. */
 export const kinds = { pipe: 0o010000, device: 0o020000, folder: 0o040000, file: 0o100000, link: 0o120000 } as const;
 const kindMask = 0o170000;
-const noBytes = new Uint8Array(0);
 
 export class Inode {
   readonly number: number;
@@ -18,9 +18,7 @@ export class Inode {
   links = 0;
   subfolders = 0;
   openings = 0;
-  size = 0;
-  /** It has room to grow, which is filled with zeros. */
-  #buffer = noBytes;
+  readonly pages = new Pages();
 
   constructor(number: number, mode: number, timeUs: number, target = '') {
     this.number = number;
@@ -37,23 +35,14 @@ export class Inode {
     return this.kind === kinds.file && this.target !== '';
   }
 
-  get bytes(): Uint8Array {
-    return this.#buffer.subarray(0, this.size);
+  get size(): number {
+    return this.pages.size;
   }
 
   get path(): string {
     const names: string[] = [];
     for (let { name, parent } = this as Inode; name !== ''; { name, parent } = parent) names.push(name);
     return `/${names.toReversed().join('/')}`;
-  }
-
-  resize(size: number): void {
-    if (size > this.#buffer.length || size < this.#buffer.length / 4) {
-      const kept = this.#buffer.subarray(0, Math.min(size, this.size));
-      this.#buffer = new Uint8Array(Math.max(size, Math.ceil(kept.length * 1.5)));
-      this.#buffer.set(kept);
-    } else this.#buffer.fill(0, size, this.size);
-    this.size = size;
   }
 
   touch(timeUs: number): void {
@@ -85,11 +74,11 @@ export class Tree {
     if (inode === undefined) return;
     if (change.type === 'set') return void Object.assign(inode.attributes, change.attributes);
     if ('folder' in change) return this.#name(inode, change);
-    const size = change.type === 'resize' ? change.size : Math.max(inode.size, change.offset + change.bytes.length);
-    this.usedBytes += size - inode.size;
+    const { size } = inode;
+    if (change.type === 'resize') inode.pages.resize(change.size);
+    else inode.pages.write(change);
+    this.usedBytes += inode.size - size;
     inode.target = '';
-    inode.resize(size);
-    if (change.type !== 'resize') inode.bytes.set(change.bytes, change.offset);
     if (change.type !== 'fill') inode.touch(change.timeUs);
   }
 
@@ -141,8 +130,9 @@ export class Tree {
         made.add(one);
       }
     }
-    for (const { number: inode, bytes, attributes } of made) {
-      for (const piece of piecesOf(bytes, 0)) yield { type: 'fill', inode, ...piece };
+    for (const { number: inode, size, pages, attributes } of made) {
+      if (size > 0) yield { type: 'resize', inode, size, timeUs: 0 };
+      for (const piece of pages.pieces()) yield { type: 'fill', inode, ...piece };
       yield { type: 'set', inode, attributes: { ...attributes } };
     }
   }

@@ -2,9 +2,10 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { programLimits } from '../../limits.ts';
 import { programFolder } from '../../program.ts';
-import { piecesOf, type Attributes, type Change } from './changes.ts';
+import type { Attributes, Change } from './changes.ts';
 import type { Drive } from './drive.ts';
 import { ChangeLog } from './log.ts';
+import { piecesOf } from './pages.ts';
 import { fail } from './paths.ts';
 import { kinds, type Inode, type Tree } from './tree.ts';
 
@@ -97,17 +98,24 @@ export class Volume {
     this.change({ type: 'set', inode: number, attributes: { ...attributes, ctimeUs: this.timeUs } });
   }
 
-  /** The contents of a file, until its next change. */
-  bytesOf(file: Inode): Uint8Array {
-    if (!file.isFromBundle) return file.bytes;
-    const { target } = file;
+  sizeOf(file: Inode): number {
+    return file.isFromBundle ? this.#bundled(file).length : file.size;
+  }
+
+  /** A copy of at most `count` bytes. */
+  read(file: Inode, offset: number, count: number): Uint8Array {
+    if (!file.isFromBundle) return file.pages.read(offset, count);
+    return new Uint8Array(this.#bundled(file).subarray(offset, offset + count));
+  }
+
+  #bundled({ target }: Inode): Uint8Array {
     if (!this.#decoded.has(target)) this.#decoded.set(target, Buffer.from(this.#bundle[target] ?? '', 'base64'));
     return this.#decoded.get(target)!;
   }
 
   #detach(file: Inode): void {
     if (!file.isFromBundle) return;
-    for (const piece of piecesOf(this.bytesOf(file), 0)) this.change({ type: 'fill', inode: file.number, ...piece });
+    for (const piece of piecesOf(this.#bundled(file), 0)) this.change({ type: 'fill', inode: file.number, ...piece });
   }
 
   /** Writes as many bytes as fit, and gives their number. */
