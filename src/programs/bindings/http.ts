@@ -8,20 +8,33 @@ type Callback = (...given: unknown[]) => unknown;
 
 interface NativeParser {
   [slot: number]: Callback;
-  initialize(type: number, resource: object, headerBytesMax?: number, lenience?: number): void;
+  initialize(type: number, resource: object, headerBytesMax?: number, lenience?: number, connections?: object): void;
   execute(bytes: Uint8Array): unknown;
   finish(): unknown;
   pause(): void;
   resume(): void;
   getCurrentBuffer(): Uint8Array;
+  remove(): void;
   close(): void;
 }
 
 const callbacks = ['kOnMessageBegin', 'kOnHeaders', 'kOnHeadersComplete', 'kOnBody', 'kOnMessageComplete'] as const;
 type CallbackName = (typeof callbacks)[number];
-type NativeClass = (new () => NativeParser) & Readonly<Record<CallbackName, number>>;
+type NativeClass = (new () => NativeParser) & Readonly<Record<CallbackName | 'REQUEST', number>>;
 
 const nativeClass = (): NativeClass => realBinding<{ HTTPParser: NativeClass }>('http_parser').HTTPParser;
+
+/** Versions of Node differ in whether a connection is idle before its first byte. */
+function isIdleAtFirst(): boolean {
+  const { ConnectionsList } = realBinding<{ ConnectionsList: new () => { idle(): unknown[] } }>('http_parser');
+  const Native = nativeClass();
+  const [parser, list] = [new Native(), new ConnectionsList()];
+  parser.initialize(Native.REQUEST, {}, 0, 0, list);
+  const isIdle = list.idle().length > 0;
+  parser.remove();
+  parser.close();
+  return isIdle;
+}
 
 /** The request that a connection of a server is receiving. */
 interface Progress {
@@ -54,7 +67,8 @@ class Connections {
   }
 
   idle(): Parser[] {
-    return this.#where((progress) => progress?.hasBegun !== true);
+    const takesNew = isIdleAtFirst();
+    return this.#where((progress) => progress === undefined || (takesNew && !progress.hasBegun));
   }
 
   /** Gives each connection once. A time-out of 0 is none. */

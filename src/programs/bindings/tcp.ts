@@ -1,6 +1,6 @@
 /** The native handles under node:net: TCP and Unix sockets. */
-import { posix } from 'node:path';
 import { canonicalAddress, unmapped } from '../machine/addresses.ts';
+import { attempt, FileError } from '../machine/files/paths.ts';
 import type { KeepAlive } from '../machine/outage.ts';
 import type { Bound } from '../machine/ports.ts';
 import type { Listener } from '../machine/tcp.ts';
@@ -123,37 +123,52 @@ class TcpHandle extends SocketHandle {
   }
 }
 
-/** Its path names a listener of the machine, and no file. */
+const isAbstract = (path: string): boolean => path.startsWith('\0');
+
+/** The errors of making a socket's file, as libuv reports them. */
+const bindErrors: Readonly<Record<string, string>> = { EEXIST: 'EADDRINUSE', ENOENT: 'EACCES' };
+
+/** A Unix socket. Its file stays if its process is killed. */
 class PipeHandle extends SocketHandle {
   #path = '';
+  #address = '';
 
-  #absolute(path: string): string {
-    return path.startsWith('\0') ? path : posix.resolve(this.runtime.process.cwd(), path);
+  /** A listener is known by the number of its file, which may be renamed. */
+  #addressOf(path: string): string | FileError {
+    return isAbstract(path) ? path : attempt(() => String(this.runtime.machine.names.find(path).number));
   }
 
   bind(path: string): number {
-    this.#path = this.#absolute(path);
-    return this.runtime.machine.tcp.paths.has(this.#path) ? errorNumber('EADDRINUSE') : 0;
+    const { tcp, drive, names } = this.runtime.machine;
+    if (isAbstract(path) && tcp.paths.has(path)) return errorNumber('EADDRINUSE');
+    const made = isAbstract(path) ? undefined : drive.call(() => names.makeSocket(path));
+    const address = made instanceof FileError ? made : this.#addressOf(path);
+    if (address instanceof FileError) return errorNumber(bindErrors[address.code] ?? address.code);
+    [this.#path, this.#address] = [path, address];
+    return 0;
   }
 
   listen(): number {
-    const listener: Listener = { address: this.#path, port: 0, accept: (connection) => this.accept(connection) };
-    this.runtime.machine.tcp.paths.set(this.#path, listener);
+    const listener: Listener = { address: this.#address, port: 0, accept: (connection) => this.accept(connection) };
+    this.runtime.machine.tcp.paths.set(this.#address, listener);
     this.isListening = true;
     this.settle();
     return 0;
   }
 
   protected stopListening(): void {
-    this.runtime.machine.tcp.paths.delete(this.#path);
+    const { tcp, drive, names } = this.runtime.machine;
+    tcp.paths.delete(this.#address);
+    if (!isAbstract(this.#path) && !this.runtime.hasEnded) drive.call(() => names.unlink(this.#path));
   }
 
-  connect(request: Request, given: string): number {
-    const { tcp } = this.runtime.machine;
-    const path = this.#absolute(given);
-    const exists = tcp.paths.has(path) || path.startsWith('\0');
-    this.awaitConnection(request, exists ? tcp.openPath(path) : undefined);
-    if (!exists) this.connected('ENOENT');
+  connect(request: Request, path: string): number {
+    const address = this.#addressOf(path);
+    this.awaitConnection(
+      request,
+      address instanceof FileError ? undefined : this.runtime.machine.tcp.openPath(address),
+    );
+    if (address instanceof FileError) this.connected(address.code);
     return 0;
   }
 

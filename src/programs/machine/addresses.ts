@@ -1,7 +1,7 @@
 /** IP addresses as text. Between nodes there is only IPv4; `::1` and `::` exist on each machine. */
 import { SocketAddress } from 'node:net';
 
-/** A Unix socket has its path as the address, and the port 0. */
+/** A Unix socket has its abstract name or the number of its file as the address, and the port 0. */
 export interface Endpoint {
   readonly address: string;
   readonly port: number;

@@ -125,6 +125,7 @@ print(fs.writeSync(fd, 'abcdef'), fs.writeSync(fd, '5859', 1, 'hex'), fs.writeSy
 print(fs.writevSync(fd, [Buffer.from('1'), Buffer.from('23')], 10), fs.readFileSync('positions'));
 const [first, second] = [Buffer.alloc(2), Buffer.alloc(20)];
 print(fs.readvSync(fd, [first, second], 1), first, second, fs.readSync(fd, first, 0, 2, 4n), first);
+print(fs.writeSync(fd, Buffer.from('big'), 0, 3, 0n), fs.readFileSync('positions'));
 fs.ftruncateSync(fd, 9);
 fs.unlinkSync('positions');
 print(fs.readFileSync(fd), fs.fstatSync(fd).nlink, fs.existsSync('positions'), fs.fdatasyncSync(fd));

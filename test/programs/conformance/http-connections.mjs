@@ -27,6 +27,14 @@ const get = 'GET / HTTP/1.1\r\nHost: a\r\n\r\n';
   server.close();
 }
 {
+  const server = await serving({});
+  const socket = sending(server, '').on('error', () => {});
+  const [accepted] = await once(server, 'connection');
+  server.close();
+  console.log('idle before its first byte:', accepted.destroyed);
+  socket.destroy();
+}
+{
   const server = await serving({ keepAliveTimeout: 1, keepAliveTimeoutBuffer: 1 }, (_, response) => response.end());
   console.log('closed when idle:', await statusOf(sending(server, get)));
   server.once('clientError', (error, socket) => {

@@ -1,5 +1,6 @@
 // TCP and Unix sockets on the loopback: addresses, endings, errors and back-pressure.
 import { once } from 'node:events';
+import fs from 'node:fs';
 import net from 'node:net';
 
 const codeOf = async (emitter) => (await once(emitter, 'error'))[0].code;
@@ -86,5 +87,11 @@ async function pair(options = {}, host = '127.0.0.1') {
   console.log(server.address(), await codeOf(net.createServer().listen('a.sock')));
   server.on('connection', (socket) => socket.pipe(socket));
   console.log(await textOf(net.connect('./a.sock').end('echo')));
+  fs.chmodSync('a.sock', 0o600);
+  fs.linkSync('a.sock', 'stale.sock');
+  console.log(fs.statSync('a.sock').isSocket(), await textOf(net.connect('stale.sock').end('linked')));
   server.close();
+  console.log(fs.readdirSync('.', { withFileTypes: true }).map((entry) => [entry.name, entry.isSocket()]));
+  console.log(await codeOf(net.connect('stale.sock')), await codeOf(fs.createReadStream('stale.sock')));
+  for (const path of ['stale.sock', 'missing/a.sock']) console.log(await codeOf(net.createServer().listen(path)));
 }

@@ -5,12 +5,13 @@ import { seedKey } from '../../../src/kernel/draws.ts';
 import { encodedSize } from '../../../src/kernel/encoded-size.ts';
 import { fileDamage } from '../../../src/programs/machine/files/damage.ts';
 import { openFlags } from '../../../src/programs/machine/files/descriptors.ts';
+import { pageBytes } from '../../../src/programs/machine/files/pages.ts';
 import type { BundleFiles } from '../../../src/programs/machine/files/volume.ts';
 import { Machine } from '../../../src/programs/machine/machine.ts';
 import { FileDisk } from '../../../src/simulator/storage.ts';
 import { randomInt } from '../../support/random.ts';
 
-const { O_RDONLY, O_WRONLY, O_CREAT, O_APPEND, O_TRUNC, O_SYNC } = openFlags;
+const { O_RDONLY, O_RDWR, O_WRONLY, O_CREAT, O_APPEND, O_TRUNC, O_SYNC } = openFlags;
 const [replacing, appending] = [O_WRONLY | O_CREAT | O_TRUNC, O_WRONLY | O_CREAT | O_APPEND];
 
 class Computer {
@@ -166,6 +167,28 @@ test('after random changes, a kill loses nothing, and a power failure only what 
     changeAtRandom(computer);
     const left = computer.losePower(round, { tornWrites: round % 2 === 0, reorder: round % 3 === 0 }).picture();
     expect(computer.losePower(randomInt(1_000)).picture()).toEqual(left);
+  }
+});
+
+test('large files keep their bytes through writes and truncations at any place, and through restarts', () => {
+  const computer = new Computer().write('f', '');
+  const place = (): number =>
+    Math.max(0, randomInt(4) * pageBytes + [0, 0, randomInt(9) - 4, randomInt(pageBytes)][randomInt(4)]!);
+  let expected = Buffer.alloc(0);
+  const resized = (size: number): Buffer<ArrayBuffer> => Buffer.concat([expected], size);
+  for (let round = 0; round < 150; round += 1) {
+    const [offset, bytes, truncates] = [place(), Buffer.alloc(place() + 1, round + 1), randomInt(4) === 0];
+    expected = resized(truncates ? offset : Math.max(expected.length, offset + bytes.length));
+    if (!truncates) expected.set(bytes, offset);
+    computer.wait(randomInt(20)).call(({ descriptors }) => {
+      const file = descriptors.open('f', O_RDWR, 0);
+      if (truncates) descriptors.truncate(file, offset);
+      else descriptors.write(file, bytes, offset);
+      const [start, count] = [place(), place()];
+      expect(expected.subarray(start, start + count).equals(descriptors.read(file, count, start))).toBe(true);
+    });
+    if (randomInt(4) === 0) computer.restart();
+    expect(computer.read('f') === expected.toString('latin1')).toBe(true);
   }
 });
 

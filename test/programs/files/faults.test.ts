@@ -104,6 +104,15 @@ test.each(['tornWrites', 'reorder', 'lyingSync', 'bitRot'])('%s hits at a power 
   expect([faultHits['fault-0']! > 0, verdict]).toEqual([true, 'pass']);
 });
 
+test('a kill leaves the file of a Unix socket, which the next process has to remove', async () => {
+  const program = `
+    import { createServer } from 'node:net';
+    const server = createServer().listen('app.sock', () => console.log('listening'));
+    server.on('error', (error) => { console.log(error.code); fs.rmSync(error.address); server.listen(error.address); });`;
+  const result = await run(program, [{ at: '1s', kill: nodes, restart: '1s' }]);
+  expect(logOf(result, 'app-00')).toEqual(['listening', 'EADDRINUSE', 'listening']);
+});
+
 test('a restore brings back the files of its backup', async () => {
   const program = `
     if (fs.existsSync('f')) console.log(fs.readFileSync('f', 'utf8'));

@@ -89,3 +89,12 @@ test.each([
   const faults = [...earlier, { id: 'cut', at: '1s', partition: [server, 'rest'], for: '30s' }];
   expect(wordsOf(await runNetwork(programs, { faults }, '1h'), 'client-00')).toEqual(['ECONNRESET']);
 });
+
+test('more connections than the queue of a link holds all get through', async () => {
+  const count = limits.sendQueueFramesMax + 100;
+  const programs = {
+    server: `let count = 0; net.createServer(() => ++count === ${count} && report('all')).listen(80);`,
+    client: `await sleep(100); for (let count = 0; count < ${count}; count += 1) net.connect(80, 'server');`,
+  };
+  expect(wordsOf(await runNetwork(programs), 'server-00')).toEqual(['all']);
+});

@@ -8,9 +8,8 @@ type Position = number | bigint | null | undefined;
 
 const newFileMode = 0o666;
 
-/** Anything but a whole number stands for the file's own position. */
-const positionOf = (given: Position): number =>
-  typeof given === 'bigint' || Number.isSafeInteger(given) ? Number(given) : -1;
+/** Anything but a whole number stands for the file's own position. Only `read` takes a bigint. */
+const positionOf = (given: Position): number => (Number.isSafeInteger(given) ? Number(given) : -1);
 
 const bytesIn = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer =>
   Buffer.from(buffer, byteOffset, byteLength);
@@ -61,7 +60,9 @@ export function descriptorCalls(calls: FileCalls): Record<string, CallMaker> {
     ftruncate: (given: number, size: number) =>
       on('ftruncate', given, (descriptor) => descriptors.truncate(descriptor, size)),
     read: (given: number, view: ArrayBufferView, offset: number, count: number, position: Position) =>
-      on('read', given, (from) => readInto(from, [bytesIn(view).subarray(offset, offset + count)], position)),
+      on('read', given, (from) =>
+        readInto(from, [bytesIn(view).subarray(offset, offset + count)], Number(position ?? -1)),
+      ),
     readBuffers: (given: number, views: ArrayBufferView[], position: Position) =>
       on('read', given, (from) => readInto(from, Array.from(views, bytesIn), position)),
     writeBuffer: (given: number, view: ArrayBufferView, offset: number | null, count: number, position: Position) =>

@@ -19,6 +19,7 @@ const entryTypes: Readonly<Record<number, number>> = {
   [kinds.file]: 1,
   [kinds.folder]: 2,
   [kinds.link]: 3,
+  [kinds.socket]: 5,
   [kinds.device]: 6,
 };
 const letters = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789';

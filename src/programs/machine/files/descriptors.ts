@@ -76,6 +76,7 @@ export class Descriptors {
     const inode = this.#names.find(path, follows);
     if (has(O_DIRECTORY) && inode.kind !== kinds.folder) fail('ENOTDIR');
     if (inode.kind === kinds.link) fail('ELOOP');
+    if (inode.kind === kinds.socket) fail('ENXIO');
     if (inode.kind === kinds.folder && has(accessMask | O_CREAT | O_TRUNC)) fail('EISDIR');
     if (inode.kind === kinds.file && has(O_TRUNC)) this.#drive.volume.resize(inode, 0);
     return inode;

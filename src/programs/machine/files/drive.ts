@@ -1,5 +1,6 @@
 /** The time that file calls take, and the saves by which their changes reach the disk of the world. */
 import type { ValueMap } from '../../../kernel/codec.ts';
+import type { RecordChange } from '../../../kernel/contract.ts';
 import { cachedTicket, saveAll, type DiskState } from '../../../kernel/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Machine, MachineInput } from '../machine.ts';
@@ -68,10 +69,18 @@ export class Drive {
     this.#waiting.delete(ticket);
   }
 
-  /** Issues the changes so far. Any other command calls for this, because a fault may strike between two commands. */
+  /** Issues the changes so far. Any other command calls for this, because a fault may strike at an observation. */
   flush(): void {
     if (this.#volume?.log.hasUnsaved !== true) return;
-    this.#machine.issue(saveAll(this.#volume.log.takeUnsaved(this.nowUs), cachedTicket));
+    // A trace encodes a save as a whole, so each has the bytes of one record.
+    let changes: RecordChange[] = [];
+    for (const change of this.#volume.log.takeUnsaved(this.nowUs)) {
+      changes.push(change);
+      if (change[1] === null) continue;
+      this.#machine.issue(saveAll(changes, cachedTicket));
+      changes = [];
+    }
+    if (changes.length > 0) this.#machine.issue(saveAll(changes, cachedTicket));
   }
 
   /** A save that fails shows the world that its fault has hit. */

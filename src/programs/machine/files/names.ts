@@ -96,6 +96,11 @@ export class Names {
     this.#drive.volume.make(folder, name, kinds.link | 0o777, target);
   }
 
+  makeSocket(path: string): void {
+    const { folder, name } = this.#freePlace(path, false);
+    this.#drive.volume.make(folder, name, kinds.socket | (0o777 & ~this.umask));
+  }
+
   readLink(path: string): string {
     const { kind, target } = this.find(path, false);
     return kind === kinds.link ? target : fail('EINVAL');

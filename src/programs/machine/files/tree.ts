@@ -3,7 +3,14 @@ import type { Attributes, Change, NameChange } from './changes.ts';
 import { Pages } from './pages.ts';
 
 /** The bits of a mode that give the kind of an inode. */
-export const kinds = { pipe: 0o010000, device: 0o020000, folder: 0o040000, file: 0o100000, link: 0o120000 } as const;
+export const kinds = {
+  pipe: 0o010000,
+  device: 0o020000,
+  folder: 0o040000,
+  file: 0o100000,
+  link: 0o120000,
+  socket: 0o140000,
+} as const;
 const kindMask = 0o170000;
 
 export class Inode {
