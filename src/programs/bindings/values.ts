@@ -103,5 +103,6 @@ export const valueBindings: Makers = {
   url: (runtime) => ({ ...lent(runtime, 'url', 'all'), urlComponents: realBinding('url')['urlComponents'] }),
   url_pattern: urlPattern,
   util,
-  uv: (runtime) => lent(runtime, 'uv', ['getErrorMap', 'getErrorMessage', 'errname']),
+  // Node's library keeps `errmap` on the binding, so the real one has it after Orrery's own first system error.
+  uv: (runtime) => ({ ...lent(runtime, 'uv', ['getErrorMap', 'getErrorMessage', 'errname']), errmap: undefined }),
 };

@@ -6,6 +6,9 @@ import { tcp } from '@libp2p/tcp';
 import { yamux } from '@libp2p/yamux';
 import { createLibp2p } from 'libp2p';
 
+// libp2p's monitor of connections pings too.
+const pings = { maxInboundStreams: 32, maxOutboundStreams: 32 };
+
 /** A subscriber of `news`, with the same identity after each start. */
 export async function startPeer(gossipsub, seed, listen) {
   const node = await createLibp2p({
@@ -14,7 +17,7 @@ export async function startPeer(gossipsub, seed, listen) {
     transports: [tcp()],
     connectionEncrypters: [noise()],
     streamMuxers: [yamux()],
-    services: { identify: identify(), ping: ping(), pubsub: gossipsub({ allowPublishToZeroTopicPeers: true }) },
+    services: { identify: identify(), ping: ping(pings), pubsub: gossipsub({ allowPublishToZeroTopicPeers: true }) },
   });
   node.services.pubsub.subscribe('news');
   return node;
