@@ -11,7 +11,7 @@ const imported = new Map<string, KnownProgram>();
 let reportInputs: ((paths: readonly string[]) => void) | undefined;
 
 /** Reports the files of each program that this process imports, even if it cannot be bundled. */
-export function followPrograms(report: (paths: readonly string[]) => void): void {
+export function reportProgramInputs(report: (paths: readonly string[]) => void): void {
   reportInputs = report;
 }
 

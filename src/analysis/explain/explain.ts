@@ -3,8 +3,8 @@
  *
  * The execution finds the failure, keeps each step with its direct cause (step-log.ts), and keeps the details of the
  * steps that are predicted to matter (focus.ts). Only if the prediction was wrong does a second execution collect the
- * details; it ends right after the failure. Programs are always followed in such a second one. Memory is bounded: 4,194,304 steps in the step log, 100,000 details and
- * 50,000 disrupted frames, the newest of each.
+ * details; it ends right after the failure. Programs are always followed in such a second one. Memory is bounded:
+ * 4,194,304 steps in the step log, 100,000 details and 50,000 disrupted frames, the newest of each.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { FailureShape } from '../../judge/failure-shape.ts';

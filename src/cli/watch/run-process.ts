@@ -1,6 +1,6 @@
 /** One run of `--watch`. It prints as `orrery run` does, and sends its inputs and its result to the watcher. */
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { followPrograms } from '../../scenario/program-imports.ts';
+import { reportProgramInputs } from '../../scenario/program-imports.ts';
 import type { RunFlags, RunObserver } from '../../terminal/surroundings.ts';
 import { processTerminal, type Terminal } from '../../terminal/terminal.ts';
 import { engine } from '../built-in-engine.ts';
@@ -49,7 +49,7 @@ const terminal: Terminal = {
 
 sendInputs(await namedModules(file, flags.set));
 followImports(sendInputs);
-followPrograms(sendInputs);
+reportProgramInputs(sendInputs);
 process.exitCode = await startRun(file, flags, { terminal, engine: async () => engine, observer }).catch(
   (error: unknown) => exitCodeOf(error, ['run', file, ...(flags.json === true ? ['--json'] : [])], terminal),
 );
