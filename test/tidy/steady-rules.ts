@@ -14,7 +14,7 @@ interface Rule {
 const tripwireTests = ['host/tripwires', 'platform/tripwires'];
 
 /** Programs under test, whose timers, ports and chance are simulated. The real runs of them wait for events. */
-const programUnderTest = /^test\/programs\/(?:packages|conformance|process)\/.*\.mjs$/u;
+const programUnderTest = /^test\/programs\/(?:(?:packages|conformance|process)\/.*\.mjs|own-transport\/peer\.ts)$/u;
 
 const testTimeoutMs = 600_000;
 const signalTimeoutMsMin = 60_000;
