@@ -155,3 +155,11 @@ test('`files` takes what is named, and no secret of a folder', async () => {
   expect(await given('big')).toContain('over 16 MiB');
   expect(await given('a.txt/b')).toContain('cannot be given its `files`');
 });
+
+test('a file with a word of a megabyte, such as inlined WebAssembly, is bundled', async () => {
+  const main = `import { createRequire } from 'node:module';
+    const require = createRequire(import.meta.url);
+    console.log('${'A'.repeat(2 ** 20)}'.length, require('./one.json'));`;
+  const folder = folderWith({ 'package.json': '{}', 'main.mjs': main, 'one.json': '1' });
+  expect(await printedAlone(join(folder, 'main.mjs'))).toEqual([`${2 ** 20} 1`]);
+});

@@ -13,10 +13,10 @@ export interface Project {
 const asksPattern =
   /__dirname|__filename|\bimport\s*\.\s*meta\b|\bcreateRequire\b|\brequire\s*\.\s*(?:main|resolve)\b|\bmodule\.(?:parent|filename|id|path|require)\b/u;
 const literal = String.raw`\(\s*(['"\x60])([^'"\x60$\\\n]+)\1\s*\)`;
-const resolvedPattern = new RegExp(String.raw`(?<=\b(?:\w*[Rr]equire|meta|\))\s*\.\s*resolve)${literal}`, 'gu');
+const resolvedPattern = new RegExp(String.raw`(?:[Rr]equire|\bmeta|\))\s*\.\s*resolve${literal}`, 'gu');
 const strictPattern = /^(?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*['"]use strict['"]/u;
 /** For `require('./' + name)` the bundler would take all files below the folder, also runs and secrets. */
-const wholeFolderPattern = /(?<=\b(?:require|import)\(\s*)(?=(['"])(?:\.\.?\/)+\1\s*\+|`(?:\.\.?\/)+\$\{)/gu;
+const wholeFolderPattern = /\b(?:require|import)\(\s*(?=(['"])(?:\.\.?\/)+\1\s*\+|`(?:\.\.?\/)+\$\{)/gu;
 
 /** Whether a file is an ES module, by its name, its package or its syntax. */
 export async function isModule(path: string): Promise<boolean> {
@@ -33,7 +33,7 @@ const namesIn = (text: string, pattern: RegExp): string[] => [
 /** What a file requires through `createRequire` or `module.require`, as far as it writes the names out. */
 export function requiredIn(text: string): string[] {
   const variables = Array.from(
-    text.matchAll(/([\w$]+)(?:\s*:\s*[\w.]+)?\s*=\s*(?:[\w$]+\.)?createRequire\(/gu),
+    text.matchAll(/(?<![\w$])([\w$]+)(?:\s*:\s*[\w.]+)?\s*=\s*(?:[\w$]+\.)?createRequire\(/gu),
     ([, name]) => name!.replaceAll('$', String.raw`\$`),
   );
   const callees = [...variables, String.raw`createRequire\([^()]*\)`, String.raw`module\.require`];
@@ -71,7 +71,7 @@ async function preludeOf(text: string, path: string, { root, main }: Project): P
 
 /** The text that the bundler gets. No line moves. */
 export async function preparedText(written: string, path: string, project: Project): Promise<string> {
-  const text = written.replaceAll(wholeFolderPattern, 'String() + ');
+  const text = written.replaceAll(wholeFolderPattern, '$&String() + ');
   if (!asksPattern.test(text)) return text;
   const code = text.replace(/^\uFEFF?(?:#!.*)?/u, '');
   return (await preludeOf(code, path, project)) + code;
