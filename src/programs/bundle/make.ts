@@ -6,7 +6,7 @@ import { placeless } from './placeless.ts';
 import { asInNode, leavingOut } from './plugins.ts';
 import { isModule, type Project } from './prelude.ts';
 import { nameIn, projectRootOf, simulatedPath, withoutOutside } from './project.ts';
-import { definitions, supportCode } from './support.ts';
+import { definitions, supportCode, withImportErrors } from './support.ts';
 
 const asNodeWould: BuildOptions = {
   bundle: true,
@@ -32,7 +32,7 @@ async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inpu
   const entry = JSON.stringify(`./${nameIn(root, main)}`);
   // A first file that asks about itself replaces this `require.main` by its own module.
   const asMain = `__orrery.file(${JSON.stringify(simulatedPath(root, main))}, { isMain: true }, { exports: {} });`;
-  const head = isCommonJs ? '(function (require) {' : "(async function (require) { 'use strict';";
+  const head = isCommonJs ? 'function (require) {' : "async function (require) { 'use strict';";
   const folders = new Set<string>();
   const { outputFiles } = await build({
     ...asNodeWould,
@@ -44,8 +44,9 @@ async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inpu
     format,
     sourcemap: 'external',
     sourcesContent: false,
-    banner: { js: `${head} const __orrery = ${supportCode};` },
-    footer: { js: '})' },
+    // The support lies outside of the function, where a program's own `URL` or `Map` does not hide the global one.
+    banner: { js: `((__orrery_support) => ${head} const __orrery = __orrery_support(require);` },
+    footer: { js: `})(${supportCode})` },
     plugins: [asInNode({ root, main }, inputs, folders), leavingOut(absent)],
     logLevel: 'silent',
   });
@@ -54,7 +55,7 @@ async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inpu
   const files = Object.fromEntries([...folders].sort().map((folder) => [`${folder}/`, '']));
   return {
     main: simulatedPath(root, main),
-    ...placeless(textOf('bundle.js'), textOf('bundle.js.map')),
+    ...placeless(withImportErrors(textOf('bundle.js')), textOf('bundle.js.map')),
     ...(isCommonJs && { isCommonJs }),
     ...(folders.size > 0 && { files }),
   };

@@ -1,7 +1,7 @@
 /** What Node's loader tells each file about itself. It is a part of every bundle, and runs in the program's realm. */
 
-/** An expression in which `require` gives Node's modules. It has one line, so that the source map moves by one. */
-export const supportCode: string = `((load) => {
+/** A function of the `require` that gives Node's modules. */
+export const supportCode: string = `(load) => {
   const tables = new Map();
   const urlOf = (path) => 'file://' + encodeURI(path).replace(/[?#]/g, encodeURIComponent);
   const pathOf = (place) => (String(place).startsWith('file:') ? decodeURIComponent(new URL(place).pathname) : place);
@@ -15,6 +15,15 @@ export const supportCode: string = `((load) => {
       const resolve = (name) => support.resolve(pathOf(place), name);
       return Object.assign(required, { resolve, main: support.main, cache: {} });
     },
+    imported: (get) =>
+      Promise.resolve().then(() => {
+        try {
+          return get();
+        } catch (error) {
+          if (error?.code === 'MODULE_NOT_FOUND') error.code = 'ERR_MODULE_NOT_FOUND';
+          throw error;
+        }
+      }),
     paths: new Map(),
     resolve: (path, name) => support.paths.get(path)?.[name] ?? (load(name), name),
     file(filename, { isMain, hasPaths, paths }, module) {
@@ -37,7 +46,14 @@ export const supportCode: string = `((load) => {
   };
   load.cache = {};
   return support;
-})(require)`.replaceAll(/\n */gu, ' ');
+}`;
+
+/** What the bundler makes of an `import()` of a module that is not in the bundle. */
+const absentImportPattern = /Promise\.resolve\(\)\.then\((?=\(\) => __toESM\((?:__)?require\()/gu;
+
+/** Gives such an import the error of an import, by which programs tell an optional package. No column moves. */
+export const withImportErrors = (code: string): string =>
+  code.replaceAll(absentImportPattern, ({ length }) => '__orrery.imported('.padEnd(length));
 
 /** `node:module`, whose `createRequire` finds what is in the bundle. The rest of it is loaded when it is used. */
 export const moduleShimCode: string = `

@@ -17,6 +17,9 @@ const withoutThreads = new vm.Script(
     register() {}
     unregister() { return false; }
   };
+  for (const { name, prototype } of [WeakRef, FinalizationRegistry]) {
+    Object.defineProperty(prototype, Symbol.toStringTag, { value: name, configurable: true });
+  }
   if ('gc' in globalThis && !Reflect.deleteProperty(globalThis, 'gc')) globalThis.gc = undefined;
   Error.stackTraceLimit = 10;
   // V8 makes these in the realm that first reads them.

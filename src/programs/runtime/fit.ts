@@ -1,7 +1,7 @@
 /** Whether the running Node has the internals that programs are simulated with. */
 import { nodeMajor } from './globals.ts';
 import { librarySource, realBinding, realModule, type Members } from './internals.ts';
-import { routeRejections } from './isolate.ts';
+import { routeCallbacks } from './isolate.ts';
 
 const testedMajors = [24, 26];
 const advice = `run Orrery with an official build of Node ${testedMajors.join(' or ')}`;
@@ -11,6 +11,7 @@ const neededMembers: Readonly<Record<string, string>> = {
   async_context_frame: 'getContinuationPreservedEmbedderData setContinuationPreservedEmbedderData',
   async_wrap: 'constants async_hook_fields async_id_fields getPromiseHooks setPromiseHooks',
   errors: 'setPrepareStackTraceCallback',
+  module_wrap: 'setImportModuleDynamicallyCallback',
   options: 'getCLIOptionsValues getCLIOptionsInfo',
   task_queue: 'setPromiseRejectCallback',
   util: 'privateSymbols',
@@ -60,7 +61,7 @@ function prepare(): void {
   if (typeof realModule('internal/errors')['prepareStackTraceCallback'] !== 'function') {
     throw new TypeError('its library has no prepareStackTraceCallback');
   }
-  routeRejections();
+  routeCallbacks();
 }
 
 let fit: Fit | undefined;

@@ -24,20 +24,41 @@ export const promiseEvents = {
   deliver: (handler: RejectionHandler, ...given: Parameters<RejectionHandler>): void => handler(...given),
 };
 
-let handlerOfStep: RejectionHandler | undefined;
+/** The process whose step it is. */
+export interface Borrower {
+  readonly rejected: RejectionHandler;
+  readonly imported: (name: string) => Promise<unknown>;
+}
+
+let borrower: Borrower | undefined;
 let isRouted = false;
 
-/** Node would take a program's rejected promise for one of Orrery's own. */
-export function routeRejections(): void {
+/** Node would take a program's rejected promises and its `import()` for Orrery's own. */
+export function routeCallbacks(): void {
   if (isRouted) return;
+  routeRejections();
+  routeImports();
+  isRouted = true;
+}
+
+function routeImports(): void {
+  type Import = (referrer: unknown, name: string, ...rest: unknown[]) => Promise<unknown>;
+  const { initializeESM } = realModule('internal/modules/esm/utils');
+  const ofOrrery = capturedBy<Import>(initializeESM, 'importModuleDynamicallyCallback');
+  const loader = realBinding<{ setImportModuleDynamicallyCallback(callback: Import): void }>('module_wrap');
+  loader.setImportModuleDynamicallyCallback(
+    (referrer, name, ...rest) => borrower?.imported(name) ?? ofOrrery(referrer, name, ...rest),
+  );
+}
+
+function routeRejections(): void {
   const { listenForRejections } = realModule('internal/process/promises');
   const ofOrrery = capturedBy<RejectionHandler>(listenForRejections, 'promiseRejectHandler');
   const queue = realBinding<{ setPromiseRejectCallback(handler: RejectionHandler): void }>('task_queue');
   queue.setPromiseRejectCallback((type, promise, reason) => {
-    const handler = promise instanceof Promise ? ofOrrery : (handlerOfStep ?? ofOrrery);
+    const handler = promise instanceof Promise ? ofOrrery : (borrower?.rejected ?? ofOrrery);
     promiseEvents.deliver(handler, type, promise, reason);
   });
-  isRouted = true;
 }
 
 type PrepareStack = (error: object, sites: NodeJS.CallSite[]) => unknown;
@@ -85,21 +106,21 @@ let stackFramesOfOrrery = 0;
 /** Native code makes a program's errors in Orrery's realm. Some of their frames are Orrery's, and are left out. */
 const stackFramesOfStep = 14;
 
-/** Lends the isolate to the step of a process, whose rejected promises go to `rejected`. */
-export function lendIsolate(rejected: RejectionHandler): void {
-  routeRejections();
+/** Lends the isolate to the step of a process. */
+export function lendIsolate(to: Borrower): void {
+  routeCallbacks();
   frameOfOrrery = asyncFrames.current();
   stackFramesOfOrrery = Error.stackTraceLimit;
   Error.stackTraceLimit = stackFramesOfStep;
-  handlerOfStep = rejected;
+  borrower = to;
   asyncFrames.set(undefined);
 }
 
 /** Ends a step, also one that the watchdog has stopped. */
 export function takeIsolateBack(): void {
-  if (handlerOfStep === undefined) return;
+  if (borrower === undefined) return;
   asyncFrames.set(frameOfOrrery);
   Error.stackTraceLimit = stackFramesOfOrrery;
   if (displacedHooks !== undefined) realBinding<HookBinding>('async_wrap').setPromiseHooks(...displacedHooks);
-  handlerOfStep = frameOfOrrery = displacedHooks = undefined;
+  borrower = frameOfOrrery = displacedHooks = undefined;
 }

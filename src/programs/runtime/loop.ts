@@ -62,9 +62,12 @@ export class Loop {
     this.#timersDueUs = (this.nowMs + delayMs) * 1_000;
   }
 
-  /** Runs `call` as a callback of input or output. `frame` is what `asyncFrames.current()` gave at its request. */
-  post(call: () => void, frame: unknown = asyncFrames.current()): void {
-    this.#pending.push({ call, frame });
+  /**
+   * Runs `call` as a callback of input or output. `frame` is what `asyncFrames.current()` gave at its request, which
+   * may be undefined. Without that argument, the request is made now.
+   */
+  post(call: () => void, ...frame: [unknown?]): void {
+    this.#pending.push({ call, frame: frame.length > 0 ? frame[0] : asyncFrames.current() });
   }
 
   /** Runs `call` at the end of a turn. */

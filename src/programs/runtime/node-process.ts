@@ -7,14 +7,14 @@ import type { Machine } from '../machine/machine.ts';
 import type { Program } from '../program.ts';
 import { exitKind } from '../protocol.ts';
 import { hideAmbient } from './ambient.ts';
-import { owned } from './binding.ts';
+import { ignore, owned } from './binding.ts';
 import { defineGlobals } from './globals.ts';
-import { borrowPromiseHooks, lendIsolate, takeIsolateBack, type RejectionHandler } from './isolate.ts';
+import { borrowPromiseHooks, lendIsolate, takeIsolateBack, type Borrower, type RejectionHandler } from './isolate.ts';
 import { Library } from './library.ts';
 import { Loop, type LoopCallbacks } from './loop.ts';
-import { fillProcess } from './process-object.ts';
+import { announceExit, exitCodeOf, fillProcess } from './process-object.ts';
 import { Realm } from './realm.ts';
-import { required } from './required.ts';
+import { imported, required } from './required.ts';
 import type { Runtime } from './runtime.ts';
 import { callerIn, mapStacks, wordsOfUncaught } from './stacks.ts';
 
@@ -28,6 +28,8 @@ type Tasks = { setupTaskQueue(): { nextTick: NodeJS.Process['nextTick']; runNext
 const unsettledAwait = 13;
 /** The code by which a shell reports SIGTERM. Programs that handle the signal often exit with it. */
 const terminated = 143;
+/** Linux keeps the lowest byte of an exit code. */
+const exitCodes = 256;
 const harmlessSignals = new Set(['SIGCHLD', 'SIGCONT', 'SIGPIPE', 'SIGURG', 'SIGUSR1', 'SIGWINCH', 'SIGXFSZ']);
 
 export class NodeProcess implements Runtime {
@@ -58,7 +60,7 @@ export class NodeProcess implements Runtime {
 
   /** Runs what is due, and says when the next step is needed. A crash is thrown. */
   run(): Micros {
-    lendIsolate(this.#rejected);
+    lendIsolate(this.#borrower);
     try {
       if (this.promiseHooks !== undefined) borrowPromiseHooks(this.promiseHooks);
       if (this.#state === 'new') this.#start();
@@ -106,9 +108,12 @@ export class NodeProcess implements Runtime {
     if (this.#state !== 'new') this.loop.post(() => this.#takes('SIGTERM'), undefined);
   }
 
-  readonly #rejected: RejectionHandler = (type, promise, reason) => {
-    if (this.#state === 'ended') return;
-    this.library.binding<{ rejected: RejectionHandler }>('task_queue').rejected(type, promise, reason);
+  readonly #borrower: Borrower = {
+    rejected: (type, promise, reason) => {
+      if (this.#state === 'ended') return;
+      this.library.binding<{ rejected: RejectionHandler }>('task_queue').rejected(type, promise, reason);
+    },
+    imported: (name) => imported(this, name),
   };
 
   #start(): void {
@@ -127,10 +132,20 @@ export class NodeProcess implements Runtime {
     Object.assign(process, captures, { nextTick });
     const timers = library.require<Timers>('internal/timers').getTimerCallbacks(runNextTicks);
     loop.start({ ...timers, runNextTicks, uncaught: (error) => this.uncaught(error, false) });
-    const loaded = realm.own(() => void (this.#state === 'loading' && (this.#state = 'loaded')));
+    this.#runMain(main);
+    // Without a turn, an immediate that keeps nothing alive never runs.
+    if (!this.hasEnded && !loop.isAlive) this.#idle();
+  }
+
+  #runMain(main: Main): void {
+    const { loop, realm } = this;
+    const loaded = realm.own(() => {
+      if (this.#state === 'loading') this.#state = 'loaded';
+    });
+    // For Node, the error of an ES module is that of a promise.
     const failed = realm.own((error: unknown) => {
       loaded();
-      this.uncaught(error, false);
+      this.uncaught(error, true);
     });
     const load = realm.own((name: string) => required(this, name));
     if (this.program.bundle.isCommonJs === true) {
@@ -151,25 +166,42 @@ export class NodeProcess implements Runtime {
       if (this.#capture !== null) this.#capture(error);
       else if (!process.emit('uncaughtException', error, origin)) throw error;
       this.library.require<{ clearAsyncIdStack(): void }>('internal/async_hooks').clearAsyncIdStack();
+      // Node gives the loop another turn.
+      this.library.require<{ setImmediate(call: () => void): void }>('timers').setImmediate(this.realm.own(ignore));
     } catch (fatal) {
-      this.#end(wordsOfUncaught(this, fatal));
+      this.#die(wordsOfUncaught(this, fatal));
     }
+  }
+
+  /** Loggers write their last lines at `exit`. What its listeners do cannot undo the crash. */
+  #die(crash: string): void {
+    if (this.#state === 'ended') return;
+    this.#crash ??= crash;
+    try {
+      this.process.exitCode = 1;
+      announceExit(this.process);
+    } catch {
+      // Node ignores this error too.
+    }
+    this.#end(crash);
   }
 
   /** Nothing keeps the process alive. */
   #idle(): void {
     const { loop, process } = this;
-    loop.run(() => process.emit('beforeExit', Number(process.exitCode ?? 0)));
+    loop.run(() => process.emit('beforeExit', exitCodeOf(process)));
     if (loop.isAlive) return;
     if (this.#state === 'loading') process.exitCode ??= unsettledAwait;
-    loop.run(() => process.exit());
+    // The program may have replaced `process.exit`.
+    loop.run(() => announceExit(process));
+    this.#exitWith(exitCodeOf(process));
   }
 
   #exitWith(code: number): void {
     if (this.#state === 'ended') return;
     const isStuck = code === unsettledAwait && this.#state === 'loading';
     const reason = isStuck ? ': its top-level `await` waits for something that cannot happen any more' : '';
-    const isClean = code === 0 || (code === terminated && this.#isLeaving);
+    const isClean = code % exitCodes === 0 || (code === terminated && this.#isLeaving);
     this.#end(isClean ? undefined : `the program exited with code ${code}${reason}`);
     this.machine.issue({ type: 'record', kind: exitKind, data: {} });
   }
@@ -177,7 +209,7 @@ export class NodeProcess implements Runtime {
   #end(crash: string | undefined): void {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
-    this.#crash = crash;
+    this.#crash ??= crash;
     this.loop.stop();
     this.machine.processEnded();
   }

@@ -52,7 +52,8 @@ function factsOf({ program, machine }: Runtime): object {
 /** As in Node, all values become text. */
 function environmentOf({ program, machine, realm }: Runtime): object {
   const { env } = commandOf(program.options, machine.identity);
-  const variables = realm.adopt({ HOME: '/root', HOSTNAME: machine.identity.self, PWD: programFolder, ...env });
+  const usual = { HOME: '/root', HOSTNAME: machine.identity.self, PATH: '/usr/bin:/bin', PWD: programFolder };
+  const variables = realm.adopt({ ...usual, ...env });
   const set = (_: object, name: string, value: unknown): boolean => Reflect.set(variables, name, `${value as string}`);
   const shown = realm.lend(() => Object.fromEntries(Object.entries(variables)));
   Object.defineProperty(variables, Symbol.for('nodejs.util.inspect.custom'), { value: shown });
@@ -61,6 +62,15 @@ function environmentOf({ program, machine, realm }: Runtime): object {
 
 /** Old packages read limits and constants from these. */
 const openBindings = new Set(['buffer', 'config', 'constants', 'uv']);
+
+/** Tells the listeners of `exit`, unless they have been told. */
+export function announceExit(process: NodeJS.Process): void {
+  if (Reflect.get(process, '_exiting') === true) return;
+  Reflect.set(process, '_exiting', true);
+  process.emit('exit', exitCodeOf(process));
+}
+
+export const exitCodeOf = (process: NodeJS.Process): number => Number(process.exitCode ?? 0);
 
 function methodsOf(runtime: Runtime): Record<string, Method> {
   const { library, machine, process } = runtime;
@@ -77,11 +87,8 @@ function methodsOf(runtime: Runtime): Record<string, Method> {
     reallyExit: (code: number | string) => runtime.exit(Number(code)),
     exit(...code: [number?]) {
       if (code.length > 0) process.exitCode = code[0];
-      if (Reflect.get(process, '_exiting') !== true) {
-        Reflect.set(process, '_exiting', true);
-        process.emit('exit', Number(process.exitCode ?? 0));
-      }
-      runtime.exit(Number(process.exitCode ?? 0));
+      announceExit(process);
+      runtime.exit(exitCodeOf(process));
     },
   };
 }

@@ -11,7 +11,7 @@ function adviceFor(name: string): string {
 }
 
 /** A program may catch the errors, as it would under Node: many fall back on JavaScript without their addon. */
-export function required(runtime: Runtime, name: string): unknown {
+export function required(runtime: Runtime, name: string, isImport = false): unknown {
   const module = runtime.library.builtIn(name);
   if (module !== undefined) return module;
   const { Error: OwnError } = runtime.realm.global;
@@ -20,5 +20,17 @@ export function required(runtime: Runtime, name: string): unknown {
     throw Object.assign(new OwnError(`${what}: use a package in JavaScript instead`), { code: 'ERR_DLOPEN_FAILED' });
   }
   const error = new OwnError(`Cannot find module '${name}'\n${adviceFor(String(name))}`);
-  throw Object.assign(error, { code: 'MODULE_NOT_FOUND' });
+  throw Object.assign(error, { code: isImport ? 'ERR_MODULE_NOT_FOUND' : 'MODULE_NOT_FOUND' });
+}
+
+/** The promise of an `import()` in evaluated code, which the bundler has not seen. */
+export function imported(runtime: Runtime, name: string): Promise<unknown> {
+  const { promise, resolve, reject } = runtime.library.primordials.Promise.withResolvers();
+  try {
+    const module = required(runtime, name, true);
+    resolve(Object.assign(Object.create(null), module, { default: module }));
+  } catch (error) {
+    reject(error);
+  }
+  return promise;
 }

@@ -1,7 +1,6 @@
 /** Standard input, output and error of a program. They behave as pipes do. */
 import type Stream from 'node:stream';
 import type { Printer } from '../machine/printer.ts';
-import { ignore, owned } from './binding.ts';
 import type { Runtime } from './runtime.ts';
 
 export function outputStream(runtime: Runtime, printer: Printer, fd: number): object {
@@ -18,18 +17,19 @@ export function outputStream(runtime: Runtime, printer: Printer, fd: number): ob
 /** Nothing ever comes, not even its end. While it is read, it keeps the process alive. */
 export function inputStream(runtime: Runtime): object {
   const { library, loop, realm } = runtime;
-  const stream = new (library.require<typeof Stream>('stream').Readable)({ read: realm.own(ignore) });
-  let isReferenced = true;
-  const update = realm.own(() => {
-    const isRead = isReferenced && stream.readableFlowing === true && !stream.destroyed;
-    if (isRead) loop.active.add(stream);
-    else loop.active.delete(stream);
-    return stream;
-  });
-  for (const event of ['resume', 'pause', 'close']) stream.on(event, update);
-  const referring = (is: boolean) => (): object => {
-    isReferenced = is;
-    return update();
-  };
-  return Object.assign(stream, { fd: 0 }, owned(runtime, { ref: referring(true), unref: referring(false) }));
+  const state = { isRead: false, isReferenced: true };
+  const setting = (change: Partial<typeof state>): (() => object) =>
+    realm.own(() => {
+      Object.assign(state, change);
+      if (state.isRead && state.isReferenced && !stream.destroyed) loop.active.add(stream);
+      else loop.active.delete(stream);
+      return stream;
+    });
+  const [start, stop] = [setting({ isRead: true }), setting({ isRead: false })];
+  const { Readable } = library.require<typeof Stream>('stream');
+  const stream: Stream.Readable = new Readable({ read: start });
+  // A stream reads once after `resume`, also if it was paused again meanwhile.
+  const follow = realm.own(() => runtime.process.nextTick(stream.isPaused() ? stop : start));
+  stream.on('resume', follow).on('pause', follow).on('close', stop);
+  return Object.assign(stream, { fd: 0, ref: setting({ isReferenced: true }), unref: setting({ isReferenced: false }) });
 }

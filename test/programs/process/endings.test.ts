@@ -65,6 +65,31 @@ test.each([
   expect((await printedAlone(fileOf(code)))[0]).toContain(`crash: ${words}`);
 });
 
+test.each([
+  ['an error', 'setTimeout(() => { throw 7; })'],
+  ['a rejection', 'Promise.reject(new Error(7))'],
+])('after %s, the listeners of `exit` still print, and cannot undo the crash', async (_, code) => {
+  const lines = await printedAlone(
+    fileOf(`process.on('exit', (code) => { console.log('last', code); process.exit(0); }); ${code}`),
+  );
+  expect([lines[0], lines.at(-1)]).toEqual([expect.stringMatching(/^crash: uncaught .*7/u), '    last 1']);
+});
+
+test.each([
+  [`stdin.on('data', () => {})`, ['alive']],
+  [`stdin.on('readable', () => {})`, ['alive']],
+  ['for await (const _ of stdin);', ['alive']],
+  ['stdin.resume().pause().resume()', ['alive']],
+  ['stdin.resume().pause()', []],
+  ['stdin.resume(); setTimeout(() => stdin.pause(), 10)', []],
+  ['stdin.resume().unref()', []],
+  ['stdin.resume().destroy()', []],
+  [`(await import('node:readline')).createInterface({ input: stdin }).close()`, []],
+])('standard input keeps a process alive while it is read: %s', async (code, lines) => {
+  const late = `setTimeout(() => { console.log('alive'); process.exit(256); }, 1000).unref();`;
+  expect(await printedAlone(fileOf(`const { stdin } = process; ${late} ${code}`))).toEqual(lines);
+});
+
 test('a node that leaves gets SIGTERM, and may still write its files', async () => {
   const polite = `import fs from 'node:fs/promises';
     process.stdin.resume();
