@@ -14,12 +14,20 @@ export const stuckSecondsMax = 30;
 const slot = Symbol.for('orrery.watched');
 const call = new Script(`globalThis[Symbol.for('orrery.watched')]()`);
 
-/** A step that has more to clear up or to say when it is stopped sets this for its time. It gives words to append. */
-export const stuckStep: { explain: (() => string) | undefined } = { explain: undefined };
+interface StuckStep {
+  /** A step that has more to clear up or to say when it is stopped sets this for its time. It gives words to append. */
+  explain: (() => string) | undefined;
+  /** The limit of the slice that is under way; 0 outside of one. */
+  secondsMax: number;
+}
+
+export const stuckStep: StuckStep = { explain: undefined, secondsMax: 0 };
 
 /** Runs `run` to its end, or throws an `InvariantViolation` that names the step in which it was stuck. */
 export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
-  (globalThis as unknown as Record<symbol, unknown>)[slot] = run;
+  const outerSecondsMax = stuckStep.secondsMax;
+  stuckStep.secondsMax = secondsMax;
+  Reflect.set(globalThis, slot, run);
   try {
     return call.runInThisContext({ timeout: secondsMax * 1_000 }) as T;
   } catch (error) {
@@ -31,6 +39,7 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
     const words = `a step did not end within ${secondsMax} s: ${who}${explain?.() ?? ''}`;
     throw new InvariantViolation(words, { node, role, event });
   } finally {
-    delete (globalThis as unknown as Record<symbol, unknown>)[slot];
+    stuckStep.secondsMax = outerSecondsMax;
+    Reflect.deleteProperty(globalThis, slot);
   }
 }

@@ -9,6 +9,7 @@ import { storedBytesOf } from './bundle/stored.ts';
 import type { Program, ProgramOptions } from './program.ts';
 import { programRole } from './role.ts';
 import { refusalOfNode } from './runtime/fit.ts';
+import { guardHeap } from './runtime/heap-guard.ts';
 
 /** What ids and run folders need of a program. */
 export interface KnownProgram {
@@ -40,6 +41,7 @@ export async function loadProgram(
 ): Promise<LoadedProgram | string> {
   const refusal = refusalOfNode();
   if (refusal !== undefined) return refusal;
+  guardHeap();
   const code = await findCode(file, options.files ?? [], inputs);
   if (typeof code === 'string') return code;
   const program = { bundle: debuggedBundle(code), options };

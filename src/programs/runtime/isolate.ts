@@ -1,5 +1,6 @@
 /** What V8 has once for all realms, and a process therefore borrows for the time of a step. */
 import { types } from 'node:util';
+import { markStep } from './heap-guard.ts';
 import { capturedBy, realBinding, realModule } from './internals.ts';
 
 export type RejectionHandler = (type: number, promise: Promise<unknown>, reason: unknown) => void;
@@ -113,12 +114,14 @@ export function lendIsolate(to: Borrower): void {
   stackFramesOfOrrery = Error.stackTraceLimit;
   Error.stackTraceLimit = stackFramesOfStep;
   borrower = to;
+  markStep(true);
   asyncFrames.set(undefined);
 }
 
 /** Ends a step, also one that the watchdog has stopped. */
 export function takeIsolateBack(): void {
   if (borrower === undefined) return;
+  markStep(false);
   asyncFrames.set(frameOfOrrery);
   Error.stackTraceLimit = stackFramesOfOrrery;
   if (displacedHooks !== undefined) realBinding<HookBinding>('async_wrap').setPromiseHooks(...displacedHooks);
