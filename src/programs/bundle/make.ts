@@ -1,11 +1,13 @@
 /** Makes one script of a program and its packages. */
 import { realpathSync } from 'node:fs';
-import { build, type BuildFailure, type BuildOptions, type Message } from 'esbuild';
+import { dirname, resolve } from 'node:path';
+import { build, type BuildFailure, type BuildOptions, type Message, type Metafile } from 'esbuild';
 import { programFolder, type Bundle } from '../program.ts';
 import { placeless } from './placeless.ts';
 import { asInNode, leavingOut } from './plugins.ts';
 import { isModule, type Project } from './prelude.ts';
 import { nameIn, projectRootOf, simulatedPath, withoutOutside } from './project.ts';
+import { isOfPackage } from './stamps.ts';
 import { definitions, supportCode, withImportErrors } from './support.ts';
 
 const asNodeWould: BuildOptions = {
@@ -28,19 +30,32 @@ interface Attempt extends Project {
   readonly absent: ReadonlySet<string>;
 }
 
+/**
+ * What the project's files import in vain, or by a pattern. A file may appear there in a folder that no stamp follows,
+ * and a bundle with an input that does not exist is not kept.
+ */
+function openPathsIn({ inputs }: Metafile, root: string): string[] {
+  return Object.entries(inputs).flatMap(([name, { imports }]) => {
+    const file = resolve(root, name);
+    const open = isOfPackage(file) ? [] : imports.filter(({ external, path }) => external && path.startsWith('.'));
+    return open.map(({ path }) => resolve(dirname(file), path));
+  });
+}
+
 async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inputs: Set<string>): Promise<Bundle> {
   const entry = JSON.stringify(`./${nameIn(root, main)}`);
   // A first file that asks about itself replaces this `require.main` by its own module.
   const asMain = `__orrery.file(${JSON.stringify(simulatedPath(root, main))}, { isMain: true }, { exports: {} });`;
   const head = isCommonJs ? 'function (require) {' : "async function (require) { 'use strict';";
   const folders = new Set<string>();
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     ...asNodeWould,
     // The exports of the first file have no place in a script.
     stdin: { contents: isCommonJs ? `${asMain} require(${entry});` : `import ${entry};`, resolveDir: root },
     absWorkingDir: root,
     outfile: 'bundle.js',
     write: false,
+    metafile: true,
     format,
     sourcemap: 'external',
     sourcesContent: false,
@@ -50,6 +65,7 @@ async function bundled({ root, main, isCommonJs, format, absent }: Attempt, inpu
     plugins: [asInNode({ root, main }, inputs, folders), leavingOut(absent)],
     logLevel: 'silent',
   });
+  for (const path of openPathsIn(metafile, root)) inputs.add(path);
   const textOf = (name: string): string => outputFiles.find(({ path }) => path.endsWith(name))!.text;
   folders.delete(programFolder);
   const files = Object.fromEntries([...folders].sort().map((folder) => [`${folder}/`, '']));

@@ -2,7 +2,6 @@
  * An endless step that allocates would exhaust the heap before the watchdog stops it, and take Orrery's process along.
  * A thread pauses such a step through the inspector until the watchdog is due, so that it is reported like any other.
  */
-import type { Runtime } from 'node:inspector';
 import { getHeapStatistics } from 'node:v8';
 import { isMainThread, Worker } from 'node:worker_threads';
 import { stuckStep } from '../../platform/watchdog.ts';
@@ -39,7 +38,7 @@ function guard(step: Int32Array, roomBytes: number): void {
       setTimeout(finish, isUnderWay() ? Math.max(0, seen.endMs - performance.now()) + pauseMsMin : 0);
     });
     session.post('Runtime.getHeapUsage', (_: Error | null, usage?: object) => {
-      const { usedSize = 0 } = (usage ?? {}) as Partial<Runtime.GetHeapUsageReturnType>;
+      const { usedSize = 0 } = (usage ?? {}) as { usedSize?: number };
       seen.leastBytes = Math.min(seen.leastBytes, usedSize);
       const isFilling = usedSize > 3 * quarterBytes && usedSize - seen.leastBytes > quarterBytes;
       if (!isFilling || !isUnderWay()) return finish();

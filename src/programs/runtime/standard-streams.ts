@@ -31,5 +31,9 @@ export function inputStream(runtime: Runtime): object {
   // A stream reads once after `resume`, also if it was paused again meanwhile.
   const follow = realm.own(() => runtime.process.nextTick(stream.isPaused() ? stop : start));
   stream.on('resume', follow).on('pause', follow).on('close', stop);
-  return Object.assign(stream, { fd: 0, ref: setting({ isReferenced: true }), unref: setting({ isReferenced: false }) });
+  return Object.assign(stream, {
+    fd: 0,
+    ref: setting({ isReferenced: true }),
+    unref: setting({ isReferenced: false }),
+  });
 }

@@ -7,7 +7,7 @@ console.log(URL, Map, String, encodeURI, decodeURIComponent);
 console.log(createRequire(import.meta.url)('node:path').sep, import.meta.resolve('./a b.js').endsWith('/a%20b.js'));
 
 const codeOf = (error) => [error instanceof Error, error.code];
-// oxlint-disable-next-line no-new-func, no-implied-eval -- CommonJS that was compiled from TypeScript imports like this.
+// CommonJS that was compiled from TypeScript imports like this.
 const hiddenImport = new Function('name', 'return import(name)');
 const path = await hiddenImport('node:path');
 console.log(path.sep, path.default.sep, await hiddenImport('an-absent-package').catch(codeOf));

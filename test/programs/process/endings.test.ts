@@ -2,12 +2,9 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { failureReport } from '../../../src/judge/failure-report.ts';
-import { watched } from '../../../src/platform/watchdog.ts';
-import { emptyJournal } from '../../../src/programs/journal.ts';
-import { loadProgram, type LoadedProgram } from '../../../src/programs/load.ts';
-import { Processes } from '../../../src/programs/processes.ts';
 import { folderWith, logOf, runPrograms } from '../../support/programs.ts';
 import { printedAlone } from '../alone.ts';
+import { endOfStart } from './stuck.ts';
 
 const fileOf = (code: string): string => join(folderWith({ 'app.mjs': code }), 'app.mjs');
 
@@ -131,18 +128,14 @@ test('a process that catches its exit has no effect any more', async () => {
 });
 
 describe('a step that never ends', () => {
-  const incarnation = { self: 'app-00', incarnation: 0, known: { app: ['app-00'] }, journal: emptyJournal };
-  const start = { type: 'restored', records: {}, damaged: [], at: 0, mono: 0, dice: 1 };
-
   test.each([
     ['a loop', '(function spin() { for (;;); })();'],
     ['a chain of promises', '(function again() { return Promise.resolve().then(again); })();'],
     ['ticks', '(function again() { process.nextTick(again); })();'],
   ])('of %s is stopped, and Orrery goes on', async (_, code) => {
-    const { program } = (await loadProgram('app', fileOf(`\n${code}`), {})) as LoadedProgram;
     const { stackTraceLimit } = Error;
-    const stuck = (): unknown => watched(() => new Processes(program, 'wake').step(incarnation, start), 0.5);
-    expect(stuck).toThrow(/^a step did not end within 0.5 s: [\w ]+, at app\.mjs:2$/u);
+    const words = await endOfStart(fileOf(`\n${code}`), 0.5);
+    expect(words).toMatch(/^a step did not end within 0.5 s: [\w ]+, at app\.mjs:2$/u);
     expect(Error.stackTraceLimit).toBe(stackTraceLimit);
     expect(await printedAlone(fileOf('console.log(await 1)'))).toEqual(['1']);
   });

@@ -1,7 +1,8 @@
 /** A kept bundle is used until anything that it depends on changes. */
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { bundleOf } from '../../../src/programs/bundle/cache.ts';
 import { stampOfInputs } from '../../../src/programs/bundle/stamps.ts';
 import { folderWith } from '../../support/programs.ts';
 
@@ -50,6 +51,22 @@ test.each(['app/src/runs/a/1/verdict.json', 'app/src/small.yaml', 'node_modules/
     expect(changesWith(name)).toBe(false);
   },
 );
+
+test.each([
+  ['try { require("./local/config"); } catch {}', 'local/config.js'],
+  ['exports.load = () => import("./local");', 'local/index.js'],
+  ['exports.load = (name) => require(`./routes/${name}.js`);', 'routes/admin/users.js'],
+])('%s finds a file that appears in a new folder', async (code, name) => {
+  const folder = folderWith({ 'main.cjs': code, 'routes/home.js': '' });
+  const codeNow = async (): Promise<string> => JSON.stringify(await bundleOf(join(folder, 'main.cjs'), new Set()));
+  // The bundle of a file that was just written is not kept.
+  vi.useFakeTimers({ toFake: ['Date'], now: new Date('2100-01-01') });
+  onTestFinished(() => void vi.useRealTimers());
+  expect(await codeNow()).toContain('/app/main.cjs');
+  mkdirSync(dirname(join(folder, name)));
+  writeFileSync(join(folder, name), 'exports.word = "newcomer";');
+  expect(await codeNow()).toContain('newcomer');
+});
 
 test('a link to another version of a package changes the stamp', () => {
   const folder = project();
