@@ -8,30 +8,34 @@
 import type { RoleDefinition } from '../actors/define.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { equalBytes } from '../kernel/bytes.ts';
-import { encode, type Value } from '../kernel/codec.ts';
-import type { Actor, ActorState, ActorStep } from './actor.ts';
-
-function fingerprint(actor: Actor, { state, commands }: ActorStep): Uint8Array {
-  return encode([actor.persist(state), commands as unknown as Value]);
-}
+import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
+import { valuesOf, type Actor, type ActorState, type ActorStep } from './actor.ts';
 
 /** The node that takes the step, for error messages. */
 export interface PuritySubject {
   readonly actor: Actor;
-  readonly role: Pick<RoleDefinition, 'name'>;
+  readonly role: Pick<RoleDefinition, 'name' | 'isProgram'>;
   readonly node: string;
   readonly event: string;
 }
 
+/** The journal of a program grows with each input, so its digest stands for it. */
+function comparable({ actor, role }: PuritySubject, state: ActorState): Value {
+  if (role.isProgram !== true) return actor.persist(state);
+  const context = valuesOf(state)[0] as ValueMap;
+  return { ...context, journal: (context['journal'] as ValueMap)['digest']! };
+}
+
+function fingerprint(subject: PuritySubject, { state, commands }: ActorStep): Uint8Array {
+  return encode([comparable(subject, state), commands as unknown as Value]);
+}
+
 /** The result of `take`, after it has given the same result again. `before` must stay as it is. */
-export function stepTwice(
-  { actor, role, node, event }: PuritySubject,
-  before: ActorState | undefined,
-  take: () => ActorStep,
-): ActorStep {
-  const untouched = before === undefined ? undefined : encode(actor.persist(before));
+export function stepTwice(subject: PuritySubject, before: ActorState | undefined, take: () => ActorStep): ActorStep {
+  const { role, node, event } = subject;
+  const untouched = before === undefined ? undefined : encode(comparable(subject, before));
   const first = take();
-  const firstPrint = fingerprint(actor, first);
+  const firstPrint = fingerprint(subject, first);
   const fail = (api: string, what: string): never => {
     throw new InvariantViolation(`${what} (node ${node}, role ${role.name}, event ${event})`, {
       node,
@@ -40,10 +44,10 @@ export function stepTwice(
       api,
     });
   };
-  if (untouched !== undefined && !equalBytes(untouched, encode(actor.persist(before!)))) {
+  if (untouched !== undefined && !equalBytes(untouched, encode(comparable(subject, before!)))) {
     fail('context changed in place', 'a step changed the snapshot that it was given instead of making a new one');
   }
-  if (!equalBytes(firstPrint, fingerprint(actor, take()))) {
+  if (!equalBytes(firstPrint, fingerprint(subject, take()))) {
     const what =
       'one input gave two answers: the role keeps state outside its snapshot, such as a module-level variable';
     fail('state outside the snapshot', what);

@@ -48,7 +48,10 @@ test('a write into a link that loses everything times out', async () => {
     socket.write(await sleep(2_000, 'x'));`;
   const faults = [{ id: 'loss', at: '1s', link: { from: client, to: server, loss: '100%' } }];
   const [first] = reportsOf(await runNetwork({ server: counter, client: writer }, { faults }, '1h'), 'client-00');
-  expect(first).toEqual({ what: 'ETIMEDOUT', seconds: expect.toSatisfy((seconds: number) => seconds >= 925) as number });
+  expect(first).toEqual({
+    what: 'ETIMEDOUT',
+    seconds: expect.toSatisfy((seconds: number) => seconds >= 925) as number,
+  });
 });
 
 test('`tamper` changes the bytes of a stream, and neither their number nor its end', async () => {
