@@ -59,7 +59,8 @@ export function showingProgramLogs<Result>(run: () => Promise<Result>): Promise<
 }
 
 export function showProgramLog(lines: () => readonly string[]): void {
-  if (programLinesLeft === 0) return;
+  // A replay takes each step again without a clock, to check the trace.
+  if (programLinesLeft === 0 || stepUnderWay().clock === undefined) return;
   const shown = lines().slice(0, programLinesLeft);
   programLinesLeft -= shown.length;
   for (const line of shown) writeLines(line);

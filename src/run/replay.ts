@@ -60,9 +60,9 @@ export async function replayFolder(
 
 /** Says which programs are replayed, and on which Node, where that is not what the user may expect. */
 function notesOnPrograms({ verdict }: OpenRun, { scenario, file }: StoredScenario): string[] {
-  const [ofPrograms] = notesOnStoredPrograms(scenario.roles, file);
+  const ofPrograms = notesOnStoredPrograms(scenario.roles, file);
   const ofNode = otherNodeWords(verdict);
-  return [ofPrograms ?? [], ofNode === undefined ? [] : `Note that ${ofNode}.`].flat();
+  return [ofPrograms, ofNode === undefined ? [] : `Note that ${ofNode}.`].flat();
 }
 
 /** A run folder has no copy of a language model, only the digest of its manifest. */

@@ -54,5 +54,6 @@ export function notesOnStoredPrograms(roles: Readonly<Record<string, string>>, s
   const settings = others.map(({ name, source }) =>
     shellWord(`--set=roles.${name}.program=${seenFrom(folder, source)}`),
   );
-  return [said, `The project's files have changed since; to use them, pass ${settings.join(' ')}.`];
+  const command = `npx orrery run ${shellWord(relative('.', scenarioFile))} ${settings.join(' ')}`;
+  return [said, `The project's files have changed since. To use them: ${command}`];
 }

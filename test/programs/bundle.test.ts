@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { findCode } from '../../src/programs/bundle/find.ts';
 import { programLimits } from '../../src/programs/limits.ts';
-import { folderWith } from '../support/programs.ts';
+import { folderWith, logOf, runPrograms } from '../support/programs.ts';
 import { printedAlone } from './alone.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -162,4 +162,13 @@ test('a file with a word of a megabyte, such as inlined WebAssembly, is bundled'
     console.log('${'A'.repeat(2 ** 20)}'.length, require('./one.json'));`;
   const folder = folderWith({ 'package.json': '{}', 'main.mjs': main, 'one.json': '1' });
   expect(await printedAlone(join(folder, 'main.mjs'))).toEqual([`${2 ** 20} 1`]);
+});
+
+test('a file of the project that `files` does not name is explained', async () => {
+  const app = `import { readFileSync } from 'node:fs';
+    try { readFileSync('.env'); } catch {}
+    setTimeout(() => readFileSync('config.json'), 1);`;
+  const run = await runPrograms({ app });
+  expect(logOf(run, 'app-00')).toEqual([expect.stringContaining('no file .env: give its values under `env`')]);
+  expect(run.findings[0]!.message).toMatch(/ENOENT[^]*that its role names under `files`/u);
 });

@@ -154,3 +154,9 @@ test.each([
     }),
   );
 });
+
+test('a call to the wrong port says where the program listens', async () => {
+  const roles = { app: { program: './app.mjs', http: { port: 80, operations: { get: 'GET /who' } } } };
+  const { calls } = await run({}, { roles, operate: [{ name: 'get' }] });
+  expect(calls).toMatchObject([{ reason: 'ECONNREFUSED at localhost:80, while the program listens on port 8080' }]);
+});

@@ -12,6 +12,7 @@ interface Call {
   readonly redirects: number;
 }
 
+const portsNamedMax = 3;
 const redirectStatuses = new Set([301, 302, 303, 307, 308]);
 
 export class Calls {
@@ -37,7 +38,7 @@ export class Calls {
     const hasEffect = request.method !== operation.method;
     this.#client.send(request, (ending) => {
       if ('failure' in ending) {
-        const reason = `${ending.failure} at ${request.host}:${request.port}`;
+        const reason = `${ending.failure} at ${request.host}:${request.port}${this.#otherPortWords(request)}`;
         return this.#end(id, ending.wasSent || hasEffect ? inDoubt(reason) : { reason });
       }
       const { status, headers } = ending;
@@ -50,6 +51,13 @@ export class Calls {
       const outcome = outcomeOf(operation, ending);
       this.#end(id, 'reason' in outcome && hasEffect ? inDoubt(`status ${status}`) : outcome);
     });
+  }
+
+  /** A program that listens only elsewhere has usually not been told its port. */
+  #otherPortWords({ host, port }: Request): string {
+    const { taken } = this.#machine.tcp.ports;
+    if (host !== 'localhost' || taken.length === 0 || taken.includes(port)) return '';
+    return `, while the program listens on port ${taken.slice(0, portsNamedMax).join(', ')}`;
   }
 
   #end(id: string, outcome: Outcome): void {

@@ -56,6 +56,10 @@ export class Ports<Socket extends Bound> {
     else this.#byPort.set(socket.port, others);
   }
 
+  get taken(): number[] {
+    return [...this.#byPort.keys()];
+  }
+
   clear(): void {
     this.#byPort.clear();
   }

@@ -118,6 +118,9 @@ export function callerIn(runtime: Runtime): string {
 
 const frameInText = /^ +at (?:.*\()?(?!node:)([^\s()]+:\d+:\d+)\)?$/gmu;
 
+const missingFilePattern = /ENOENT: no such file or directory, \w+ '(?:\/app\/|[^/])/u;
+const missingFileAdvice = 'A program finds only those files of its project that its role names under `files`.';
+
 /** An uncaught error, as Node would print it. Its first line, by which hunts tell crashes apart, names its place. */
 export function wordsOfUncaught({ library }: Runtime, error: unknown): string {
   try {
@@ -126,7 +129,8 @@ export function wordsOfUncaught({ library }: Runtime, error: unknown): string {
     const text = inspect(error).replaceAll(/^( *) {4}(at .*) \{$/gmu, '$1    $2\n$1{');
     const places = Array.from(text.matchAll(frameInText), ([, place]) => place!);
     const place = places.find((one) => !one.includes('node_modules/')) ?? places[0];
-    return `uncaught ${place === undefined ? text : text.replace(/$/mu, () => ` at ${place}`)}`;
+    const advice = missingFilePattern.test(text) ? `\n${missingFileAdvice}` : '';
+    return `uncaught ${place === undefined ? text : text.replace(/$/mu, () => ` at ${place}`)}${advice}`;
   } catch {
     return 'an uncaught value that cannot be shown';
   }

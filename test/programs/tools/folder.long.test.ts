@@ -2,7 +2,7 @@
 import { cpSync, globSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { verdictIn, verdictLineOf } from '../../end-to-end/orrery-process.ts';
+import { orrery, verdictIn, verdictLineOf } from '../../end-to-end/orrery-process.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { counterProject, edit, fixCounter } from './project.ts';
 
@@ -37,9 +37,8 @@ test('a run replays after its project was fixed, and says how to use the fix', a
   const replayed = await orreryHere(['replay', 'run'], { folder });
   expect(verdictLineOf(replayed.stdout)).toMatchObject({ trace: first.line['trace'], id: first.line['id'] });
   expect(replayed.stderr).toContain('These programs are the bundles that the run was made with, in run: server.');
-  const again = await run(folder, 'run/scenario.resolved.yaml');
-  const [, setting] = /to use them, pass '?([^']+?)'?\.\n/u.exec(again.stderr)!;
-  expect((await run(folder, 'run/scenario.resolved.yaml', setting!)).line['verdict']).toBe('pass');
+  const [, file, setting] = /To use them: npx orrery run (\S+) '?([^']+?)'?\n/u.exec(replayed.stderr)!;
+  expect((await run(folder, file!, setting!)).line['verdict']).toBe('pass');
 });
 
 test('a shrunk scenario names the source, so that the fix makes it pass; no file shows a path with options', async () => {
@@ -103,4 +102,12 @@ test.each([
   const { exitCode, stderr } = await orreryHere(command, { folder: counterProject() });
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(words)]);
   expect(stderr).not.toContain('?program=');
+});
+
+test('a run and its replay show each line of the log once', async () => {
+  const folder = counterProject();
+  for (const command of ['run counter.yaml --out run --no-report', 'replay run']) {
+    const { stderr } = await orrery(command.split(' '), { folder });
+    expect(stderr.match(/server-00\] listening/gu), command).toHaveLength(1);
+  }
 });

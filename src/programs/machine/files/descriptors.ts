@@ -73,6 +73,10 @@ export class Descriptors {
       if (inode === undefined) return volume.make(folder, name, kinds.file | (mode & 0o7777 & ~this.#names.umask));
       if (has(O_EXCL)) fail('EEXIST');
     }
+    // Packages such as dotenv go on in silence.
+    if (/(?:^|\/)\.env$/u.test(path) && this.#names.place(path, follows).inode === undefined) {
+      this.#machine.note('there is no file .env: give its values under `env` of the role');
+    }
     const inode = this.#names.find(path, follows);
     if (has(O_DIRECTORY) && inode.kind !== kinds.folder) fail('ENOTDIR');
     if (inode.kind === kinds.link) fail('ELOOP');
