@@ -14,7 +14,12 @@ function isQuotedIn(code: string, kind: string): boolean {
   );
 }
 
-export function printedKindsOf({ bundle: { code }, options }: Program): PrintedKinds {
+/** Packages have many words in quotes, so theirs count only as the value of `kind`. */
+const kindFieldPattern = /\bkind["']?:\s*["'`][^"'`\n]{1,80}["'`]/gu;
+
+/** `ownTexts` are those of the program's files outside of packages. */
+export function printedKindsOf({ bundle, options }: Program, ownTexts: readonly string[]): PrintedKinds {
+  const code = [...ownTexts, ...(bundle.code.match(kindFieldPattern) ?? [])].join('\n');
   const { kinds = [], args = [], env = {} } = options;
   const given = [...kinds, ...args, ...Object.values(env)].map(String);
   // A hunt resolves its scenario for each seed.

@@ -45,5 +45,9 @@ export async function loadProgram(
   const code = await findCode(file, options.files ?? [], inputs);
   if (typeof code === 'string') return code;
   const program = { bundle: debuggedBundle(code), options };
-  return { program, role: programRole(name, program, properties), known: knownProgram(code, options) };
+  return {
+    program,
+    role: programRole(name, program, Object.values(code.texts), properties),
+    known: knownProgram(code, options),
+  };
 }

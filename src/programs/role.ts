@@ -51,7 +51,12 @@ function firstContext({ self, incarnation, config }: StartInput): ProgramContext
   };
 }
 
-export function programRole(name: string, program: Program, properties: readonly Property[]): RoleDefinition {
+export function programRole(
+  name: string,
+  program: Program,
+  ownTexts: readonly string[],
+  properties: readonly Property[],
+): RoleDefinition {
   const wakeEvent = timerId(name, 'wake');
   const processes = new Processes(program, wakeEvent);
   const stops = new Map<string, Stop>();
@@ -86,7 +91,7 @@ export function programRole(name: string, program: Program, properties: readonly
     stopInside: (node) => void stops.set(node, new Stop(compiled(program.bundle))),
     fileDamage,
     recovery: asItWas,
-    printedKinds: printedKindsOf(program),
+    printedKinds: printedKindsOf(program, ownTexts),
     ...byStanding(properties),
     ...(program.options.http && { operations: definitionsOf(program.options.http) }),
     tasks: [],

@@ -54,6 +54,9 @@ export function operationIn(http: HttpWords, name: string): HttpOperation {
   return { ...words, method, path, headers: { ...http.headers, ...words.headers } };
 }
 
+/** Ends the reason of a call with the status 404 or 405, unless its operation names that status. */
+export const unroutedWords = ': the program may have no such route';
+
 /** Two braces stand for one. */
 export const fieldPattern = /\{(\{[A-Za-z_]\w*\})\}|\{([A-Za-z_]\w*)\}/gu;
 

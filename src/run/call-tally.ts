@@ -16,6 +16,7 @@ import { abridged, printable } from '../kernel/plain-words.ts';
 import { factOf, observing, type Observation } from '../kernel/properties.ts';
 import { microsPerMs, type Micros } from '../kernel/time.ts';
 import type { WorldData } from '../kernel/world-kinds.ts';
+import { unroutedWords } from '../protocols/http-calls.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 export type CallCounts = WorldData['world-operations-counted'];
@@ -44,6 +45,9 @@ export class CallTally {
   /** The groups without an answer, with the end of their latest call. */
   readonly #unanswered = new Map<string, CallEnd | undefined>();
   readonly #unmade: Set<string>;
+  readonly #answeredNames = new Set<string>();
+  /** By operation, a call that a program did not seem to know. */
+  readonly #unrouted = new Map<string, CallEnd>();
   readonly #openSince = new Map<string, Micros>();
   readonly #latenciesUs: Micros[] = [];
   #calls = 0;
@@ -78,11 +82,13 @@ export class CallTally {
     if (end.outcome === 'answered') {
       this.#latenciesUs.push(at - (this.#openSince.get(end.call) ?? at));
       this.#unanswered.delete(group);
+      this.#answeredNames.add(end.name);
     }
     if (end.outcome === 'declined') this.#declined += 1;
     if (this.#unanswered.has(group)) this.#unanswered.set(group, end);
     this.#openSince.delete(end.call);
     const expected = this.#written.get(line)?.expect;
+    if (expected === undefined && end.reason?.endsWith(unroutedWords) === true) this.#unrouted.set(end.name, end);
     if (end.isUnexpected !== true || expected === undefined) return;
     const happened = printable(`${end.name} was ${endWords(end)}`);
     const message = `${happened}, and had to be ${printable(expectedWords(expected))}`;
@@ -128,6 +134,11 @@ export class CallTally {
       if (group === 'the scenario' && this.#calls === 0) continue;
       const last = end === undefined ? '' : `: the last one, ${end.name}, was ${endWords(end)}`;
       add('vacuous', `a call of ${group} is answered`, `no call was answered${last}`);
+    }
+    for (const [name, end] of this.#unrouted) {
+      if (this.#answeredNames.has(name)) continue;
+      const advice = 'correct its `request`, or list that status under `declined`';
+      add('vacuous', `a call of ${name} is answered`, `none was, and one was ${endWords(end)}: ${advice}`);
     }
     return findings;
   }

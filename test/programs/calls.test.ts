@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { AnswerReader, type Reading } from '../../src/programs/calls/answer-reader.ts';
 import { runScenario, type ScenarioRun } from '../../src/testing/testing.ts';
-import { folderWith } from '../support/programs.ts';
+import { folderWith, logOf } from '../support/programs.ts';
 
 const service = `
   import { createServer } from 'node:http';
@@ -84,7 +84,7 @@ test('only what promises that nothing has happened is declined', async () => {
     'unknown: timedOut',
     null,
     null,
-    'declined: status 404',
+    'declined: status 404: the program may have no such route',
     'unknown: in doubt: status 408',
     'unknown: in doubt: status 500',
     true,
@@ -159,4 +159,19 @@ test('a call to the wrong port says where the program listens', async () => {
   const roles = { app: { program: './app.mjs', http: { port: 80, operations: { get: 'GET /who' } } } };
   const { calls } = await run({}, { roles, operate: [{ name: 'get' }] });
   expect(calls).toMatchObject([{ reason: 'ECONNREFUSED at localhost:80, while the program listens on port 8080' }]);
+});
+
+test('an operation that only meets 404 makes a run vacuous, unless that status is meant', async () => {
+  const operate = [{ name: 'who' }, { name: 'work' }];
+  const misspelt = await run({ who: 'GET /who', work: 'POST /wrok' }, { operate });
+  expect(misspelt.findings).toMatchObject([{ class: 'vacuous', property: 'a call of work is answered' }]);
+  const meant = await run({ who: 'GET /who', work: { request: 'POST /wrok', declined: [404] } }, { operate });
+  expect(meant.verdict).toBe('pass');
+});
+
+test('the log says that an answer lacks the field of its result', async () => {
+  const ran = await run({ echo: { request: 'GET /echo/a', result: 'jobId' } }, { operate: [{ name: 'echo' }] });
+  expect(logOf(ran, 'app-00')).toEqual([
+    'orrery: an answer to GET /echo/a has no field "jobId", so its result is null',
+  ]);
 });

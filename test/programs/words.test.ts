@@ -111,3 +111,18 @@ test.each([
 test('a workload without `http` is told about it', async () => {
   expect(await problemsOf(fileOf('{ program: ./echo.ts }', 'workload: {}'))).toContain('give a program the key `http`');
 });
+
+test('a word of a package is a kind only as the value of `kind`', async () => {
+  const folder = folderWith({
+    'package.json': '{}',
+    'app.mjs': `import 'tool';`,
+    'node_modules/tool/index.js': `console.log(JSON.stringify({ kind: 'copied', how: 'copy' }));`,
+  });
+  const expecting = (sometimes: string) =>
+    runScenario(
+      { name: 'kinds', roles: { app: { program: './app.mjs' } }, nodes: { app: 1 }, expect: [{ sometimes }] },
+      { folder },
+    );
+  expect((await expecting('copied')).verdict).toBe('pass');
+  await expect(expecting('copy')).rejects.toThrow('unknown phrase "copy"');
+});

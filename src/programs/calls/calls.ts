@@ -48,7 +48,7 @@ export class Calls {
       if (next !== undefined && redirects < programLimits.redirectsMax) {
         return this.#send({ id, operation, redirects: redirects + 1 }, next);
       }
-      const outcome = outcomeOf(operation, ending);
+      const outcome = outcomeOf(operation, ending, (text) => this.#machine.note(text));
       this.#end(id, 'reason' in outcome && hasEffect ? inDoubt(`status ${status}`) : outcome);
     });
   }

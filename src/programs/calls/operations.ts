@@ -9,6 +9,7 @@ import {
   fieldsOf,
   isHeaderValue,
   operationIn,
+  unroutedWords,
   type HttpOperation,
   type HttpWords,
 } from '../../protocols/http-calls.ts';
@@ -26,6 +27,9 @@ export interface Request {
 }
 
 export type Outcome = { readonly result: Value } | { readonly reason: string };
+
+/** Adds a line to the program's log. */
+type Note = (text: string) => void;
 
 const doubtMark = 'in doubt: ';
 
@@ -99,29 +103,33 @@ function jsonIn(text: string): Value | undefined {
   }
 }
 
-function resultOf({ request, result: field }: HttpOperation, { status, headers, body }: Answer): Value {
+function resultOf({ request, result: field }: HttpOperation, { status, headers, body }: Answer, note: Note): Value {
   const text = body.toString();
   if (status === 204) return null;
   if (field === undefined && !/\bjson\b/u.test(headers.get('content-type') ?? '')) return text;
   const json = jsonIn(text);
   if (json === undefined && field === undefined) return text;
   const steps = field?.split('.') ?? [];
-  const partOf = (whole: Value, step: string): Value =>
-    typeof whole === 'object' && whole !== null && Object.hasOwn(whole, step) ? (whole as ValueMap)[step]! : null;
+  const partOf = (whole: Value, step: string): Value => {
+    if (typeof whole === 'object' && whole !== null && Object.hasOwn(whole, step)) return (whole as ValueMap)[step]!;
+    if (whole !== null) note(`an answer to ${request} has no field "${field}", so its result is null`);
+    return null;
+  };
   const result = steps.reduce(partOf, json ?? null);
   const wrong = json === undefined ? 'it is no JSON, so leave out `result`' : unfitIn(result, 0);
   if (wrong === undefined) return result;
   throw new InvariantViolation(`the answer to ${request} has no result, because ${wrong}: ${abridged(text, 200)}`);
 }
 
-export function outcomeOf(operation: HttpOperation, answer: Answer): Outcome {
+export function outcomeOf(operation: HttpOperation, answer: Answer, note: Note): Outcome {
   const { method, results = {}, declined } = operation;
   const { status } = answer;
   const reason = `status ${status}`;
   if (Object.hasOwn(results, status)) return { result: results[status] as Value };
   if (declined?.includes(status) === true) return { reason };
-  if (status < 300) return { result: resultOf(operation, answer) };
+  if (status < 300) return { result: resultOf(operation, answer, note) };
   if (status === 404 && (isReading(method) || method === 'DELETE')) return { result: null };
   const isRefusal = declined === undefined && status >= 400 && status < 500 && status !== 408;
+  if (isRefusal && (status === 404 || status === 405)) return { reason: reason + unroutedWords };
   return isRefusal ? { reason } : inDoubt(reason);
 }
