@@ -62,11 +62,12 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
     }));
   return [
     plain('expected:'),
-    ...[...expectations, ...implied].map(({ kind, name, status }) => {
+    ...[...expectations, ...implied].map(({ kind, name, status, checks }) => {
       const [mark, style, remark] = marks[status];
       // The name of a bound on a measure begins with its kind.
       const title = name.startsWith(`${kind} `) ? name.slice(kind.length + 1) : name;
-      return { text: `  ${mark} ${kind}: ${title}${remark}`, style };
+      const times = checks === undefined ? '' : ` (checked ${counted(checks, 'time')})`;
+      return { text: `  ${mark} ${kind}: ${title}${remark}${times}`, style };
     }),
   ];
 }

@@ -16,6 +16,8 @@ export interface Cause {
   readonly node: NodeId;
   /** Type of the event that the node received: a message kind, a timer, `restored`… */
   readonly event: string;
+  /** At a program, whose author knows no such types: what happened, as `an fsync ended`. */
+  readonly happening?: string;
 }
 
 const defaultCapacity = 65_536;

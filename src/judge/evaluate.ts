@@ -189,6 +189,11 @@ export class Evaluation {
     );
   }
 
+  /** How many observations each property has judged. */
+  timesApplied(): Map<string, number> {
+    return new Map(this.#slots.map(({ property, applied }) => [property.name, applied]));
+  }
+
   /** Ends the run and returns its findings; the caller merges them with findings from other sources. */
   finish(end: RunEnd): EvaluationSummary {
     const { sequence, at } = end;

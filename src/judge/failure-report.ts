@@ -75,9 +75,14 @@ export function failureReport(input: FailureReportInput): string {
   // The commands matter most, so the middle part is shortened to make room for them.
   const commands = input.commands.flatMap(([purpose, command]) => [`to ${purpose}:`, ...commandLines(command)]);
   const room = Math.max(2, reportLinesMax - commands.length);
-  const kept = lines.length <= room ? lines : [...lines.slice(0, room - 3), '  …', ...lines.slice(-2)];
+  const kept =
+    lines.length <= room ? lines : [...withoutOpenHeading(lines.slice(0, room - 3)), '  …', ...lines.slice(-2)];
   return [...kept, ...commands].slice(0, reportLinesMax).join('\n');
 }
+
+/** A heading whose items have all been cut off is left out as well. */
+const withoutOpenHeading = (lines: readonly string[]): readonly string[] =>
+  /^[a-z][a-z ]*:$/u.test(lines.at(-1) ?? '') ? lines.slice(0, -1) : lines;
 
 function findingLines(finding: Finding): string[] {
   const { property, message, at, node, event, timeline } = finding;
@@ -104,8 +109,9 @@ function factText({ node, sequence, at, words }: Fact): string {
   return `${toSecondsText(at)} s  event ${sequence}  ${node === '' ? 'the world' : node}: ${words}`;
 }
 
-function ancestorText({ sequence, at, node, event }: Cause): string {
-  return `${toSecondsText(at)} s  event ${sequence}  ${node} was given ${event}`;
+function ancestorText({ sequence, at, node, event, happening }: Cause): string {
+  const words = happening === undefined ? `${node} was given ${event}` : `${node}: ${happening}`;
+  return `${toSecondsText(at)} s  event ${sequence}  ${words}`;
 }
 
 /** A heading and its items, one line each, with a count of the omitted ones. */

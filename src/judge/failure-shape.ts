@@ -52,7 +52,7 @@ export function failureShape(finding: Finding, causes: readonly Cause[]): Failur
     class: finding.class,
     property: finding.property,
     roles: sortedOnce(nodes.filter((node) => node !== '').map((node) => parseNodeId(node)?.role ?? node)),
-    kinds: sortedOnce(near.map((cause) => kindOf(cause.event))),
+    kinds: sortedOnce(near.map((cause) => cause.happening ?? kindOf(cause.event))),
     words: finding.property === '' && finding.class !== 'stalled' ? openWords(finding.message) : '',
     ...(isLack ? {} : nodePatterns(finding)),
   };

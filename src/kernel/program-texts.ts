@@ -1,5 +1,5 @@
 /** What programs print and send, as people read it and as a search compares it. */
-import type { ValueMap } from './codec.ts';
+import type { Value, ValueMap } from './codec.ts';
 import { abridged, counted } from './plain-words.ts';
 
 /** The observation of a line that a program has logged. */
@@ -72,6 +72,66 @@ export function shapeOfPayload(message: ValueMap): string {
   if (request !== undefined) return shapeOf(request.split(/[/?]/u, 2).join(' '));
   return statusPattern.exec(head)?.[1] ?? (isReadable(head) ? shapeOf(head) : '');
 }
+
+const levelPattern = /^(?:[1-6]0|trace|debug|verbose|info|warn|error|fatal)$/iu;
+/** Milliseconds since 1970, or the same in the form of ISO 8601. */
+const wallTimePattern = /^(?:\d{13}$|\d{4}-\d\d-\d\d[T ]\d\d:)/u;
+
+const fits = (pattern: RegExp, value: Value | undefined): boolean =>
+  typeof value !== 'object' && pattern.test(String(value));
+
+/** The fields of a printed object: the program's own, and those that a logger such as pino adds to every line. */
+export function partedFields(data: ValueMap): { readonly own: ValueMap; readonly ofLogger: ValueMap } {
+  const { level, pid, hostname } = data;
+  const levels = fits(levelPattern, level) ? ['level'] : [];
+  const times = ['time', 'timestamp'].filter((name) => fits(wallTimePattern, data[name]));
+  const origin = typeof pid === 'number' && typeof hostname === 'string' ? ['pid', 'hostname'] : [];
+  // One such field alone is probably the program's own.
+  if (origin.length === 0 && (levels.length === 0 || times.length === 0)) return { own: data, ofLogger: {} };
+  const added = new Set([...levels, ...times, ...origin]);
+  const partOf = (isAdded: boolean): ValueMap =>
+    Object.fromEntries(Object.entries(data).filter(([name]) => added.has(name) === isAdded));
+  return { own: partOf(false), ofLogger: partOf(true) };
+}
+
+/** The program's own fields in a line that a logger has written as JSON; undefined for any other line. */
+export function loggedFieldsIn(line: string): ValueMap | undefined {
+  if (!line.startsWith('{"')) return undefined;
+  try {
+    const data = JSON.parse(line) as ValueMap;
+    const { own } = partedFields(data);
+    return own === data ? undefined : own;
+  } catch {
+    return undefined; // The line only begins like JSON, or has been cut.
+  }
+}
+
+/** The types of a program's inputs (programs/role.ts), in the terms of its author. */
+const happenings: Readonly<Record<string, string>> = {
+  start: 'it started',
+  restored: 'it started',
+  leaving: 'it was told to stop',
+  saved: 'an fsync ended',
+  saveFailed: 'an fsync failed',
+  diskChanged: 'its disk changed',
+  linkDown: 'a link broke',
+  sendRefused: 'a node was unreachable',
+  segmentLost: 'a segment was lost',
+  operation: 'it was called',
+  Connect: 'a connection came in',
+  Accept: 'a connection was accepted',
+  Data: 'it received bytes',
+  End: 'a connection was closed',
+  Ack: 'bytes were acknowledged',
+  Probe: 'a connection was probed',
+  Reset: 'a connection was reset',
+  Datagram: 'it received a datagram',
+  Unreachable: 'a port was unreachable',
+};
+
+/** What happened to a program that was given an input of this type. Its one alarm serves timers and calls of `fs`. */
+export const happeningOf = (type: string): string =>
+  type.startsWith('xstate.after.') ? 'a timer or I/O was due' : (happenings[type] ?? type);
 
 /** The summary of a program (programs/summary.ts), if this is the context of one. Its journal means nothing to others. */
 export function summaryIn(context: ValueMap): ValueMap | undefined {

@@ -1,5 +1,5 @@
-/** The result of each line under `expect`, for the summary at the end of a run. */
-import { evaluationOptions } from '../scenario/evaluation-options.ts';
+/** The result of each line under `expect` and of each `always` of programs, for the summary at the end of a run. */
+import { evaluationOptions, programInvariantsOf } from '../scenario/evaluation-options.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { FinishedRun } from './judged-run.ts';
@@ -10,6 +10,23 @@ export function expectationResults(
   registry: Registry,
   run: FinishedRun,
 ): ExpectationResult[] {
+  const stated = statedResults(scenario, registry, run);
+  const ofPrograms = programInvariantsOf(scenario, registry);
+  const unstated = ofPrograms.filter((name) => stated.every((line) => line.name !== name));
+  return [...stated, ...unstated.map((name) => invariantResult(name, run))].map((line) => {
+    const isCounted = line.kind === 'always' && line.status === 'met' && ofPrograms.includes(line.name);
+    return isCounted ? { ...line, checks: run.timesApplied?.get(line.name) ?? 0 } : line;
+  });
+}
+
+function invariantResult(name: string, { summary, complete }: FinishedRun): ExpectationResult {
+  const line = { kind: 'always', name };
+  if (summary.findings.some(({ property }) => property === name)) return { ...line, status: 'failed' };
+  if (!complete) return { ...line, status: 'undecided' };
+  return { ...line, status: summary.unexercised.includes(name) ? 'unexercised' : 'met' };
+}
+
+function statedResults(scenario: ResolvedScenario, registry: Registry, run: FinishedRun): ExpectationResult[] {
   const { findings, sometimes } = run.summary;
   return evaluationOptions(scenario, registry).expectations.map(({ property: { kind, name }, breaks }) => {
     const line = { kind: breaks ? 'breaks' : kind, name };

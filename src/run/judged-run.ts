@@ -14,6 +14,8 @@ import type { Finding } from '../judge/verdict.ts';
 import type { BlobStore, Sha256 } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import { inIdOrder } from '../kernel/ids.ts';
+import { makeNodeId } from '../kernel/ids.ts';
+import { happeningOf } from '../kernel/program-texts.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
@@ -68,6 +70,8 @@ export interface Judged {
   readonly calls?: CallCounts;
   /** Why the rounds ended before the last one, if they did. */
   readonly stopReason?: string | undefined;
+  /** In a run with programs, how many observations each property has judged. */
+  readonly timesApplied?: ReadonlyMap<string, number>;
   /** What led to an event, nearest first. */
   readonly ancestors: (sequence: number, count: number) => readonly Cause[];
 }
@@ -102,6 +106,7 @@ export class JudgedRun {
   readonly #checkpoints: CheckpointWatch | undefined;
   readonly #kinds: RecordedKinds;
   readonly #calls: CallTally | undefined;
+  readonly #programs: ReadonlySet<string>;
 
   constructor(scenario: ResolvedScenario, registry: Registry, prepared: Prepared, ports: JudgedRunPorts) {
     const { recorder, sha256, blobs } = ports;
@@ -121,6 +126,8 @@ export class JudgedRun {
     }
     this.#kinds = new RecordedKinds(vocabularyOf(registry, Object.keys(scenario.nodes)), scenario.roles);
     this.#calls = scenario.calls && new CallTally(scenario.calls, scenario.expect);
+    const programs = Object.entries(scenario.nodes).filter(([role]) => registry.roles.get(role)?.isProgram === true);
+    this.#programs = new Set(programs.flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index))));
     this.watcher = this.#makeWatcher();
   }
 
@@ -231,8 +238,13 @@ export class JudgedRun {
       lastEvent: this.lastEvent,
       ...(calls && { calls }),
       stopReason: stopped?.words,
-      ancestors: (event, count) => this.#causes.ancestors(event, count),
+      ancestors: (event, count) => this.#causes.ancestors(event, count).map((cause) => this.#told(cause)),
+      ...(this.#programs.size > 0 && { timesApplied: this.#evaluation.timesApplied() }),
     };
+  }
+
+  #told(cause: Cause): Cause {
+    return this.#programs.has(cause.node) ? { ...cause, happening: happeningOf(cause.event) } : cause;
   }
 }
 

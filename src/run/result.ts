@@ -103,6 +103,8 @@ export interface ExpectationResult {
   readonly kind: string;
   readonly name: string;
   readonly status: 'met' | 'failed' | 'unexercised' | 'undecided';
+  /** For an `always` of programs that has held: how many observations it has judged. */
+  readonly checks?: number;
 }
 
 export interface RunResult {

@@ -51,6 +51,12 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
   };
 }
 
+/** The names of the `always` properties that the `properties` of a scenario's programs export. */
+export function programInvariantsOf({ nodes }: ResolvedScenario, { roles }: Registry): string[] {
+  const programs = [...roles.values()].filter(({ name, isProgram }) => isProgram === true && name in nodes);
+  return [...new Set(programs.flatMap(({ invariants = [] }) => invariants.map(({ name }) => name)))];
+}
+
 function ownPropertiesOf({ roles, versions, own }: Registry): ReadonlySet<Property> {
   const ownRoles = [...roles.values()].filter(({ name, immutable }) => own.has(name) && immutable !== true);
   const parts = [...ownRoles, ...(versions?.values() ?? [])].flatMap((role) => [role, ...role.protocols]);

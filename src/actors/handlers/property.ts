@@ -2,6 +2,7 @@
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { labelKinds } from '../../kernel/labels.ts';
+import { partedFields } from '../../kernel/program-texts.ts';
 import {
   factOf,
   satisfied,
@@ -78,9 +79,15 @@ type PropertyMaker = <
   },
 ) => Property;
 
+/** The fields of a logger come last, where a line is cut. */
+function observedWords({ kind, data }: Observation): string {
+  const { own, ofLogger } = partedFields(data);
+  return `observed ${kind} ${jsonText(own === data ? data : { ...own, ...ofLogger })}`;
+}
+
 function ask(handler: Function, memory: Value, observation: Observation): Outcome {
   const { node, at, data } = observation;
-  const fact = (words = `observed ${observation.kind} ${jsonText(data)}`): Fact => factOf(observation, words);
+  const fact = (words = observedWords(observation)): Fact => factOf(observation, words);
   const answer: boolean | Outcome = handler(fromPlain(data), { memory, node, at, fact });
   if (typeof answer === 'boolean') return answer ? satisfied : { applies: true, holds: false, facts: [fact()] };
   if (isPromise(answer)) throw asyncMistake('its handler');

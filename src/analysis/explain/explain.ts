@@ -267,6 +267,7 @@ function tell(
     faults: request.scenario.faults,
     isAbsence: focus === null,
     programs: seen.programs,
+    property: propertyNamed(request.scenario, request.registry, finding.property),
     carriers: new Set(request.scenario.carry?.flatMap(({ carriers }) => carriers)),
   });
   const main = story.moments.filter(({ reason }) => rankOf(reason) <= rankOf('value'));

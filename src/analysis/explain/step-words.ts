@@ -9,7 +9,7 @@ import { valueText } from '../../judge/first-difference.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import { abridged, printable } from '../../kernel/plain-words.ts';
-import { logKind, payloadOf, payloadWords } from '../../kernel/program-texts.ts';
+import { loggedFieldsIn, logKind, partedFields, payloadOf, payloadWords } from '../../kernel/program-texts.ts';
 import { computedTimerOf } from '../../kernel/timer-names.ts';
 import type { Registry } from '../../scenario/registry.ts';
 
@@ -127,17 +127,28 @@ export function observationWords(kind: string, data: Readonly<Record<string, Val
   if (kind === calledKind) {
     return short(`call ${String(data['call'])}: ${String(data['name'])} ${bareText(data['input'])}`);
   }
-  if (kind === logKind) return short(`prints "${String(data['line'])}"`);
+  if (kind === logKind) return short(printWords(String(data['line'])));
   if (kind === endedKind) {
     const { call, outcome, reason, result } = data;
     return short(`${String(call)} ${String(outcome)}: ${bareText(reason ?? result)}`);
   }
-  let words = kind;
+  return short(withFields(kind, partedFields(data).own));
+}
+
+function printWords(line: string): string {
+  const logged = loggedFieldsIn(line);
+  if (logged === undefined) return `prints "${line}"`;
+  const { [Object.hasOwn(logged, 'msg') ? 'msg' : 'message']: text, ...rest } = logged;
+  return typeof text === 'string' ? withFields(`prints "${text}"`, rest) : withFields('prints', logged);
+}
+
+function withFields(start: string, data: ValueMap): string {
+  let words = start;
   for (const field in data) {
     const value = data[field];
     words += ` ${field}=${Number.isFinite(value) ? String(value) : valueText(value).replaceAll('"', '')}`;
   }
-  return short(words);
+  return words;
 }
 
 /** The input of a kept step as text: from its details or, if it has none, from its event and sender. */

@@ -1,9 +1,3 @@
-/**
- * Turns scenario files and seeds into a hunt plan that this machine or others can execute.
- *
- * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Nothing is
- * run here.
- */
 import { dirname, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { toHex } from '../../kernel/bytes.ts';
@@ -13,6 +7,13 @@ import { limits } from '../../kernel/limits.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
+/**
+ * Turns scenario files and seeds into a hunt plan that this machine or others can execute.
+ *
+ * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Nothing is
+ * run here.
+ */
+import { programInvariantsOf } from '../../scenario/evaluation-options.ts';
 import { faultKind } from '../../scenario/fault-kinds.ts';
 import { foreignCommand } from '../../scenario/foreign-command.ts';
 import { codeId } from '../../scenario/identity.ts';
@@ -128,6 +129,7 @@ export async function planScenario(
   if (opened.kind === 'refused') return opened;
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
+  const invariants = programInvariantsOf(scenario, registry);
   return {
     kind: 'planned',
     scenario: {
@@ -139,6 +141,7 @@ export async function planScenario(
       digest: digestOf(opened.root, registry, roleFiles, digests),
       data: digests,
       faultKinds: kindsOf(loaded),
+      ...(invariants.length > 0 && { invariants }),
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,
     },
     subject: { root: opened.root, registry, files: data.files, scenario },

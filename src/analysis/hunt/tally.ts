@@ -49,6 +49,8 @@ export interface HuntTally {
   readonly never: readonly string[];
   /** Invariants whose antecedent fired in no run. */
   readonly unexercised: readonly string[];
+  /** For each `always` of programs, the completed runs in which it judged an observation. */
+  readonly checked?: readonly { readonly name: string; readonly runs: number }[];
   readonly virtualUs: number;
   readonly events: number;
 }
@@ -88,6 +90,7 @@ const tracesMax = 1_024;
 
 export class HuntTallier {
   readonly #kinds: readonly string[];
+  readonly #invariants: readonly string[];
   readonly #verdicts = new Map<RunVerdict, number>();
   readonly #failures = new Map<string, DistinctFailure>();
   readonly #held = new Counter();
@@ -102,8 +105,9 @@ export class HuntTallier {
   #virtualUs = 0;
   #events = 0;
 
-  /** `kinds` are the kinds of faults that the scenario may have. */
-  constructor(kinds: readonly string[]) {
+  /** `kinds` are the kinds of faults that the scenario may have, and `invariants` those of its programs. */
+  constructor(kinds: readonly string[], invariants: readonly string[] = []) {
+    this.#invariants = invariants;
     this.#kinds = kinds;
   }
 
@@ -154,6 +158,10 @@ export class HuntTallier {
     const names = this.#held.names;
     const failures = [...this.#failures.values()];
     const kinds = [...new Set([...this.#kinds, ...this.#kindsThere.names])].sort(compareText);
+    const checked = this.#invariants.map((name) => ({
+      name,
+      runs: whole - this.#unexercised.of(name) - this.#lacked.of(name),
+    }));
     return {
       runs: this.#runs,
       copies: this.#copies,
@@ -167,6 +175,7 @@ export class HuntTallier {
         ...this.#lacked.names.filter((name) => this.#lacked.of(name) === whole),
       ],
       unexercised: this.#unexercised.names.filter((name) => this.#unexercised.of(name) === whole),
+      ...(checked.length > 0 && { checked }),
       virtualUs: this.#virtualUs,
       events: this.#events,
     };

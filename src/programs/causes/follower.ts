@@ -160,6 +160,14 @@ export class Follower {
     return deed;
   }
 
+  /** A call that did not wait has returned. One that printed, as loggers do, is told only by its lines. */
+  endsFileCall(deed: Extract<Deed, { type: 'file' }>): void {
+    deed.isDone = true;
+    const deeds = this.current?.deeds ?? [];
+    const place = deeds.indexOf(deed);
+    if (place >= 0 && deed.words.startsWith('write') && deeds[place + 1]?.type === 'record') deeds.splice(place, 1);
+  }
+
   waits(): Wait | undefined {
     if (this.current === undefined || this.#bundle === undefined) return undefined;
     return { activity: this.current, origin: new Origin(this.#bundle) };

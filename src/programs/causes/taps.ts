@@ -135,7 +135,17 @@ function tapNetwork(taps: Taps, follower: Follower): void {
 }
 
 function tapFiles(taps: Taps, follower: Follower): void {
-  taps.before(Drive.prototype, 'call', () => Object.assign(follower.callsFiles() ?? {}, { isDone: true }));
+  taps.replace(
+    Drive.prototype,
+    'call',
+    (call) =>
+      function <Result>(this: Drive, work: () => Result) {
+        const deed = follower.callsFiles();
+        const result = (call<Result>).call(this, work);
+        if (deed !== undefined) follower.endsFileCall(deed);
+        return result;
+      },
+  );
   taps.replace(
     Drive.prototype,
     'request',

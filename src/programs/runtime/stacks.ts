@@ -124,9 +124,14 @@ const missingFileAdvice = 'A program finds only those files of its project that 
 /** An uncaught error, as Node would print it. Its first line, by which hunts tell crashes apart, names its place. */
 export function wordsOfUncaught({ library }: Runtime, error: unknown): string {
   try {
-    const { inspect } = library.require<{ inspect(value: unknown): string }>('internal/util/inspect');
+    const { inspect } = library.require<{ inspect(value: unknown, options?: object): string }>('internal/util/inspect');
     // A report leaves out frames, so the brace that opens an error's properties gets a line of its own.
-    const text = inspect(error).replaceAll(/^( *) {4}(at .*) \{$/gmu, '$1    $2\n$1{');
+    const parted = inspect(error)
+      .replaceAll(/^( *) {4}(at .*) \{$/gmu, '$1    $2\n$1{')
+      .replace(/^\[(.*)\] \{\n/u, '$1\n{\n');
+    // The first line of an object that is no error would say nothing.
+    const isOpen = /^(?:\w+ )?[{[]\n/u.test(parted);
+    const text = isOpen ? inspect(error, { breakLength: Infinity, compact: true }) : parted;
     const places = Array.from(text.matchAll(frameInText), ([, place]) => place!);
     const place = places.find((one) => !one.includes('node_modules/')) ?? places[0];
     const advice = missingFilePattern.test(text) ? `\n${missingFileAdvice}` : '';

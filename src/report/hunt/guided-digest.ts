@@ -13,6 +13,7 @@ import {
 } from '../../analysis/hunt/guided/outcome.ts';
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { grouped } from '../../kernel/plain-words.ts';
+import { programInvariantsOf } from '../../scenario/evaluation-options.ts';
 import { roleFilesOf } from '../../scenario/role-files.ts';
 import {
   amount,
@@ -123,6 +124,9 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
     `up to ${amount(tally.faultsMax, 'fault')} deep`,
     nodes.join(', '),
   ];
+  const checked = programInvariantsOf(subject.scenario, subject.registry).filter(
+    (name) => !tally.unexercised.includes(name),
+  );
   const liveness =
     tally.wholeRuns === 0
       ? 'liveness in none, because no run went on to the end'
@@ -136,6 +140,7 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
     },
     { label: 'faults hit', parts: hits.length === 0 ? ['none'] : hits },
     { label: 'judged', parts: ['safety in every run', liveness, ...boundsJudged(outcome)] },
+    ...(checked.length === 0 ? [] : [{ label: 'always', parts: checked }]),
     neverFact({
       happened: neverMet(tally),
       applied: withoutBuiltIn(tally.unexercised),

@@ -71,7 +71,7 @@ function headlineOf({ plan: { seeds }, interrupted }: HuntResults, { runs, failu
 }
 
 function factsOf(root: SourceNode, tally: HuntTally, coverage: readonly RoleTally[]): DigestFact[] {
-  const { copies, events, virtualUs, kinds, sometimes } = tally;
+  const { copies, events, virtualUs, kinds, sometimes, checked = [] } = tally;
   const chaos = nodeAt(root, ['chaos']);
   const explored = [
     `${amount(events, 'event')} in ${grouped(Math.round(virtualUs / microsPerSecond))} s of virtual time`,
@@ -87,6 +87,7 @@ function factsOf(root: SourceNode, tally: HuntTally, coverage: readonly RoleTall
     { label: 'explored', parts: explored },
     { label: 'bounds', parts: [chaos === undefined ? 'no chaos, so no fault was drawn' : `chaos: ${flowText(chaos)}`] },
     { label: 'faults hit', parts: hits.length === 0 ? ['none'] : hits },
+    { label: 'always', parts: checked.map(({ name, runs }) => `${name}, checked in ${amount(runs, 'run')}`) },
     { label: 'sometimes', parts: rarestFirst.map(({ name, rate }) => `${name} in ${percentText(rate.mean)}`) },
     { label: 'coverage', parts: coverage.map(transitionWords) },
     neverFact({

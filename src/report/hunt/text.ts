@@ -29,6 +29,10 @@ function scenarioLines(scenario: HuntScenario, tally: HuntTally, pasteLines: Pas
       ? []
       : [`  ${counted(tally.copies, 'run')} only repeated another seed: set warm.until before the end of runs`]),
     ...failureLines(scenario, tally, pasteLines),
+    ...section(
+      'always',
+      (tally.checked ?? []).map(({ name, runs }) => `${name}: checked in ${counted(runs, 'run')}`),
+    ),
     ...section('sometimes', tally.sometimes.map(rateLine)),
     ...section('kinds of faults', tally.kinds.map(kindLine)),
     ...section(

@@ -7,7 +7,7 @@ export const reasons = [
   'fact',
   'fault',
   'call',
-  /** A restart after a needed fault, the step after which it struck, or the arrival of what it delayed. */
+  /** A restart after a needed fault, the step after which it struck, or the arrival of what it delayed. For programs also the other side of a violation. */
   'effect',
   /** A node gains or loses a disputed value. */
   'value',

@@ -4,11 +4,13 @@
  */
 import type { Finding } from '../../../judge/verdict.ts';
 import { payloadWords, shapeOf } from '../../../kernel/program-texts.ts';
+import type { Property } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Activity, Deed, Request } from '../../../programs/causes/activity.ts';
 import type { StepLog } from '../step-log.ts';
 import { observationWords } from '../step-words.ts';
 import { rankOf, type Moment, type Reason } from './moments.ts';
+import { counterpartsOf } from './program-counterparts.ts';
 import type { FollowedPrograms } from './program-watch.ts';
 
 export interface ProgramSources {
@@ -16,6 +18,7 @@ export interface ProgramSources {
   readonly finding: Finding;
   readonly facts: readonly number[];
   readonly watches: ReadonlySet<string>;
+  readonly property?: Property | undefined;
   readonly log: StepLog;
   readonly endAt: Micros;
 }
@@ -28,6 +31,7 @@ const [mainDistance, distanceMax] = [6, 14];
 /** A chain ends where it has met the same thing so often, as in a loop. */
 const repeatsMax = 3;
 const rivalsMax = 3;
+const cutShortMax = 2;
 
 const isTold = ({ isNotable, resumes, deeds }: Activity): boolean =>
   isNotable || resumes !== undefined || deeds.some(({ type }) => type !== 'answer');
@@ -66,6 +70,24 @@ function requestsAndAnswersOf(calls: Calls, activities: readonly Activity[]): Ac
       (calls.has(call) && request?.sequence === sequence) ||
       deeds.some((deed) => deed.type === 'answer' && calls.has(deed.call)),
   );
+}
+
+/** The other side of a violation that names one observation only. */
+function otherSideOf({ property, finding, programs }: ProgramSources, facts: readonly Activity[]): Activity[] {
+  const isOneSided = finding.class === 'fail' && finding.facts.length === 1 && finding.timeline === undefined;
+  return isOneSided && property?.kind === 'always' ? counterpartsOf(property, facts, programs.activities) : [];
+}
+
+/** The calls of `fs` that were under way when a needed fault took what a node had written. */
+function cutShortOf(moments: readonly Moment[], { activities, losses }: FollowedPrograms): Activity[] {
+  const isPending = ({ deeds }: Activity): boolean => deeds.some((deed) => deed.type === 'file' && !deed.isDone);
+  return losses
+    .filter(({ at, node }) => moments.some((one) => one.reason === 'fault' && one.at === at && one.node === node))
+    .flatMap(({ at, node }) => {
+      const own = activities.filter((one) => one.node === node && one.at <= at);
+      const start = own.findLastIndex(({ words }) => words === 'starts');
+      return own.slice(Math.max(0, start)).filter(isPending).slice(-cutShortMax);
+    });
 }
 
 function addCauses(chosen: Chosen): void {
@@ -146,7 +168,9 @@ export function withProgramMoments(moments: readonly Moment[], sources: ProgramS
   const chosen: Chosen = new Map();
   const calls = namedCalls(sources);
   for (const one of requestsAndAnswersOf(calls, activities)) chosen.set(one, 'value');
-  for (const one of factsOf(sources, calls)) chosen.set(one, 'fact');
+  const facts = factsOf(sources, calls);
+  for (const one of [...otherSideOf(sources, facts), ...cutShortOf(moments, programs)]) chosen.set(one, 'effect');
+  for (const one of facts) chosen.set(one, 'fact');
   addCauses(chosen);
   const rivals = addRequests(chosen, activities);
   const restarts = new Set(moments.filter(({ reason }) => reason === 'effect').map(({ event }) => event));
@@ -165,7 +189,9 @@ export function withProgramMoments(moments: readonly Moment[], sources: ProgramS
     const loss = programs.losses.find(
       ({ at, node }) => moment.mark === '!' && at === moment.at && node === moment.node,
     );
-    return loss === undefined ? moment : { ...moment, effects: [...moment.effects, `lost: ${loss.lost.join(', ')}`] };
+    if (loss === undefined) return moment;
+    // It comes before the lost messages, because later effects may find no room.
+    return { ...moment, effects: moment.effects.toSpliced(1, 0, `lost: ${loss.lost.join(', ')}`) };
   };
   return [...moments.filter(isKept).map(withLosses), ...told].sort((a, b) => a.at - b.at);
 }

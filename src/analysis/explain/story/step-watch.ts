@@ -55,7 +55,8 @@ interface WatchedNode {
 
 export function messageOf({ kind, ...fields }: ValueMap): Said {
   const bytes = payloadOf(fields);
-  return { kind: String(kind), fields: sketchOf(bytes === undefined ? fields : payloadWords(bytes)) };
+  if (bytes === undefined) return { kind: String(kind), fields: sketchOf(fields) };
+  return { kind: 'bytes', fields: sketchOf(payloadWords(bytes)) };
 }
 
 export class StepWatch {

@@ -6,6 +6,7 @@
  */
 import type { Fault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import type { Property } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { CallMoment } from '../call-watch.ts';
 import type { CausalSlice } from '../causal-slice.ts';
@@ -44,6 +45,8 @@ export interface Sources extends Evidence {
   /** Nodes whose steps only carry the messages of others. They are told if a fact is at one of them. */
   readonly carriers: ReadonlySet<NodeId>;
   readonly programs?: FollowedPrograms | undefined;
+  /** The property that has failed, if any. */
+  readonly property?: Property | undefined;
 }
 
 const stepsMax = 300;
