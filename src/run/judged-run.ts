@@ -13,8 +13,7 @@ import { TraceWriter, type TraceHashes, type TraceWriterOptions } from '../judge
 import type { Finding } from '../judge/verdict.ts';
 import type { BlobStore, Sha256 } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import { inIdOrder } from '../kernel/ids.ts';
-import { makeNodeId } from '../kernel/ids.ts';
+import { inIdOrder, makeNodeId } from '../kernel/ids.ts';
 import { happeningOf } from '../kernel/program-texts.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';

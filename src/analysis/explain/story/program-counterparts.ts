@@ -47,7 +47,9 @@ function valuesOf({ observation }: Printed): Set<string> {
 /** How much each earlier observation has in common with the last. A value counts the less, the more of them have it. */
 function likenesses(earlier: readonly Printed[], last: Printed): Map<Printed, number> {
   const wanted = valuesOf(last);
-  const shared = earlier.flatMap((one) => Array.from(valuesOf(one).intersection(wanted), (value) => ({ one, value })));
+  const shared = earlier.flatMap((one) =>
+    [...valuesOf(one)].flatMap((value) => (wanted.has(value) ? { one, value } : [])),
+  );
   const found = new Map<Printed, number>();
   for (const sharers of Map.groupBy(shared, ({ value }) => value).values()) {
     for (const { one } of sharers) found.set(one, (found.get(one) ?? 0) + 1 / sharers.length);
