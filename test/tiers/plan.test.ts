@@ -20,7 +20,7 @@ test('every run of CI has all files but some long ones, and the shares together 
   const quick = filesOf({});
   const runs = Array.from({ length: shareCount }, (_, seed) => new Set([...quick, ...filesOf({ tier: '--ci' }, seed)]));
   const rotating = files.filter((file) => !runs.every((run) => run.has(file)));
-  expect(rotating.filter((file) => !isLong(file) || /compatibility|\/package/u.test(file))).toEqual([]);
+  expect(rotating.filter((file) => !isLong(file) || /compatibility|\/package\./u.test(file))).toEqual([]);
   expect(new Set(rotating.map((file) => runs.filter((run) => run.has(file)).length))).toEqual(new Set([1]));
 });
 
