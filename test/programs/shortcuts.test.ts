@@ -2,9 +2,10 @@
 import { expect, test } from 'vitest';
 import { librarySource, realModule } from '../../src/programs/runtime/internals.ts';
 import { withLateErrors } from '../../src/programs/runtime/late-errors.ts';
-import { makePrimordials } from '../../src/programs/runtime/primordials.ts';
+import { PrimordialsMaker } from '../../src/programs/runtime/primordials.ts';
 import { Realm } from '../../src/programs/runtime/realm.ts';
 
+const maker = new PrimordialsMaker();
 const source = librarySource('internal/per_context/primordials')!;
 
 /** What a primordial is, and what it does with a few arguments. */
@@ -27,7 +28,7 @@ function primordialsOf(isDirect: boolean): Record<string, unknown> {
   const run = realm.compile(source, ['primordials', 'Reflect'], 'primordials');
   const direct = {};
   if (isDirect) run(direct, realm.global.Reflect);
-  const made: Record<string, unknown> = isDirect ? direct : makePrimordials(realm, run);
+  const made: Record<string, unknown> = isDirect ? direct : maker.make(realm, run);
   return Object.fromEntries(
     Object.getOwnPropertyNames(made).map((name) => [name, behaviourOf(name, made[name], realm)]),
   );
@@ -43,7 +44,7 @@ test("recorded and replayed primordials are those of Node's script", () => {
 test('every error code of Node has its class when it is looked up', () => {
   const text = librarySource('internal/errors')!;
   const realm = new Realm(() => Buffer.prototype);
-  const primordials = makePrimordials(realm, realm.compile(source, ['primordials', 'Reflect'], 'primordials'));
+  const primordials = maker.make(realm, realm.compile(source, ['primordials', 'Reflect'], 'primordials'));
   const module = { exports: {} as { codes: Record<string, unknown> } };
   const binding = () => ({ privateSymbols: {} });
   const run = realm.compile(

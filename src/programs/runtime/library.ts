@@ -5,11 +5,12 @@ import { completedBinding } from './binding.ts';
 import { librarySource, realBinding } from './internals.ts';
 import { withLateErrors } from './late-errors.ts';
 import { withLateImports } from './late-imports.ts';
-import { makePrimordials } from './primordials.ts';
+import { PrimordialsMaker } from './primordials.ts';
 import type { Runtime } from './runtime.ts';
 
 const moduleParameters = ['exports', 'require', 'module', 'process', 'internalBinding', 'primordials'];
 const contextParameters = ['exports', 'primordials', 'privateSymbols', 'perIsolateSymbols', 'Reflect'];
+const primordialsMaker = new PrimordialsMaker();
 
 export class Library {
   readonly #runtime: Runtime;
@@ -23,7 +24,7 @@ export class Library {
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
     this.#objectPrototype = runtime.realm.global.Object.prototype;
-    this.#primordials = makePrimordials(runtime.realm, (primordials, reflect) => {
+    this.#primordials = primordialsMaker.make(runtime.realm, (primordials, reflect) => {
       this.runForContext('primordials', primordials, reflect);
     });
   }

@@ -18,7 +18,7 @@ interface Copy {
 }
 
 /** What the script defined after each of its listings. */
-let listings: readonly (readonly Copy[])[] | undefined;
+type Listings = readonly (readonly Copy[])[];
 
 /**
  * A bound function has the name of its target, and a parameter less for each bound argument. The second copy of an
@@ -36,7 +36,7 @@ function recording(real: typeof Reflect, primordials: Primordials, found: Copy[]
   let latest: { key: PropertyKey; original: PropertyDescriptor };
   return {
     ownKeys(owner) {
-      if (listings === undefined) found.push([]);
+      if (!Object.isFrozen(primordials)) found.push([]);
       return real.ownKeys(owner);
     },
     getOwnPropertyDescriptor(owner, key) {
@@ -55,7 +55,7 @@ function recording(real: typeof Reflect, primordials: Primordials, found: Copy[]
   };
 }
 
-function replaying(global: typeof globalThis, primordials: Primordials): Partial<typeof Reflect> {
+function replaying(global: typeof globalThis, primordials: Primordials, listings: Listings): Partial<typeof Reflect> {
   const { apply, bind, call } = global.Function.prototype;
   const { ownKeys, defineProperty, getOwnPropertyDescriptor } = global.Reflect;
   const copyOf = (owner: Record<PropertyKey, unknown>, { key, kind }: Copy): unknown => {
@@ -70,20 +70,27 @@ function replaying(global: typeof globalThis, primordials: Primordials): Partial
     defineProperty,
     getOwnPropertyDescriptor,
     ownKeys(owner) {
-      const copies = listings![listed++] ?? [];
+      const copies = listings[listed++] ?? [];
       for (const copy of copies) primordials[copy.name] = copyOf(owner as Primordials, copy);
       return copies.length === 0 ? ownKeys(owner) : [];
     },
   };
 }
 
-/** `run` runs Node's script, with an object to fill and with what it is to take for `Reflect`. */
-export function makePrimordials({ global }: Realm, run: (primordials: object, reflect: object) => void): Primordials {
-  const primordials = Object.create(null) as Primordials;
-  const found: Copy[][] = [];
-  const reflect =
-    listings === undefined ? recording(global.Reflect, primordials, found) : replaying(global, primordials);
-  run(primordials, { ...reflect, getPrototypeOf: global.Reflect.getPrototypeOf });
-  listings ??= found;
-  return primordials;
+/** Makes the primordials of realms whose built-ins have the same names. */
+export class PrimordialsMaker {
+  #listings: Listings | undefined;
+
+  /** `run` runs Node's script, with an object to fill and with what it is to take for `Reflect`. */
+  make({ global }: Realm, run: (primordials: object, reflect: object) => void): Primordials {
+    const primordials = Object.create(null) as Primordials;
+    const found: Copy[][] = [];
+    const reflect =
+      this.#listings === undefined
+        ? recording(global.Reflect, primordials, found)
+        : replaying(global, primordials, this.#listings);
+    run(primordials, { ...reflect, getPrototypeOf: global.Reflect.getPrototypeOf });
+    this.#listings ??= found;
+    return primordials;
+  }
 }
