@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { loadProgram } from '../../src/programs/load.ts';
 import { ProgramNode } from '../../src/programs/program-node.ts';
 import { inTemporaryFolder, launcher } from './commands.ts';
@@ -11,7 +12,7 @@ import { measureTree } from './process-tree.ts';
 import { spreadOf } from './spread.ts';
 
 const nodes = 100;
-const seeds = 200;
+const seeds = 100;
 
 /** By the module that they serve with. */
 const servers = {
@@ -19,7 +20,10 @@ const servers = {
   http: `import { createServer } from 'node:http'; createServer((_, response) => response.end()).listen(80);`,
 };
 
-function heldBytes(): number {
+async function heldBytes(): Promise<number> {
+  // A context stays alive while V8's compiler works on one of its functions.
+  collectGarbage();
+  await setTimeout(200);
   collectGarbage();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return heapUsed + arrayBuffers;
@@ -36,11 +40,11 @@ async function startNodes(file: string): Promise<{ ms: number; megabytes: number
     return node;
   };
   start().dispose(); // The first one compiles Node's library.
-  const bytesBefore = heldBytes();
+  const bytesBefore = await heldBytes();
   const before = process.cpuUsage();
   const started = Array.from({ length: nodes }, start);
   const { user, system } = process.cpuUsage(before);
-  const megabytes = (heldBytes() - bytesBefore) / nodes / 1e6;
+  const megabytes = ((await heldBytes()) - bytesBefore) / nodes / 1e6;
   for (const node of started) node.dispose();
   return { ms: (user + system) / nodes / 1_000, megabytes };
 }
