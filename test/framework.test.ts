@@ -123,12 +123,15 @@ it('the framework names no role, message, observation, promise, measure or adver
   // Former folders had names such as `client`.
   const lists = new Set([...registryFiles, 'src/scenario/former-paths.ts']);
   const files = frameworkFiles.filter((file) => /\.tsx?$/u.test(file) && !lists.has(file));
+  // A simulated machine has the client of TLS, and /dev/zero.
+  const isOfMachine = (file: string, word: string): boolean =>
+    file.startsWith('src/programs/') && (word === 'client' || word === 'zero');
   const found = files.flatMap((file) =>
     readFileSync(join(root, file), 'utf8')
       .split('\n')
       .flatMap((line, index) =>
         (/^\s*(?:\*|\/\/|\/\*\*)/u.test(line) ? [] : Array.from(line.matchAll(/'([^']+)'/gu), ([, word]) => word!))
-          .filter((word) => names.has(word))
+          .filter((word) => names.has(word) && !isOfMachine(file, word))
           .map((word) => `${file}:${index + 1}: '${word}'`),
       ),
   );

@@ -143,7 +143,7 @@ function logsSection(logs: readonly NodeLog[]): PageSection {
   };
   const filter = html`<input id="log-filter" type="search" placeholder="Filter" aria-label="Filter the logs" hidden />`;
   const lead = 'What the programs printed. In orrery ui, a line leads to its step.';
-  return { title: 'Logs', lead, body: html`<div>${filter}${logs.map(ofNode)}</div>` as VNode };
+  return { title: 'Logs of programs', lead, body: html`<div>${filter}${logs.map(ofNode)}</div>` as VNode };
 }
 
 function scenarioBody(text: string): VNode {

@@ -172,3 +172,18 @@ test('a file of the project that `files` does not name is explained', async () =
   expect(logOf(run, 'app-00')).toEqual([expect.stringContaining('no file .env: give its values under `env`')]);
   expect(run.findings[0]!.message).toMatch(/ENOENT[^]*that its role names under `files`/u);
 });
+
+test('an ES module is known as one after the first working directory is gone', async () => {
+  const prelude = new URL('../../src/programs/bundle/prelude.ts', import.meta.url).href;
+  const folder = folderWith({
+    'first/empty.txt': '',
+    'probe.mjs': `import { rmSync } from 'node:fs';
+      import { isModule } from '${prelude}';
+      await isModule(import.meta.filename);
+      process.chdir('..');
+      rmSync('first', { recursive: true });
+      console.log(await isModule(import.meta.filename));`,
+  });
+  const { stdout } = await promisify(execFile)(process.execPath, ['../probe.mjs'], { cwd: join(folder, 'first') });
+  expect(stdout).toBe('true\n');
+});

@@ -1,6 +1,6 @@
 /** Prepares the text of a file that asks where it is, or that requires in ways which the bundler does not follow. */
 import { createRequire } from 'node:module';
-import { isAbsolute } from 'node:path';
+import { dirname, isAbsolute } from 'node:path';
 import { build } from 'esbuild';
 import { simulatedPath } from './project.ts';
 
@@ -21,8 +21,10 @@ const wholeFolderPattern = /\b(?:require|import)\(\s*(?=(['"])(?:\.\.?\/)+\1\s*\
 /** Whether a file is an ES module, by its name, its package or its syntax. */
 export async function isModule(path: string): Promise<boolean> {
   const options = { bundle: true, format: 'esm', write: false, metafile: true, logLevel: 'silent' } as const;
+  // The bundler's default is the working directory at its start, which may be gone.
+  const place = { entryPoints: [path], absWorkingDir: dirname(path) };
   // The build of the whole program reports what is wrong with the file.
-  const built = await build({ ...options, entryPoints: [path], external: ['*'] }).catch(() => undefined);
+  const built = await build({ ...options, ...place, external: ['*'] }).catch(() => undefined);
   return Object.values(built?.metafile.inputs ?? {})[0]?.format === 'esm';
 }
 

@@ -27,6 +27,7 @@ test('the scenario of the manual runs a project, with a variance of hundreds and
   await project.pass('--set', 'training.trainerConfig={ spread: 2000 }');
   expect(project.differenceFromFlower('messages', { spread: 2_000 }, named)).toBeLessThan(1e-5);
   expect(project.differenceFromFlower('messages', { spread: 2_000, 'local.epochs': 3 }, named)).toBeGreaterThan(1e-3);
+  expect((await project.orrery('report', 'run')).exitCode).toBe(0);
   expect(project.read('run/report.html')).toContain('dataset sites, trainer flower:messages:client, rounds 4');
   const rows = project
     .read('run/measures.csv')
