@@ -65,6 +65,9 @@ function refusalOf(changes: readonly RecordChange[]): string | undefined {
 /** The ticket of a program's save that only reaches the page cache. The simulator takes it at once, with no answer. */
 export const cachedTicket = 'cached';
 
+/** The ticket of a save that only shows the simulator that a program has met its full disk. */
+export const fullTicket = 'full';
+
 /** What the simulator tells a program of its disk, with `restored` and `diskChanged`. */
 export type DiskState = {
   readonly saveUs: Micros;

@@ -1,6 +1,7 @@
 /** One incarnation of a node: a simulated machine, and on it one process of Node. */
 import { InvariantViolation } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { fullTicket } from '../kernel/saves.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { Calls } from './calls/calls.ts';
 import { programLimits } from './limits.ts';
@@ -10,11 +11,12 @@ import type { Program } from './program.ts';
 import { linesIn } from './protocol.ts';
 import { NodeProcess } from './runtime/node-process.ts';
 
-/** The commands of a step that crashes are lost, but a program often says there why it gives up. */
-function withLastLines(crash: InvariantViolation, commands: readonly StepCommand[]): InvariantViolation {
+/** The commands of a step that crashes are lost, but they often explain it: by what it printed, or by a full disk. */
+function explainedBy(commands: readonly StepCommand[], { message, context }: InvariantViolation): InvariantViolation {
   const lines = linesIn(commands).slice(-programLimits.crashLinesMax);
-  if (lines.length > 0) crash.message += ['\nit printed last:', ...lines].join('\n    ');
-  return crash;
+  const printed = lines.length === 0 ? '' : ['\nit printed last:', ...lines].join('\n    ');
+  const isFull = commands.some((command) => command.type === 'save' && command.ticket === fullTicket);
+  return new InvariantViolation(message + printed, isFull ? { ...context, disk: 'full' } : context);
 }
 
 export class ProgramNode {
@@ -47,7 +49,7 @@ export class ProgramNode {
     try {
       return machine.endStep(this.#process.run());
     } catch (error) {
-      throw error instanceof InvariantViolation ? withLastLines(error, machine.issued) : error;
+      throw error instanceof InvariantViolation ? explainedBy(machine.issued, error) : error;
     }
   }
 

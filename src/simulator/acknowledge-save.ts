@@ -1,4 +1,5 @@
 /** What the judge and a program learn of a simulated disk: its acknowledgements, its crashes and its state. */
+import { InvariantViolation } from '../kernel/assert.ts';
 import type { DiskState } from '../kernel/saves.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Intake } from './intake.ts';
@@ -26,6 +27,17 @@ export function recordCrashHits(recorder: Recorder, node: SimNode, { atStake, to
     for (const _ of tornKeys) recorder.hit(fault, 'tornWrite', node.id);
   }
   for (const fault of lies) recorder.hit(fault, 'lostSync', node.id);
+}
+
+export function recordFullHits(recorder: Recorder, node: SimNode): void {
+  for (const fault of node.diskFaultsThat((disk) => disk.full === true)) recorder.hit(fault, 'full', node.id);
+}
+
+/** A program may crash in the step in which it meets a full disk, and the failed save never leaves that step. */
+export function recordHitsOfThrown(recorder: Recorder, nodes: readonly SimNode[], thrown: unknown): void {
+  if (!(thrown instanceof InvariantViolation) || thrown.context['disk'] !== 'full') return;
+  const node = nodes.find(({ id }) => id === thrown.context['node']);
+  if (node !== undefined) recordFullHits(recorder, node);
 }
 
 /** The fields that a program's `restored` has beside the usual ones. */

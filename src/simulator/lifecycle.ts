@@ -19,7 +19,7 @@ import type { Ways } from '../kernel/machines.ts';
 import { deviceFailed } from '../kernel/tasks.ts';
 import type { Micros } from '../kernel/time.ts';
 import { vaultRecord } from '../kernel/vault.ts';
-import { acknowledgeSave, diskStateOf, recordCrashHits, tellOfDisk } from './acknowledge-save.ts';
+import { acknowledgeSave, diskStateOf, recordCrashHits, recordFullHits, tellOfDisk } from './acknowledge-save.ts';
 import type { Chance } from './chance.ts';
 import type { SimCompute } from './compute.ts';
 import { tellDevice, type Devices, type DevicesParts } from './devices.ts';
@@ -252,9 +252,7 @@ export class Lifecycle {
       now,
       reason === undefined ? node.diskFault : { full: true },
     );
-    if (failed === 'diskFull') {
-      for (const fault of node.diskFaultsThat((disk) => disk.full === true)) recorder.hit(fault, 'full', node.id);
-    }
+    if (failed === 'diskFull') recordFullHits(recorder, node);
     for (const fault of node.diskFaultsThat((disk) => (disk.slowFactor ?? 1) > 1)) recorder.hit(fault, 'slow', node.id);
     const at = playback?.momentOf(node, what, occurrence, now, answerAt) ?? answerAt;
     const answer = {

@@ -20,6 +20,7 @@ import { compareNodeIds, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
+import { recordHitsOfThrown } from './acknowledge-save.ts';
 import { Attackers, hasAttacker } from './attackers.ts';
 import type { SimCalls } from './calls.ts';
 import type { SimCarriage } from './carriage.ts';
@@ -280,9 +281,14 @@ export class SimWorld {
 
   /** Handles events until `limit` of them are done, nothing is left before `beforeUs`, or a result must be awaited. */
   advance(limit: number, beforeUs?: Micros): Progress {
-    const progress = this.#advance(limit, beforeUs);
-    if (progress.kind === 'done') for (const part of [this.#devices, this.#floods]) part?.end();
-    return progress;
+    try {
+      const progress = this.#advance(limit, beforeUs);
+      if (progress.kind === 'done') for (const part of [this.#devices, this.#floods]) part?.end();
+      return progress;
+    } catch (error) {
+      recordHitsOfThrown(this.#recorder, this.#byIndex, error);
+      throw error;
+    }
   }
 
   #advance(limit: number, beforeUs?: Micros): Progress {

@@ -74,6 +74,18 @@ describe.each(['fs.appendFileSync', 'await fsp.appendFile'])('%s', (append) => {
     expect(result.verdict).toBe('pass');
   });
 
+  test('that crashes on the full disk counts as a hit of that fault', async () => {
+    const program = `await sleep(2000); ${append}('f', 'x');`;
+    const full = { for: '1s', disk: { nodes, full: true } };
+    const faults = [
+      { id: 'missed', at: '100ms', ...full },
+      { id: 'met', at: '1500ms', ...full },
+    ];
+    const { findings, faultHits } = await run(program, faults);
+    expect(findings[0]!.message).toContain('uncaught Error: ENOSPC');
+    expect(faultHits).toMatchObject({ met: 1, missed: 0 });
+  });
+
   test.each([
     [{ stall: true }, [1, 2.5]],
     [{ slowFactor: 30 }, [1, 2.3]],

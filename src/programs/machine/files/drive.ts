@@ -1,7 +1,7 @@
 /** The time that file calls take, and the saves by which their changes reach the disk of the world. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordChange } from '../../../kernel/contract.ts';
-import { cachedTicket, saveAll, type DiskState } from '../../../kernel/saves.ts';
+import { cachedTicket, fullTicket, saveAll, type DiskState } from '../../../kernel/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Machine, MachineInput } from '../machine.ts';
 import { blockingTicket } from './blocking.ts';
@@ -85,7 +85,7 @@ export class Drive {
 
   /** A save that fails shows the world that its fault has hit. */
   reportFull(): void {
-    if (this.state.isFull) this.#machine.issue(saveAll([['files/full', null]], 'full'));
+    if (this.state.isFull) this.#machine.issue(saveAll([['files/full', null]], fullTicket));
   }
 
   sync(inode: Inode): void {
