@@ -12,6 +12,7 @@ import { toHex } from '../kernel/bytes.ts';
 import { encode, type Value } from '../kernel/codec.ts';
 import { murmur128 } from '../kernel/murmur.ts';
 import type { Prepared } from '../scenario/prepare.ts';
+import { programsAmong } from '../scenario/program-roles.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { hasAttacker } from '../simulator/attackers.ts';
 import type { JudgedStart } from './judged-run.ts';
@@ -74,10 +75,14 @@ export class WarmStarts {
   }
 }
 
-/** A warm start cannot be shared if a fault acts during it. */
-function sharesStart({ warm, faults }: ResolvedScenario): boolean {
+/**
+ * A warm start cannot be shared if a fault acts during it. Nor is that of programs: each would take all its inputs again
+ * within one step, which saves little and can look like a step that never ends.
+ */
+function sharesStart({ warm, faults, roles }: ResolvedScenario): boolean {
   return (
     warm !== undefined &&
+    programsAmong(roles).length === 0 &&
     !hasAttacker(faults) &&
     !faults.some(
       ({ trigger, effect }) =>

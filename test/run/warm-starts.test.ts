@@ -6,6 +6,7 @@ import { IntentWatch } from '../../src/host/intent.ts';
 import { TracedInputs } from '../../src/run/traced-input.ts';
 import { TrialRunner, trialEnd } from '../../src/run/trial.ts';
 import { WarmStarts, type SavedStart } from '../../src/run/warm-starts.ts';
+import { pathOfRole } from '../../src/scenario/program-roles.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { toYaml } from '../../src/scenario/write.ts';
@@ -147,6 +148,8 @@ limits: { virtualTime: 8s }
     expect(slotOf(2)!.saved).toBeUndefined();
     expect(slotOf(2)!.fits({ inputs: 60_000, blobBytes: 0 })).toBe(false);
     expect(slotOf(5, 'network.loss=2%')!.saved).toBeUndefined();
+    const roles = { server: pathOfRole({ program: './server.ts' }) };
+    expect(starts.slotOf({ ...scenarioOf(5, 'warm.cold=0%'), roles }, [files])).toBeUndefined();
     expect(slotOf(5, 'faults=[{ id: early, at: 1s, kill: { worker: 1 } }]')).toBeUndefined();
     expect(starts.slotOf(scenarioOf(5, 'warm.cold=0%'), [new Map()])!.saved).toBeUndefined();
   });
