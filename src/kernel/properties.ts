@@ -211,6 +211,18 @@ export class PropertyFailed extends Error {
 export const startOf = (property: Property): Value =>
   callUser(`\`start\` of the property "${property.name}"`, () => property.start()) ?? null;
 
+const isFact = (fact: Fact | undefined): boolean => typeof fact?.at === 'number';
+
+/** A violation stands even if what was given as its facts are none, such as `fact` in place of `fact()`. */
+function withSoundFacts(outcome: Outcome): Outcome {
+  if (outcome.facts === undefined || outcome.facts.every(isFact)) return outcome;
+  const { facts, because = 'it does not hold', ...rest } = outcome;
+  const sound = facts.filter(isFact);
+  const place = facts.findIndex((fact) => !isFact(fact)) + 1;
+  const remark = `its fact ${place} is left out: give what fact() or factOf(…) returns`;
+  return { ...rest, because: `${because} (${remark})`, ...(sound.length > 0 && { facts: sound }) };
+}
+
 /** Applies a property to an observation. Throws `PropertyFailed`. */
 export function outcomeOf(property: Property, state: Value, observation: Observation): Outcome {
   let outcome: Outcome;
@@ -221,8 +233,8 @@ export function outcomeOf(property: Property, state: Value, observation: Observa
   }
   // A forgotten `return` or an `async` in user code would otherwise hide every violation.
   if (typeof outcome === 'object' && outcome !== null && 'applies' in outcome) {
-    if (typeof outcome.holds === 'boolean') return outcome;
-    if (!isPromise(outcome.holds)) return { ...outcome, holds: Boolean(outcome.holds) };
+    if (typeof outcome.holds === 'boolean') return withSoundFacts(outcome);
+    if (!isPromise(outcome.holds)) return withSoundFacts({ ...outcome, holds: Boolean(outcome.holds) });
   }
   if (isPromise(outcome) || isPromise(outcome?.holds)) {
     throw new PropertyFailed(

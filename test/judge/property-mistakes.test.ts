@@ -1,7 +1,7 @@
 /** A mistake in a property's code is told with its name and file, and never passes for a promise that held. */
 import { expect, it } from 'vitest';
 import { Evaluation } from '../../src/judge/evaluate.ts';
-import { satisfied, type Observation, type Property } from '../../src/kernel/properties.ts';
+import { factOf, satisfied, violated, type Observation, type Property } from '../../src/kernel/properties.ts';
 
 const observation: Observation = {
   sequence: 7,
@@ -69,3 +69,15 @@ it.each<[string, Partial<Property>, string]>([
     }
   }
 });
+
+it.each([() => {}, undefined, null, 'seen', 7, { words: 'seen' }])(
+  'a violation stands although %s is no fact',
+  (wrong) => {
+    const sound = factOf(observation, 'was seen');
+    const [beside] = findingsOf(returning(violated('too often', sound, wrong as never)));
+    const [alone] = findingsOf(returning(violated('too often', wrong as never)));
+    expect(beside).toMatchObject({ class: 'fail', facts: [sound] });
+    expect(beside!.message).toContain('too often (its fact 2 is left out: give what fact() or factOf(…) returns)');
+    expect(alone).toMatchObject({ class: 'fail', facts: [{ sequence: 7, at: 5 }] });
+  },
+);
