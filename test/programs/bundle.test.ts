@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { findCode } from '../../src/programs/bundle/find.ts';
+import { isModule } from '../../src/programs/bundle/prelude.ts';
 import { programLimits } from '../../src/programs/limits.ts';
 import { folderWith, logOf, runPrograms } from '../support/programs.ts';
 import { printedAlone } from './alone.ts';
@@ -186,4 +187,10 @@ test('an ES module is known as one after the first working directory is gone', a
   });
   const { stdout } = await promisify(execFile)(process.execPath, ['../probe.mjs'], { cwd: join(folder, 'first') });
   expect(stdout).toBe('true\n');
+});
+
+test('a build that fails for another reason than the file does not make it CommonJS', async () => {
+  const folder = folderWith({ 'broken.js': 'export const = 1;', 'server.py': 'print(1)' });
+  for (const name of ['broken.js', 'server.py']) expect(await isModule(join(folder, name))).toBe(false);
+  await expect(isModule(join(folder, 'gone', 'main.mjs'))).rejects.toThrow(/gone/u);
 });

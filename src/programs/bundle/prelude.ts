@@ -1,7 +1,7 @@
 /** Prepares the text of a file that asks where it is, or that requires in ways which the bundler does not follow. */
 import { createRequire } from 'node:module';
 import { dirname, isAbsolute } from 'node:path';
-import { build } from 'esbuild';
+import { build, type BuildFailure } from 'esbuild';
 import { simulatedPath } from './project.ts';
 
 export interface Project {
@@ -18,13 +18,17 @@ const strictPattern = /^(?:\s|\/\/.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*['"]use stric
 /** For `require('./' + name)` the bundler would take all files below the folder, also runs and secrets. */
 const wholeFolderPattern = /\b(?:require|import)\(\s*(?=(['"])(?:\.\.?\/)+\1\s*\+|`(?:\.\.?\/)+\$\{)/gu;
 
+/** The build of the whole program reports what is wrong with a file's text or type. Any other error is thrown here. */
+function passOverFlawsOfFile(failure: Partial<BuildFailure>): undefined {
+  if (!failure.errors?.some(({ location, text }) => location !== null || text.startsWith('No loader'))) throw failure;
+}
+
 /** Whether a file is an ES module, by its name, its package or its syntax. */
 export async function isModule(path: string): Promise<boolean> {
   const options = { bundle: true, format: 'esm', write: false, metafile: true, logLevel: 'silent' } as const;
   // The bundler's default is the working directory at its start, which may be gone.
   const place = { entryPoints: [path], absWorkingDir: dirname(path) };
-  // The build of the whole program reports what is wrong with the file.
-  const built = await build({ ...options, ...place, external: ['*'] }).catch(() => undefined);
+  const built = await build({ ...options, ...place, external: ['*'] }).catch(passOverFlawsOfFile);
   return Object.values(built?.metafile.inputs ?? {})[0]?.format === 'esm';
 }
 
