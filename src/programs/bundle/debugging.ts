@@ -2,16 +2,17 @@
 import type { Debugger, Session } from 'node:inspector';
 import { dirname, posix, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { ask, openSession, tryToAsk } from '../inspector.ts';
 import { programFolder, type Bundle } from '../program.ts';
 import type { CompiledBundle } from './compiled.ts';
 import type { ProgramCode } from './find.ts';
 
-const inspector = (): { readonly Session: typeof Session; url(): string | undefined } =>
-  process.getBuiltinModule('node:inspector');
+const acceptsDebuggers = (): boolean =>
+  process.features.inspector && process.getBuiltinModule('node:inspector').url() !== undefined;
 
 /** The script of a bundle ends with its source map while a debugger may be attached. */
 export function debuggedBundle({ bundle, texts, source, isCurrent }: ProgramCode): Bundle {
-  if (!process.features.inspector || inspector().url() === undefined) return bundle;
+  if (!acceptsDebuggers()) return bundle;
   const root = resolve(dirname(source), posix.relative(posix.dirname(bundle.main), programFolder));
   const map = JSON.parse(bundle.map) as { readonly sources: readonly string[] };
   // An editor would show the files as they are now, which need not be what runs.
@@ -20,13 +21,6 @@ export function debuggedBundle({ bundle, texts, source, isCurrent }: ProgramCode
   const whole = { ...map, sources: map.sources.map(addressOf), sourcesContent: map.sources.map((name) => texts[name]) };
   const encoded = Buffer.from(JSON.stringify(whole)).toString('base64');
   return { ...bundle, code: `${bundle.code}\n//# sourceMappingURL=data:application/json;base64,${encoded}\n` };
-}
-
-/** A session of this thread answers at once. */
-function ask<Answer>(session: Session, method: string, parameters: object = {}): Answer | undefined {
-  let answer: Answer | undefined;
-  session.post(method, parameters, (_, result) => (answer = result as Answer | undefined));
-  return answer;
 }
 
 /** V8 names at most so many at a time. */
@@ -38,8 +32,10 @@ function ownLocations(session: Session, scriptId: string, bundle: CompiledBundle
     bundle.placeOf(lineNumber + 1, columnNumber + 1)?.file.includes('node_modules/') === false;
   const own: Debugger.Location[] = [];
   for (let start: Debugger.Location = { scriptId, lineNumber: 0, columnNumber: 0 }; ;) {
-    const { locations = [] } =
-      ask<Debugger.GetPossibleBreakpointsReturnType>(session, 'Debugger.getPossibleBreakpoints', { start }) ?? {};
+    const reply = tryToAsk<Debugger.GetPossibleBreakpointsReturnType>(session, 'Debugger.getPossibleBreakpoints', {
+      start,
+    });
+    const locations = reply instanceof Error ? [] : reply.locations;
     own.push(...locations.filter(isOwn));
     const last = locations[locationsPerAnswer - 1];
     if (last === undefined) return own;
@@ -49,7 +45,7 @@ function ownLocations(session: Session, scriptId: string, bundle: CompiledBundle
 
 /** Stops an attached debugger once, at the next statement of a program's own files that one node executes. */
 export class Stop {
-  readonly #session = new (inspector().Session)();
+  readonly #session = openSession();
   readonly #locations: readonly Debugger.Location[];
   #breakpoints: string[] = [];
   #isOver = false;
@@ -57,7 +53,6 @@ export class Stop {
   constructor(bundle: CompiledBundle) {
     const session = this.#session;
     let scriptId = '';
-    session.connect();
     session.on('Debugger.scriptParsed', ({ params }) => {
       if (params.url.endsWith(bundle.filename) && params.sourceMapURL) scriptId = params.scriptId;
     });
@@ -72,9 +67,10 @@ export class Stop {
   /** Takes a step of the node. Other nodes run the same script, so the breakpoints exist only meanwhile. */
   around<Result>(step: () => Result): Result {
     if (this.#isOver) return step();
-    const set = (location: Debugger.Location): string | never[] =>
-      ask<Debugger.SetBreakpointReturnType>(this.#session, 'Debugger.setBreakpoint', { location })?.breakpointId ?? [];
-    this.#breakpoints = this.#locations.flatMap(set);
+    this.#breakpoints = this.#locations.flatMap((location) => {
+      const reply = tryToAsk<Debugger.SetBreakpointReturnType>(this.#session, 'Debugger.setBreakpoint', { location });
+      return reply instanceof Error ? [] : reply.breakpointId;
+    });
     try {
       return step();
     } finally {

@@ -1,40 +1,23 @@
 /** The stack at which a program asked for something. Few are ever read, so they are kept unformatted. */
 import type { CompiledBundle } from '../bundle/compiled.ts';
+import { captureSites } from '../call-sites.ts';
 
 const framesMax = 24;
 
-function withErrorOptions<Result>(options: Partial<ErrorConstructor>, work: () => Result): Result {
-  const { prepareStackTrace, stackTraceLimit } = Error;
-  Object.assign(Error, options);
-  try {
-    return work();
-  } finally {
-    Object.assign(Error, { prepareStackTrace, stackTraceLimit });
-  }
-}
-
 const isOwn = (place: string): boolean => !place.includes('node_modules/');
-const keepSites = (_: Error, sites: NodeJS.CallSite[]): NodeJS.CallSite[] => sites;
 
 export class Origin {
   readonly #bundle: CompiledBundle;
-  readonly #holder: { stack?: readonly NodeJS.CallSite[] } = {};
-  #read: readonly NodeJS.CallSite[] | undefined;
+  readonly #sites = captureSites(framesMax);
 
   constructor(bundle: CompiledBundle) {
     this.#bundle = bundle;
-    const options = { stackTraceLimit: framesMax, prepareStackTrace: keepSites };
-    withErrorOptions(options, () => Error.captureStackTrace(this.#holder));
-  }
-
-  get #sites(): readonly NodeJS.CallSite[] {
-    return (this.#read ??= withErrorOptions({ prepareStackTrace: keepSites }, () => this.#holder.stack!));
   }
 
   /** `FILE:LINE` of the frames in the bundle, the innermost first. */
   get #places(): string[] {
     const bundle = this.#bundle;
-    return this.#sites
+    return this.#sites()
       .filter((site) => site.getFileName() === bundle.filename)
       .flatMap((site) => bundle.placeOf(site.getLineNumber()!, site.getColumnNumber()!) ?? [])
       .map(({ file, line }) => `${file}:${line}`);
@@ -53,7 +36,7 @@ export class Origin {
 
   /** What is waited for. A socket keeps the stack of its making, which says nothing about later reads. */
   get kind(): 'timer' | 'file' | 'other' {
-    for (const site of this.#sites) {
+    for (const site of this.#sites()) {
       const file = site.getFileName() ?? '';
       if (file.includes('/programs/bindings/files/')) return 'file';
       if (file === 'node:internal/timers' && site.getFunctionName() === 'initAsyncResource') return 'timer';
@@ -64,8 +47,8 @@ export class Origin {
 
   /** The function of `fs` that the program called. */
   get fileCall(): string {
-    const end = this.#sites.findIndex((site) => site.getFileName() === this.#bundle.filename);
-    const inner = this.#sites.slice(0, end < 0 ? undefined : end);
+    const end = this.#sites().findIndex((site) => site.getFileName() === this.#bundle.filename);
+    const inner = this.#sites().slice(0, end < 0 ? undefined : end);
     const named = inner.filter((site) => /^node:(?:internal\/)?fs/u.test(site.getFileName() ?? ''));
     const name = named.findLast((site) => site.getFunctionName() !== null)?.getFunctionName() ?? 'a call of fs';
     return name === 'sync' || name === 'datasync' ? `f${name}` : name;

@@ -4,6 +4,7 @@
  * Node offers neither. Its own functions hold them in their closures, though, and the inspector can read a closure.
  */
 import type { Session } from 'node:inspector';
+import { ask, openSession } from '../inspector.ts';
 
 export type Members = Readonly<Record<string, unknown>>;
 
@@ -20,25 +21,10 @@ interface Reply {
 const slotName = 'orrery.captured';
 const slotCode = `globalThis[Symbol.for('${slotName}')]`;
 
-/** Throws in a build of Node without the inspector, which cannot even import it. */
-export function openSession(): Session {
-  const session = new (process.getBuiltinModule('node:inspector').Session)();
-  session.connect();
-  return session;
-}
-
-/** A session with the own thread answers at once. */
-export function ask<Answer = Reply>(session: Session, method: string, parameters: object): Answer {
-  let reply: object | undefined;
-  session.post(method, parameters, (error, answer) => (reply = error ?? answer));
-  if (reply instanceof Error) throw reply;
-  return reply as Answer;
-}
-
 function findInScopes(session: Session, name: string): string | undefined {
   const propertiesOf = (objectId: string | undefined): Reply =>
     ask(session, 'Runtime.getProperties', { objectId, ownProperties: true });
-  const { objectId } = ask(session, 'Runtime.evaluate', { expression: `${slotCode}.holder` }).result;
+  const { objectId } = ask<Reply>(session, 'Runtime.evaluate', { expression: `${slotCode}.holder` }).result;
   const scopes = propertiesOf(objectId).internalProperties?.find((one) => one.name === '[[Scopes]]');
   for (const { value: scope } of propertiesOf(scopes?.value?.objectId).result) {
     if (scope?.objectId === undefined || scope.description === 'Global') continue;

@@ -1,5 +1,6 @@
 /** Stack traces of a program: with the places of its source files, and without Orrery's frames. */
 import { compiled, type Place } from '../bundle/compiled.ts';
+import { captureSites } from '../call-sites.ts';
 import { lentClass } from './binding.ts';
 import { routeStacks } from './isolate.ts';
 import type { Runtime } from './runtime.ts';
@@ -92,17 +93,7 @@ export function mapStacks(runtime: Runtime): void {
 
 const sitesMax = 300;
 
-function sitesNow(): readonly NodeJS.CallSite[] {
-  const holder: { stack?: readonly NodeJS.CallSite[] } = {};
-  const { prepareStackTrace, stackTraceLimit } = Error;
-  Object.assign(Error, { prepareStackTrace: (_: Error, sites: unknown) => sites, stackTraceLimit: sitesMax });
-  try {
-    Error.captureStackTrace(holder);
-    return holder.stack!;
-  } finally {
-    Object.assign(Error, { prepareStackTrace, stackTraceLimit });
-  }
-}
+const sitesNow = (): readonly NodeJS.CallSite[] => captureSites(sitesMax)();
 
 export const framesNow = (runtime: Runtime): Frame[] => framesOf(runtime, sitesNow());
 

@@ -2,8 +2,8 @@
 import type { Profiler, Session } from 'node:inspector';
 import { watched } from '../../platform/watchdog.ts';
 import { compiled } from '../bundle/compiled.ts';
+import { ask, openSession } from '../inspector.ts';
 import type { Bundle } from '../program.ts';
-import { ask, openSession } from './internals.ts';
 import { takeIsolateBack } from './isolate.ts';
 
 /** On a busy machine, the first attempts may end before the step has reached the place. */
@@ -15,14 +15,14 @@ let session: Session | undefined;
 
 function profileOf(step: () => void, seconds: number): Profiler.Profile {
   session ??= openSession();
-  ask(session, 'Profiler.enable', {});
-  ask(session, 'Profiler.start', {});
+  ask(session, 'Profiler.enable');
+  ask(session, 'Profiler.start');
   try {
     watched(step, seconds);
   } catch {
     takeIsolateBack(); // The step was ended again, as expected.
   }
-  return ask<Profiler.StopReturnType>(session, 'Profiler.stop', {}).profile;
+  return ask<Profiler.StopReturnType>(session, 'Profiler.stop').profile;
 }
 
 /** By `FILE:LINE` of the program. Time in Node's library counts for the line that has called it. */

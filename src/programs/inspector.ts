@@ -1,0 +1,22 @@
+/** The inspector of the own thread, which reads closures, profiles and sets breakpoints. */
+import type { Session } from 'node:inspector';
+
+/** Throws in a build of Node without the inspector, which cannot even import it. */
+export function openSession(): Session {
+  const session = new (process.getBuiltinModule('node:inspector').Session)();
+  session.connect();
+  return session;
+}
+
+/** A session with the own thread answers at once. A refusal is returned as an error. */
+export function tryToAsk<Answer>(session: Session, method: string, parameters: object = {}): Answer | Error {
+  let reply: object | undefined;
+  session.post(method, parameters, (error, answer) => (reply = error ?? answer));
+  return reply as Answer | Error;
+}
+
+export function ask<Answer>(session: Session, method: string, parameters: object = {}): Answer {
+  const reply = tryToAsk<Answer>(session, method, parameters);
+  if (reply instanceof Error) throw reply;
+  return reply;
+}
