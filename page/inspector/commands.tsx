@@ -1,7 +1,7 @@
 /** The commands of one step, in order; a sent message links to its arrival. */
 import type { JSX } from 'preact';
 import { abridged } from '../../src/kernel/plain-words.ts';
-import { logKind } from '../../src/kernel/program-texts.ts';
+import { logKind } from '../../src/kernel/program-lines.ts';
 import { withTimerNames } from '../../src/kernel/timer-names.ts';
 import { durationWords } from '../diagram/time-scale.ts';
 import { ValueTree } from './value-tree.tsx';

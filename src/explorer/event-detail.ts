@@ -11,7 +11,7 @@ import { parseNodeId } from '../kernel/ids.ts';
 import { labelsOf } from '../kernel/labels.ts';
 import { titleOf } from '../kernel/modules.ts';
 import { counted } from '../kernel/plain-words.ts';
-import { payloadOf, payloadText } from '../kernel/program-texts.ts';
+import { payloadOf, payloadText } from '../kernel/program-payloads.ts';
 import { isRecord, withoutTrees } from '../kernel/rich-values.ts';
 import { jsonOf } from '../platform/json-value.ts';
 import { FolderRefused } from '../platform/refused.ts';

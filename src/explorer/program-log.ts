@@ -1,5 +1,5 @@
 /** The lines that the programs of a run have logged. They are read from its observations once. */
-import { logKind } from '../kernel/program-texts.ts';
+import { logKind } from '../kernel/program-lines.ts';
 import { isMap } from '../report/run-tables/reading.ts';
 import type { ProgramLog } from './api.ts';
 import type { Query } from './query.ts';

@@ -18,6 +18,7 @@ import type { DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { copyOfUnfrozen, handlerCharts, withOwnData, withOwnParts } from '../kernel/plain-values.ts';
+import { hasExitedIn } from '../kernel/program-chart.ts';
 import { sealedKind, sessionHandle, type SealedMessage, type VaultCommand, type VaultEvent } from '../kernel/vault.ts';
 import { bytesToSign } from '../protocols/signed-frames.ts';
 import {
@@ -142,8 +143,7 @@ export class HostedNode implements ChartPosition {
 
   /** Whether the actor is a program that has not exited. A node that leaves waits for that. */
   get runsProgram(): boolean {
-    if (this.role.isProgram !== true) return false;
-    return (valuesOf(this.#state!)[0] as { hasExited?: true }).hasExited !== true;
+    return this.role.isProgram === true && !hasExitedIn(valuesOf(this.#state!)[0] as ValueMap);
   }
 
   /** Its charts as they stand: one, or those of an adversary's copies; none while it is down. */

@@ -9,6 +9,7 @@ import type { RoleDefinition } from '../actors/define.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { equalBytes } from '../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../kernel/codec.ts';
+import { withJournalDigest } from '../kernel/program-chart.ts';
 import { valuesOf, type Actor, type ActorState, type ActorStep } from './actor.ts';
 
 /** The node that takes the step, for error messages. */
@@ -19,11 +20,8 @@ export interface PuritySubject {
   readonly event: string;
 }
 
-/** The journal of a program grows with each input, so its digest stands for it. */
 function comparable({ actor, role }: PuritySubject, state: ActorState): Value {
-  if (role.isProgram !== true) return actor.persist(state);
-  const context = valuesOf(state)[0] as ValueMap;
-  return { ...context, journal: (context['journal'] as ValueMap)['digest']! };
+  return role.isProgram === true ? withJournalDigest(valuesOf(state)[0] as ValueMap) : actor.persist(state);
 }
 
 function fingerprint(subject: PuritySubject, { state, commands }: ActorStep): Uint8Array {

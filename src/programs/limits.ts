@@ -1,4 +1,4 @@
-/** The upper bounds of programs. docs/guides/programs.md lists them. */
+/** The upper bounds of programs. The guide and the reference of programs state those that a user can meet. */
 export const programLimits = {
   /** The inputs of one incarnation that are kept, so that a checkpoint of it can be restored. */
   journalBytesMax: 128 * 1024 * 1024,

@@ -1,6 +1,6 @@
 /** What the machines of programs send each other, and what they observe by themselves. */
 import * as Schema from 'effect/Schema';
-import { logKind } from '../kernel/program-texts.ts';
+import { logKind } from '../kernel/program-lines.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { CountSchema, defineMessage, defineProtocol, type MessageIn } from '../protocols/define.ts';
 

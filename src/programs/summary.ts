@@ -1,7 +1,7 @@
 /** What can be said of a process from outside. People and guided searches read this in place of the journal. */
 import type { ValueMap } from '../kernel/codec.ts';
 import type { RecordCommand } from '../kernel/contract.ts';
-import { logKind } from '../kernel/program-texts.ts';
+import { logKind } from '../kernel/program-lines.ts';
 import { cachedTicket } from '../kernel/saves.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { programLimits } from './limits.ts';

@@ -13,14 +13,15 @@ import { TraceWriter, type TraceHashes, type TraceWriterOptions } from '../judge
 import type { Finding } from '../judge/verdict.ts';
 import type { BlobStore, Sha256 } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
-import { inIdOrder, makeNodeId } from '../kernel/ids.ts';
-import { happeningOf } from '../kernel/program-texts.ts';
+import { inIdOrder } from '../kernel/ids.ts';
+import { happeningOf } from '../kernel/program-chart.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
 import { evaluationOptions } from '../scenario/evaluation-options.ts';
 import { RecordedKinds } from '../scenario/observation-kinds.ts';
 import type { Prepared } from '../scenario/prepare.ts';
+import { programNodesOf } from '../scenario/program-roles.ts';
 import { vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Recreation } from '../simulator/playback.ts';
@@ -125,8 +126,7 @@ export class JudgedRun {
     }
     this.#kinds = new RecordedKinds(vocabularyOf(registry, Object.keys(scenario.nodes)), scenario.roles);
     this.#calls = scenario.calls && new CallTally(scenario.calls, scenario.expect);
-    const programs = Object.entries(scenario.nodes).filter(([role]) => registry.roles.get(role)?.isProgram === true);
-    this.#programs = new Set(programs.flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index))));
+    this.#programs = programNodesOf(scenario);
     this.watcher = this.#makeWatcher();
   }
 

@@ -5,8 +5,10 @@
  * its options: `./server.ts?program=%7B%7D`. Scenario files never show that form.
  */
 import type { ValueMap } from '../kernel/codec.ts';
+import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import type { ProgramOptions } from '../programs/program.ts';
 import type { ProgramWords } from './program-words.ts';
+import type { ResolvedScenario } from './resolved.ts';
 
 const mark = '?program=';
 
@@ -40,6 +42,11 @@ export const withProgramFile = (path: string, file: string): string =>
 /** The names of the programs among a scenario's `roles`. */
 export const programsAmong = (roles: Readonly<Record<string, string>>): string[] =>
   Object.keys(roles).filter((name) => isProgramPath(roles[name]!));
+
+/** The nodes of a scenario that run programs. */
+export function programNodesOf({ roles, nodes }: Pick<ResolvedScenario, 'roles' | 'nodes'>): Set<NodeId> {
+  return new Set(programsAmong(roles).flatMap((role) => (nodes[role] ?? []).map((index) => makeNodeId(role, index))));
+}
 
 /** The key `roles` as a scenario file has it. */
 export function roleWordsOf(roles: Readonly<Record<string, string>>): ValueMap {

@@ -2,7 +2,7 @@
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { labelKinds } from '../../kernel/labels.ts';
-import { partedFields } from '../../kernel/program-texts.ts';
+import { partedFields } from '../../kernel/program-lines.ts';
 import {
   factOf,
   satisfied,

@@ -17,6 +17,7 @@ import type { RunProgress } from '../../run/result.ts';
 import { trialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
 import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
+import { programNodesOf } from '../../scenario/program-roles.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { Witness } from '../../simulator/recorder.ts';
@@ -94,7 +95,7 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const seen = {
     log: new StepLog(),
     details: new StepDetails(predicted, keyFields),
-    watch: new StandstillWatch(keyFields),
+    watch: new StandstillWatch(keyFields, programNodesOf(scenario)),
     calls: new CallWatch(),
     hits: new FaultWatch(),
     steps: new StepWatch(windowStart(predicted?.facts.at(-1) ?? 0), keyFields),
@@ -114,7 +115,7 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const focus = focusOf(seen.log, finding);
   const first = windowStart(focus?.facts.at(-1) ?? stallEnd(basisOf(request, seen, finding, focus), seen.hits));
   const isPredicted = isDeepStrictEqual(focus, predicted) && first === seen.steps.first;
-  if (!isPredicted || programNodesOf(request).size > 0) await watchAgain(request, seen, focus, first);
+  if (!isPredicted || programNodesOf(request.scenario).size > 0) await watchAgain(request, seen, focus, first);
   if (signal.aborted) return { kind: 'interrupted' };
   const failure = { finding, shape: finding === findings[0] ? shape : null };
   const needs = await needsOf(request, failure, suspectsOf(seen.hits, endOf(seen.log, finding, focus)));
@@ -161,15 +162,10 @@ async function watchAgain(request: WhyRequest, seen: Seen, focus: Focus, first: 
       ...progressOf(request, 'second'),
     });
   };
-  const nodes = programNodesOf(request);
+  const nodes = programNodesOf(request.scenario);
   const window = { log: seen.log, first, last: focus?.facts.at(-1) ?? first };
   if (nodes.size > 0) seen.programs = await followPrograms(nodes, window, execute);
   if (seen.programs === undefined) await execute();
-}
-
-function programNodesOf({ scenario, registry }: WhyRequest): Set<NodeId> {
-  const programs = Object.entries(scenario.nodes).filter(([role]) => registry.roles.get(role)?.isProgram === true);
-  return new Set(programs.flatMap(([role, indices]) => indices.map((index) => makeNodeId(role, index))));
 }
 
 /** The progress callback for one of the executions, if the request has one. */
@@ -277,7 +273,7 @@ function tell(
   };
   const cut = causalSliceOf(log, details, { ...options, told });
   const followedFrom = seen.steps.first === 0 ? 0 : (steps[0]?.at ?? 0);
-  const isUnfollowed = seen.programs === undefined && programNodesOf(request).size > 0;
+  const isUnfollowed = seen.programs === undefined && programNodesOf(request.scenario).size > 0;
   return {
     ...basis,
     cut,

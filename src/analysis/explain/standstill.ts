@@ -14,7 +14,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { computedTimerOf, isComputedTimer } from '../../kernel/timer-names.ts';
 import type { Witness } from '../../simulator/recorder.ts';
 import { keptBack, type FrameTrouble } from './step-details.ts';
-import { addKeyPairs, inputWords, observationWords, timerWords } from './step-words.ts';
+import { addKeyPairs, inputWords, observationWords, programInputWords, timerWords } from './step-words.ts';
 
 /** An input or observation of a node, as text. */
 export interface Moment {
@@ -38,6 +38,8 @@ export interface KeptBack {
 export interface Waiting {
   readonly node: NodeId;
   readonly life: 'up' | 'down' | 'finished' | 'left';
+  /** Set on a program. The words of `lastGiven` are then a clause, and its timers are not known. */
+  readonly isProgram?: true;
   readonly lastGiven: Moment | null;
   readonly lastRecord: Moment | null;
   /** Timers that were armed, in words. */
@@ -70,6 +72,7 @@ const keysMax = 100_000;
 
 export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'observed' | 'hit'> {
   readonly #keyFields: ReadonlySet<string>;
+  readonly #programs: ReadonlySet<NodeId>;
   readonly #nodes = new Map<NodeId, Standing>();
   /**
    * The last observation of each kind, with its index among all observations: which kinds matter is known only after
@@ -81,8 +84,9 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
   #newest: Observation | null = null;
   readonly #keys = new Set<string>();
 
-  constructor(keyFields: ReadonlySet<string>) {
+  constructor(keyFields: ReadonlySet<string>, programs: ReadonlySet<NodeId>) {
     this.#keyFields = keyFields;
+    this.#programs = programs;
   }
 
   #standing(node: NodeId): Standing {
@@ -180,13 +184,16 @@ export class StandstillWatch implements Pick<Witness, 'input' | 'command' | 'obs
 
   #waiting(node: NodeId, troubles: readonly FrameTrouble[]): Waiting {
     const { life, given, record, timers, computed } = this.#standing(node);
-    const words = given === null ? '' : inputWords(given.input.event, this.#keyFields);
+    const isProgram = this.#programs.has(node);
+    const wordsOf = isProgram ? programInputWords : inputWords;
+    const words = given === null ? '' : wordsOf(given.input.event, this.#keyFields);
     return {
       node,
       life,
+      ...(isProgram && { isProgram }),
       lastGiven: given === null ? null : { sequence: given.sequence, at: given.at, node, words },
       lastRecord: record === null ? null : momentOf(record),
-      timers: [...new Set([...timers.values(), ...computed].map(timerWords))].sort(),
+      timers: isProgram ? [] : [...new Set([...timers.values(), ...computed].map(timerWords))].sort(),
       keptBack: grouped(troubles),
     };
   }

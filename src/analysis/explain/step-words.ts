@@ -9,7 +9,9 @@ import { valueText } from '../../judge/first-difference.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import { abridged, printable } from '../../kernel/plain-words.ts';
-import { loggedFieldsIn, logKind, partedFields, payloadOf, payloadWords } from '../../kernel/program-texts.ts';
+import { happeningOf } from '../../kernel/program-chart.ts';
+import { loggedFieldsIn, logKind, partedFields } from '../../kernel/program-lines.ts';
+import { payloadOf, payloadWords } from '../../kernel/program-payloads.ts';
 import { computedTimerOf } from '../../kernel/timer-names.ts';
 import type { Registry } from '../../scenario/registry.ts';
 
@@ -120,6 +122,15 @@ export function inputWords(event: InputEvent, fields: ReadonlySet<string>): stri
     default:
       return short(timerWords(computedTimerOf(event) ?? type));
   }
+}
+
+/** The input of a program, as a clause in the terms of its author: `an fsync ended`. */
+export function programInputWords(event: InputEvent): string {
+  const [happening, given] = [happeningOf(event.type), inputWords(event, new Set())];
+  if (event.type === 'operation') return short(`${happening}: ${given}`);
+  if (!('message' in event)) return happening;
+  const hasPayload = payloadOf(event['message'] as ValueMap) !== undefined;
+  return hasPayload ? `it received ${given}` : `${happening} (${String(event['from'])})`;
 }
 
 /** An observation in words: its kind and its plain fields. */

@@ -168,15 +168,22 @@ function standstillLines({ lastProgress, waiting }: Standstill): string[] {
   return [progress, ...waiting.flatMap(waitingLines).slice(0, waitingLinesMax)];
 }
 
-function waitingLines({ node, life, lastGiven, timers, keptBack }: Waiting): string[] {
-  const last =
-    lastGiven === null ? 'received no input' : `last received ${lastGiven.words} at ${toSecondsText(lastGiven.at)} s`;
+function lastInputWords({ lastGiven, isProgram }: Waiting): string {
+  if (lastGiven === null) return 'received no input';
+  const moment = `at ${toSecondsText(lastGiven.at)} s`;
+  return isProgram === true
+    ? `last ran ${moment}, when ${lastGiven.words}`
+    : `last received ${lastGiven.words} ${moment}`;
+}
+
+function waitingLines(waiting: Waiting): string[] {
+  const { node, life, timers, keptBack } = waiting;
   const state = life === 'up' ? '' : life === 'down' ? ' is down; it' : ` has ${life}; it`;
   const waits = life === 'up' && timers.length > 0 ? [`  waits for its ${timers.slice(0, 2).join(' and its ')}`] : [];
   const lost = keptBack
     .slice(0, 2)
     .map(({ from, to, kind, fate, count }) => `  ${counted(count, 'frame')} ${kind} from ${from} to ${to}: ${fate}`);
-  return [`${node}${state} ${last}`, ...waits, ...lost];
+  return [`${node}${state} ${lastInputWords(waiting)}`, ...waits, ...lost];
 }
 
 function shortened(text: string): string {

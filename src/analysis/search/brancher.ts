@@ -6,7 +6,8 @@
  */
 import { withRunClock } from '../../host/tripwires.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { logKind, shapeOf, shapeOfPayload } from '../../kernel/program-texts.ts';
+import { logKind, shapeOf } from '../../kernel/program-lines.ts';
+import { shapeOfPayload } from '../../kernel/program-payloads.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
 import type { Witness } from '../../simulator/recorder.ts';

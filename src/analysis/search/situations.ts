@@ -4,7 +4,8 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { InputEvent } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { shapeOfPayload, summaryIn } from '../../kernel/program-texts.ts';
+import { summaryIn } from '../../kernel/program-chart.ts';
+import { shapeOfPayload } from '../../kernel/program-payloads.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
 import type { SimNode } from '../../simulator/sim-node.ts';
 import { AbstractState, hashOfColumns, refresh, rowsMax, type Column, type Contrast } from './abstract-state.ts';

@@ -14,7 +14,7 @@ import { InvariantViolation, present } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import type { Input } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { summaryIn } from '../../kernel/program-texts.ts';
+import { summaryIn } from '../../kernel/program-chart.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { eventOrigins, eventsPerBlock } from '../../run/folder/event-format.ts';

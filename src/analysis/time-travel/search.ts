@@ -8,7 +8,7 @@
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { parseNodeId } from '../../kernel/ids.ts';
-import { payloadOf, payloadText } from '../../kernel/program-texts.ts';
+import { payloadOf, payloadText } from '../../kernel/program-payloads.ts';
 import { isRecord } from '../../kernel/rich-values.ts';
 import { isList } from '../../kernel/sparse-tree.ts';
 import { valueToJson } from '../../platform/json-value.ts';

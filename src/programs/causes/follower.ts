@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import { concatBytes } from '../../kernel/bytes.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { headBytes, payloadWords, requestIn } from '../../kernel/program-texts.ts';
+import { headBytes, payloadWords, requestIn } from '../../kernel/program-payloads.ts';
 import type { StepCommand } from '../../kernel/step.ts';
 import type { CompiledBundle } from '../bundle/compiled.ts';
 import type { MachineInput } from '../machine/machine.ts';

@@ -2,7 +2,7 @@
 import type { SeenObservation } from '../../actors/system.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import { abridged } from '../../kernel/plain-words.ts';
-import { logKind } from '../../kernel/program-texts.ts';
+import { logKind } from '../../kernel/program-lines.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { RunReader } from './reading.ts';
 

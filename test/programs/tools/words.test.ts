@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { observationWords } from '../../../src/analysis/explain/step-words.ts';
 import { failureReport, type FailureReportInput } from '../../../src/judge/failure-report.ts';
-import { happeningOf } from '../../../src/kernel/program-texts.ts';
+import { happeningOf } from '../../../src/kernel/program-chart.ts';
 import { tcpProtocol, udpProtocol } from '../../../src/programs/protocol.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { folderWith, runPrograms } from '../../support/programs.ts';
@@ -88,6 +88,23 @@ await file.datasync();
 faults: [{ id: off, at: 300ms, powerOff: { main: 1 }, restart: 500ms }]\nexpect: [{ sometimes: program-exited }]`;
   const story = await outputOf(folderWith({ 'main.ts': main, 's.yaml': text }), 'why', 's.yaml');
   expect(story).toContain('calls fdatasync at main.ts:6 (still pending)');
+});
+
+test('the story of a stall says when each program last ran, and why', async () => {
+  const main = `import { open } from 'node:fs/promises';
+import { createServer } from 'node:http';
+createServer(() => {}).listen(80);
+await (await open('wal', 'a')).sync();
+console.log('{"kind":"ready"}');
+if (process.env.N === '0') fetch('http://main-01/x').then(() => console.log('{"kind":"done"}'));
+`;
+  const text = `name: s\ndraws: 3\nroles: { main: { program: ./main.ts, env: { N: '{index}' } } }\nnodes: { main: 3 }
+expect: [{ eventually: done }]\nlimits: { virtualTime: 20s }`;
+  const story = await outputOf(folderWith({ 'main.ts': main, 's.yaml': text }), 'why', 's.yaml');
+  expect(story).toMatch(/main-00 last ran at \S+ s, when a timer or I\/O was due/u);
+  expect(story).toMatch(/main-01 last ran at \S+ s, when it received `GET \/x` from main-00/u);
+  expect(story).toMatch(/main-02 last ran at \S+ s, when an fsync ended/u);
+  expect(story).not.toMatch(/wake|saved/u);
 });
 
 test('a run and a hunt say what happened, and which fields matter', async () => {

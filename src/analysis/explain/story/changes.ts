@@ -1,7 +1,7 @@
 /** What a step changed in the state of its node. States share their unchanged parts, which are not looked into. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
-import { summaryIn } from '../../../kernel/program-texts.ts';
+import { summaryIn } from '../../../kernel/program-chart.ts';
 import { isRecord, withoutTrees } from '../../../kernel/rich-values.ts';
 import { isList, spanAt } from '../../../kernel/sparse-tree.ts';
 import { fieldsOfEntries, isFieldName, keyText, sketchOf } from './sketches.ts';

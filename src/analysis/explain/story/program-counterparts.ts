@@ -3,7 +3,7 @@
  * usually compared that with an earlier one.
  */
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { partedFields } from '../../../kernel/program-texts.ts';
+import { partedFields } from '../../../kernel/program-lines.ts';
 import { outcomeOf, PropertyFailed, type Observation, type Property } from '../../../kernel/properties.ts';
 import type { Activity } from '../../../programs/causes/activity.ts';
 import { leavesOf, sketchOf } from './sketches.ts';

@@ -3,7 +3,8 @@
  * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
  */
 import type { Finding } from '../../../judge/verdict.ts';
-import { payloadWords, shapeOf } from '../../../kernel/program-texts.ts';
+import { shapeOf } from '../../../kernel/program-lines.ts';
+import { payloadWords } from '../../../kernel/program-payloads.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Activity, Deed, Request } from '../../../programs/causes/activity.ts';

@@ -4,7 +4,7 @@ import type { StepCommand } from '../../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Input, InputEvent } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import { payloadOf, payloadWords } from '../../../kernel/program-texts.ts';
+import { payloadOf, payloadWords } from '../../../kernel/program-payloads.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { isRecord } from '../../../kernel/rich-values.ts';
 import { changesOf } from '../../../kernel/saves.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { payloadText, payloadWords, shapeOf, shapeOfPayload } from '../../src/kernel/program-texts.ts';
+import { shapeOf } from '../../src/kernel/program-lines.ts';
+import { payloadText, payloadWords, shapeOfPayload } from '../../src/kernel/program-payloads.ts';
 
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));
 

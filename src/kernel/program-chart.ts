@@ -1,0 +1,43 @@
+/** All that hosts and tools know of the chart of a program (programs/role.ts): its inputs and its context. */
+import type { ValueMap } from './codec.ts';
+
+/** The types of a program's inputs, in the terms of its author. */
+const happenings: Readonly<Record<string, string>> = {
+  start: 'it started',
+  restored: 'it started',
+  leaving: 'it was told to stop',
+  saved: 'an fsync ended',
+  saveFailed: 'an fsync failed',
+  diskChanged: 'its disk changed',
+  linkDown: 'a link broke',
+  sendRefused: 'a node was unreachable',
+  segmentLost: 'a segment was lost',
+  operation: 'it was called',
+  Connect: 'a connection came in',
+  Accept: 'a connection was accepted',
+  Data: 'it received bytes',
+  End: 'a connection was closed',
+  Ack: 'bytes were acknowledged',
+  Probe: 'a connection was probed',
+  Reset: 'a connection was reset',
+  Datagram: 'it received a datagram',
+  Unreachable: 'a port was unreachable',
+};
+
+/** What happened to a program that was given an input of this type. Its one alarm serves timers and calls of `fs`. */
+export const happeningOf = (type: string): string =>
+  type.startsWith('xstate.after.') ? 'a timer or I/O was due' : (happenings[type] ?? type);
+
+/** The summary of a program (programs/summary.ts), if this is the context of one. Its journal means nothing to others. */
+export function summaryIn(context: ValueMap): ValueMap | undefined {
+  const { journal, processSummary } = context;
+  return journal === undefined ? undefined : (processSummary as ValueMap | undefined);
+}
+
+export const hasExitedIn = (context: ValueMap): boolean => context['hasExited'] === true;
+
+/** A context that is cheap to compare: the journal grows with each input, so its digest stands for it. */
+export const withJournalDigest = (context: ValueMap): ValueMap => ({
+  ...context,
+  journal: (context['journal'] as ValueMap)['digest']!,
+});
