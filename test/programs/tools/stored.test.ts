@@ -1,9 +1,10 @@
 /** The bundles in run folders are a stored format. */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { verdictLineOf } from '../../end-to-end/orrery-process.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { folderWith } from '../../support/programs.ts';
 import { storedProject } from '../../support/stored-project.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { counterProject, edit } from './project.ts';
@@ -20,6 +21,29 @@ test('a run replays where its project is not', async () => {
   const { stdout, stderr } = await orreryHere(['replay', 'moved'], { folder: elsewhere });
   expect(verdictLineOf(stdout)).toMatchObject({ verdict: 'crash', trace: line['trace'], id: line['id'] });
   expect(stderr).toContain('The replay agreed with the stored run.');
+});
+
+test.each([
+  ['imports', `import './conf/secrets.json' with { type: 'json' };`, '[]'],
+  ['is given by name', '', '[conf/secrets.json]'],
+  ['is given with a folder', '', '[conf]'],
+])('a secret that a program %s stays out of the run folder', async (_, code, files) => {
+  const secret = '"open sesame"';
+  const folder = folderWith({
+    'package.json': '{}',
+    'conf/secrets.json': secret,
+    'app.mjs': code,
+    's.yaml': `name: s\nroles: { app: { program: ./app.mjs, files: ${files} } }\nnodes: { app: 1 }
+expect: [{ sometimes: program-exited }]`,
+  });
+  const { line, stderr } = await run(folder, 's.yaml', '--out', 'run');
+  expect([line['verdict'], stderr]).toEqual(['pass', expect.stringContaining('secrets.json, whose name suggests')]);
+  const written = readdirSync(join(folder, 'run'), { recursive: true, withFileTypes: true }).filter((one) =>
+    one.isFile(),
+  );
+  const text = written.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1')).join();
+  expect([text.includes('sesame'), text.includes(btoa(secret))]).toEqual([false, false]);
+  expect((await orreryHere(['replay', 'run'], { folder })).stderr).toContain('The replay agreed');
 });
 
 const storedBundle = 'programs/greeter.bundle';
