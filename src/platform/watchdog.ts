@@ -37,7 +37,7 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
     const { explain } = stuckStep;
     stuckStep.explain = undefined;
     const words = `a step did not end within ${secondsMax} s: ${who}${explain?.() ?? ''}`;
-    throw new InvariantViolation(words, { node, role, event });
+    throw new InvariantViolation(words, { node, role, event, limit: 'time' });
   } finally {
     stuckStep.secondsMax = outerSecondsMax;
     Reflect.deleteProperty(globalThis, slot);

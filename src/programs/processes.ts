@@ -1,6 +1,6 @@
 /** The processes of one program that are in memory. They are a cache: one that is missing is made from its journal. */
 import { hash } from 'node:crypto';
-import { assert } from '../kernel/assert.ts';
+import { InvariantViolation } from '../kernel/assert.ts';
 import { decode, encode } from '../kernel/codec.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { stuckStep, watched } from '../platform/watchdog.ts';
@@ -73,10 +73,11 @@ export class Processes {
   }
 
   #make({ self, incarnation, known, journal }: Incarnation): Kept {
-    assert(isWhole(journal), () => {
-      const mebibytes = programLimits.journalBytesMax / 2 ** 20;
-      return `${self} has had over ${mebibytes} MiB of inputs since its start, so no checkpoint of it can be restored: shorten the run`;
-    });
+    if (!isWhole(journal)) {
+      const inputs = `over ${programLimits.journalBytesMax / 2 ** 20} MiB of inputs since its start`;
+      const words = `${self} has had ${inputs}, so no checkpoint of it can be restored: shorten the run`;
+      throw new InvariantViolation(words, { node: self, limit: 'journal' });
+    }
     const node = new ProgramNode(this.#program, { self, incarnation, known }, this.#wakeEvent);
     const kept = { digest: undefined, node };
     const all = [kept, ...(this.#kept.get(self) ?? [])];

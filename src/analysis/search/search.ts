@@ -8,11 +8,13 @@ import { ProgramRunner } from '../../compute/program-runner.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { wordsOfThrown } from '../../host/thrown-words.ts';
 import type { Finding } from '../../judge/verdict.ts';
+import { InvariantViolation } from '../../kernel/assert.ts';
 import { AnswersInMemory } from '../../platform/programs/kept-answers.ts';
 import { watched } from '../../platform/watchdog.ts';
 import { carriageFor, ownerFor } from '../../run/execute.ts';
 import { TrialRunner, type TrialOptions } from '../../run/trial.ts';
 import { loadHistoryJudge } from '../../scenario/linearizable.ts';
+import { programsAmong } from '../../scenario/program-roles.ts';
 import { programOf } from '../../scenario/programs.ts';
 import { vocabularyOf } from '../../scenario/registry.ts';
 import { resolveScenario } from '../../scenario/resolve.ts';
@@ -167,8 +169,11 @@ export class GuidedSearch {
   async #crashed(error: unknown): Promise<void> {
     const { point } = this.#brancher;
     if (point === undefined) throw error;
+    // Restoring programs takes all their inputs again, which may exceed a limit that the run itself stays within.
+    const isPastLimit = error instanceof InvariantViolation && 'limit' in error.context;
     const message = wordsOfThrown(error);
-    await this.#confirm(point, { class: 'crash', property: '', at: 0, node: '', event: 0, message, facts: [] });
+    if (isPastLimit && programsAmong(this.#written.roles).length > 0) await this.#runToEnd(point);
+    else await this.#confirm(point, { class: 'crash', property: '', at: 0, node: '', event: 0, message, facts: [] });
     this.#endRun();
   }
 
