@@ -72,6 +72,8 @@ export interface Property<State extends Value = Value> {
   readonly kind: PropertyKind;
   /** Observation kinds that it looks at. */
   readonly watches: readonly string[];
+  /** Those of `watches` for which it names no protocol. A role must declare them, or a program print them. */
+  readonly watchesUndeclared?: readonly string[];
   /** Whether it also gets the observations of adversaries, which may be false. */
   readonly hearsAdversaries?: boolean;
   /** A fresh state for a run. */
@@ -215,8 +217,10 @@ const isFact = (fact: Fact | undefined): boolean => typeof fact?.at === 'number'
 
 /** A violation stands even if what was given as its facts are none, such as `fact` in place of `fact()`. */
 function withSoundFacts(outcome: Outcome): Outcome {
-  if (outcome.facts === undefined || outcome.facts.every(isFact)) return outcome;
-  const { facts, because = 'it does not hold', ...rest } = outcome;
+  if (outcome.holds || outcome.facts === undefined) return outcome;
+  const facts = [outcome.facts ?? []].flat();
+  if (facts.every(isFact)) return { ...outcome, facts };
+  const { facts: _, because = 'it does not hold', ...rest } = outcome;
   const sound = facts.filter(isFact);
   const place = facts.findIndex((fact) => !isFact(fact)) + 1;
   const remark = `its fact ${place} is left out: give what fact() or factOf(…) returns`;

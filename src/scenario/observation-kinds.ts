@@ -13,7 +13,7 @@ import type { RoleDefinition } from '../actors/define.ts';
 import type { PrintedKinds } from '../actors/role-definition.ts';
 import type { Finding } from '../judge/verdict.ts';
 import { looksLike, mayMean } from '../kernel/misspelt.ts';
-import type { Observation } from '../kernel/properties.ts';
+import type { Observation, Property } from '../kernel/properties.ts';
 import { isWorldKind, worldKinds } from '../kernel/world-kinds.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { Registry } from './registry.ts';
@@ -25,12 +25,22 @@ interface Reader {
   readonly name: string;
   readonly isInvariant: boolean;
   readonly kinds: readonly string[];
+  /** Those of `kinds` for which a property names no protocol. */
+  readonly undeclared?: readonly string[];
 }
+
+const readerOf = ({ name, watches, watchesUndeclared = [] }: Property, isInvariant: boolean): Reader => ({
+  what: 'property',
+  name,
+  isInvariant,
+  kinds: watches,
+  undeclared: watchesUndeclared,
+});
 
 function readersOf(role: RoleDefinition): Reader[] {
   return [role, ...role.protocols].flatMap(({ invariants = [], phrases = [], measures = [] }): Reader[] => [
-    ...invariants.map(({ name, watches }) => ({ what: 'property' as const, name, isInvariant: true, kinds: watches })),
-    ...phrases.map(({ name, watches }) => ({ what: 'property' as const, name, isInvariant: false, kinds: watches })),
+    ...invariants.map((property) => readerOf(property, true)),
+    ...phrases.map((property) => readerOf(property, false)),
     ...measures.map(({ name, kind }) => ({ what: 'measure' as const, name, isInvariant: false, kinds: [kind] })),
   ]);
 }
@@ -59,7 +69,7 @@ export function* unknownKindsOf(
   role: RoleDefinition,
   { declared, asked, texts, printed }: KindsKnown,
 ): Generator<UnknownKind, void, undefined> {
-  for (const { what, name, isInvariant, kinds } of readersOf(role)) {
+  for (const { what, name, isInvariant, kinds, undeclared = [] } of readersOf(role)) {
     if (!isInvariant && !asked.has(name)) continue;
     for (const kind of kinds) {
       if (declared.includes(kind) || Object.hasOwn(worldKinds, kind)) continue;
@@ -69,6 +79,11 @@ export function* unknownKindsOf(
       if (!isOfWorld && role.isProgram === true) {
         const nearest = nearestWord(kind, [...declared, ...printed.flatMap((some) => some.near(kind))]);
         yield { message: `${subject}, but ${unprintedWords}`, isWrong: true, nearest };
+        continue;
+      }
+      if (undeclared.includes(kind)) {
+        const message = `${subject}, which no role declares and no program prints: give the property its \`protocol\``;
+        yield { message, isWrong: true, nearest: nearestWord(kind, declared) };
         continue;
       }
       if (!isOfWorld && mayBeRecorded(kind, declared, texts())) continue;

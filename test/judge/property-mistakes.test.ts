@@ -81,3 +81,13 @@ it.each([() => {}, undefined, null, 'seen', 7, { words: 'seen' }])(
     expect(alone).toMatchObject({ class: 'fail', facts: [{ sequence: 7, at: 5 }] });
   },
 );
+
+it('facts need not be a list', () => {
+  const sound = factOf(observation, 'was seen');
+  expect(findingsOf(returning({ ...satisfied, facts: null }))).toEqual([]);
+  expect(findingsOf(returning({ ...violated('no'), facts: sound }))[0]).toMatchObject({
+    class: 'fail',
+    facts: [sound],
+  });
+  expect(findingsOf(returning({ ...violated('no'), facts: null }))[0]).toMatchObject({ class: 'fail', facts: [] });
+});

@@ -112,7 +112,8 @@ const makerOf =
     const protocol = joined(protocols);
     const speaker = protocols.length === 0 ? 'the world' : `the protocol "${protocol.name}"`;
     // Without a protocol, the scenario checks that its programs or roles can observe the kinds.
-    const undeclared = protocols.length === 0 ? Object.keys(on).filter((watched) => !isWorldKind(watched)) : [];
+    const isBuiltIn = (watched: string): boolean => isWorldKind(watched) || Object.hasOwn(labelKinds, watched);
+    const undeclared = protocols.length === 0 ? Object.keys(on).filter((watched) => !isBuiltIn(watched)) : [];
     checkKeys(`${speaker} has no observation`, on, [
       ...Object.keys(protocol.records),
       ...undeclared,
@@ -129,6 +130,7 @@ const makerOf =
       name,
       kind,
       watches: Object.keys(on),
+      ...(undeclared.length > 0 && { watchesUndeclared: undeclared }),
       start: () => structuredClone(first) as Value,
       observe: (memory, observation) => ask(on[observation.kind]!.bind(on), memory, observation),
     };
