@@ -1,9 +1,10 @@
 /** The arguments and variables of one node: `{node}`, `{index}`, `{nodes.ROLE}` and `{others.ROLE}` filled in. */
+import { resemblesPlaceholder } from '../kernel/program-placeholders.ts';
 import type { MachineIdentity } from './machine/machine.ts';
 import type { ProgramOptions } from './program.ts';
 
-/** Two braces stand for one. */
-const placeholderPattern = /\{(\{[\w.-]+\})\}|\{(node|index|(?:nodes|others)\.[\w-]+)\}/gu;
+/** Two braces stand for one around what resembles a placeholder. Others belong to the program, as in a template. */
+const placeholderPattern = /\{\{([\w.-]+)\}\}|\{(node|index|(?:nodes|others)\.[\w-]+)\}/gu;
 const listPattern = /(?<!\{)\{(nodes|others)\.([\w-]+)\}/u;
 /** What is repeated for each node of a list: `http://{nodes.server}:80` in `--peers=http://{nodes.server}:80`. */
 const wordPattern = /[^\s,=]+/gu;
@@ -18,10 +19,10 @@ function filled(text: string, { self, known }: MachineIdentity): string {
   const index = String(Number(self.slice(self.lastIndexOf('-') + 1)));
   return text
     .replaceAll(wordPattern, repeated)
-    .replaceAll(
-      placeholderPattern,
-      (_, escaped?: string, name?: string) => escaped ?? (name === 'node' ? self : index),
-    );
+    .replaceAll(placeholderPattern, (whole, escaped?: string, name?: string) => {
+      if (escaped === undefined) return name === 'node' ? self : index;
+      return resemblesPlaceholder(escaped, Object.keys(known)) ? `{${escaped}}` : whole;
+    });
 }
 
 export function commandOf(

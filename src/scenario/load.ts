@@ -25,7 +25,7 @@ import { unknownKindsOf, type KindsKnown } from './observation-kinds.ts';
 import { withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import { fileOfRole, pathOfRole, programAt, isProgramPath } from './program-roles.ts';
-import { problemsOfPrograms, type ProgramWords } from './program-words.ts';
+import { problemsOfPrograms, replacedPrograms, type ProgramWords } from './program-words.ts';
 import { RegistryClash, createRegistry, printedKindsIn, vocabularyOf, type Registry } from './registry.ts';
 import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
@@ -275,7 +275,7 @@ export async function readText(
 async function loadRoles(root: SourceNode, request: LoadRequest, given: ReadonlySet<string>): Promise<RolesLoaded> {
   const listed = nodeAt(root, ['roles']);
   if (listed?.kind !== 'map') return { kind: 'loaded', roles: [] };
-  const problems = problemsOfPrograms(root);
+  const problems = [...problemsOfPrograms(root), ...replacedPrograms(root, given)];
   if (problems.length > 0) return { kind: 'refused', problems };
   const roles: RoleDefinition[] = [];
   const modules = new Map<string, OwnModule>();

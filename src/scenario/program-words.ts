@@ -1,7 +1,7 @@
 /** The words of a role that is an ordinary Node program, and what may be wrong with them. */
 import * as Schema from 'effect/Schema';
-import { looksLike } from '../kernel/misspelt.ts';
 import { isModulePath } from '../kernel/modules.ts';
+import { placeholdersOf, resemblesPlaceholder } from '../kernel/program-placeholders.ts';
 import { httpWords, mistakesOfHttp } from '../protocols/http-calls.ts';
 import { described } from '../protocols/quantities.ts';
 import { nearestWord } from './nearest-word.ts';
@@ -73,10 +73,8 @@ export function withProgramTexts(root: SourceNode): SourceNode {
 }
 
 function wrongWithPlaceholder(name: string, roles: readonly string[]): Omit<SchemaProblem, 'path'> | undefined {
-  const known = ['node', 'index', ...roles.flatMap((role) => [`nodes.${role}`, `others.${role}`])];
-  if (known.includes(name)) return undefined;
-  const isMeant = /^(?:nodes?|others?)(?:\.|$)/u.test(name) || known.some((right) => looksLike(name, right));
-  if (!isMeant) return undefined;
+  const known = placeholdersOf(roles);
+  if (known.includes(name) || !resemblesPlaceholder(name, roles)) return undefined;
   const nearest = nearestWord(name, known);
   const message = `unknown placeholder {${name}} (write {{${name}}} for that text)`;
   return { message, ...(nearest !== undefined && { nearest: `{${nearest}}` }) };
@@ -115,4 +113,13 @@ export function problemsOfPrograms(root: SourceNode): Problem[] {
       ...(nearest !== undefined && { nearest }),
     })),
   );
+}
+
+/** A role that a test gives takes the place of a role file, but not of a program with its options and stored bundle. */
+export function replacedPrograms(root: SourceNode, given: ReadonlySet<string>): Problem[] {
+  const message =
+    'is a program, which a role of the test cannot replace: leave it out of `roles`, or set its `program`';
+  return [...given]
+    .filter((name) => nodeAt(root, ['roles', name, 'program']) !== undefined)
+    .map((name) => ({ ...placeOf(root, ['roles', name]), message }));
 }

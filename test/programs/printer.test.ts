@@ -28,6 +28,7 @@ test.each([
   ["Orrery's own", ['{"kind":"world-killed"}']],
   ["Orrery's own", ['{"kind":"program-exited"}']],
   ['nests deeper than 24', [nested(25)]],
+  ['the kind __proto__', ['{"kind":"__proto__"}']],
   ['the key __proto__', ['{"kind":"a","b":{"__proto__":1}}']],
   ['half a surrogate pair', [String.raw`{"kind":"a","b":"\ud800"}`]],
   ['half a surrogate pair', [String.raw`{"kind":"a","\ud800":1}`]],

@@ -1,5 +1,6 @@
 /** The words of a program in a scenario: arguments, variables, kinds of observations and properties. */
 import { dirname, join } from 'node:path';
+import { always, protocol, role as roleOf } from 'orrery';
 import { expect, test } from 'vitest';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { problemText } from '../../src/scenario/problems.ts';
@@ -45,10 +46,10 @@ test('numbers and booleans arrive as they were written, also from --set', async 
 });
 
 test('placeholders name the node and the nodes that the scenario has', async () => {
-  const args = `['{node}', 'n{index}', '--peers=http://{others.app}:80', '{{node}} {id} {"a":1}']`;
+  const args = `['{node}', 'n{index}', '--peers=http://{others.app}:80', '{{node}} {{indx}} {{name}} {id} {"a":1}']`;
   const role = `{ program: ./echo.ts, args: ${args}, env: { A: '{nodes.app}', B: '{node}:{index}' } }`;
   expect(echoed(await runScenario(fileOf(role, undefined, '[0, 2, 11]')), 'app-02')).toEqual([
-    ['app-02', 'n2', '--peers=http://app-00:80,http://app-11:80', '{node} {id} {"a":1}'],
+    ['app-02', 'n2', '--peers=http://app-00:80,http://app-11:80', '{node} {indx} {{name}} {id} {"a":1}'],
     'app-00,app-02,app-11',
     'app-02:2',
   ]);
@@ -106,6 +107,27 @@ test.each([
 ])('a misspelt kind is refused in %s', async (rest) => {
   const words = /unknown \w+ "countd": no program has that text .*`kinds`\); did you mean "counted"\?/u;
   expect(await problemsOf(fileOf('{ program: ./count.ts }', rest))).toMatch(words);
+});
+
+test('a role that a test gives does not replace a program', async () => {
+  const stub = roleOf('app', { protocol: protocol('stub', { messages: {} }), state: {} });
+  const run = runScenario(fileOf('{ program: ./echo.ts }'), { roles: [stub] });
+  await expect(run).rejects.toThrow('roles.app: is a program, which a role of the test cannot replace');
+});
+
+test('a property without a protocol is refused where no program prints its kind', async () => {
+  const properties = [always('none is counted', { on: { counted: () => false } })];
+  const roles = [
+    roleOf('watcher', {
+      protocol: protocol('quiet', { messages: {}, observations: { woke: {} } }),
+      state: {},
+      properties,
+    }),
+  ];
+  const alone = runScenario({ name: 'alone', nodes: { watcher: 1 }, expect: [{ sometimes: 'woke' }] }, { roles });
+  await expect(alone).rejects.toThrow('watches "counted", which no role declares and no program prints');
+  const beside = await runScenario(fileOf('{ program: ./count.ts }'), { roles, set: { 'nodes.watcher': 1 } });
+  expect(beside.findings[0]).toMatchObject({ class: 'fail', property: 'none is counted' });
 });
 
 test('a workload without `http` is told about it', async () => {

@@ -64,5 +64,6 @@ Only \`training\` takes [\`dataset: sites\`](../learning/data.md#data-that-stay-
 | \`hunt --mutate\` | it has no chart, and so no \`--coverage\` either | plant a bug in a copy |
 | \`wrap\` | adversaries work on a role's messages and state | give the misbehaving nodes another program or \`env\` |
 | \`carry\` | it expects the timing and resets of direct TCP | use \`network\` and \`link\` faults |
+| a role that a test gives under its name | its options and bundle belong to the run | set its \`program\` |
 | the simulator in a web page | a browser has no Node | use \`orrery ui\` |
 `;

@@ -38,6 +38,7 @@ function observationIn(line: string): RecordCommand | string | undefined {
   const object = objectIn(line);
   if (typeof object?.['kind'] !== 'string' || object['kind'] === '') return undefined;
   if (isReservedKind(object['kind'])) return "kinds that begin with world- or program- are Orrery's own";
+  if (object['kind'] === '__proto__') return 'it has the kind __proto__';
   const { kind, ...data } = object;
   return unfitIn(object, 0) ?? { type: 'record', kind: kind as string, data };
 }
