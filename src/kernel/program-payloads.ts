@@ -18,7 +18,7 @@ function isReadable(text: string): boolean {
 /** What a segment or datagram of a program carries (programs/protocol.ts); undefined for any other message. */
 export function payloadOf(message: ValueMap): Uint8Array | undefined {
   const { bytes } = message;
-  const isOfProgram = 'toClient' in message || ('datagram' in message && 'fromPort' in message);
+  const isOfProgram = ('toClient' in message && 'ack' in message) || ('datagram' in message && 'fromPort' in message);
   return isOfProgram && bytes instanceof Uint8Array && bytes.length > 0 ? bytes : undefined;
 }
 

@@ -26,6 +26,12 @@ export async function loadedBy(...words: string[]) {
     .map((name) => {
       const lines = readFileSync(join(folder, name), 'utf8').trim().split('\n');
       const systems = lines.flatMap((line) => /\/src\/actors\/(\w+)\/system\.ts$/u.exec(line)?.[1] ?? []);
-      return { modules: lines.length, uncached: lines.filter((line) => line.startsWith('esm ')).length, systems };
+      const ofPrograms = lines.filter((line) => /\/src\/programs\/|\/node_modules\/esbuild\//u.test(line));
+      return {
+        ofPrograms,
+        modules: lines.length,
+        uncached: lines.filter((line) => line.startsWith('esm ')).length,
+        systems,
+      };
     });
 }

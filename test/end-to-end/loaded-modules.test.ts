@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { loadedBy } from './loaded-by.ts';
 
-test('a small run loads no system and few modules, nearly all from the code cache', async () => {
+test('a small run loads no system, nothing of programs, and few modules, nearly all from the code cache', async () => {
   const [main, ...others] = await loadedBy('run', join(repositoryRoot, 'examples/ring/lossy-ring.yaml'));
-  expect([main!.systems, others]).toEqual([[], []]);
+  expect([main!.systems, main!.ofPrograms, others]).toEqual([[], [], []]);
   expect(main!.modules).toBeLessThan(880);
   expect(main!.uncached).toBeLessThan(40);
 });

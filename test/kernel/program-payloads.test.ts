@@ -12,7 +12,7 @@ test.each([
   ['\u0000\u0001\u00FFab', '5 bytes', ''],
 ])('%j is told as %s, and has the shape "%s"', (text, words, shape) => {
   const bytes = bytesOf(text);
-  expect([payloadWords(bytes), shapeOfPayload({ toClient: false, bytes })]).toEqual([words, shape]);
+  expect([payloadWords(bytes), shapeOfPayload({ toClient: false, ack: 0, bytes })]).toEqual([words, shape]);
 });
 
 test('lines that differ only in numbers and ids have one shape', () => {

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const folder = join(import.meta.dirname, 'conformance');
@@ -18,7 +18,9 @@ async function outputOf(node: string, given: string[], cwd: string): Promise<str
   return (await promisify(execFile)(node, given, { cwd, env, maxBuffer: 2 ** 26 })).stdout;
 }
 
-describe.each(versions.filter(({ node }) => existsSync(node)))('on Node $version', ({ node }) => {
+describe.each(versions)('on Node $version', ({ node, version }) => {
+  beforeEach(({ skip }) => skip(!existsSync(node), `needs Node ${version}`));
+
   let simulated: Promise<string> | undefined;
 
   test.each(names)('%s prints the same', async (name) => {

@@ -1,16 +1,25 @@
 /** The bugs of docs/guides/package-bugs.md: each fails simulated and over real sockets, and its twin passes in both. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { runScenario } from '../../src/testing/testing.ts';
 import { installPackages, packagesFolder } from '../support/published-packages.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { bugs, runForReal } from './packages/for-real.ts';
+import { bugs, runForReal, type Bug } from './packages/for-real.ts';
 
 beforeAll(installPackages);
 
-/** A machine that stalls for seconds lets a package's own timers hide its bug. */
+/** A machine that stalls for seconds lets a package's own timers hide its bug, or end the patience of its twin. */
 const realAttemptsMax = 5;
+
+async function outcomeForReal(bug: Bug, isTwin: boolean, expected: string): Promise<string> {
+  const ended = new AbortController();
+  onTestFinished(() => ended.abort());
+  for (let attempt = 1; ; attempt += 1) {
+    const outcome = await runForReal(bug, isTwin, ended.signal);
+    if (outcome.includes(expected) || attempt === realAttemptsMax || ended.signal.aborted) return outcome;
+  }
+}
 
 test('the page lists these bugs', () => {
   const page = readFileSync(join(repositoryRoot, 'docs/guides/package-bugs.md'), 'utf8');
@@ -29,11 +38,7 @@ describe.each(Object.entries(bugs))('%s', (name, bug) => {
   });
 
   test('fails over real sockets, and its twin passes', async () => {
-    let outcome = 'recovered';
-    for (let attempt = 0; attempt < realAttemptsMax && outcome === 'recovered'; attempt += 1) {
-      outcome = await runForReal(bug, false);
-    }
-    expect(outcome).toContain(bug.error);
-    expect(await runForReal(bug, true)).toBe('recovered');
+    expect(await outcomeForReal(bug, false, bug.error)).toContain(bug.error);
+    expect(await outcomeForReal(bug, true, 'recovered')).toBe('recovered');
   });
 });

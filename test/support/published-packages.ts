@@ -1,5 +1,5 @@
-import { execFileSync } from 'node:child_process';
 /** The published packages that long tests run as programs. The root's `npm ci` leaves them out. */
+import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryRoot } from '../tidy/sources.ts';

@@ -13,7 +13,7 @@ interface Rule {
 /** These tests call every ambient API, to see it refused. */
 const tripwireTests = ['host/tripwires', 'platform/tripwires'];
 
-/** Programs under test, whose timers, ports and chance are simulated. The real runs of them wait for events. */
+/** Programs under test, whose timers, ports and chance are simulated. Runs of them over real sockets are repeated. */
 const programUnderTest = /^test\/programs\/(?:(?:packages|conformance|process)\/.*\.mjs|own-transport\/peer\.ts)$/u;
 
 const testTimeoutMs = 600_000;

@@ -1,3 +1,9 @@
+/**
+ * Turns scenario files and seeds into a hunt plan that this machine or others can execute.
+ *
+ * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Nothing is
+ * run here.
+ */
 import { dirname, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { toHex } from '../../kernel/bytes.ts';
@@ -7,12 +13,6 @@ import { limits } from '../../kernel/limits.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
-/**
- * Turns scenario files and seeds into a hunt plan that this machine or others can execute.
- *
- * Each scenario is resolved once, with the first seed, so that its errors are reported before anything runs. Nothing is
- * run here.
- */
 import { programInvariantsOf } from '../../scenario/evaluation-options.ts';
 import { faultKind } from '../../scenario/fault-kinds.ts';
 import { foreignCommand } from '../../scenario/foreign-command.ts';

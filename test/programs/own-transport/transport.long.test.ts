@@ -1,4 +1,4 @@
-/** Orrery's own libp2p transport as a simulated program: it passes, and the stall that a soak once met is found. */
+/** Orrery's own libp2p transport as a simulated program: it passes, and a planted stall is found. */
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -38,9 +38,12 @@ function projectWithoutFix(): string {
   return folder;
 }
 
-test('without its fix, a hunt finds that it stalls after an hour', async () => {
+test('without its fix, a hunt finds a stall that the same seed with the fix does not have', async () => {
   const words = `hunt ${here}/unrestarted.yaml --seeds 1..3 --first --jobs 1 --run-seconds 1200 --quiet`;
   const { exitCode, stdout, stderr } = await orrery(words.split(' '), { folder: projectWithoutFix() });
   expect(exitCode, stdout + stderr).toBe(20);
   expect(stdout).toContain(`fail "${talkAgain.name}"`);
+  const seed = Number(/first with seed (\d+)/u.exec(stdout)![1]);
+  const mended = await runScenario(join(repositoryRoot, here, 'unrestarted.yaml'), { seed, records: [] });
+  expect([mended.verdict, mended.findings]).toEqual(['pass', []]);
 });

@@ -77,7 +77,11 @@ async function reboot({ toServer, toClient }: Relayed, programs: Programs, resta
 }
 
 /** Gives `recovered`, or what a failed program has printed. */
-export async function runForReal({ folder, fault, env, mended }: Bug, isTwin: boolean): Promise<string> {
+export async function runForReal(
+  { folder, fault, env, mended }: Bug,
+  isTwin: boolean,
+  signal?: AbortSignal,
+): Promise<string> {
   const programs = new Programs();
   const connections: Relayed[] = [];
   const relay = createServer().listen(0, loopback);
@@ -86,7 +90,10 @@ export async function runForReal({ folder, fault, env, mended }: Bug, isTwin: bo
   const startClient = (): ChildProcess =>
     start('client', { SERVER: loopback, PORT: String((relay.address() as AddressInfo).port) });
 
+  let hasStruck = fault === 'none';
+
   function strike(client: ChildProcess): void {
+    hasStruck = true;
     const connection = connections.at(-1)!;
     if (fault === 'reset') for (const socket of Object.values(connection) as Socket[]) socket.resetAndDestroy();
     if (fault === 'reboot') void reboot(connection, programs, () => client.kill('SIGKILL') && startClient());
@@ -99,7 +106,9 @@ export async function runForReal({ folder, fault, env, mended }: Bug, isTwin: bo
   });
   start('server', { ADDRESS: loopback, PORT: '0' });
   const outcome = await new Promise<string>((resolve) => {
-    programs.once('failed', resolve).once('recovered', () => resolve('recovered'));
+    signal?.addEventListener('abort', () => resolve('aborted'), { once: true });
+    programs.once('failed', (errors: string) => resolve(hasStruck ? errors : 'a program failed before the fault'));
+    programs.once('recovered', () => resolve('recovered'));
   });
   programs.end();
   relay.close();

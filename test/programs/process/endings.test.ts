@@ -34,6 +34,10 @@ test.each([
   ['node:sqlite', 'sqlite', `new m.DatabaseSync(':memory:')`],
   ['the inspector', 'inspector', 'new m.Session()'],
   ['WASI', 'wasi', 'new m.WASI({})'],
+  ['node:test', 'test', `m('a', () => {})`],
+  ['Web Locks', 'os', `navigator.locks.request('a', () => {}).catch(() => {})`],
+  ['profiles and snapshots of the heap', 'v8', 'm.writeHeapSnapshot()'],
+  ['`Atomics.waitAsync`', 'os', 'Atomics.waitAsync(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'],
   ['native addons', 'process', `m.dlopen({}, 'a.node')`],
   ['further contexts (node:vm)', 'vm', `m.runInNewContext('1')`],
   ['the loading of modules at run time', 'module', `m.register('./a.js')`],
@@ -134,6 +138,7 @@ describe('a step that never ends', () => {
     ['ticks', '(function again() { process.nextTick(again); })();'],
   ])('of %s is stopped, and Orrery goes on', async (_, code) => {
     const { stackTraceLimit } = Error;
+    await printedAlone(fileOf('')); // The watchdog must not stop the first reading of Node's library.
     const words = await endOfStart(fileOf(`\n${code}`), 0.5);
     expect(words).toMatch(/^a step did not end within 0.5 s: [\w ]+, at app\.mjs:2$/u);
     expect(Error.stackTraceLimit).toBe(stackTraceLimit);

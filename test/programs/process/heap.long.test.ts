@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { folderWith } from '../../support/programs.ts';
+import { folderWith, runPrograms } from '../../support/programs.ts';
 
 test('an endless step that allocates is reported before it exhausts the heap, and Orrery goes on', async () => {
   const programs = {
@@ -19,4 +19,10 @@ test('an endless step that allocates is reported before it exhausts the heap, an
     'a step did not end within 6 s: the loop itself, at loop.mjs:1',
     'the step ended',
   ]);
+});
+
+test('a run with a step that never ends is a crash, which names the node and the line', async () => {
+  const { verdict, findings } = await runPrograms({ app: 'setTimeout(() => {\n  for (;;);\n}, 1000);' });
+  expect([verdict, findings[0]!.node]).toEqual(['crash', 'app-00']);
+  expect(findings[0]!.message).toMatch(/^a step did not end within 30 s: app-00 .*, at app\.ts:[12]$/u);
 });

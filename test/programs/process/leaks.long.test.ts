@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { folderWith } from '../../support/programs.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { printedAlone } from '../alone.ts';
@@ -23,7 +23,9 @@ async function printedBy(node: string, given: string[], env = {}): Promise<Recor
   return JSON.parse(stdout) as Record<string, string[]>;
 }
 
-describe.each(versions.filter(({ node }) => existsSync(node)))('on Node $version', ({ node }) => {
+describe.each(versions)('on Node $version', ({ node, version }) => {
+  beforeEach(({ skip }) => skip(!existsSync(node), `needs Node ${version}`));
+
   test('zone, locale, flags, a debugger and earlier programs do not show, and no object is shared', async () => {
     const plain = await printedBy(node, [alone, probe], { TZ: 'UTC', LC_ALL: 'C' });
     const flags = ['--expose-gc', '--stack-trace-limit=3', '--enable-source-maps', '--inspect=127.0.0.1:0'];
@@ -66,17 +68,23 @@ test('calling every function of every module touches no real file or socket, and
   const folder = folderWith({
     'caller.mjs': `import { builtinModules } from 'node:module';
       process.on('uncaughtException', () => {});
+      const results = [];
       const callAll = (names, except) => {
         for (const name of names) for (const [key, call] of Object.entries(process.getBuiltinModule(name))) {
           if (except?.test(key)) continue;
           for (const given of ${JSON.stringify(lists)}) {
-            try { call(...given); } catch {}
+            try { results.push(call(...given)); } catch {}
             try { new call(...given); } catch {}
           }
         }
       };
-      callAll(['fs', 'fs/promises', 'net', 'dgram'], /watch/i);
+      callAll(['fs', 'fs/promises', 'net', 'dgram', 'dns', 'http'], /watch/i);
       await fetch('http://127.0.0.1:${port}').catch(() => console.log('refused'));
+      await new Promise((done) => setTimeout(done, 100));
+      let read = '';
+      for (const result of results) Promise.resolve(result).then((value) => (read += value), () => {});
+      await new Promise((done) => setTimeout(done, 100));
+      console.log(results.length > 100, read.includes('HIDDEN'));
       await new Promise((done) => setTimeout(done, 100));
       // The first refusal ends the process, but its calls go on.
       callAll(builtinModules);`,
@@ -84,7 +92,7 @@ test('calling every function of every module touches no real file or socket, and
   const caller = join(folder, 'caller.mjs');
   // The child would not end with a real timer or server.
   const lines = (await printedBy(process.execPath, [alone, caller]))[caller]!;
-  expect(lines.slice(0, 2)).toEqual(['refused', expect.stringContaining('Orrery does not simulate')]);
+  expect(lines.slice(0, 3)).toEqual(['refused', 'true false', expect.stringContaining('Orrery does not simulate')]);
   expect([readdirSync(real), readFileSync(secret, 'utf8')]).toEqual([['secret.txt'], 'HIDDEN=words']);
   const later = connect(port, '127.0.0.1');
   await once(later.resume(), 'close');

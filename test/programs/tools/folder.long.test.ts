@@ -97,6 +97,7 @@ test.each([
   ['hunt without a queue', ['hunt', 'counter.yaml', '--queue', 'pglite:queue']],
   ['use `orrery hunt --search guided`', ['check', 'counter.yaml']],
   ['a program has none', ['hunt', 'counter.yaml', '--mutate', 'server']],
+  ['imitate the carrier', ['run', 'counter.yaml', '--set', 'carry=[{ nodes: client, over: tunnels }]']],
   ['a role of their own', ['run', 'counter.yaml', '--set', 'wrap={ server: { count: 1, as: silence } }']],
 ])('what cannot work is refused with "%s": %j', async (words, command) => {
   const { exitCode, stderr } = await orreryHere(command, { folder: counterProject() });
