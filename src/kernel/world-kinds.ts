@@ -87,7 +87,8 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-intruder-finished': 'the fault `intrude` has taken its last step',
   'world-intruder-learned': 'the intruder can compute the value that `node` calls `secret`',
   'world-key-leaked': 'the intruder has read the static keys of `node`',
-  'world-killed': 'an incarnation ended: `incarnation` counts it, `how` says whether by a kill or a loss of power',
+  'world-killed':
+    'an incarnation ended: `incarnation` counts it, `how` says whether by a kill or a loss of power; `lost` lists what that undid in the files of a program',
   'world-left': 'a node shut down gracefully',
   'world-link-used': 'in a run with `carry`, the first frame of this node came over a link `to` another: its `kind`',
   'world-operation-called': 'a `client` called the operation `name` of this node with an `input`: `call` is its id',
