@@ -59,10 +59,19 @@ test.for(shipped('examples/**/*.yaml'))('%s runs and deploys', (file) =>
 test('an example runs and deploys where it is installed', () =>
   expectToRunAndDeploy(projectWithExamples(), 'node_modules/orrery/dist/examples/ping/ping.yaml'));
 
-test.for(shipped('assets/templates/*/scenarios/*.yaml'))('%s runs and deploys', async (file) => {
+const templatesOfRoles = shipped('assets/templates/*/scenarios/*.yaml').filter((file) => !file.includes('/program/'));
+
+test.for(templatesOfRoles)('%s runs and deploys', async (file) => {
   const project = emptyProject();
   await command(project, 'init', '--template', basename(dirname(dirname(file))));
   await expectToRunAndDeploy(project, `scenarios/${basename(file)}`);
+});
+
+test('the template of a program runs, and a deployment of it points to plain Node', async () => {
+  const project = emptyProject();
+  await command(project, 'init', '--template', 'program');
+  await command(project, 'run', 'scenarios/store.yaml', '--set', 'workload.clients=1', '--quiet');
+  await expect(deployApart(project, 'scenarios/store.yaml')).rejects.toThrow('start it with plain Node');
 });
 
 test.for(shipped('examples/*.ts').filter(isModel))('the checker explores %s', async (file) => {
