@@ -14,8 +14,11 @@ import { projectFiles, type Writer } from './project.ts';
 
 const usersText = 'A year of my work, with no other copy.\n';
 
-/** Files that are no results: Orrery's notes for later commands, journals, and those of an open database. */
-const bookkeeping = /^hunts\/(?:recent\/|latest-failure)|\.journal$|-(?:wal|shm)$/u;
+/**
+ * Files that are no results: Orrery's notes for later commands, journals, those of an open database, and the cache of a
+ * node, which is made again if it cannot be read.
+ */
+const bookkeeping = /^hunts\/(?:recent\/|latest-failure)|\.journal$|-(?:wal|shm)$|\/prepared\.cbor$/u;
 
 /** 2 is a refused command, 3 an operation that a peer refused, and 21 a live run whose node crashed. */
 const exitCodesAfter = { kill: [null, 2], 'full disk': [2, 3, 21] };
