@@ -11,12 +11,17 @@ import { faithfulScenarioFiles, seedsFrom, verdictOf } from '../support/shipped-
 const manyEvents = 5_000;
 const pins = pinnedLines();
 
-/** With this seed the only validator stops while it saves a block, so that pay and profits cannot be judged. */
-const isUnjudged = (file: string, seed: number): boolean => file === 'scenarios/market-chaos.yaml' && seed === 12;
+/** Seeds whose drawn faults leave a part of their scenario unexercised. */
+const unjudgedSeeds: Readonly<Record<string, number>> = {
+  // The only validator stops while it saves a block, so that pay and profits cannot be judged.
+  'scenarios/market-chaos.yaml': 12,
+  // A partition cuts the third route off, and it is not in use when the censor closes it.
+  'scenarios/training-under-censorship.yaml': 13,
+};
 
 function seedsOf(file: string): readonly number[] {
   const events = Number(pins.get(file)?.line.split(' ').at(-1) ?? 0);
-  const seeds = seedsFrom(2, 20).filter((seed) => !isUnjudged(file, seed));
+  const seeds = seedsFrom(2, 20).filter((seed) => seed !== unjudgedSeeds[file]);
   return sampled(seeds, events < manyEvents ? 9 : 3, file);
 }
 
