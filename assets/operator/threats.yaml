@@ -243,6 +243,13 @@ boundaries:
         tests:
           test/protocols/peers/bundles/bundles.test.ts: ['refuses with %s (%#)']
           test/compute/trainers.long.test.ts: ['a run folder with missing or damaged answers says so, and does not start its command']
+      - id: job-tested-program
+        category: elevation of privilege
+        threat: A Node program under test, or one of its packages, reaches the files or the network of the machine.
+        control: Files and sockets are simulated, and threads, child processes and native addons are refused.
+        remaining: That stops accidents, and is no sandbox. The program runs in Orrery's process, also from the bundle of a run folder.
+        tests:
+          test/programs/process/leaks.long.test.ts: ['calling every function of every module touches no real file or socket, and leaves no timer']
 
   - name: Package registry and release
     about: The way from the source to an installation, and the downloads of data sets and models.

@@ -8,6 +8,8 @@
  * their protocol, though, and another role may record what they watch: where that one is not in the scenario, that is
  * said, and no more. A recorded kind that no role declares is refused where it is one with a typo in it that a property
  * or a measure waits for; any other is a note of the role's own, and harmless.
+ *
+ * A property written with `on` and no protocol is held to more: a role must declare each kind, or a program print it.
  */
 import type { RoleDefinition } from '../actors/define.ts';
 import type { PrintedKinds } from '../actors/role-definition.ts';

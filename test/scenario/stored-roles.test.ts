@@ -3,7 +3,13 @@ import { cpSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { limits } from '../../src/kernel/limits.ts';
-import { copiesOfRoles, storedRolesAt, unchangedOriginal, type RoleCopies } from '../../src/scenario/stored-roles.ts';
+import {
+  copiesOfRoles,
+  isSecret,
+  storedRolesAt,
+  unchangedOriginal,
+  type RoleCopies,
+} from '../../src/scenario/stored-roles.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 function write(folder: string, files: Readonly<Record<string, string>>): void {
@@ -18,6 +24,12 @@ const namesOf = ({ files }: RoleCopies): string[] => files.map(({ name }) => nam
 /** Puts copies where a run would. */
 const store = (run: string, { files }: RoleCopies): void =>
   write(run, Object.fromEntries(files.map(({ name, bytes }) => [name, new TextDecoder().decode(bytes)])));
+
+it("the files of a language model's tokenizer are no secrets, and those of access tokens are", () => {
+  const vocabulary = ['tokenizer.json', 'tokenizer_config.json', 'added_tokens.json', 'special_tokens_map.json'];
+  const secrets = ['token', 'tokens.json', 'hf_token.txt', 'tokenizer-token.json', 'my_special_token.txt'];
+  expect([...vocabulary, ...secrets].filter(isSecret)).toEqual(secrets);
+});
 
 describe('the copies of role files', () => {
   it('are those of the project that a role loads, and no secret, package or file from elsewhere', () => {

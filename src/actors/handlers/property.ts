@@ -111,8 +111,8 @@ const makerOf =
     checkDisjoint(owner, protocols, 'observation');
     const protocol = joined(protocols);
     const speaker = protocols.length === 0 ? 'the world' : `the protocol "${protocol.name}"`;
-    // Without a protocol, the scenario checks that its programs or roles can observe the kinds.
     const isBuiltIn = (watched: string): boolean => isWorldKind(watched) || Object.hasOwn(labelKinds, watched);
+    // Without a protocol, the scenario checks that its programs or roles can observe the kinds.
     const undeclared = protocols.length === 0 ? Object.keys(on).filter((watched) => !isBuiltIn(watched)) : [];
     checkKeys(`${speaker} has no observation`, on, [
       ...Object.keys(protocol.records),

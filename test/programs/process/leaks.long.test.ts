@@ -41,6 +41,24 @@ describe.each(versions)('on Node $version', ({ node, version }) => {
     expect(odd[probe]).toEqual(plain[probe]);
     expect(odd[reach]).toEqual(['searched']);
   });
+
+  test('the collector, which empties a WeakRef and runs a finalizer under real Node, does not show', async () => {
+    const folder = folderWith({
+      'weak.mjs': `let isFinalized = false;
+        globalThis.registry = new FinalizationRegistry(() => (isFinalized = true));
+        const weak = new WeakRef({});
+        registry.register(weak.deref());
+        for (let turn = 0; turn < 20; turn += 1) {
+          await new Promise((done) => setTimeout(done, 1));
+          globalThis.garbage = Array.from({ length: 100_000 }, () => []);
+        }
+        console.log(JSON.stringify([weak.deref() === undefined, isFinalized]));`,
+    });
+    const weak = join(folder, 'weak.mjs');
+    const collectOften = ['--gc-global', '--max-semi-space-size=1'];
+    expect(await printedBy(node, [...collectOften, weak])).toEqual([true, true]);
+    expect(await printedBy(node, [...collectOften, alone, weak])).toEqual({ [weak]: ['[false,false]'] });
+  });
 });
 
 test('the seed decides all that is drawn, and a test runner changes nothing', async () => {

@@ -1,7 +1,8 @@
 /** The bundles in run folders are a stored format. */
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { programLimits } from '../../../src/programs/limits.ts';
 import { verdictLineOf } from '../../end-to-end/orrery-process.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { folderWith } from '../../support/programs.ts';
@@ -44,6 +45,27 @@ expect: [{ sometimes: program-exited }]`,
   const text = written.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1')).join();
   expect([text.includes('sesame'), text.includes(btoa(secret))]).toEqual([false, false]);
   expect((await orreryHere(['replay', 'run'], { folder })).stderr).toContain('The replay agreed');
+});
+
+function limitBundlesTo(bytes: number): void {
+  const { storedBundleBytesMax } = programLimits;
+  Object.assign(programLimits, { storedBundleBytesMax: bytes });
+  onTestFinished(() => void Object.assign(programLimits, { storedBundleBytesMax }));
+}
+
+test('a bundle past the limit is not stored, and its run replays in the project', async () => {
+  limitBundlesTo(100);
+  const folder = counterProject();
+  const { stderr } = await run(folder, 'counter.yaml', '--out', 'run');
+  expect(stderr).toContain('will lack: server.ts (too large)');
+  expect(readdirSync(join(folder, 'run'))).not.toContain('programs');
+  expect((await orreryHere(['replay', 'run'], { folder })).stderr).toContain('The replay agreed');
+});
+
+test('a stored bundle past the limit is refused', async () => {
+  limitBundlesTo(100);
+  const { exitCode, stderr } = await run(storedProject(), 'programs/greeting.yaml');
+  expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/greeter\.bundle has over .* did not write it/u)]);
 });
 
 const storedBundle = 'programs/greeter.bundle';
