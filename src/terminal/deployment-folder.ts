@@ -12,7 +12,7 @@ import { loadScenario, type Loaded } from '../scenario/load.ts';
 import { problemText } from '../scenario/problems.ts';
 import { programsAmong } from '../scenario/program-roles.ts';
 import { CommandRefused } from './command-refused.ts';
-import { recordName } from './deployment-record.ts';
+import { recordNames } from './deployment-record.ts';
 import { exitCodes } from './exit-codes.ts';
 import type { DeployFlags, Surroundings } from './surroundings.ts';
 
@@ -57,7 +57,7 @@ export function refuseForeignFolder(folder: string): void {
   const names = orRefuse('read', folder, () => readdirSync(folder)).filter(
     (name) => name !== gitIgnoreName && !isDraft(name),
   );
-  if (names.length === 0 || [recordName, 'Dockerfile', 'keys'].some((name) => names.includes(name))) return;
+  if (names.length === 0 || [...recordNames, 'Dockerfile', 'keys'].some((name) => names.includes(name))) return;
   throw new CommandRefused(`${folder} holds something else (${names[0]}): name a folder of its own`);
 }
 

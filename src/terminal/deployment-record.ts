@@ -4,7 +4,7 @@
  * All conflicts are found before the first write. While files are written, the record lists both their old and
  * their new versions, so the command can be repeated after a kill or a full disk.
  */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
@@ -18,7 +18,10 @@ import { orRefuse } from '../platform/refused.ts';
 import { createFile, replaceFile } from '../platform/whole-file.ts';
 import { CommandRefused } from './command-refused.ts';
 
-export const recordName = '.orrery-deploy.json';
+/** It has no extension, because `kubectl apply -f FOLDER` takes every JSON file for a manifest, also a hidden one. */
+const recordName = '.orrery-deploy';
+const formerRecordName = '.orrery-deploy.json';
+export const recordNames: readonly string[] = [recordName, formerRecordName];
 
 const DeploymentRecord = Schema.Struct({
   format: Schema.Literal(1),
@@ -48,7 +51,7 @@ export function rosterNamesIn(folder: string): string[] {
 }
 
 export function readRecord(folder: string): DeploymentRecord {
-  const file = join(folder, recordName);
+  const file = join(folder, recordNames.find((name) => existsSync(join(folder, name))) ?? recordName);
   const content = contentOf(file);
   if (content === undefined) {
     const hasReadme = readmeStart.test(textOf(contentOf(join(folder, 'README.txt')) ?? ''));
@@ -132,6 +135,7 @@ export function changeFolder(
   const save = (versions: DeploymentRecord['files']): void =>
     replaceFile(join(folder, recordName), `${JSON.stringify({ ...record, files: versions })}\n`, { flush: true });
   save(during);
+  rmSync(join(folder, formerRecordName), { force: true });
   writeSecrets();
   const copies: string[] = [];
   for (const { name, content, found, isUnrecorded } of changes) {

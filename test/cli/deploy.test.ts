@@ -72,7 +72,7 @@ describe('orrery deploy --target kubernetes-job', () => {
     const { exitCode, results } = await deploy(out, ...words);
     expect({ exitCode, results }).toEqual({ exitCode: 0, results: [`deploy=kubernetes-job out=${out} files=5`] });
     expect(readdirSync(out).sort()).toEqual([
-      '.orrery-deploy.json',
+      '.orrery-deploy',
       'Dockerfile',
       'Dockerfile.dockerignore',
       'README.txt',

@@ -1,5 +1,6 @@
 /** A repeated deployment loses nothing of the user's, and git is offered no secret. */
-import { cpSync, utimesSync } from 'node:fs';
+import { cpSync, renameSync, utimesSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { rosterEntries } from '../../src/deploy/edited-files.ts';
@@ -9,7 +10,7 @@ import { newKey } from '../../src/live/service/key-files.ts';
 import { outputOf, programOrSkip } from '../support/outside-programs.ts';
 import { filesUnder, Project } from './project.ts';
 
-const record = 'net/.orrery-deploy.json';
+const record = 'net/.orrery-deploy';
 
 async function expectRefusal(project: Project, command: string, words: string): Promise<void> {
   const before = project.contents();
@@ -45,6 +46,16 @@ describe.each(['compose', 'kubernetes', 'systemd', 'kubernetes-job'])('--target 
     expect(await project.run(command)).toContain('Kept your edits in');
     expect(project.contents()).toEqual(edited);
     await expectRefusal(project, `${command} --memory 3Gi`, 'was edited, and this deployment changes it too');
+  });
+
+  it('reads and renames a record that has its former name', async () => {
+    const project = new Project();
+    await project.run(command);
+    project.edit('net/README.txt', /$/u, 'mine\n');
+    const edited = project.contents();
+    renameSync(join(project.folder, record), join(project.folder, `${record}.json`));
+    expect(await project.run(command)).toContain('Kept your edits in');
+    expect(project.contents()).toEqual(edited);
   });
 
   it('keeps copies of what it replaces in a folder without a record', async () => {
@@ -155,6 +166,6 @@ it("git is offered the user's files and the public ones, and no secret", async (
   const offered = outputOf(git, ['ls-files', '--others', '--exclude-standard'], options).trim().split('\n');
   expect(offered).toEqual(expect.arrayContaining([...own, 'chain/genesis.json', 'moved/roster.json']));
   const isPublic =
-    /(?:\.gitignore|\.txt|\.service|(?:small|chain|node|scenario)\.yaml|(?:package|lock|genesis|roster|deploy)\.json)$/u;
+    /(?:\.gitignore|-deploy|\.txt|\.service|(?:small|chain|node|scenario)\.yaml|(?:package|lock|genesis|roster)\.json)$/u;
   expect(offered.filter((name) => !isPublic.test(name))).toEqual([]);
 });

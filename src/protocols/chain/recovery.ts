@@ -21,6 +21,7 @@ export const chainFolderFiles: readonly string[] = [
   '*/scenario.yaml',
   '*/roster.json',
   'README.txt',
+  '.orrery-deploy',
   '.orrery-deploy.json',
   'node.yaml',
   '*/*/node.yaml',
