@@ -442,16 +442,23 @@ export class FaultInjector {
     const node = this.#node(id);
     const { incarnation } = node;
     node.restarting = true;
-    this.#later(
-      delayUs,
-      () =>
-        void node.death.then(() => {
-          const isStopped = node.status !== 'up' && node.status !== 'starting' && node.incarnation === incarnation;
-          const isDue = !this.#isOver && isStopped && node.restarting && !this.isAbsent(id);
-          if (isDue) void this.#launch(id, node); // Otherwise another restart came first.
-        }),
-    );
+    this.#later(delayUs, () => void this.#restart(id, incarnation));
     return true;
+  }
+
+  /** Nodes of a machine that died together start together, or the next strike could meet only some of them. */
+  async #restart(id: NodeId, incarnation: number): Promise<void> {
+    const node = this.#node(id);
+    const members = this.#ways.machineOf(id);
+    await Promise.all(members.map((member) => this.#node(member).death));
+    if (node.incarnation !== incarnation || !this.#awaitsStart(id)) return; // Another restart came first.
+    const together = node.status === 'down' ? members.filter((member) => this.#node(member).status === 'down') : [id];
+    for (const member of together) if (this.#awaitsStart(member)) void this.#launch(member, this.#node(member));
+  }
+
+  #awaitsStart(id: NodeId): boolean {
+    const { status, restarting } = this.#node(id);
+    return !this.#isOver && status !== 'up' && status !== 'starting' && restarting && !this.isAbsent(id);
   }
 
   /** Stops injecting faults and starting nodes. */

@@ -181,3 +181,25 @@ test('a node that returns has the time that all faults gave its clock, whatever 
   const clocks = run.standing!.orders.filter(({ kind }) => kind === 'clock');
   expect(clocks).toHaveLength(2);
 });
+
+test.each(['left-00', 'right-00'])('the nodes of a machine return together, also if %s dies later', async (slow) => {
+  const nodes = ['left-00', 'right-00'];
+  const startsMs: number[] = [];
+  const launcher = {
+    async start(id: NodeId) {
+      const incarnation = Math.floor(startsMs.length / nodes.length);
+      startsMs.push(Date.now());
+      await Promise.resolve();
+      injector.hear(id, { kind: 'started', incarnation, addresses: [] });
+    },
+    kill: (id: NodeId) => new Promise<void>((done) => setTimeout(done, id === slow ? 30 : 0)),
+    order: () => {},
+  } as unknown as Launcher;
+  const faults = [fault('fall', 10, { kind: 'kill', who: { kind: 'nodes', nodes: [slow] }, restartAfterUs: 5_000 })];
+  const options = { nodes, machines: [nodes], concluding: nodes, faults, root: seedKey(1, 0), note: () => {} };
+  const injector = new FaultInjector({ ...options, launcher, now: () => Date.now() * 1_000 });
+  await Promise.all(nodes.map((id) => injector.start(id)));
+  injector.begin();
+  await passes(1_000);
+  expect(startsMs.map((atMs) => atMs - startsMs[0]!)).toEqual([0, 0, 40, 40]);
+});
