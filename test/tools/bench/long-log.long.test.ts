@@ -40,7 +40,8 @@ async function stepWork(world: 'sim' | 'memory', entries: number): Promise<Work>
 
 test.each(['sim', 'memory'] as const)('in the world %s', async (world) => {
   await runWork(world, { appends: 100 }); // Loads the modules.
-  const short = await stepWork(world, 1_000);
+  // A journal searches a large snapshot for repeated parts, so both logs are long enough for that.
+  const short = await stepWork(world, 2_500);
   const long = await stepWork(world, 25_000);
   expect(short.blocks).toBeGreaterThan(100);
   expect(long.blocks).toBeLessThan(2 * short.blocks);
