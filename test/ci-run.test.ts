@@ -33,6 +33,7 @@ const needed = {
   zsh: '',
   fish: '',
   tinyproxy: '',
+  dig: '',
   'systemd-analyze': '',
   promtool: '',
   'ssh-keygen': '',
