@@ -21,7 +21,8 @@ export function copiesOfPrograms(roles: readonly (readonly [name: string, path: 
     const name = `${programsFolder}/${basename(code.source)}-${code.digest.slice(0, 8)}.bundle`;
     const others = Object.keys(code.texts).filter((file) => basename(file) !== basename(code.source));
     const data = Object.keys(code.bundle.files ?? {}).filter((file) => !file.endsWith('/'));
-    const secret = [...others, ...data].find((file) => isSecret(basename(file)));
+    const secret =
+      others.find((file) => isSecret(basename(file))) ?? data.find((file) => file.split('/').some(isSecret));
     const bytes = secret === undefined ? storedBytes(seenFrom(join(place, programsFolder), code.source)) : undefined;
     if (bytes === undefined) {
       const why = secret === undefined ? 'too large' : `it contains ${secret}, whose name suggests a secret`;

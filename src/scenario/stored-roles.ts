@@ -219,7 +219,7 @@ const secretPattern = new RegExp(
   [
     String.raw`^\.|^id_|secret|credential|passw(?:or)?d|passphrase|private|api[-_]?key|service[-_]?account`,
     // A language model's tokenizer.json, added_tokens.json and special_tokens_map.json are its vocabulary.
-    String.raw`(?<!^added_|^special_)token(?!i[sz]er)`,
+    String.raw`^(?!added_tokens\.json$|special_tokens_map\.json$).*token(?!i[sz])`,
     String.raw`(?:^|[._-])env(?:[._-]|$)|\.(?:pem|key|p12|pfx|jks|kdbx)$`,
   ].join('|'),
   'iu',

@@ -26,8 +26,8 @@ const store = (run: string, { files }: RoleCopies): void =>
   write(run, Object.fromEntries(files.map(({ name, bytes }) => [name, new TextDecoder().decode(bytes)])));
 
 it("the files of a language model's tokenizer are no secrets, and those of access tokens are", () => {
-  const vocabulary = ['tokenizer.json', 'tokenizer_config.json', 'added_tokens.json', 'special_tokens_map.json'];
-  const secrets = ['token', 'tokens.json', 'hf_token.txt', 'tokenizer-token.json', 'my_special_token.txt'];
+  const vocabulary = ['tokenizer.json', 'tokenization.py', 'added_tokens.json', 'special_tokens_map.json'];
+  const secrets = ['token', 'tokens.json', 'hf_token.txt', 'tokenizer-token.json', 'special_token.txt'];
   expect([...vocabulary, ...secrets].filter(isSecret)).toEqual(secrets);
 });
 

@@ -25,20 +25,21 @@ test('a run replays where its project is not', async () => {
 });
 
 test.each([
-  ['imports', `import './conf/secrets.json' with { type: 'json' };`, '[]'],
-  ['is given by name', '', '[conf/secrets.json]'],
-  ['is given with a folder', '', '[conf]'],
-])('a secret that a program %s stays out of the run folder', async (_, code, files) => {
+  ['imports', 'conf/secrets.json', `import './conf/secrets.json' with { type: 'json' };`, '[]'],
+  ['is given by name', 'conf/secrets.json', '', '[conf/secrets.json]'],
+  ['is given with a folder', 'conf/secrets.json', '', '[conf]'],
+  ['is given in a folder of secrets', 'conf/secrets/db.json', '', '[conf]'],
+])('a secret that a program %s stays out of the run folder', async (_, path, code, files) => {
   const secret = '"open sesame"';
   const folder = folderWith({
     'package.json': '{}',
-    'conf/secrets.json': secret,
+    [path]: secret,
     'app.mjs': code,
     's.yaml': `name: s\nroles: { app: { program: ./app.mjs, files: ${files} } }\nnodes: { app: 1 }
 expect: [{ sometimes: program-exited }]`,
   });
   const { line, stderr } = await run(folder, 's.yaml', '--out', 'run');
-  expect([line['verdict'], stderr]).toEqual(['pass', expect.stringContaining('secrets.json, whose name suggests')]);
+  expect([line['verdict'], stderr]).toEqual(['pass', expect.stringContaining(`${path}, whose name suggests`)]);
   const written = readdirSync(join(folder, 'run'), { recursive: true, withFileTypes: true }).filter((one) =>
     one.isFile(),
   );
