@@ -30,9 +30,14 @@ export type BuggifyListener = (point: string, fires: boolean) => void;
 
 let listener: BuggifyListener | undefined;
 
-/** Sets the listener that counts enabled points; it does not affect outcomes. */
-export function listenToBuggify(hear: BuggifyListener | undefined): void {
+/**
+ * Sets the listener that counts enabled points; it does not affect outcomes. Returns the one that it replaces, from
+ * which hunts have their counts: set that one again afterwards.
+ */
+export function listenToBuggify(hear: BuggifyListener | undefined): BuggifyListener | undefined {
+  const replaced = listener;
   listener = hear;
+  return replaced;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Buggify points: silent unless asked for, drawn by run and name, and no draw of anything else. */
 import { fc } from '@fast-check/vitest';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { buggify, buggifyRunFrom, isEnabled, listenToBuggify } from '../../src/kernel/buggify.ts';
 import {
   choose,
@@ -17,8 +17,6 @@ const plain = (seed: number, index: number): Dice => drawDice(numberedKey(seedKe
 const asked = (seed: number, index: number, share = 1): Dice =>
   withBuggify(plain(seed, index), buggifyRunFrom(seedKey(seed, 0), share));
 const seeds = fc.nat({ max: 2 ** 40 });
-
-afterEach(() => listenToBuggify(undefined));
 
 describe('a buggify point', () => {
   it('is silent with the dice of any other run', () => {
@@ -64,7 +62,8 @@ describe('a buggify point', () => {
   it('tells a listener of enabled points alone, and answers the same with and without one', () => {
     const heard: string[] = [];
     const silent = Array.from({ length: 50 }, (_, index) => buggify(asked(7, index), 'late'));
-    listenToBuggify((point, fires) => heard.push(`${point} ${fires}`));
+    const replaced = listenToBuggify((point, fires) => heard.push(`${point} ${fires}`));
+    onTestFinished(() => void listenToBuggify(replaced));
     const listened = Array.from({ length: 50 }, (_, index) => buggify(asked(7, index), 'late'));
     expect(listened).toEqual(silent);
     expect(heard).toEqual(silent.map((fires) => `late ${fires}`));

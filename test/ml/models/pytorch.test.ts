@@ -14,7 +14,8 @@ import { columnsFor, KernelNetwork } from '../../../src/ml/training/kernel-netwo
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const program = fileURLToPath(new URL('read-by-pytorch.py', import.meta.url));
-const hasPyTorch = spawnSync('python3', ['-c', 'import torch, safetensors.torch']).status === 0;
+const python = process.env['ORRERY_PYTHON'] ?? 'python3';
+const hasPyTorch = spawnSync(python, ['-c', 'import torch, safetensors.torch']).status === 0;
 const model = { name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 } as const;
 
 test.skipIf(!hasPyTorch)('PyTorch loads our file, gives our scores, and saves what we read (needs PyTorch)', () => {
@@ -30,9 +31,9 @@ test.skipIf(!hasPyTorch)('PyTorch loads our file, gives our scores, and saves wh
   writeFileSync(given, modelFileOf(model, bytesOfFloats(parameters)));
   writeFileSync(images, bytesOfFloats(rows));
 
-  const python = spawnSync('python3', [program, given, images, written], { encoding: 'utf8' });
-  expect(python.stderr).not.toMatch(/Error/u);
-  const said = JSON.parse(python.stdout) as { shapes: Record<string, number[]>; scores: number[][] };
+  const ended = spawnSync(python, [program, given, images, written], { encoding: 'utf8' });
+  expect(ended.stderr).not.toMatch(/Error/u);
+  const said = JSON.parse(ended.stdout) as { shapes: Record<string, number[]>; scores: number[][] };
   expect(said.shapes).toEqual(Object.fromEntries(tensorsOf(model).map(({ name, shape }) => [name, shape])));
   const network = new KernelNetwork(networkOf(model), parameters, train, samples);
   const [scores, line] = [network.scoresOf(Uint32Array.of(0, 1, 2, 3)).slice(), columnsFor(samples)];
