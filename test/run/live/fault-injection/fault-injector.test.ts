@@ -185,6 +185,7 @@ test('a node that returns has the time that all faults gave its clock, whatever 
 test.each(['left-00', 'right-00'])('the nodes of a machine return together, also if %s dies later', async (slow) => {
   const nodes = ['left-00', 'right-00'];
   const startsMs: number[] = [];
+  const { promise: dying, resolve: isDead } = Promise.withResolvers<void>();
   const launcher = {
     async start(id: NodeId) {
       const incarnation = Math.floor(startsMs.length / nodes.length);
@@ -192,7 +193,7 @@ test.each(['left-00', 'right-00'])('the nodes of a machine return together, also
       await Promise.resolve();
       injector.hear(id, { kind: 'started', incarnation, addresses: [] });
     },
-    kill: (id: NodeId) => new Promise<void>((done) => setTimeout(done, id === slow ? 30 : 0)),
+    kill: (id: NodeId) => (id === slow ? dying : Promise.resolve()),
     order: () => {},
   } as unknown as Launcher;
   const faults = [fault('fall', 10, { kind: 'kill', who: { kind: 'nodes', nodes: [slow] }, restartAfterUs: 5_000 })];
@@ -200,6 +201,8 @@ test.each(['left-00', 'right-00'])('the nodes of a machine return together, also
   const injector = new FaultInjector({ ...options, launcher, now: () => Date.now() * 1_000 });
   await Promise.all(nodes.map((id) => injector.start(id)));
   injector.begin();
+  await passes(40);
+  isDead();
   await passes(1_000);
   expect(startsMs.map((atMs) => atMs - startsMs[0]!)).toEqual([0, 0, 40, 40]);
 });
