@@ -1,6 +1,5 @@
 /** A repeated deployment loses nothing of the user's, and git is offered no secret. */
 import { cpSync, renameSync, utimesSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { rosterEntries } from '../../src/deploy/edited-files.ts';
@@ -53,7 +52,7 @@ describe.each(['compose', 'kubernetes', 'systemd', 'kubernetes-job'])('--target 
     await project.run(command);
     project.edit('net/README.txt', /$/u, 'mine\n');
     const edited = project.contents();
-    renameSync(join(project.folder, record), join(project.folder, `${record}.json`));
+    renameSync(project.path(record), project.path(`${record}.json`));
     expect(await project.run(command)).toContain('Kept your edits in');
     expect(project.contents()).toEqual(edited);
   });
@@ -166,6 +165,6 @@ it("git is offered the user's files and the public ones, and no secret", async (
   const offered = outputOf(git, ['ls-files', '--others', '--exclude-standard'], options).trim().split('\n');
   expect(offered).toEqual(expect.arrayContaining([...own, 'chain/genesis.json', 'moved/roster.json']));
   const isPublic =
-    /(?:\.gitignore|-deploy|\.txt|\.service|(?:small|chain|node|scenario)\.yaml|(?:package|lock|genesis|roster)\.json)$/u;
+    /(?:\.gitignore|\.orrery-deploy|\.txt|\.service|(?:small|chain|node|scenario)\.yaml|(?:package|lock|genesis|roster)\.json)$/u;
   expect(offered.filter((name) => !isPublic.test(name))).toEqual([]);
 });

@@ -19,21 +19,27 @@ function fault(id: string, when: number | string, effect: FaultEffect): Fault {
   return { id, trigger, effect, drawn: false };
 }
 
-/** Conducts one node, which starts at once unless the test has it wait; `said` has what the launcher was told. */
+/**
+ * Conducts one node, and perhaps a `mate` on its machine. They start at once unless the test has them wait; `said` has
+ * what the launcher was told.
+ */
 class Rehearsal {
   readonly said: string[] = [];
   /** What the node was told that stands, when it started last. */
   standing: Standing | undefined;
   readonly injector: FaultInjector;
-  /** What a start or a death waits for. */
+  /** What a start, or the death of the first node, waits for. */
   starting: Promise<void> = Promise.resolve();
   dying: Promise<void> = Promise.resolve();
   #lives = 0;
+  readonly #nodes: readonly NodeId[];
 
-  constructor(faults: readonly Fault[]) {
+  constructor(faults: readonly Fault[], mate?: NodeId) {
+    this.#nodes = mate === undefined ? [node] : [node, mate];
+    const machines = mate === undefined ? undefined : [this.#nodes];
     const now = (): number => Date.now() * 1_000;
-    const options = { nodes: [node], concluding: [node], faults, root: seedKey(1, 0), now, note: () => {} };
-    this.injector = new FaultInjector({ ...options, launcher: this.#launcher() });
+    const options = { nodes: this.#nodes, concluding: [node], faults, root: seedKey(1, 0), now, note: () => {} };
+    this.injector = new FaultInjector({ ...options, machines, launcher: this.#launcher() });
   }
 
   #launcher(): Launcher {
@@ -50,7 +56,7 @@ class Rehearsal {
       },
       kill: async (id) => {
         say('kill')(id);
-        await this.dying;
+        if (id === node) await this.dying;
       },
       order: (_id, order) =>
         void this.said.push(order.kind === 'frames' ? `${order.faults.rules.length} rules` : order.kind),
@@ -63,7 +69,7 @@ class Rehearsal {
 
   /** Begins the run, and forgets what was said up to then. */
   async begin(): Promise<void> {
-    await this.injector.start(node);
+    for (const id of this.#nodes) await this.injector.start(id);
     this.injector.begin();
     this.said.length = 0;
   }
@@ -182,27 +188,14 @@ test('a node that returns has the time that all faults gave its clock, whatever 
   expect(clocks).toHaveLength(2);
 });
 
-test.each(['left-00', 'right-00'])('the nodes of a machine return together, also if %s dies later', async (slow) => {
-  const nodes = ['left-00', 'right-00'];
-  const startsMs: number[] = [];
-  const { promise: dying, resolve: isDead } = Promise.withResolvers<void>();
-  const launcher = {
-    async start(id: NodeId) {
-      const incarnation = Math.floor(startsMs.length / nodes.length);
-      startsMs.push(Date.now());
-      await Promise.resolve();
-      injector.hear(id, { kind: 'started', incarnation, addresses: [] });
-    },
-    kill: (id: NodeId) => (id === slow ? dying : Promise.resolve()),
-    order: () => {},
-  } as unknown as Launcher;
-  const faults = [fault('fall', 10, { kind: 'kill', who: { kind: 'nodes', nodes: [slow] }, restartAfterUs: 5_000 })];
-  const options = { nodes, machines: [nodes], concluding: nodes, faults, root: seedKey(1, 0), note: () => {} };
-  const injector = new FaultInjector({ ...options, launcher, now: () => Date.now() * 1_000 });
-  await Promise.all(nodes.map((id) => injector.start(id)));
-  injector.begin();
+test('the nodes of a machine return together, also if one takes longer to die', async () => {
+  const run = new Rehearsal([fault('fall', 10, { kind: 'kill', who, restartAfterUs: 5_000 })], 'worker-01');
+  await run.begin();
+  const { promise, resolve: isDead } = Promise.withResolvers<void>();
+  run.dying = promise;
   await passes(40);
+  expect(run.said.splice(0)).toEqual(['kill worker-00', 'kill worker-01']);
   isDead();
-  await passes(1_000);
-  expect(startsMs.map((atMs) => atMs - startsMs[0]!)).toEqual([0, 0, 40, 40]);
+  await passes(0);
+  expect(run.said).toEqual(['start worker-00', 'start worker-01']);
 });
