@@ -1,20 +1,32 @@
 /**
  * Builds what the package ships into dist: code and declarations, the pages, the examples, the SBOM and the notices.
  *
- * npm runs this as `prepare --when-installed` on three occasions. After `npm ci` in a checkout there is nothing to do,
+ * npm runs this as `prepare --when-installed` on three occasions. After `npm ci` in a checkout there is nothing to build,
  * because a checkout runs from its sources. `npm pack` and `npm publish` have built already, by `prepack`. A git
  * dependency, and a folder with `--install-links`, are packed without `prepack`, so that they are built here. npm sets
  * `npm_package_resolved` while it packs, and when the first `npx orrery` in a checkout links it, which needs no build.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { findBundledNode } from './bin/bundled-node.mjs';
 
 const { npm_package_resolved: packedFrom, npm_command: command, npm_config_local_prefix: project } = process.env;
 const isLinked = command === 'exec' && project === process.cwd();
 const isInstalled = packedFrom !== undefined && command !== 'pack' && command !== 'publish' && !isLinked;
 
+const bundledNode = findBundledNode();
+
+restoreNodeLink();
 if (isInstalled || !process.argv.includes('--when-installed')) process.exitCode = await build();
+
+/** The scripts of a checkout need its Node, whose link npm 10 deletes when it skips those of other platforms. */
+function restoreNodeLink() {
+  const programs = join('node_modules', '.bin');
+  if (bundledNode === undefined || !existsSync(programs) || existsSync(join(programs, 'node'))) return;
+  const name = basename(dirname(dirname(bundledNode)));
+  spawnSync(`npm rebuild ${name} --ignore-scripts --silent`, { shell: true, stdio: 'inherit' });
+}
 
 /** Gives the exit code. */
 async function build() {
@@ -32,7 +44,7 @@ async function build() {
   // gets one thread.
   const compiling = [compiler, '-p', 'tsconfig.build.json', '--noCheck', '--singleThreaded'];
   for (const step of [compiling, [join('tools', 'release', 'finish-build.ts')]]) {
-    const { status } = spawnSync(process.execPath, step, { stdio: 'inherit', env });
+    const { status } = spawnSync(bundledNode ?? process.execPath, step, { stdio: 'inherit', env });
     if (status !== 0) return status ?? 1;
   }
   return 0;

@@ -19,5 +19,5 @@ export { freeAddresses } from './run/live/free-addresses.ts';
 
 // Running a node
 export { runNode, type RunNodeOptions } from './live/service/run-node.ts';
-export type { NodeEnd } from './live/service/node-service.ts';
+export type { NodeEnd } from './live/service/node-end.ts';
 export { NodeRefused } from './live/service/node-refused.ts';

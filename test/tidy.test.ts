@@ -45,8 +45,14 @@ test('the rules see the project: its folders, its tests, its launcher', () => {
 });
 
 test('imports keep to the folders, and libraries to theirs', () => {
+  const bundled = JSON.parse(readText('tools/bundled/package.json')) as Manifest;
   const dependencies = new Set(
-    Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies, ...manifest.peerDependencies }),
+    Object.keys({
+      ...bundled.dependencies,
+      ...manifest.dependencies,
+      ...manifest.optionalDependencies,
+      ...manifest.peerDependencies,
+    }),
   );
   expectNone(checkAll((source) => checkImports(source, dependencies)));
 });
@@ -119,6 +125,7 @@ test('dependencies are pinned, explained and locked without a registry', () => {
     'package.json',
     'test/node26/package.json',
     'tools/api-reference/package.json',
+    'tools/bundled/package.json',
     'test/programs/packages/package.json',
   ];
   const names = manifests.flatMap((file) => [...dependenciesOf(JSON.parse(readText(file)) as Manifest).keys()]);

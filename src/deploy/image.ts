@@ -69,7 +69,13 @@ const onlyOrrery: ImageContents = {
 };
 
 /** What Orrery's own repository needs to install, and to run. */
-const checkoutPackages = ['build.mjs', 'test/node26/package.json', 'tools/api-reference/package.json'];
+const checkoutPackages = [
+  'build.mjs',
+  'bin/bundled-node.mjs',
+  'test/node26/package.json',
+  'tools/api-reference/package.json',
+  'tools/bundled/package.json',
+];
 const checkoutFiles = [
   'bin/',
   'src/',
@@ -144,6 +150,8 @@ export function imageFiles(isCheckout: boolean, contents: ImageContents = onlyOr
   const sourceOf = ({ name }: BroughtFile): string => posix.join(deployment ?? '', name);
   const from = deployment === undefined ? '--from=deployment ' : '';
   const mount = hasNpmrc ? `--mount=type=secret,id=npmrc,target=${imageFolder}/.npmrc ` : '';
+  // A checkout runs from its sources, so it installs the libraries that a package has bundled.
+  const workspaces = isCheckout ? '--workspace=tools/bundled --include-workspace-root' : '--workspaces=false';
   const searched = [imageDataFolder, ...dataFolders.map((folder) => posix.resolve(imageFolder, folder))];
   const lines = [
     '# Built in the folder that has package.json and package-lock.json, so that every pod has the same code.',
@@ -155,7 +163,7 @@ export function imageFiles(isCheckout: boolean, contents: ImageContents = onlyOr
     `ENV ORRERY_DATA=${literalWord([...new Set(searched)].join(':')).replaceAll(' ', '\\ ')}`,
     ...brought.map((file) => copyLine([sourceOf(file)], file.target, from)),
     ...copyLines(packages),
-    `RUN ${mount}npm ci --${needsDev ? 'include' : 'omit'}=dev --workspaces=false --no-audit --no-fund`,
+    `RUN ${mount}npm ci --${needsDev ? 'include' : 'omit'}=dev ${workspaces} --no-audit --no-fund`,
     ...pythonLines(contents),
     ...copyLines(files),
     '# A new volume copies these permissions, and a live node may run as any user.',

@@ -40,10 +40,16 @@ export function explainedNames(text: string): Map<string, number> {
   return names;
 }
 
+/** One row stands for a program's binaries for all platforms. */
+function rowOf(name: string): string {
+  if (name.startsWith('@esbuild/')) return '@esbuild/PLATFORM';
+  return /^node-(?:bin|darwin|linux|win)-/u.test(name) ? 'node-PLATFORM' : name;
+}
+
 export function checkExplanations(names: Iterable<string>, file: string, text: string): Finding[] {
   const explained = explainedNames(text);
   const findings: Finding[] = [];
-  for (const name of names) {
+  for (const name of new Set(Array.from(names, rowOf))) {
     if (explained.delete(name)) continue;
     const instead = 'add its row: what for, what else was looked at, licence';
     findings.push({ file, line: 1, what: `${name} is not explained`, instead });

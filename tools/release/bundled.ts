@@ -15,7 +15,7 @@ export function packageOfModule(lock: Lock, module: string): string | undefined 
     ? `node_modules/${path.slice(1).split('/')[0]}`
     : /(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+(?!.*node_modules\/)/u.exec(path)?.[0].slice(0, -1);
   if (folder !== undefined && !(folder in lock)) {
-    throw new Error(`A page bundles ${JSON.stringify(module)}, which is not in the lock.`);
+    throw new Error(`The build bundles ${JSON.stringify(module)}, which is not in the lock.`);
   }
   return folder;
 }
@@ -53,9 +53,13 @@ function licenceTextsIn(folder: string): string[] {
 const filesWithNotices: Readonly<Record<string, readonly string[]>> = { 'node_modules/seedrandom': ['lib/alea.js'] };
 const openingCommentOf = (path: string): string => /^(?:\/\/.*\n|\n)*/u.exec(readFileSync(path, 'utf8'))![0].trim();
 
+/** The packages of libp2p offer two licences, and hold the text of neither. That of Apache-2.0 names no author. */
+const apacheNotice = 'Passed on under the Apache License, Version 2.0, whose text is in the file LICENSE of Orrery.';
+
 export function noticesOf(root: string, lock: Lock, bundled: Bundled): string {
   const sections = [...bundled.keys()].sort().map((folder) => {
     const texts = licenceTextsIn(join(root, folder));
+    if (texts.length === 0 && lock[folder]!.license === 'Apache-2.0 OR MIT') texts.push(apacheNotice);
     if (texts.length === 0) throw new Error(`${idAt(lock, folder)} is bundled, but has no licence text to pass on.`);
     texts.push(...(filesWithNotices[folder] ?? []).map((name) => openingCommentOf(join(root, folder, name))));
     return [`${idAt(lock, folder)} (${lock[folder]!.license}), in ${bundled.get(folder)!.join(', ')}`, ...texts].join(

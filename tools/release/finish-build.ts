@@ -1,21 +1,26 @@
 /**
- * The last step of build.mjs: builds the pages, checks licences, writes SBOM, notices and forwarding modules, and gives
- * the packed files fixed modes.
+ * The last step of build.mjs: bundles libraries and pages, checks licences, writes SBOM, notices and forwarding modules,
+ * removes private declarations, and gives the packed files fixed modes.
  */
 import { chmodSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buildPage } from '../../page/build.ts';
+import { formerPaths } from '../../src/scenario/former-paths.ts';
+import { entryPoints } from '../../src/scenario/moved-modules.ts';
 import { moduleRecorder, noticesOf, packageOfModule, type Bundled } from './bundled.ts';
+import { pruneDeclarations } from './declarations.ts';
 import { writeForwarders } from './forwarders.ts';
+import { isBundled, librariesFolder, writeLibraries } from './libraries.ts';
 import { licenceProblems } from './licences.ts';
 import { installedIn, readLock, type Lock } from './lock.ts';
 import { sbomOf } from './sbom.ts';
 
 const pages = { 'dist/page': '', 'dist/pages/peer': 'peer', 'dist/pages/chat': 'chat', 'dist/pages/live': 'live' };
 
-async function buildPages(lock: Lock): Promise<Bundled> {
+async function writeBundles(lock: Lock): Promise<Bundled> {
   // The WebAssembly kernels contain parts of AssemblyScript's standard library.
   const bundled = new Map([['node_modules/assemblyscript', ['dist']]]);
+  for (const folder of await writeLibraries(lock)) bundled.set(folder, [librariesFolder]);
   for (const [place, page] of Object.entries(pages)) {
     const modules: string[] = [];
     for (const [path, bytes] of await buildPage(page, [moduleRecorder((module) => modules.push(module))])) {
@@ -48,7 +53,7 @@ function fixModes(): void {
 }
 
 const lock = readLock('.');
-const bundled = await buildPages(lock);
+const bundled = await writeBundles(lock);
 const problems = licenceProblems(lock, new Set([...installedIn(lock).keys(), ...bundled.keys()]));
 if (problems.length > 0) {
   process.stderr.write(`${problems.join('\n')}\n`);
@@ -56,6 +61,8 @@ if (problems.length > 0) {
 } else {
   writeFileSync(join('dist', 'sbom.cdx.json'), sbomOf(lock, bundled));
   writeFileSync(join('dist', 'THIRD-PARTY-NOTICES.txt'), noticesOf('.', lock, bundled));
+  const publicModules = [...entryPoints().values(), ...formerPaths().values()];
+  pruneDeclarations('dist', publicModules, (specifier) => isBundled(lock, specifier));
   writeForwarders('dist');
   fixModes();
 }

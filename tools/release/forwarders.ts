@@ -29,7 +29,8 @@ if (loaders?.['.tsx'] !== undefined && process.features.require_module) {
   const { readFileSync } = process.getBuiltinModule('node:fs');
   const isOfEffect = (file) => /[\\/]node_modules[\\/]effect[\\/]dist[\\/](?!cjs[\\/])/.test(file);
   const isTranslated = (file) => loaded[file].exports[Symbol.toStringTag] !== 'Module';
-  const isShared = (file) => file.endsWith('.js') && (isOfEffect(file) || file.startsWith(module.path));
+  const isOwn = (file) => file.startsWith(module.path) && !file.includes('node_modules', module.path.length);
+  const isShared = (file) => file.endsWith('.js') && (isOfEffect(file) || isOwn(file));
   const translate = loaders['.js'];
   exports.isTooLate = Object.keys(loaded).filter(isOfEffect).some(isTranslated);
   if (!exports.isTooLate) {

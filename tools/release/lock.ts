@@ -12,8 +12,8 @@ export interface Locked extends Needs {
   readonly link?: boolean;
   readonly optional?: boolean;
   readonly hasInstallScript?: boolean;
-  readonly os?: readonly string[];
-  readonly cpu?: readonly string[];
+  readonly os?: string | readonly string[];
+  readonly cpu?: string | readonly string[];
   readonly libc?: readonly string[];
 }
 
@@ -27,8 +27,8 @@ export const nameAt = (lock: Lock, folder: string): string =>
   lock[folder]!.name ?? folder.split('node_modules/').at(-1)!;
 export const idAt = (lock: Lock, folder: string): string => `${nameAt(lock, folder)}@${lock[folder]!.version}`;
 
-/** Searches upwards, as Node does. */
-function folderOf(lock: Lock, name: string, from: string): string | undefined {
+/** The folder of the package that `from` gets under this name. Searches upwards, as Node does. */
+export function folderOf(lock: Lock, name: string, from: string): string | undefined {
   const folder = from === '' ? `node_modules/${name}` : `${from}/node_modules/${name}`;
   if (folder in lock) return folder;
   return from === '' ? undefined : folderOf(lock, name, from.slice(0, Math.max(0, from.lastIndexOf('/node_modules/'))));
@@ -50,11 +50,18 @@ export function dependenciesAt(lock: Lock, from: string, wanted: 'all' | 'requir
     });
 }
 
+/** The folders, and all that `dependenciesOf` leads to from them. */
+export function withDependencies(
+  folders: readonly string[],
+  dependenciesOf: (folder: string) => string[],
+): Set<string> {
+  const all = new Set(folders);
+  for (const folder of all) for (const next of dependenciesOf(folder)) all.add(next);
+  return all;
+}
+
 function reached(lock: Lock, wanted: 'all' | 'required'): Set<string> {
-  const folders = new Set(['']);
-  for (const folder of folders) for (const next of dependenciesAt(lock, folder, wanted)) folders.add(next);
-  folders.delete('');
-  return folders;
+  return withDependencies(dependenciesAt(lock, '', wanted), (folder) => dependenciesAt(lock, folder, wanted));
 }
 
 /**
@@ -89,7 +96,7 @@ export function pinnedProject(lock: Lock, tarball: string, integrity: string): R
     ...Object.fromEntries(installed),
   };
   return {
-    'package.json': { name, private: true, type: 'module', dependencies, allowScripts: { node: true } },
+    'package.json': { name, private: true, type: 'module', dependencies },
     'package-lock.json': { name, lockfileVersion: 3, requires: true, packages },
   };
 }

@@ -48,7 +48,15 @@ function build(commit: string, scratch: string, keyFile: string, out: string): s
   say(`Installing the dependencies of ${commit} in a fresh clone.`);
   execute('.', 'git', 'clone', '--quiet', '--no-checkout', '--shared', '.', clone);
   execute(clone, 'git', 'checkout', '--quiet', commit);
-  execute(clone, 'npm', 'ci', '--include=dev', '--include=optional', '--workspaces=false');
+  execute(
+    clone,
+    'npm',
+    'ci',
+    '--include=dev',
+    '--include=optional',
+    '--workspace=tools/bundled',
+    '--include-workspace-root',
+  );
   say('Building and packing.');
   mkdirSync(release);
   execute(clone, 'npm', 'pack', '--silent', '--ignore-scripts=false', '--pack-destination', release);

@@ -46,7 +46,7 @@ export function sbomOf(lock: Lock, bundled: Bundled): string {
     const script = hasInstallScript ? ['true'] : [];
     const facts = { installed: [String(isInstalled)], 'bundled-in': places, os, cpu, libc, 'install-script': script };
     const properties = Object.entries(facts).flatMap(([name, values]) =>
-      values.map((value) => ({ name: `orrery:${name}`, value })),
+      [values].flat().map((value) => ({ name: `orrery:${name}`, value })),
     );
     return { ...componentAt(lock, folders[0]!), scope: isRequired ? 'required' : 'optional', properties };
   });

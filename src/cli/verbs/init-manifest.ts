@@ -9,7 +9,7 @@ import { CommandRefused } from '../../terminal/command-refused.ts';
 export const packageRoot: string = resolve(fileURLToPath(new URL('../../..', import.meta.url)));
 
 const dependencyKeys = ['dependencies', 'devDependencies', 'optionalDependencies'] as const;
-const tableKeys = [...dependencyKeys, 'scripts', 'allowScripts'] as const;
+const tableKeys = [...dependencyKeys, 'scripts'] as const;
 
 type Table = Readonly<Record<string, unknown>>;
 type Manifest = Table & { readonly [Key in (typeof tableKeys)[number]]?: Table };
@@ -101,7 +101,7 @@ export function manifestFor(
   const missing = [...tools, ['orrery', orrery] as const].filter(([name]) => specifierIn(before, name) === undefined);
   const scripts = {
     start: `orrery run ${scenario}`,
-    test: 'node --test "test/**/*.test.ts"',
+    test: 'orrery-node --test "test/**/*.test.ts"',
     check: 'tsc',
     hunt: `orrery hunt ${scenario} --search guided`,
   };
@@ -117,8 +117,6 @@ export function manifestFor(
     type: 'module',
     scripts: withMissing(before.scripts, scripts),
     devDependencies: withMissing(before.devDependencies, Object.fromEntries(missing)),
-    // The install script of the package `node` fetches the Node 24 that npm's scripts run on.
-    allowScripts: withMissing(before.allowScripts, { node: true }),
   };
   const notes = Object.entries(scripts)
     .filter(([key, command]) => after.scripts[key] !== command)

@@ -28,20 +28,13 @@ import type { LoadedNode } from './load-node.ts';
 import type { MemberLinks } from './member-links.ts';
 import { ModelKeeper } from './model-keeper.ts';
 import type { NodeConfiguration } from './node-configuration.ts';
+import type { NodeEnd } from './node-end.ts';
 import type { NodeLog } from './node-log.ts';
 import { refusalOf } from './node-refused.ts';
 import { publicOperationsOf } from './open-node.ts';
 import type { ProvenanceKeeper } from './provenance-keeper.ts';
 import type { ReachWatch } from './reach-watch.ts';
 import { startRosterNode, type RosterNode } from './roster-node.ts';
-
-/** How a live node ended. */
-export interface NodeEnd {
-  /** Its actor reached a final state, it was shut down, or its actor threw. */
-  readonly how: 'finished' | 'stopped' | 'crashed';
-  /** The error of a crash; otherwise empty. */
-  readonly words: string;
-}
 
 /** What a user's program hears of a node that runs inside it. */
 export interface Embedding extends NodeWatcher {

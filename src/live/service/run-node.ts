@@ -10,10 +10,10 @@ import type { LoadedMachine } from './machine/load-machine.ts';
 import { hasRunIn, sharedMachineOf } from './machine/member-places.ts';
 import { openMembership } from './membership/membership.ts';
 import { readNodeConfiguration, type NodeConfiguration, type NodeConfigurationRequest } from './node-configuration.ts';
+import type { NodeEnd } from './node-end.ts';
 import type { Environment, NodeFlags } from './node-layers.ts';
 import { logNotes, NodeLog } from './node-log.ts';
 import { NodeRefused } from './node-refused.ts';
-import type { NodeEnd } from './node-service.ts';
 import { readToken } from './secret-file.ts';
 import { serveNode, type ServeNodeOptions } from './serve-node.ts';
 import { readTraceSettings } from './trace-settings.ts';
@@ -57,13 +57,18 @@ export async function runNode(options: RunNodeOptions): Promise<NodeEnd> {
   return { how, words };
 }
 
+/** @internal Its declaration would need the types of libp2p, which users do not have. */
 export type PreparedNode =
   | { readonly kind: 'prepared'; readonly node: ServeNodeOptions }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
 const writeToStandardError = (line: string): void => void process.stderr.write(`${line}\n`);
 
-/** Reads all that `serveNode` needs, and opens the log. Throws `NodeRefused` for wrong variables of OpenTelemetry. */
+/**
+ * Reads all that `serveNode` needs, and opens the log. Throws `NodeRefused` for wrong variables of OpenTelemetry.
+ *
+ * @internal
+ */
 export async function prepareNode(
   options: RunNodeOptions,
   givenRoles: readonly RoleDefinition[] = [],

@@ -35,7 +35,8 @@ const cachedFolders: readonly string[] = [
   folderOf('../../', import.meta.url),
   ...libraries.map((name) => folderOf('./', import.meta.resolve(name))),
 ];
-const exemptFolders = ['./', '../../examples/', '../../compiled-examples/'].map((path) =>
+/** This loader, and what the build puts beside Orrery's modules: bundled libraries and examples. */
+const exemptFolders = ['./', '../../node_modules/', '../../examples/', '../../compiled-examples/'].map((path) =>
   folderOf(path, import.meta.url),
 );
 

@@ -2,7 +2,7 @@
 import type { RoleDefinition } from '../../../actors/define.ts';
 import type { GivenInputOf, ObservationOf, OperationNameOf, ResultOf } from '../../../actors/handlers/role-types.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
-import type { NodeEnd } from '../node-service.ts';
+import type { NodeEnd } from '../node-end.ts';
 
 /** How long a caller waits. The end of the wait does not undo the operation. */
 export interface CallOptions {

@@ -1,5 +1,5 @@
 /** Adds to a node's service what a signed roster needs: its log lines, its operations, and the end after a removal. */
-import type { NodeEnd } from '../node-service.ts';
+import type { NodeEnd } from '../node-end.ts';
 import type { ServeNodeOptions } from '../serve-node.ts';
 import type { Membership } from './membership.ts';
 import { rosterRequests } from './roster-requests.ts';

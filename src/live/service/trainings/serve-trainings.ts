@@ -14,8 +14,9 @@ import { beginRecords, trainingOfRecords } from '../../node/storage/training-rec
 import type { LoadedNode } from '../load-node.ts';
 import { rosterRequests } from '../membership/roster-requests.ts';
 import { NodeControl } from '../node-control.ts';
+import type { NodeEnd } from '../node-end.ts';
 import { NodeRefused, refusalOf } from '../node-refused.ts';
-import type { NodeEnd, NodeService } from '../node-service.ts';
+import type { NodeService } from '../node-service.ts';
 import type { ServeNodeOptions } from '../serve-node.ts';
 import { Attendance } from './attendance.ts';
 import { whyTrainingNeeds } from './committee-guard.ts';

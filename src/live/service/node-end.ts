@@ -1,0 +1,9 @@
+/** A public type, apart from the node's service so that users' compilers do not need the types of libp2p. */
+
+/** How a live node ended. */
+export interface NodeEnd {
+  /** Its actor reached a final state, it was shut down, or its actor threw. */
+  readonly how: 'finished' | 'stopped' | 'crashed';
+  /** The error of a crash; otherwise empty. */
+  readonly words: string;
+}
