@@ -58,6 +58,7 @@ export default defineConfig({
       replacement: fileURLToPath(url),
     })),
     env: { ORRERY_TEST_SEED: String(testSeed) },
+    globalSetup: ['test/tiers/made-once.ts'],
     setupFiles: ['test/tiers/setup.ts'],
     maxWorkers: 2,
     sequence: { seed: testSeed, shuffle: { files: false, tests: true }, sequencer: SeededSequencer },

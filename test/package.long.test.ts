@@ -3,22 +3,13 @@
  *
  * Dependencies are linked from this checkout, because no test reaches a registry.
  */
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, globSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parse } from 'es-module-lexer';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { pageFiles } from '../src/explorer/page-files.ts';
@@ -27,6 +18,7 @@ import { hasCompilers } from './api/c/compiler.ts';
 import { expectExampleToCarryMessages } from './api/c/example.ts';
 import { readPromises } from './compatibility/promises.ts';
 import { brokenLinks, readPages } from './docs/pages.ts';
+import { installPackage } from './end-to-end/deployed/packed-package.ts';
 import { writeEmbeddingProject } from './support/embedding-project.ts';
 import { writeLiveNetwork } from './support/live-network-folder.ts';
 import { writeExamples } from './support/public-names.ts';
@@ -122,15 +114,7 @@ function promisedImports(): string {
 
 describe('the packed package', () => {
   beforeAll(() => {
-    execFileSync('npm', ['pack', '--silent', '--pack-destination', project], { cwd: root, stdio: 'pipe' });
-    const tarball = readdirSync(project).find((name) => name.endsWith('.tgz'))!;
-    mkdirSync(installed, { recursive: true });
-    execFileSync('tar', ['-xzf', join(project, tarball), '--strip-components=1', '-C', installed]);
-    for (const name of readdirSync(join(root, 'node_modules'))) {
-      if (name !== 'orrery' && !name.startsWith('.')) {
-        symlinkSync(join(root, 'node_modules', name), join(project, 'node_modules', name));
-      }
-    }
+    installPackage(project, ['@tensorflow/tfjs-layers', '@types/node', 'fast-check', 'vitest']);
     writeFileSync(join(project, 'package.json'), '{ "name": "somebody", "type": "module" }\n');
     writeFileSync(join(project, 'ticker.ts'), role);
     writeFileSync(join(project, 'ticking.yaml'), scenario);
@@ -150,6 +134,33 @@ describe('the packed package', () => {
   test('brings its documents, with all that they show or link', () => {
     expect([...readPages(installed).keys()]).toEqual([...readPages(root).keys()]);
     expect(brokenLinks(installed)).toEqual([]);
+  });
+
+  test('can load every package that its code imports, with the exports that the package has in a checkout', () => {
+    const files = globSync('dist/**/*.js', { cwd: installed, exclude: ['dist/{node_modules,page,pages}'] });
+    const imports = files.flatMap((file) => parse(readFileSync(join(installed, file), 'utf8'))[0]);
+    const isOther = /^(?:\.|node:|orrery|effect|@matrixai)/u;
+    const names = [...new Set(imports.flatMap(({ specifier }) => specifier ?? []))].filter(
+      (name) => !isOther.test(name),
+    );
+    const script = `for (const name of ${JSON.stringify(names)}) {
+      console.log(name, Object.keys(await import(name)).filter((key) => key !== 'module.exports').join());
+    }`;
+    const { stdout, stderr } = plainNode(script, join(installed, 'dist'));
+    expect(stdout, stderr).toBe(plainNode(script, root).stdout);
+    expect(stdout).toMatch(/^libp2p .*createLibp2p/mu);
+    expect(stdout.trimEnd().split('\n')).toHaveLength(names.length);
+  });
+
+  test('names its bundled libraries, and what they contain, in the SBOM and the notices', () => {
+    const read = (name: string): string => readFileSync(join(installed, 'dist', name), 'utf8');
+    const { dependencies } = JSON.parse(readFileSync(join(root, 'tools/bundled/package.json'), 'utf8'));
+    const components: { purl: string; properties: object[] }[] = JSON.parse(read('sbom.cdx.json')).components;
+    for (const name of [...Object.keys(dependencies), 'd3-scale', 'multiformats', 'pg-protocol']) {
+      const component = components.find(({ purl }) => decodeURIComponent(purl).startsWith(`pkg:npm/${name}@`));
+      expect(component?.properties, name).toContainEqual({ name: 'orrery:bundled-in', value: 'dist/node_modules' });
+      expect(read('THIRD-PARTY-NOTICES.txt')).toContain(`\n${name}@`);
+    }
   });
 
   test('leads every former path to the values of its module', () => {

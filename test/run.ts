@@ -14,8 +14,10 @@ import { join } from 'node:path';
 import { testSeed } from './support/seed.ts';
 import { readCosts } from './tiers/costs.ts';
 import { root, testFiles } from './tiers/files.ts';
-import { planOf } from './tiers/plan.ts';
-import { closingLines, type Results } from './tiers/results.ts';
+import { openAttempts, readHistory, saveGreenRun } from './tiers/history.ts';
+import type { LongChoice } from './tiers/long-files.ts';
+import { planOf, type Plan } from './tiers/plan.ts';
+import { closingLines, completeResults, failureOf, hasFailures, type Results } from './tiers/results.ts';
 
 const given = process.argv.slice(2).flatMap((word) => (word.startsWith('--part=') ? word.split('=') : [word]));
 
@@ -31,26 +33,72 @@ const filters = given.splice(
   0,
   [...given, '-'].findIndex((word) => word.startsWith('-')),
 );
-const plan = planOf({ tier, part, filters }, { files: testFiles(), costs: readCosts(), seed: testSeed });
+const history = readHistory();
+const plan = planOf({ tier, part, filters }, { files: testFiles(), costs: readCosts(), history });
 
+// A file that is named is to run now, and an option of vitest may leave tests out.
+const resumes = tier === '--all' && !records && filters.length + given.length === 0;
+const attempts = resumes ? openAttempts() : undefined;
+const complete = completeResults(attempts?.earlier ?? []);
 const results: Results[] = [];
-const fail = (failure: string): void => void results.push({ passed: 0, failures: [failure], skipReasons: [] });
 
-if (typeof plan === 'string') {
-  fail(`arguments: ${plan}`);
-} else {
+if (typeof plan === 'string') fail('arguments', plan);
+else await runPlan(plan);
+process.stdout.write(closingLines(results));
+process.exitCode = hasFailures(results) ? 1 : 0;
+
+function say(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+function add(result: Results): void {
+  results.push(result);
+  attempts?.save(result);
+}
+
+function fail(subject: string, reason: string): void {
+  add(failureOf(subject, `${subject}: ${reason}`));
+}
+
+async function runPlan({ types, lints, files, covered = [], choice }: Plan): Promise<void> {
+  if (choice !== undefined) sayChoice(choice);
+  // Coverage needs all of its files in one run.
+  const kept = new Set([...files, ...(complete.has('coverage') ? covered : [])].filter((file) => complete.has(file)));
+  for (const file of kept) results.push(...complete.get(file)!);
+  if (kept.size > 0)
+    say(`${kept.size} files passed in earlier attempts. To run them again, remove ${attempts!.folder}`);
+
   // Each further thread of the compiler would repeat much of the work, and the tests use the other cores.
   const checks = [
-    plan.types && runCheck('type check', ['node_modules/typescript/bin/tsc', '-p', plan.types, '--singleThreaded']),
-    plan.lints && runCheck('format (npm run format)', ['node_modules/oxfmt/bin/oxfmt', '--check']),
-    plan.lints && runCheck('lint', ['node_modules/oxlint/bin/oxlint', '--deny-warnings']),
+    types && runCheck('type check', ['node_modules/typescript/bin/tsc', '-p', types, '--singleThreaded']),
+    lints && runCheck('format (npm run format)', ['node_modules/oxfmt/bin/oxfmt', '--check']),
+    lints && runCheck('lint', ['node_modules/oxlint/bin/oxlint', '--deny-warnings']),
   ];
-  await runTests(plan.covered ?? [], records ? [] : ['--coverage']);
-  await runTests(plan.files, []);
+  await runTests(
+    files.filter((file) => !kept.has(file)),
+    [],
+  );
+  const measures = covered.length > 0 && !records && !complete.has('coverage');
+  const hasPassed = await runTests(
+    covered.filter((file) => !kept.has(file)),
+    measures ? ['--coverage'] : [],
+  );
+  if (measures && hasPassed) add({ subject: 'coverage', passed: 0, failures: [], skipReasons: [] });
   await Promise.all(checks);
+
+  // A test that passes only at a second attempt is a bug too.
+  const earlierFailures = attempts?.earlier.flat().flatMap(({ failures }) => failures);
+  for (const failure of new Set(earlierFailures)) say(`failed in an earlier attempt: ${failure}`);
+  if (choice !== undefined && given.length === 0 && !hasFailures(results)) saveGreenRun(choice.nextTurn);
 }
-process.stdout.write(closingLines(results));
-process.exitCode = results.some(({ failures }) => failures.length > 0) ? 1 : 0;
+
+function sayChoice({ near, inTurn, leftOut }: LongChoice): void {
+  say(`Long files for ORRERY_TEST_BASE=${history.base.slice(0, 12)} ORRERY_TEST_TURN=${history.turn}`);
+  const groups = { 'near a change': near, 'in turn': inTurn, 'near a change, but left out for lack of time': leftOut };
+  for (const [title, files] of Object.entries(groups)) {
+    if (files.length > 0) say(`  ${files.length} ${title}: ${files.join(' ')}`);
+  }
+}
 
 /** Runs a check that is silent when it passes. */
 function runCheck(name: string, args: readonly string[]): Promise<void> {
@@ -58,16 +106,16 @@ function runCheck(name: string, args: readonly string[]): Promise<void> {
     execFile(process.execPath, args, { cwd: root, maxBuffer: 64 * 1024 * 1024 }, (error, stdout, stderr) => {
       if (error !== null) {
         process.stdout.write(stdout + stderr || `${error.message}\n`);
-        fail(`${name}: its findings are above`);
+        fail(name, 'its findings are above');
       }
       resolve();
     });
   });
 }
 
-/** Runs vitest, whose reporter sends the results over the channel (tiers/reporter.ts). */
-async function runTests(files: readonly string[], options: readonly string[]): Promise<void> {
-  if (files.length === 0) return;
+/** Runs vitest, whose reporter sends the results over the channel (tiers/reporter.ts). True if it succeeded. */
+async function runTests(files: readonly string[], options: readonly string[]): Promise<boolean> {
+  if (files.length === 0) return true;
   const folder = mkdtempSync(join(tmpdir(), 'orrery-test-list-'));
   const env = {
     NODE_COMPILE_CACHE: join(tmpdir(), 'node-compile-cache'),
@@ -82,12 +130,18 @@ async function runTests(files: readonly string[], options: readonly string[]): P
   const args = ['node_modules/vitest/vitest.mjs', 'run', ...options, ...given];
   const child = spawn(process.execPath, args, { cwd: root, env, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   const sent: Results[] = [];
-  child.on('message', (message: Results) => sent.push(message));
+  child.on('message', (message: Results) => {
+    sent.push(message);
+    add(message);
+  });
   // The process may be gone before its last message has been read, so both ends are awaited.
   const [[code]] = await Promise.all([once(child, 'close'), once(child, 'disconnect')]);
   rmSync(folder, { recursive: true });
-  results.push(...sent);
-  if (sent[0] === undefined) fail('tests: the runner ended without having counted them');
+
+  const missing = files.filter((file) => !sent.some(({ subject }) => subject === file));
+  if (missing.length > 0)
+    fail('tests', `the runner ended without the results of ${missing.length} files, such as ${missing[0]}`);
   // The runner's exit code also covers what is not a test: the coverage threshold, above all.
-  else if (code !== 0 && sent[0].failures.length === 0) fail('coverage, or the runner itself: the reason is above');
+  else if (code !== 0 && !hasFailures(sent)) fail('coverage, or the runner itself', 'the reason is above');
+  return code === 0 && missing.length === 0;
 }

@@ -15,10 +15,19 @@ export function recordCost(file: string, seconds: number): void {
   writeFileSync(path, `${JSON.stringify(Object.fromEntries(entries), undefined, 2)}\n`);
 }
 
+let uncountedSeconds = 0;
+
+/** Does work that several test files share, and that is part of the cost of none. */
+export function runUncounted(work: () => void): void {
+  const before = processorSeconds();
+  work();
+  uncountedSeconds += processorSeconds() - before;
+}
+
 /** What this process has used, and on Linux also its children that have ended (proc_pid_stat(5), fields 16 and 17). */
 export function processorSeconds(): number {
   const { user, system } = process.cpuUsage();
-  const own = (user + system) / 1e6;
+  const own = (user + system) / 1e6 - uncountedSeconds;
   if (process.platform !== 'linux') return own;
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ');
   return own + (Number(fields[13]) + Number(fields[14])) / 100;

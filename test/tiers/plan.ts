@@ -1,5 +1,6 @@
 /** Turns the arguments of `npm test` into what is to be run. */
-import { filesOfCi, isCovering, isLong, partsOf, tierOf, type Costs } from './tiers.ts';
+import { chooseLongFiles, type History, type LongChoice } from './long-files.ts';
+import { isCovering, isLong, isRotating, partsOf, tierOf, type Costs } from './tiers.ts';
 
 export interface Plan {
   /** The project that the type checker reads, if it runs. */
@@ -8,12 +9,14 @@ export interface Plan {
   readonly files: readonly string[];
   /** Files that run apart, with coverage, which makes them half as slow again. */
   readonly covered?: readonly string[];
+  /** Why `--ci` has its rotating files. */
+  readonly choice?: LongChoice;
 }
 
 export interface Suite {
   readonly files: readonly string[];
   readonly costs: Costs;
-  readonly seed: number;
+  readonly history: History;
 }
 
 export interface Request {
@@ -29,22 +32,27 @@ const partsMax = 100;
 
 /** The plan, or what is wrong with the request. */
 export function planOf({ tier, part, filters }: Request, suite: Suite): Plan | string {
-  const { files, costs, seed } = suite;
+  const { files, costs } = suite;
   if (part !== undefined && (tier !== '--all' || filters.length > 0)) {
     return '--part goes with --all, and without names of files';
   }
   if (filters.length > 0) return planOfFilters(filters, tier, files);
   if (tier === '--all') return planOfPart(part ?? '1/1', suite);
   if (tier === '--long') return { files: files.filter(isLong) };
-  if (tier === '--ci') {
-    const added = filesOfCi(files, costs, seed);
-    return {
-      types: 'tsconfig.json',
-      files: added.filter((file) => !isCovering(file)),
-      covered: files.filter(isCovering),
-    };
-  }
+  if (tier === '--ci') return planOfCi(suite);
   return { types: 'tsconfig.source.json', lints: true, files: files.filter((file) => tierOf(file, costs) === 'quick') };
+}
+
+/** What `.ci/run` adds to `npm test`. */
+function planOfCi({ files, costs, history }: Suite): Plan {
+  const always = files.filter((file) => tierOf(file, costs) !== 'quick' && !isRotating(file) && !isCovering(file));
+  const choice = chooseLongFiles(files.filter(isRotating), costs, history);
+  return {
+    types: 'tsconfig.json',
+    files: [...always, ...choice.near, ...choice.inTurn],
+    covered: files.filter(isCovering),
+    choice,
+  };
 }
 
 /** Named files run whatever they cost. A folder brings its long files only with a flag. */

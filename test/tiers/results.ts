@@ -1,10 +1,29 @@
 /** What runs of tests found, and the lines with which their output ends. */
 
 export interface Results {
+  /** The test file, or the name of another step. A file has further results for errors outside of its tests. */
+  readonly subject: string;
   readonly passed: number;
   readonly failures: readonly string[];
   /** One for each skipped test. */
   readonly skipReasons: readonly string[];
+}
+
+export const failureOf = (subject: string, failure: string): Results => ({
+  subject,
+  passed: 0,
+  failures: [failure],
+  skipReasons: [],
+});
+
+export const hasFailures = (results: readonly Results[]): boolean =>
+  results.some(({ failures }) => failures.length > 0);
+
+/** By subject, the results of an attempt in which nothing of that subject failed or was skipped. */
+export function completeResults(attempts: readonly (readonly Results[])[]): Map<string, readonly Results[]> {
+  const isComplete = ({ failures, skipReasons }: Results): boolean => failures.length + skipReasons.length === 0;
+  const groups = attempts.flatMap((attempt) => [...Map.groupBy(attempt, ({ subject }) => subject)]);
+  return new Map(groups.filter(([, results]) => results.every(isComplete)));
 }
 
 export function closingLines(results: readonly Results[]): string {

@@ -12,13 +12,6 @@ export type Costs = Readonly<Record<string, number>>;
 
 /** The costs on record are those of one machine (docs/project/contributing.md), and so is this limit. */
 export const quickSecondsMax = 1;
-/**
- * A long file without a record is taken for costly, so that such files start first and spread evenly over the shares.
- */
-const unmeasuredLongSeconds = 240;
-
-/** `.ci/run` takes one of so many shares of the long files. */
-export const shareCount = 16;
 
 /**
  * In `npm test` at any cost: every system and verb from end to end, what commands load, and the rules of the source.
@@ -32,7 +25,12 @@ const alwaysQuick = [
 ];
 
 /** Long files that every `.ci/run` has. */
-const alwaysInCi = ['test/compatibility/', 'test/package.long.test.ts', 'test/end-to-end/main-job.long.test.ts'];
+const alwaysInCi = [
+  'test/end-to-end/journeys/',
+  'test/compatibility/',
+  'test/package.long.test.ts',
+  'test/end-to-end/main-job.long.test.ts',
+];
 
 /** The tests that cover the pure folders. Those that explore thousands of states add no line, and are left out. */
 const covering = [
@@ -57,10 +55,17 @@ const isAmong = (paths: readonly string[], file: string): boolean => paths.some(
 
 export const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
 
+/** Whether `.ci/run` takes a file only after a change near it, or in its turn (long-files.ts). */
+export const isRotating = (file: string): boolean => isLong(file) && !isAmong(alwaysInCi, file);
+
 export const isCovering = (file: string): boolean => !isLong(file) && isAmong(covering, file) && !exploring.test(file);
 
 export function secondsOf(file: string, costs: Costs): number {
-  return costs[file] ?? (isLong(file) ? unmeasuredLongSeconds : quickSecondsMax / 2);
+  return costs[file] ?? quickSecondsMax / 2;
+}
+
+export function sumSeconds(files: readonly string[], costs: Costs): number {
+  return files.reduce((sum, file) => sum + secondsOf(file, costs), 0);
 }
 
 export function tierOf(file: string, costs: Costs): Tier {
@@ -77,12 +82,4 @@ export function partsOf(files: readonly string[], count: number, costs: Costs): 
     cheapest.seconds += secondsOf(file, costs);
   }
   return parts.map((part) => part.files);
-}
-
-/** What `.ci/run` adds to `npm test`. The seed chooses the share of the long files. */
-export function filesOfCi(files: readonly string[], costs: Costs, seed: number): string[] {
-  const rotating = files.filter((file) => isLong(file) && !isAmong(alwaysInCi, file));
-  const others = partsOf(rotating, shareCount, costs).toSpliced(seed % shareCount, 1);
-  const leftOut = new Set(others.flat());
-  return files.filter((file) => tierOf(file, costs) !== 'quick' && !leftOut.has(file));
 }

@@ -1,35 +1,49 @@
-/**
- * Packs Orrery and installs it into an empty folder. Its dependencies are linked, because no test reaches a registry.
- */
+/** The packed package, which a run of the tests builds once, and its installation without a registry. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { repositoryRoot } from '../../tidy/sources.ts';
+import { makeOnce } from '../../tiers/made-once.ts';
 
 /** Folders of a checkout that the build does not read. */
-const leftOut = new Set(['.git', 'node_modules', 'dist', 'runs', 'hunts', 'studies', 'coverage']);
+const leftOut = new Set(['.git', 'node_modules', 'dist', 'runs', 'hunts', 'studies', 'coverage', 'test']);
+
+/** Packs a copy of the checkout, so that the checkout itself stays as it is. */
+function packInto(folder: string): void {
+  const copy = join(folder, 'checkout');
+  for (const name of fs.readdirSync(repositoryRoot)) {
+    if (!leftOut.has(name)) fs.cpSync(join(repositoryRoot, name), join(copy, name), { recursive: true });
+  }
+  fs.symlinkSync(join(repositoryRoot, 'node_modules'), join(copy, 'node_modules'));
+  execFileSync('npm', ['pack', '--loglevel=error', '--pack-destination', folder], { cwd: copy, stdio: 'pipe' });
+  fs.rmSync(copy, { recursive: true });
+}
+
+/** The path of the tarball. ORRERY_TEST_TARBALL names one that is built already. */
+export function packedTarball(): string {
+  const given = process.env['ORRERY_TEST_TARBALL'];
+  if (given !== undefined) return given;
+  const folder = makeOnce('package', packInto);
+  return join(folder, fs.readdirSync(folder)[0]!);
+}
 
 /**
- * Packs a copy of the checkout, because another test may be building in the checkout itself. Gives the package's
- * folder.
+ * Installs the package into an empty folder, and gives the package's own folder. Only its declared dependencies and
+ * `others` are linked from the checkout, so a library that the build forgot is missing here too.
  */
-export function installPackage(folder: string): string {
-  const copy = join(folder, 'checkout');
-  for (const name of readdirSync(repositoryRoot)) {
-    if (!leftOut.has(name)) cpSync(join(repositoryRoot, name), join(copy, name), { recursive: true });
-  }
-  symlinkSync(join(repositoryRoot, 'node_modules'), join(copy, 'node_modules'));
-  execFileSync('npm', ['pack', '--silent', '--pack-destination', folder], { cwd: copy, stdio: 'pipe' });
-  rmSync(copy, { recursive: true });
-  const tarball = readdirSync(folder).find((name) => name.endsWith('.tgz'))!;
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies: { orrery: `file:${tarball}` } }));
+export function installPackage(folder: string, others: readonly string[] = []): string {
   const installed = join(folder, 'node_modules', 'orrery');
-  mkdirSync(installed, { recursive: true });
-  execFileSync('tar', ['-xzf', join(folder, tarball), '--strip-components=1', '-C', installed]);
-  for (const name of Object.keys(JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')).dependencies)) {
-    const link = join(folder, 'node_modules', name);
-    mkdirSync(dirname(link), { recursive: true });
-    symlinkSync(join(repositoryRoot, 'node_modules', name), link);
+  fs.mkdirSync(installed, { recursive: true });
+  fs.cpSync(packedTarball(), join(folder, 'orrery.tgz'));
+  fs.writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies: { orrery: 'file:orrery.tgz' } }));
+  execFileSync('tar', ['-xzf', join(folder, 'orrery.tgz'), '--strip-components=1', '-C', installed]);
+
+  const { dependencies, optionalDependencies } = JSON.parse(fs.readFileSync(join(installed, 'package.json'), 'utf8'));
+  for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...others]) {
+    const [target, link] = [join(repositoryRoot, 'node_modules', name), join(folder, 'node_modules', name)];
+    if (!fs.existsSync(target)) continue; // It is for another platform.
+    fs.mkdirSync(dirname(link), { recursive: true });
+    fs.symlinkSync(target, link);
   }
   return installed;
 }
