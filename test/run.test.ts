@@ -2,7 +2,7 @@
  * The script behind `npm test`, tried on small projects of its own: what it says, its last line and
  * its exit code, when all is well and when several things are not.
  */
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -46,7 +46,7 @@ function runTests(...options: string[]): { status: number | null; output: string
   const { status, stdout, stderr } = spawnSync(process.execPath, args, {
     cwd: folder,
     encoding: 'utf8',
-    env: { ...env, NO_COLOR: '1', ORRERY_TEST_SEED: '77' },
+    env: { ...env, NO_COLOR: '1', XDG_CACHE_HOME: join(folder, '.git', 'cache'), ORRERY_TEST_SEED: '77' },
   });
   return { status, output: stdout + stderr, lastLine: stdout.trimEnd().split('\n').at(-1) };
 }
@@ -109,4 +109,70 @@ test('properties draw from the seed of the run, and --record notes what a file c
   expect(JSON.parse(readFileSync(join(folder, 'test/tiers/costs.json'), 'utf8'))).toEqual({
     'test/a.long.test.ts': expect.any(Number),
   });
+});
+
+function commitAll(): void {
+  write('.gitignore', 'node_modules\ncoverage\n');
+  const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
+  for (const words of [
+    ['init', '-q'],
+    ['add', '--all'],
+    [...author, 'commit', '-qm', 'Change'],
+  ])
+    execFileSync('git', words, { cwd: folder });
+}
+
+/** Writes long files that note each of their runs, and fail while a file named after them exists. */
+function writeNotingTests(costs: Record<string, number>): void {
+  const pathOf = (name: string): string => `test/${name}/a.long.test.ts`;
+  for (const name of Object.keys(costs)) {
+    const lines = [
+      "import { appendFileSync, existsSync } from 'node:fs';",
+      `${importVitest}test('runs', () => {`,
+      `  if (existsSync('.git/kill-${name}')) for (const pid of [process.ppid, process.pid]) process.kill(pid, 'SIGKILL');`,
+      `  appendFileSync('.git/ran', '${name}');`,
+      `  expect(existsSync('.git/fail-${name}')).toBe(false);`,
+      '});\n',
+    ];
+    write(pathOf(name), lines.join('\n'));
+  }
+  const entries = Object.entries(costs).map(([name, seconds]) => [pathOf(name), seconds]);
+  write('test/tiers/costs.json', JSON.stringify(Object.fromEntries(entries)));
+  commitAll();
+}
+
+function runAndNote(tier: string) {
+  write('.git/ran', '');
+  const ended = runTests(tier);
+  return { ...ended, ran: readFileSync(join(folder, '.git/ran'), 'utf8').split('').sort().join('') };
+}
+
+test('--all resumes after a kill, repeats what failed, and starts anew after a change', () => {
+  write(
+    'vitest.config.ts',
+    readFileSync(join(folder, 'vitest.config.ts'), 'utf8').replace('maxWorkers: 2', 'maxWorkers: 1'),
+  );
+  writeNotingTests({ a: 30, b: 20, c: 10 });
+  const faults = ['.git/fail-b', '.git/kill-c'];
+  for (const path of faults) write(path, '');
+  expect(runAndNote('--all')).toMatchObject({ ran: 'ab', status: 1, lastLine: '1 passed, 2 failed' });
+
+  for (const path of faults) rmSync(join(folder, path));
+  const resumed = runAndNote('--all');
+  expect(resumed).toMatchObject({ ran: 'bc', status: 0, lastLine: '3 passed, 0 failed' });
+  expect(resumed.output).toContain('failed in an earlier attempt: test/b/a.long.test.ts > runs');
+
+  write('src/half.ts', half);
+  expect(runAndNote('--all')).toMatchObject({ ran: 'abc', lastLine: '3 passed, 0 failed' });
+});
+
+test('--ci moves on to the next turn only when it is green, and takes what changed since then', () => {
+  writeNotingTests({ a: 250, b: 250, c: 250, d: 250, e: 250 });
+  write('.git/fail-b', '');
+  expect(runAndNote('--ci')).toMatchObject({ ran: 'bc', status: 1 });
+  rmSync(join(folder, '.git/fail-b'));
+  expect(runAndNote('--ci')).toMatchObject({ ran: 'bc', status: 0 });
+  write('src/a/half.ts', half);
+  commitAll();
+  expect(runAndNote('--ci')).toMatchObject({ ran: 'ad', status: 0 });
 });

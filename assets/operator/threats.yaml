@@ -321,10 +321,10 @@ boundaries:
       - id: release-install-script
         category: elevation of privilege
         threat: A dependency runs code when it is installed.
-        control: Versions are pinned, and package.json decides on each package that has an install script.
-        remaining: An npm that does not enforce `allowScripts` runs them all. At run time a dependency has the rights of the node.
+        control: Versions are pinned, no dependency of the package has an install script, and a checkout allows none.
+        remaining: In a checkout, an npm that does not enforce `allowScripts` runs those of two tools. At run time a dependency has the rights of the node.
         tests:
-          test/assets/operator/controls.test.ts: ['package.json decides on every install script, and allows only that of Node']
+          test/assets/operator/controls.test.ts: ['users get no dependency with an install script, and a checkout allows none']
           test/tidy.test.ts: ['dependencies are pinned, explained and locked without a registry']
 
   - name: Operator API

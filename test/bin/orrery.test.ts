@@ -7,7 +7,7 @@
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -54,8 +54,7 @@ function findOldNode(): string | undefined {
 function layOut(root: string, built: boolean): string {
   const code = join(root, built ? 'dist' : 'src', 'cli');
   mkdirSync(code, { recursive: true });
-  mkdirSync(join(root, 'bin'));
-  cpSync(join(repositoryRoot, 'bin', 'orrery.mjs'), join(root, 'bin', 'orrery.mjs'));
+  cpSync(join(repositoryRoot, 'bin'), join(root, 'bin'), { recursive: true });
   writeFileSync(join(root, 'package.json'), '{ "type": "module" }');
   writeFileSync(join(code, built ? 'main.js' : 'main.ts'), commandLine);
   const cache = join(code, '..', 'platform', 'code-cache');
@@ -66,7 +65,9 @@ function layOut(root: string, built: boolean): string {
 
 function linkBundledNode(): void {
   mkdirSync(join(folder, 'node_modules'), { recursive: true });
-  symlinkSync(join(repositoryRoot, 'node_modules', 'node'), join(folder, 'node_modules', 'node'));
+  for (const path of globSync('node_modules/node-*{x64,arm64}', { cwd: repositoryRoot })) {
+    symlinkSync(join(repositoryRoot, path), join(folder, path));
+  }
 }
 
 describe('under a Node that is new enough', () => {
@@ -107,6 +108,14 @@ describe('under an older Node', () => {
     expect(told.argv).toEqual(['--flag', 'ünïcode', '23']);
     expect(told.version).toMatch(/^24\./u);
     expect(result.status).toBe(23);
+  });
+
+  test('orrery-node is the bundled one', ({ skip }) => {
+    skip(oldNode === undefined, noOldNode);
+    layOut(folder, false);
+    linkBundledNode();
+    const words = [join(folder, 'bin', 'orrery-node.mjs'), '-e', 'process.exit(parseInt(process.versions.node))'];
+    expect(spawnSync(oldNode!, words).status).toBe(24);
   });
 
   test('a signal reaches the command line, which decides what it means', async ({ skip }) => {

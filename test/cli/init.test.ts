@@ -1,4 +1,4 @@
-/** What `orrery init` writes and what it leaves alone. test/install.long.test.ts runs the projects. */
+/** What `orrery init` writes and what it leaves alone. test/install runs the projects. */
 import { existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,13 +1,17 @@
 import { expect, test } from 'vitest';
 import { readCosts } from './costs.ts';
 import { testFiles } from './files.ts';
+import { longSecondsMax, sharesOf } from './long-files.ts';
 import { planOf, type Request } from './plan.ts';
-import { isLong, partsOf, shareCount } from './tiers.ts';
+import { isLong, isRotating, partsOf, sumSeconds } from './tiers.ts';
 
 const [files, costs] = [testFiles(), readCosts()];
 
-function filesOf(request: Partial<Request>, seed = 0): string[] {
-  const plan = planOf({ tier: undefined, part: undefined, filters: [], ...request }, { files, costs, seed });
+function filesOf(request: Partial<Request>, turn = 0, changed: string[] = []): string[] {
+  const plan = planOf(
+    { tier: undefined, part: undefined, filters: [], ...request },
+    { files, costs, history: { turn, changed } },
+  );
   if (typeof plan === 'string') throw new Error(plan);
   return [...plan.files, ...(plan.covered ?? [])];
 }
@@ -16,13 +20,26 @@ test('the record of costs names only files that exist', () => {
   expect(Object.keys(costs).filter((file) => !files.includes(file))).toEqual([]);
 });
 
-test('every run of CI has all files but some long ones, and the shares together have those', () => {
-  const quick = filesOf({});
-  const runs = Array.from({ length: shareCount }, (_, seed) => new Set([...quick, ...filesOf({ tier: '--ci' }, seed)]));
-  const rotating = files.filter((file) => !runs.every((run) => run.has(file)));
-  expect(rotating.filter((file) => !isLong(file) || /compatibility|\/package\./u.test(file))).toEqual([]);
-  expect(new Set(rotating.map((file) => runs.filter((run) => run.has(file)).length))).toEqual(new Set([1]));
+test('every long file has a recorded cost that fits into a run of CI', () => {
+  const advice = 'run npm test -- --record FILE, and split a file that costs too much';
+  expect(
+    files.filter((file) => isLong(file) && !(costs[file]! <= longSecondsMax)),
+    advice,
+  ).toEqual([]);
 });
+
+test.each([[[]], [['src/actors/learning/worker.ts', 'src/live/a.ts', 'package.json']]])(
+  'after changes to %j, runs of CI keep their budget, and take every file in turn',
+  (changed) => {
+    const quick = filesOf({});
+    const turns = sharesOf(files.filter(isRotating), costs).map((_, turn) => filesOf({ tier: '--ci' }, turn, changed));
+    const runs = turns.map((added) => new Set([...quick, ...added]));
+    const sometimes = files.filter((file) => !runs.every((run) => run.has(file)));
+    expect(sometimes.filter((file) => !isLong(file) || /compatibility|journeys\/|\/package\./u.test(file))).toEqual([]);
+    expect(files.filter((file) => !runs.some((run) => run.has(file)))).toEqual([]);
+    for (const added of turns) expect(sumSeconds(added.filter(isRotating), costs)).toBeLessThanOrEqual(longSecondsMax);
+  },
+);
 
 test.each([1, 3])('%i parts of --all have every file once', (count) => {
   const parts = Array.from({ length: count }, (_, index) => filesOf({ tier: '--all', part: `${index + 1}/${count}` }));

@@ -7,6 +7,7 @@ import { beginJournal, journalPath } from '../../../src/live/node/storage/journa
 import { readVaultFile, writeVaultFile } from '../../../src/live/node/storage/vault-file.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
 import { budgetOf } from '../../../src/protocols/personal-data/budget.ts';
+import { installedIn, readLock } from '../../../tools/release/lock.ts';
 import { PrivateProject } from '../../support/private-project.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { pageOf } from './manual.ts';
@@ -25,11 +26,13 @@ test('the lock has a SHA-512 for every package of a registry', () => {
   );
 });
 
-test('package.json decides on every install script, and allows only that of Node', () => {
+test('users get no dependency with an install script, and a checkout allows none', () => {
   const scripted = locked
     .filter(([, { hasInstallScript }]) => hasInstallScript)
     .map(([path]) => path.split('node_modules/').at(-1)!);
-  expect(scripted.filter((name) => manifest.allowScripts[name] !== false)).toEqual(['node']);
+  expect(scripted.filter((name) => manifest.allowScripts[name] !== false)).toEqual([]);
+  const installed = installedIn(readLock(repositoryRoot));
+  expect(locked.filter(([path, { hasInstallScript }]) => hasInstallScript && installed.has(path))).toEqual([]);
 });
 
 test('no file that ships is a secret', () => {

@@ -1,4 +1,4 @@
-/** What `npm run release` refuses before it builds. test/install.long.test.ts makes a release. */
+/** What `npm run release` refuses before it builds. test/install/release.long.test.ts makes a release. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';

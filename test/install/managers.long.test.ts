@@ -1,0 +1,59 @@
+/** The tarball needs no install script and no newer Node, is light, and trains on a user's table. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { version } from '../../src/platform/version.ts';
+import { packedTarball } from '../end-to-end/deployed/packed-package.ts';
+import { sampled } from '../support/sampled.ts';
+import { writeFiles } from '../support/signed-release.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+import { launcher, managers, nodes, seedTestsOf, shellIn } from './machines.ts';
+
+const packagesMax = 70;
+const mebibytesMax = 440;
+
+const machines = [
+  { node: nodes[20], manager: managers.npm10 },
+  { node: nodes[20], manager: managers.pnpm },
+  { node: nodes[22], manager: managers.npm12 },
+  { node: nodes[24], manager: managers.npm11 },
+  { node: nodes[26], manager: managers.pnpm },
+];
+
+/** A pump fails when the sum of heat and load is high. */
+const rows = Array.from({ length: 2_000 }, (_, index) => {
+  const [heat, load] = [index % 41, index % 53];
+  return `${heat},${load},${heat + load > 46 ? 'fails' : 'runs'}`;
+});
+const files = {
+  'package.json': '{}',
+  'pumps.csv': ['heat,load,state', ...rows].join('\n'),
+  'new.csv': 'heat,load\n3,5\n38,50\n',
+  'pumps.yaml': readFileSync(join(repositoryRoot, 'scenarios/kill-five-workers.yaml'), 'utf8'),
+};
+
+test.for(sampled(machines, 2))('Node $node with $manager', (machine) => {
+  const folder = temporaryFolder();
+  writeFiles(folder, files);
+  const shell = shellIn(folder, machine);
+  const isNpm = machine.manager !== managers.pnpm;
+  // pnpm runs no script of a dependency by default, and fails if there is one.
+  const manager = isNpm ? 'npm --ignore-scripts --engine-strict' : 'pnpm';
+  expect(shell('node --version')).toBe(`v${machine.node}\n`);
+
+  const printed = shell(`${manager} add "${packedTarball()}"`);
+  expect(printed).not.toMatch(/EBADENGINE|unsupported engine|deprecated/iu);
+  expect(Number(/(?:^added |^Packages: \+)(\d+)/mu.exec(printed)![1])).toBeLessThanOrEqual(packagesMax);
+  if (isNpm) expect(Number.parseInt(shell('du -sm node_modules'))).toBeLessThanOrEqual(mebibytesMax);
+  expect(shell(`${launcher} --version`)).toContain(version());
+
+  // This template needs esbuild's binary.
+  shell(`${launcher} init --template program && ${manager} install ${isNpm ? '' : '--no-frozen-lockfile'}`);
+  seedTestsOf(folder);
+  expect(shell(`${manager} run check && ${manager} test`)).toContain('pass 2');
+
+  const table = '--set training.dataset=csv:pumps.csv --set training.label=state';
+  expect(shell(`${launcher} run pumps.yaml ${table}`)).toContain('verdict=pass');
+  expect(shell(`${launcher} predict runs/latest/model.safetensors new.csv`)).toMatch(/runs.*\n.*fails/u);
+});
