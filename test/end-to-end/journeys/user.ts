@@ -1,0 +1,80 @@
+/** A user of the installed package, who runs its command line in an empty folder. */
+import { spawn } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Writable } from 'node:stream';
+import { afterAll, assert, beforeAll, expect, onTestFinished, vi } from 'vitest';
+import { patiently } from '../../support/patience.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { installPackage } from '../deployed/packed-package.ts';
+import { ended, type Ended } from '../orrery-process.ts';
+
+interface RunningCommand {
+  readonly input: Writable;
+  readonly ended: Promise<Ended>;
+  /** Waits until either output matches, and returns the first group. Fails if the command ends before. */
+  readonly waitFor: (pattern: RegExp) => Promise<string>;
+}
+
+/** Command lines are split at their spaces. The end of the test stops whatever still runs. */
+export class User {
+  readonly folder: string = temporaryFolder();
+
+  constructor(installation: string) {
+    symlinkSync(join(installation, 'node_modules'), join(this.folder, 'node_modules'));
+    this.write('package.json', '{ "type": "module" }');
+  }
+
+  start(line: string): RunningCommand {
+    const child = spawn(process.execPath, ['node_modules/orrery/bin/orrery.mjs', ...line.split(' ')], {
+      cwd: this.folder,
+      env: { PATH: process.env['PATH'], HOME: this.folder, TMPDIR: tmpdir() },
+    });
+    let [output, hasEnded] = ['', false];
+    const end = ended(child).finally(() => (hasEnded = true));
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text: string) => (output += text));
+    onTestFinished(async () => {
+      child.kill('SIGTERM'); // SIGKILL would leave the command's own children behind.
+      await end;
+    });
+
+    async function waitFor(pattern: RegExp): Promise<string> {
+      await vi.waitUntil(() => hasEnded || pattern.test(output), patiently);
+      expect(output).toMatch(pattern);
+      return pattern.exec(output)![1] ?? '';
+    }
+    return { input: child.stdin, ended: end, waitFor };
+  }
+
+  /** Runs a command to its end, checks its exit code, and returns its standard output. */
+  async run(line: string, expectedExitCode = 0): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.start(line).ended;
+    assert.equal(exitCode, expectedExitCode, `${line}\n${stderr}${stdout}`);
+    return stdout;
+  }
+
+  async runForJson<Result = unknown>(line: string, expectedExitCode = 0): Promise<Result> {
+    return JSON.parse(await this.run(`${line} --json`, expectedExitCode)) as Result;
+  }
+
+  read(file: string): string {
+    return readFileSync(join(this.folder, file), 'utf8');
+  }
+
+  /** Writes an object as JSON, which is also YAML. */
+  write(file: string, content: string | object): void {
+    writeFileSync(join(this.folder, file), typeof content === 'string' ? content : JSON.stringify(content));
+  }
+}
+
+/** Installs the package once for the tests of a file. Returns the function with which each test creates its user. */
+export function installForFile(): () => User {
+  let installation: string;
+  beforeAll(() => {
+    installation = mkdtempSync(join(tmpdir(), 'orrery-installed-'));
+    installPackage(installation);
+  });
+  afterAll(() => rmSync(installation, { recursive: true, force: true }));
+  return () => new User(installation);
+}
