@@ -12,6 +12,7 @@ import { findDeadFiles, findNodeBehind } from './tidy/import-graph.ts';
 import { checkImports } from './tidy/import-rules.ts';
 import { checkMechanisms } from './tidy/mechanism-rules.ts';
 import { checkExplanations, checkLock, checkPins, dependenciesOf, type Manifest } from './tidy/package-rules.ts';
+import { checkPlatform } from './tidy/platform-rules.ts';
 import { checkCode, checkText } from './tidy/shape-rules.ts';
 import { isCode, readSources, repositoryRoot } from './tidy/sources.ts';
 import { checkSteadiness } from './tidy/steady-rules.ts';
@@ -67,6 +68,10 @@ test('no word of code reads a clock, chance, locale or host where results must r
 
 test('no test depends on chance, on the speed of the machine or on a port that others may take', () => {
   expectNone(checkAll(checkSteadiness));
+});
+
+test('a test that needs Linux or POSIX says so, unless it is long', () => {
+  expectNone(checkAll(checkPlatform));
 });
 
 test('one file loads WebAssembly, one renames drafts, and one starts live nodes', () => {

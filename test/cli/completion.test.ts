@@ -4,11 +4,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { outputOf, programOrSkip } from '../support/outside-programs.ts';
+import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery } from './console.ts';
 
 /** What bash offers at the end of a line. */
 async function offered(line: string): Promise<string[]> {
+  skipWithout('shell');
   const { exitCode, results } = await orrery(['completion', 'bash']);
   expect(exitCode).toBe(0);
   const words = line.split(' ');

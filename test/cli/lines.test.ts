@@ -7,6 +7,7 @@ import { progressLine, ProgressWriter } from '../../src/cli/progress.ts';
 import { shellWord } from '../../src/kernel/plain-words.ts';
 import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import type { Terminal } from '../../src/terminal/terminal.ts';
+import { skipWithout } from '../support/platform.ts';
 
 const progress = {
   virtualUs: 31_250_000,
@@ -86,6 +87,7 @@ describe('the line to paste', () => {
   });
 
   it('is read back by a shell as it was meant', () => {
+    skipWithout('shell');
     const word = fc
       .string({ unit: 'binary-ascii', maxLength: 30 })
       .filter((text) => !text.includes('\0') && text !== '');

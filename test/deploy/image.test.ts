@@ -7,6 +7,7 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { modelProject } from '../support/model-project.ts';
 import { outputOf } from '../support/outside-programs.ts';
+import { skipWithout } from '../support/platform.ts';
 import { TrainerProject } from '../support/trainer-project.ts';
 import { copyImage, filesUnder, Project, scenarioOf } from './project.ts';
 
@@ -113,6 +114,8 @@ it('a node that downloads a model has a cache, the settings of the hub and a way
 });
 
 it('the init container makes a vault private again after fsGroup has opened it', async () => {
+  skipWithout('shell');
+  skipWithout('fileModes');
   const project = new Project();
   await project.deploy('kubernetes');
   project.write('data/vault', 'keys');

@@ -8,6 +8,7 @@ import { nodePlaces, systemdFiles, unitName } from '../../src/deploy/systemd-tar
 import { readNodeConfiguration } from '../../src/live/service/node-configuration.ts';
 import { readRoster } from '../../src/live/service/roster.ts';
 import { outputOf, programOrSkip } from '../support/outside-programs.ts';
+import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { expectDistinct, expectNoSecret, networkPlan, someCounts } from './network-plan.ts';
 
@@ -86,6 +87,7 @@ describe('a live network as services of some machines', () => {
   it.for(['plain', 'my projects', '100%h', '$HOME ${USER}', `o'brien "b"`, 'a\\nb;#ü', 'last ', 'last\\'])(
     'is read by systemd as it is meant, in a folder named <%s>',
     (name, context) => {
+      skipWithout('shell');
       const analyze = programOrSkip(context, 'systemd-analyze');
       const folder = temporaryFolder();
       const [projectFolder, unit] = [join(folder, name), join(folder, 'orrery-node@worker-00.service')];

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { orreryHere } from '../support/orrery-here.ts';
+import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, verdictLineOf, type Ended } from './orrery-process.ts';
 import { smallText, writeScenario } from './scenario-files.ts';
@@ -209,6 +210,7 @@ describe('a folder that cannot be written', () => {
   });
 
   test('without permission', async ({ skip }) => {
+    skipWithout('fileModes');
     skip(process.getuid?.() === 0, 'root may write everywhere');
     const folder = temporaryFolder();
     const locked = join(folder, 'locked');

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Debugger } from '../support/debugger.ts';
+import { skipWithout } from '../support/platform.ts';
 import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -30,6 +31,7 @@ async function replayedUnderDebugger(event: number) {
 }
 
 test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('%s ends the wait for a debugger', async (signal) => {
+  skipWithout('signals');
   const { child, result } = await waitingReplay(5);
   child.kill(signal);
   await result;

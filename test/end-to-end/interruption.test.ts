@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { ended, startOrrery, verdictIn, verdictLineOf } from './orrery-process.ts';
 import { smallText, writeCountingRole, writeScenario } from './scenario-files.ts';
@@ -15,6 +16,7 @@ const endless = smallText
 test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)(
   '%s ends a run with exit code 130 and a partial folder',
   async (signal) => {
+    skipWithout('signals');
     const folder = temporaryFolder();
     const child = startOrrery(['run', writeScenario(folder, endless), '--out', 'out'], { folder });
     // Progress with a round in it means that the run is under way. A second signal would end it at once.
@@ -35,6 +37,7 @@ test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)(
 );
 
 test('SIGINT during the second run of --twice is an interruption, and no difference', async () => {
+  skipWithout('signals');
   const folder = temporaryFolder();
   const [first, second] = ['first', 'second'].map((name) => join(folder, name)) as [string, string];
   // The process of the first run imports the role first. That of the second run says so, and counts without end.

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { patiently } from '../support/patience.ts';
+import { skipWithout } from '../support/platform.ts';
 
 const module = fileURLToPath(new URL('../../src/platform/guard.ts', import.meta.url));
 
@@ -27,6 +28,8 @@ const idle = (): ChildProcess => {
 };
 
 test('a process that is killed takes with it those that it guards, stopped ones too, and its temporary folder', async () => {
+  skipWithout('shell');
+  skipWithout('signals');
   const [free, letGo, stopped] = [idle(), idle(), idle()];
   const ended = [free, stopped].map((child) => once(child, 'exit'));
   stopped.kill('SIGSTOP');

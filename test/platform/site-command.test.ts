@@ -3,10 +3,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { launchAt } from '../../src/platform/programs/site-command.ts';
+import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 /** The output of a command whose project and site have files of the same names. */
 function outputOf(command: string): string {
+  skipWithout('shell');
   const folders = { project: temporaryFolder(), site: temporaryFolder() };
   for (const [place, folder] of Object.entries(folders)) {
     const script = `#!/bin/sh\necho ${place} code, $(cat "$1") data`;

@@ -4,10 +4,13 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const folder = join(import.meta.dirname, 'conformance');
 const names = readdirSync(folder).filter((name) => /\.[cm]?[jt]s$/u.test(name));
+/** The simulated machine is a Linux. These programs print what differs on other systems. */
+const linuxOnly = /^(?:dgram|fetch|file-watching|files|http-connections|loading|net|net-addresses|process)\./u;
 const versions = [
   { version: 24, node: process.execPath },
   { version: 26, node: join(import.meta.dirname, '../../node_modules/node26/bin/node') },
@@ -24,6 +27,7 @@ describe.each(versions)('on Node $version', ({ node, version }) => {
   let simulated: Promise<string> | undefined;
 
   test.each(names)('%s prints the same', async (name) => {
+    if (linuxOnly.test(name)) skipWithout('linux');
     simulated ??= outputOf(node, [join(import.meta.dirname, 'alone.ts'), ...names], folder);
     const real = (await outputOf(node, [join(folder, name)], temporaryFolder())).trimEnd().split('\n');
     expect(real.length).toBeGreaterThan(1);

@@ -29,6 +29,7 @@ import { defaultRunPath, latestPath } from '../../src/run/folder/place.ts';
 import { parseVerdictFile, type VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { manyInputs, smallHeader } from '../support/memory-trace.ts';
 import { observed } from '../support/observations.ts';
+import { platformHas, skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const measures = [{ name: 'accuracy', kind: 'evaluated', field: 'accuracy', roundField: 'round' }];
@@ -157,7 +158,7 @@ describe('a run folder', () => {
     const path = join(temporaryFolder(), 'run');
     writeRun(path, { records: 3 });
     for (const name of ['trace', 'observations', 'journal.jsonl']) {
-      expect(statSync(join(path, name)).mode & 0o777, name).toBe(0o600);
+      if (platformHas('fileModes')) expect(statSync(join(path, name)).mode & 0o777, name).toBe(0o600);
     }
   });
 
@@ -217,6 +218,7 @@ describe('a folder that cannot be written', () => {
   it.skipIf(process.getuid?.() === 0)(
     'is refused without permission, and leaves nothing (needs a user other than root)',
     () => {
+      skipWithout('fileModes');
       const root = temporaryFolder();
       mkdirSync(join(root, 'closed'));
       chmodSync(join(root, 'closed'), 0o555);
@@ -267,6 +269,7 @@ describe('a folder that cannot be written', () => {
   it.skipIf(process.getuid?.() === 0)(
     'costs no run that has ended: the next command puts it there (needs a user other than root)',
     () => {
+      skipWithout('fileModes');
       const root = temporaryFolder();
       const path = join(root, 'run');
       const folder = new RunFolder({ path, measures });

@@ -7,8 +7,10 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ProcessSetup } from '../../src/analysis/processes/process-messages.ts';
+import { skipWithout } from '../support/platform.ts';
 
 it('outlives the signals of a terminal, so that no run is taken for lost', async () => {
+  skipWithout('signals');
   const child = fork(fileURLToPath(new URL('../../src/analysis/processes/run-process.ts', import.meta.url)));
   onTestFinished(() => void child.kill('SIGKILL'));
   const setup: ProcessSetup = { kind: 'setup', scenarios: [], dataFolder: null, measures: [] };

@@ -3,6 +3,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readNetworkKey, readToken } from '../../../src/live/service/secret-file.ts';
+import { platformHas } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const digits = '0123456789abcdef'.repeat(4);
@@ -18,7 +19,7 @@ it('a token has enough characters, and a file that strangers may not read', () =
   expect(readToken(fileWith(`${digits}\n`))).toEqual({ kind: 'read', text: digits });
   expect(readToken(fileWith(digits, 0o440)).kind).toBe('read');
   const others = [
-    fileWith(digits, 0o644),
+    ...(platformHas('fileModes') ? [fileWith(digits, 0o644)] : []),
     fileWith('short'),
     fileWith(`${digits} ${digits}`),
     fileWith('x'.repeat(5_000)),

@@ -9,6 +9,7 @@ import { GatedServer, bearerOf, callerByToken, type HttpReason } from '../../../
 import type { HttpSettings } from '../../../src/platform/http/limits.ts';
 import { askOnce } from '../../../tools/bench/abuse/loads.ts';
 import { patiently } from '../../support/patience.ts';
+import { skipWithout } from '../../support/platform.ts';
 
 const job = { path: '/job', headers: { authorization: 'Bearer right' } };
 
@@ -76,6 +77,7 @@ it('makes room with a slow body, and not with older requests that are being serv
 });
 
 it('takes connections from the address that has too many, before an older one of another', async () => {
+  skipWithout('loopbackRange');
   const { port, open } = await served({ connections: 16 });
   const modest = await open('', '127.0.0.2');
   for (let count = 0; count < 40; count += 1) await open('');

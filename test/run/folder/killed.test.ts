@@ -20,7 +20,7 @@ function leave(folder: string, place: string, lock: object = {}): void {
   cpSync(folder, `${place}.tmp`, { recursive: true });
   writeFileSync(
     join(`${place}.tmp`, lockFileName),
-    JSON.stringify({ pid: spawnSync('true').pid, started: null, ...lock }),
+    JSON.stringify({ pid: spawnSync(process.execPath, ['--version']).pid, started: null, ...lock }),
   );
 }
 

@@ -1,12 +1,13 @@
 /** Two runs of one path: the second is refused while the first lives, and only then. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { livingOwner, lockFileName, writeLock } from '../../../src/live/node/storage/lock.ts';
 import { RunPlace } from '../../../src/run/folder/place.ts';
 import { patiently } from '../../support/patience.ts';
+import { skipWithout } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** A folder that looks as if a process had been writing a run in it. */
@@ -51,34 +52,30 @@ describe('the lock of a run', () => {
     expect(livingOwner(join(root, 'run.tmp'))).toBeUndefined();
   });
 
-  it.skipIf(!existsSync('/proc/self/stat'))(
-    'is not held by a process that came to the number of a killed one (needs /proc)',
-    () => {
-      const root = lockedBy(process.pid, '1');
-      new RunPlace(join(root, 'run')).leave();
-      expect(readdirSync(root)).toEqual([]);
-    },
-  );
+  it('is not held by a process that came to the number of a killed one', () => {
+    skipWithout('linux');
+    const root = lockedBy(process.pid, '1');
+    new RunPlace(join(root, 'run')).leave();
+    expect(readdirSync(root)).toEqual([]);
+  });
 
-  it.skipIf(!existsSync('/proc/self/stat'))(
-    'is not held by a killed process that its parent never asks after (needs /proc)',
-    async () => {
-      // The shell becomes a process that knows nothing of its child, which stays behind as a zombie when it is killed.
-      const parent = spawn('/bin/sh', ['-c', 'sleep 600 & echo $!; exec sleep 600'], {
-        stdio: ['ignore', 'pipe', 'ignore'],
-      });
-      onTestFinished(() => void parent.kill('SIGKILL'));
-      const [said] = (await once(parent.stdout, 'data')) as [Buffer];
-      const child = Number(said.toString());
-      // As long as it is a shell, it asks.
-      await vi.waitUntil(() => readFileSync(`/proc/${parent.pid}/comm`, 'utf8').trim() === 'sleep', patiently);
-      const root = lockedBy(child, null);
-      expect(livingOwner(join(root, 'run.tmp'))).toMatchObject({ pid: child });
-      process.kill(child, 'SIGKILL');
-      await vi.waitUntil(() => / Z /u.test(readFileSync(`/proc/${child}/stat`, 'utf8')), patiently);
-      expect(livingOwner(join(root, 'run.tmp'))).toBeUndefined();
-    },
-  );
+  it('is not held by a killed process that its parent never asks after', async () => {
+    skipWithout('linux');
+    // The shell becomes a process that knows nothing of its child, which stays behind as a zombie when it is killed.
+    const parent = spawn('/bin/sh', ['-c', 'sleep 600 & echo $!; exec sleep 600'], {
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+    onTestFinished(() => void parent.kill('SIGKILL'));
+    const [said] = (await once(parent.stdout, 'data')) as [Buffer];
+    const child = Number(said.toString());
+    // As long as it is a shell, it asks.
+    await vi.waitUntil(() => readFileSync(`/proc/${parent.pid}/comm`, 'utf8').trim() === 'sleep', patiently);
+    const root = lockedBy(child, null);
+    expect(livingOwner(join(root, 'run.tmp'))).toMatchObject({ pid: child });
+    process.kill(child, 'SIGKILL');
+    await vi.waitUntil(() => / Z /u.test(readFileSync(`/proc/${child}/stat`, 'utf8')), patiently);
+    expect(livingOwner(join(root, 'run.tmp'))).toBeUndefined();
+  });
 
   it('is taken over with the folder when its process is gone', () => {
     const root = lockedBy(spawnSync(process.execPath, ['--version']).pid, null);

@@ -199,7 +199,10 @@ describe('live runs', () => {
     const killed = new RunPlace(join(root, 'run'));
     mkdirSync(killed.pathOf('nodes'));
     writeFileSync(join(killed.pathOf('nodes'), 'journal'), 'what happened');
-    writeFileSync(killed.pathOf(lockFileName), JSON.stringify({ pid: spawnSync('true').pid, started: null }));
+    writeFileSync(
+      killed.pathOf(lockFileName),
+      JSON.stringify({ pid: spawnSync(process.execPath, ['--version']).pid, started: null }),
+    );
     stand(new RunPlace(join(root, 'run')), 'live');
     expect(readdirSync(root)).toEqual(['run', 'run-killed']);
     expect(readFileSync(join(root, 'run-killed', 'nodes', 'journal'), 'utf8')).toBe('what happened');

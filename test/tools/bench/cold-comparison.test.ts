@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { resultIn, runCold } from '../../../tools/bench/cold-commands.ts';
 import { coldRow, compareRuns } from '../../../tools/bench/cold-comparison.ts';
 import { measureTree } from '../../../tools/bench/process-tree.ts';
+import { skipWithout } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test.each([
@@ -24,6 +25,7 @@ test.each([
 });
 
 test('the processor time of a command includes what its child process says that it used', async () => {
+  skipWithout('linux');
   const child = 'while (process.cpuUsage().user < 200_000);';
   const command = ['/bin/sh', '-c', '"$@"; echo done; exit 3', 'sh', process.execPath, '-e', child];
   const measured = await measureTree(command, temporaryFolder());

@@ -9,6 +9,7 @@ import { verifyRelease } from '../../../src/platform/release/verify.ts';
 import { exitCodes } from '../../../src/terminal/exit-codes.ts';
 import { signRelease } from '../../../tools/release/sign.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { skipWithout } from '../../support/platform.ts';
 import { hasSshKeygen, makeSshKey, signedRelease, writeFiles } from '../../support/signed-release.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
@@ -90,6 +91,7 @@ describe.skipIf(!hasSshKeygen)('with ssh-keygen (needs ssh-keygen)', () => {
     ['an added .npmrc', { '.npmrc': '' }, false],
     ['an added lock file', { 'npm-shrinkwrap.json': '{}' }, false],
   ])('the commands of the manual, without Orrery, notice %s', (_, planted, isIntact) => {
+    skipWithout('linux');
     const { folder, installed, keyFile, secretFile } = signedRelease();
     const release = join(folder, 'orrery-0.1.0');
     writeFiles(release, {

@@ -11,6 +11,7 @@ import { main } from '../../../../src/cli/main.ts';
 import { listening } from '../../../../src/explorer/loopback.ts';
 import { closeServer } from '../../../../src/platform/http/serving.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
+import { platformHas } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const { shape, tokenizer, endTokens } = await openModel('tiny', { environment: {} });
@@ -112,7 +113,7 @@ it('refuses what cannot work, and says why', async () => {
     [base.words, 'the network serves base, which has other end tokens than tiny'],
     [locked.words, "send this node's token"],
     [other.words.slice(0, 2), 'needs its token'],
-    [['--key-file', secretFile(0o644)], 'chmod 600'],
+    ...(platformHas('fileModes') ? [[['--key-file', secretFile(0o644)], 'chmod 600'] as const] : []),
     [['--port', other.words[1]!.split(':')[1]!], 'already in use'],
   ] as const) {
     const refused = await orreryHere(['serve', 'tiny', '--port', '0', ...words], { folder: temporaryFolder() });

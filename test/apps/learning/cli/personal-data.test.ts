@@ -5,6 +5,7 @@ import { StoppedWorker } from '../../../../src/apps/learning/cli/privacy/worker-
 import { readVaultFile, writeVaultFile } from '../../../../src/live/node/storage/vault-file.ts';
 import { modelFileOf } from '../../../../src/ml/models/model-file.ts';
 import { withHash } from '../../../../src/protocols/personal-data/documents.ts';
+import { skipWithout } from '../../../support/platform.ts';
 import { clinic, PrivateProject } from '../../../support/private-project.ts';
 import { filesWith } from '../../../support/secret-search.ts';
 
@@ -167,6 +168,7 @@ test('a revoked manifest cannot be enrolled again', async () => {
 });
 
 test('a deletion goes on after a backup that fails, and leaves neither key nor ciphertext', async () => {
+  skipWithout('fileModes');
   const project = await enrolled();
   const folder = project.path('nodes/worker-00');
   const key = readVaultFile(folder).find(({ handle }) => handle === 'personal/key/ada')!.value as Uint8Array;

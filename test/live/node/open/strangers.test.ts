@@ -5,6 +5,7 @@ import { streamNameIn } from '../../../../src/live/node/open/kademlia.ts';
 import type { PublicOperations } from '../../../../src/live/node/open/options.ts';
 import { strangerIdOf, strangerWithKey } from '../../../../src/live/node/open/stranger-keys.ts';
 import { NodeIdSchema } from '../../../../src/protocols/define.ts';
+import { skipWithout } from '../../../support/platform.ts';
 import { freePort } from '../../../support/ports.ts';
 import { RawPeer } from '../../../support/raw-peer.ts';
 import { addressOf, keyOf, opening, OpenNodes, senderSeen } from './open-nodes.ts';
@@ -50,6 +51,7 @@ it('gives a stranger only the blobs that were named to it', async () => {
 });
 
 it('lets a crowd from one network displace only its own', async () => {
+  skipWithout('loopbackRange');
   const nodes = await OpenNodes.of(2);
   const founder = await nodes.founder(0, undefined, { limits: { strangersMax: 3 } });
   const settled = [await nodes.founder(1, founder), await nodes.stranger(keyOf(), founder)];

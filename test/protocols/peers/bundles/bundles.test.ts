@@ -9,6 +9,7 @@ import { primitivesNode as primitives } from '../../../../src/platform/primitive
 import { openBox, openStim, sealStim } from '../../../../src/protocols/peers/bundles/stim.ts';
 import { readTar, writeTar, type BundleFile } from '../../../../src/protocols/peers/bundles/tar.ts';
 import { exportedKey } from '../../../../src/protocols/peers/handshake/acts.ts';
+import { skipWithout } from '../../../support/platform.ts';
 import { randomBytes } from '../../../support/random.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { readVectors } from '../../../support/vectors.ts';
@@ -25,6 +26,7 @@ const files = [
 const sealer = { primitives, random: (bytes: number) => randomBytes(bytes) };
 
 function packed(options: readonly string[], prepare: (folder: string) => void = () => {}): Uint8Array {
+  skipWithout('linux'); // Other systems' tar lacks the format gnu, and adds entries of its own.
   const folder = temporaryFolder();
   for (const { path, bytes } of files) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
@@ -73,7 +75,13 @@ describe('tar', () => {
     ['duplicatePath', () => writeTar([file('a'), file('a/b')])],
     ['linkEntry', () => packed([], (folder) => symlinkSync('a.txt', join(folder, 'link')))],
     ['linkEntry', () => packed([], (folder) => linkSync(join(folder, 'a.txt'), join(folder, 'link')))],
-    ['setuidEntry', () => packed([], (folder) => chmodSync(join(folder, 'a.txt'), 0o4644))],
+    [
+      'setuidEntry',
+      () => {
+        skipWithout('fileModes');
+        return packed([], (folder) => chmodSync(join(folder, 'a.txt'), 0o4644));
+      },
+    ],
     ['setuidEntry', () => patched(100, '0002755')],
     ...['3', '4', '6', 'S'].map((type): [string, () => Uint8Array] => ['specialEntry', () => patched(156, type)]),
     ['specialEntry', () => patched(156, 'x', '10 size=1\n')],
@@ -84,7 +92,8 @@ describe('tar', () => {
     ['damagedArchive', () => patched(124, '-1')],
     ['damagedArchive', () => writeTar(files).fill(0x62, 0, 1)],
   ])('refuses with %s (%#)', (reason, make) => {
-    expect(() => readTar(make())).toThrow(new ActRefused(reason));
+    const archive = make();
+    expect(() => readTar(archive)).toThrow(new ActRefused(reason));
   });
 
   test('refuses an archive that is cut off', () => {
