@@ -24,5 +24,5 @@ export const platformHas = (feature: Feature): boolean => features[feature].isPr
 
 /** Skips the running test, with the reason, if the feature is missing. Not for concurrent tests. */
 export function skipWithout(feature: Feature): void {
-  TestRunner.getCurrentTest()!.context.skip(!platformHas(feature), features[feature].reason);
+  TestRunner.getCurrentTest()?.context.skip(!platformHas(feature), features[feature].reason);
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import type { Ended } from '../end-to-end/orrery-process.ts';
 import { orreryHere } from './orrery-here.ts';
+import { platformHas, skipWithout } from './platform.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 export const planted = (words: string = ''): string => `exec "${process.execPath}" trainer.mjs ${words}`.trim();
@@ -13,7 +14,7 @@ function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
     // An orphan that was killed stays listed until it is reaped.
-    return !existsSync('/proc') || !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ');
+    return !platformHas('linux') || !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ');
   } catch {
     return false;
   }
@@ -23,6 +24,8 @@ export class TrainerProject {
   readonly folder: string;
 
   constructor(training: object = {}, words: object = {}, folder: string = temporaryFolder()) {
+    const hasTrainer = !('trainer' in training) || training.trainer !== undefined;
+    if (hasTrainer) skipWithout('shell');
     this.folder = folder;
     const rows = Array.from(
       { length: 90 },

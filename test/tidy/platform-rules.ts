@@ -24,8 +24,7 @@ const exceptions = [
   'support/behind-routers',
   'support/hostile-peer',
   'support/flooding-program',
-  // These also load outside of Vitest, and look at the system themselves.
-  'support/trainer-project',
+  // These also run outside of tests, where nothing can be skipped.
   'tiers/costs',
   'end-to-end/accidents/changes',
   'end-to-end/accidents/machines',

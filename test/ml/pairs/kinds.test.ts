@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
+import { skipWithout } from '../../support/platform.ts';
 import { countPerStep, level } from './every-kind-model.ts';
 import {
   expectKindsKept,
@@ -146,6 +147,7 @@ test.each([
 });
 
 test('a tied tensor is personal under either name', async () => {
+  skipWithout('shell');
   const words = { model: undefined, trainer: `exec "${process.execPath}" trainer.mjs` };
   expect((await train(words))['head']).not.toEqual(new Float32Array(4));
   expect((await train({ ...words, personal: ['twin'] }))['head']).toEqual(new Float32Array(4));
