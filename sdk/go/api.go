@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input a72d920c656bc36d2b85530d5737c91c1a8b58caf54aa7949499260eaa452645.
+// Written by `npm run freeze` from the input ec38531dfaf2a21e00fe2b0d16c5579fe1c773237bf637ff408dfaed142cd86c.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -2186,7 +2186,10 @@ type Status struct {
 	Node string `json:"node"`
 
 	// Numerics The numerics tag of this node, if it trains through WebGPU.
-	Numerics       *string `json:"numerics,omitempty"`
+	Numerics *string `json:"numerics,omitempty"`
+
+	// Orrery The version of Orrery. Nodes of 0.1.0 leave it out.
+	Orrery         *string `json:"orrery,omitempty"`
 	PeersConnected int64   `json:"peersConnected"`
 
 	// Phase A node that is started on demand is idle until it is asked to start.

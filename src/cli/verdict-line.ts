@@ -1,3 +1,4 @@
+import { version } from '../platform/version.ts';
 /** The last line on standard output, the same for every end of a run. */
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 
@@ -33,6 +34,7 @@ export interface InvalidRun {
 export function invalidVerdict({ scenario, seed, world, replay, messages }: InvalidRun): VerdictFile {
   return {
     format: 1,
+    orrery: version(),
     verdict: 'invalid',
     scenario,
     seed,

@@ -19,10 +19,10 @@ export function addVerify(program: Command, { terminal }: Surroundings, end: (ex
     .addHelpText(
       'after',
       examples(
-        ['check a downloaded release', 'orrery verify orrery-0.1.0 --key publisher.pub'],
+        ['check a downloaded release', 'orrery verify orrery-VERSION --key publisher.pub'],
         [
           'check this copy and the versions of its dependencies',
-          'orrery verify orrery-0.1.0 --key publisher.pub --installed --locked',
+          'orrery verify orrery-VERSION --key publisher.pub --installed --locked',
         ],
       ),
     )

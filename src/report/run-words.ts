@@ -11,6 +11,7 @@ import type { VerdictClass } from '../judge/verdict.ts';
 import { counted, grouped } from '../kernel/plain-words.ts';
 import { toSecondsText } from '../kernel/time.ts';
 import { withTimerNames } from '../kernel/timer-names.ts';
+import { unnamedVersion } from '../kernel/unnamed-version.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Expectation } from '../scenario/resolved.ts';
 import { CallPicture } from './call-picture.ts';
@@ -106,6 +107,7 @@ function factsOf(
   );
   if (rounds !== null) facts.push({ name: 'rounds', value: String(rounds) });
   if (accuracy !== null) facts.push({ name: quality, value: accuracy.toFixed(4) });
+  facts.push({ name: 'Orrery', value: verdict.orrery ?? unnamedVersion });
   facts.push({ name: 'world', value: verdict.world }, { name: 'id', value: verdict.id, form: 'hash' });
   facts.push({ name: 'trace', value: verdict.trace, form: 'hash' });
   if (verdict.numerics !== undefined) facts.push({ name: 'numerics', value: `${verdict.numerics}, not bit-exact` });

@@ -185,12 +185,13 @@ function machineSection({ processes, reference }: SoakSeries, lineChart: LineCha
   };
 }
 
-function head({ verdict, seed, code, startedAt, seconds, networks, findings }: SoakVerdict): VNode {
+function head({ verdict, seed, orrery, code, startedAt, seconds, networks, findings }: SoakVerdict): VNode {
   const sum = (field: 'nodes' | 'faults' | 'kills'): number => networks.reduce((total, one) => total + one[field], 0);
   const facts = {
     duration: timeWords(seconds * 1e6),
     started: `${startedAt.slice(0, 16).replace('T', ' ')} UTC`,
     seed,
+    Orrery: orrery,
     code: code.slice(0, 12),
     nodes: sum('nodes'),
     'faults, kills': `${sum('faults')}, ${sum('kills')}`,

@@ -3,7 +3,9 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { toHex } from '../kernel/bytes.ts';
 import { shellWord } from '../kernel/plain-words.ts';
+import { addVersion } from '../platform/model-version.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { version } from '../platform/version.ts';
 import type { RunArtifact } from '../protocols/define.ts';
 import { runId } from '../scenario/identity.ts';
 import type { Registry } from '../scenario/registry.ts';
@@ -43,15 +45,17 @@ export async function concludeRun(
 ): Promise<RunResult> {
   const naming: Naming = {
     id: runId(scenario, roleFilesOf(scenario, options.scenarioFile), execution.data),
+    orrery: version(),
     replayLine: options.replayLine,
   };
   let shown = options.shownFolder ?? options.folder ?? null;
   let notes: readonly string[] = [];
   let verdict = verdictFileOf(scenario, execution, naming);
-  const artifact = artifactOf(scenario, execution, verdict.virtualSeconds);
+  const modelFile = execution.outcome.modelFile && addVersion(execution.outcome.modelFile);
+  const artifact = artifactOf(scenario, execution, modelFile, verdict.virtualSeconds);
   let reportLines: readonly string[] = [];
   if (folder !== undefined) {
-    if (execution.outcome.modelFile !== null) folder.writeModel(execution.outcome.modelFile);
+    if (modelFile !== null) folder.writeModel(modelFile);
     if (artifact !== undefined) folder.writeArtifact(artifact.document);
     folder.close(verdict, execution.hashes);
     reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
@@ -101,13 +105,15 @@ export async function concludeRun(
 function artifactOf(
   { name, seed, world }: ResolvedScenario,
   { outcome }: FinishedRun,
+  modelFile: Uint8Array | null,
   virtualSeconds: number,
 ): RunArtifact | undefined {
-  if (outcome.modelFile === null) return undefined;
+  if (modelFile === null) return undefined;
   const isSimulated = world === 'sim';
   return outcome.artifact?.({
     job: `${name}/${seed}`,
-    modelDigest: toHex(sha256Node(outcome.modelFile)),
+    modelDigest: toHex(sha256Node(modelFile)),
+    orrery: version(),
     isSimulated,
     atUs: isSimulated ? virtualSeconds * 1_000_000 : Date.now() * 1_000,
   });

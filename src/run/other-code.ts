@@ -6,7 +6,9 @@
  */
 import type { Finding } from '../judge/verdict.ts';
 import { toHex } from '../kernel/bytes.ts';
+import { unnamedVersion } from '../kernel/unnamed-version.ts';
 import { sha256Node } from '../platform/sha256.ts';
+import { version } from '../platform/version.ts';
 import { runId } from '../scenario/identity.ts';
 import { roleFilesOf } from '../scenario/role-files.ts';
 import { againLine, type OpenRun } from './folder/open.ts';
@@ -33,12 +35,14 @@ export function endOfOtherCode({ verdict }: Pick<OpenRun, 'verdict'>, folder: st
   const reason =
     'this run was made by another version of Orrery, its role files or its scenario, and is not repeated bit for bit';
   const message = `${otherNodeWords(verdict) ?? reason}: ${difference.message}`;
+  const madeBy = verdict.orrery ?? unnamedVersion;
   const replay = againLine(folder);
   return {
     verdict: { ...verdict, verdict: 'invalid', findings: [{ ...difference, class: 'invalid', message }], replay },
     report: [
       `INVALID  ${verdict.scenario}, seed ${verdict.seed}`,
       message,
+      ...(madeBy === version() ? [] : [`Orrery ${madeBy} made it, and this is Orrery ${version()}`]),
       'report, ui and export read it as before; to run it again, as this version does:',
       `  ${replay}`,
     ].join('\n'),

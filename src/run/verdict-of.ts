@@ -12,6 +12,8 @@ import type { FinishedRun } from './judged-run.ts';
 
 export interface Naming {
   readonly id: string;
+  /** The version of Orrery, which a web page does not know. */
+  readonly orrery?: string;
   /** The line to paste that repeats the run. */
   readonly replayLine: string;
 }
@@ -28,6 +30,7 @@ export function verdictFileOf(
   const findings = inOrderOfWeight([...execution.findings, ...further, ...summary.findings]);
   return {
     format: verdictFormat,
+    ...(naming.orrery !== undefined && { orrery: naming.orrery }),
     verdict: verdictOf(findings),
     scenario: scenario.name,
     seed: scenario.seed,

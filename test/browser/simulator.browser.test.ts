@@ -76,7 +76,8 @@ describe.skipIf(chromiumPath === undefined)('the simulator in a browser (needs C
   ])('gives the verdict of Node %s', async (_, text, expected) => {
     const { result } = await record(text, [], withoutReport);
     const { end, rounds } = await simulated(text);
-    const verdict = { ...result.verdict, id: '-', wallSeconds: expect.any(Number) };
+    const { orrery: _version, ...common } = result.verdict;
+    const verdict = { ...common, id: '-', wallSeconds: expect.any(Number) };
     expect(end).toMatchObject({ kind: 'done', verdict });
     expect(verdict).toMatchObject({ verdict: expected, trace: expect.stringMatching(/^[0-9a-f]{64}$/u) });
     expect(rounds.at(-1)).toBe(result.verdict.rounds);

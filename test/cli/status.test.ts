@@ -65,7 +65,7 @@ it('asks the nodes of a deployment, with its token', async () => {
   expect(shown).toMatchObject({ exitCode: 0, words: [] });
   expect(shown.results).toEqual([
     expect.stringMatching(
-      /^worker-03 +worker +living \(training\) +round 3 +4 peers +0 inputs waiting +last step \d+\.\d s ago$/u,
+      /^worker-03 +worker +living \(training\) +round 3 +4 peers +0 inputs waiting +last step \d+\.\d s ago +Orrery 0\.1\.0$/u,
     ),
   ]);
   expect(JSON.parse((await orrery(['status', '--json', folder])).results[0]!)).toEqual(answer);

@@ -29,7 +29,7 @@ import { defaultRunPath, latestPath } from '../../src/run/folder/place.ts';
 import { parseVerdictFile, type VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { manyInputs, smallHeader } from '../support/memory-trace.ts';
 import { observed } from '../support/observations.ts';
-import { platformHas, skipWithout } from '../support/platform.ts';
+import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const measures = [{ name: 'accuracy', kind: 'evaluated', field: 'accuracy', roundField: 'round' }];
@@ -155,10 +155,11 @@ describe('a run folder', () => {
   });
 
   it('keeps records as private as the journal', () => {
+    skipWithout('fileModes');
     const path = join(temporaryFolder(), 'run');
     writeRun(path, { records: 3 });
     for (const name of ['trace', 'observations', 'journal.jsonl']) {
-      if (platformHas('fileModes')) expect(statSync(join(path, name)).mode & 0o777, name).toBe(0o600);
+      expect(statSync(join(path, name)).mode & 0o777, name).toBe(0o600);
     }
   });
 

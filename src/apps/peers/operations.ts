@@ -53,6 +53,9 @@ export const operations: readonly OperationDefinition[] = [
       key: Schema.String,
       fingerprint: Schema.String,
       version: CountSchema,
+      orrery: Schema.optionalKey(
+        Schema.String.annotate({ description: 'The version of Orrery. Peers of 0.1.0 leave it out.' }),
+      ),
     }),
     readOnly: true,
   },

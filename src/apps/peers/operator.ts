@@ -5,6 +5,8 @@ import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { truncated } from '../../kernel/plain-words.ts';
 import { urlOf } from '../../live/node/websocket/dial.ts';
+import { addVersion } from '../../platform/model-version.ts';
+import { version as orreryVersion } from '../../platform/version.ts';
 import { decodeStrictly } from '../../scenario/schema-problems.ts';
 import type { LooseSchema } from '../../scenario/words.ts';
 import type { Changes } from './changes.ts';
@@ -72,6 +74,10 @@ export class Operator {
         return this.#parts.supervisor.proxy;
       case 'proxy.get':
         return this.#parts.supervisor.proxy;
+      case 'model.get': {
+        const model = await this.#ask<{ safetensors: Uint8Array }>(name, input, signal);
+        return { ...model, safetensors: addVersion(model.safetensors) };
+      }
       case 'peers.list':
         return this.#list(signal);
       case 'keyExchange.start':
@@ -108,7 +114,13 @@ export class Operator {
 
   async #status(version: number): Promise<NodeStatus> {
     const { key, fingerprint } = (this.#identity ??= await this.#ask<PeerList>('peers.list', {}));
-    return { invitation: invitationText({ address: this.#parts.supervisor.address, key }), key, fingerprint, version };
+    return {
+      invitation: invitationText({ address: this.#parts.supervisor.address, key }),
+      key,
+      fingerprint,
+      version,
+      orrery: orreryVersion(),
+    };
   }
 
   /** The role never sees the connections and frames that were refused before it. */

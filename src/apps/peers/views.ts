@@ -6,7 +6,13 @@ import type { Encryption } from '../../protocols/peers/sessions/contacts.ts';
 
 export type { Encryption };
 
-export type NodeStatus = Readonly<{ invitation: string; key: string; fingerprint: string; version: number }>;
+export type NodeStatus = Readonly<{
+  invitation: string;
+  key: string;
+  fingerprint: string;
+  version: number;
+  orrery?: string;
+}>;
 export type ProxyState = Readonly<{ url: string | null; lastFailure: string | null }>;
 
 export type PeerList = Readonly<{

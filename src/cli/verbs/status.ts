@@ -6,6 +6,7 @@
  */
 import { parseNodeId } from '../../kernel/ids.ts';
 import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
+import { unnamedVersion } from '../../kernel/unnamed-version.ts';
 import { ControlClient } from '../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, TryLater, Unauthorized } from '../../live/client/errors.ts';
 import { machineStatusSchema, type MachineStatus, type NodeStatus } from '../../live/node/control/answers.ts';
@@ -109,7 +110,7 @@ function endLine({ node, role, phase, words }: EndedNode): string {
   return [node.padEnd(14), role.padEnd(10), words === '' ? phase : `${phase}: ${printable(words)}`].join('  ');
 }
 
-/** `worker-03  worker  living (training)  round 3  4 peers  0 inputs waiting  last step 0.3 s ago` */
+/** `worker-03  worker  living (training)  round 3  4 peers  0 inputs waiting  last step 0.3 s ago  Orrery 0.1.1` */
 function statusLine({
   node,
   role,
@@ -121,6 +122,7 @@ function statusLine({
   lastStep,
   numerics,
   trainsOn,
+  orrery = unnamedVersion,
 }: NodeStatus): string {
   const ago =
     lastStep === null ? 'no step yet' : `last step ${((Date.now() - Date.parse(lastStep)) / 1_000).toFixed(1)} s ago`;
@@ -135,6 +137,7 @@ function statusLine({
     counted(peersConnected, 'peer'),
     waiting,
     ago,
+    `Orrery ${printable(orrery)}`,
     ...device,
   ].join('  ');
 }

@@ -3,6 +3,8 @@ import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { removeVersion } from '../../platform/model-version.ts';
+import { version } from '../../platform/version.ts';
 import { publishDraft, replaceThrough, writing } from '../../platform/whole-file.ts';
 import type { RunOutcome } from '../../protocols/define.ts';
 
@@ -20,6 +22,13 @@ export interface DeliveredModel {
 const jsonOf = (document: object): Uint8Array => Buffer.from(`${JSON.stringify(document, null, 2)}\n`);
 
 const holds = (path: string, content: Uint8Array): boolean => existsSync(path) && readFileSync(path).equals(content);
+
+/** Returns the file at `path` if it differs from `model` only in the version that wrote it, and otherwise `model`. */
+function preferStored(path: string, model: Uint8Array | undefined): Uint8Array | undefined {
+  if (model === undefined || !existsSync(path)) return model;
+  const stored = readFileSync(path);
+  return Buffer.compare(removeVersion(stored), removeVersion(model)) === 0 ? stored : model;
+}
 
 /** Moves a file of another training, or of the user, out of the way. */
 function setAside(folder: string, name: string): void {
@@ -50,6 +59,7 @@ function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array
   if (outcome.artifact?.isWanted(section) !== true) return undefined;
   const { document } = outcome.artifact.make(section, {
     job,
+    orrery: version(),
     modelDigest: hash('sha256', model),
     round: Number(data[outcome.roundField]),
     mostOfOneNode: outcome.delivery!.roundsBegun(data),
@@ -65,15 +75,16 @@ function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array
 export function writeDelivered(folder: string, delivered: DeliveredModel): string {
   const { outcome, data, fileOf } = delivered;
   const { bestField, metrics } = outcome.delivery!;
-  const model = fileOf(String(data[outcome.modelField]));
-  if (model === undefined) throw new Error("it is not the scenario's model");
   const path = join(folder, 'model.safetensors');
+  const model = preferStored(path, fileOf(String(data[outcome.modelField])));
+  if (model === undefined) throw new Error("it is not the scenario's model");
   const best = data[bestField];
+  const bestModel = typeof best === 'string' ? fileOf(best) : undefined;
   // A restarted node receives its model again, and the artifact keeps its first date.
   const hasArtifact = existsSync(join(folder, 'artifact.json')) && holds(path, model);
   if (!hasArtifact) put(folder, 'artifact.json', artifactOf(folder, delivered, model));
   put(folder, 'metrics.json', jsonOf(metrics(data, delivered.section)));
-  put(folder, 'best-model.safetensors', typeof best === 'string' ? fileOf(best) : undefined);
+  put(folder, 'best-model.safetensors', preferStored(join(folder, 'best-model.safetensors'), bestModel));
   put(folder, 'model.safetensors', model);
   return path;
 }

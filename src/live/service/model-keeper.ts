@@ -4,6 +4,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RoleDefinition } from '../../actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { addVersion } from '../../platform/model-version.ts';
 import { createFile, replaceThrough } from '../../platform/whole-file.ts';
 import type { RunOutcome } from '../../protocols/define.ts';
 import type { NodeProvenance } from '../../protocols/provenance.ts';
@@ -80,8 +81,10 @@ export class ModelKeeper {
   }
 
   #fileOf(blob: string, weights: Uint8Array): Uint8Array | undefined {
-    const { provenance } = this.#parts;
-    return provenance ? provenance.modelFile(blob, weights) : this.#outcome!.modelFile!(this.#section, weights);
+    const { provenance, areFilesMoved } = this.#parts;
+    const file = provenance ? provenance.modelFile(blob, weights) : this.#outcome!.modelFile!(this.#section, weights);
+    // The signed list of trainings names their models by SHA-256, on which nodes of all versions must agree.
+    return file === undefined || areFilesMoved === true ? file : addVersion(file);
   }
 
   /** A finished model is written at once, before the node acknowledges it. */

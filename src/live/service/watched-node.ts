@@ -3,6 +3,7 @@ import { leafStatesOf } from '../../actors/chart/leaf-states.ts';
 import type { WorkDefinition, WorkState, WorkView } from '../../actors/system.ts';
 import { isStrangerId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/plain-words.ts';
+import { version } from '../../platform/version.ts';
 import type { ControlledNode, Health, NodePeers, NodeStatus } from '../node/control/answers.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
 import { peekVaultFile } from '../node/storage/vault-file.ts';
@@ -71,6 +72,7 @@ interface AllParts extends WatchedParts {
 }
 
 class WatchedNode implements ControlledNode {
+  readonly #version = version();
   readonly #parts: AllParts;
   readonly #folder: FolderProbe;
   readonly #leaves: ReadonlySet<string>;
@@ -127,6 +129,7 @@ class WatchedNode implements ControlledNode {
       scenario: network.scenario.name,
       run,
       code,
+      orrery: this.#version,
       phase: service.phase,
       life: view.life,
       states: service.states.filter((state) => this.#leaves.has(state)),

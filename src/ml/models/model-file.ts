@@ -12,6 +12,7 @@
  * - `orrery.privacy`: of federated rounds: `none`, or the settings on which an artifact rests.
  * - `orrery.personal`: present if the model has learned from enrolled rows or the data of sites.
  * - `orrery.base`, `orrery.base.sha256`: the frozen tensors that the model needs, and the file lacks.
+ * - `orrery.version`: the version of Orrery that wrote the file, which platform/model-version.ts adds.
  */
 import { present } from '../../kernel/assert.ts';
 import { allocateBlob } from '../../kernel/shared-bytes.ts';

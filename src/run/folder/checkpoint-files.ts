@@ -5,6 +5,7 @@
 import { mkdirSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { BatchFile } from '../../platform/batch-file.ts';
+import { addVersion } from '../../platform/model-version.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { replaceFile, replaceThrough } from '../../platform/whole-file.ts';
 import { checkpointFile, checkpointsFolder, type StoredCheckpoint } from '../../protocols/checkpoints.ts';
@@ -23,8 +24,8 @@ export function writeCheckpointFiles(run: string, checkpoint: StoredCheckpoint, 
     for (const folder of stays ? [run, ofRound] : [run]) {
       replaceThrough(next, join(folder, checkpointFile), (draft) => writePieces(draft, pieces));
     }
-    if (bestModelFile !== undefined) replaceFile(join(run, runFiles.bestModel), bestModelFile);
-    if (stays) replaceFile(join(ofRound, runFiles.model), modelFile);
+    if (bestModelFile !== undefined) replaceFile(join(run, runFiles.bestModel), addVersion(bestModelFile));
+    if (stays) replaceFile(join(ofRound, runFiles.model), addVersion(modelFile));
     else if (readdirSync(all).length === 0) rmdirSync(all);
   });
 }

@@ -59,7 +59,7 @@ export const againFrom = (place: string): string =>
 function verdictOfKilled(
   pathOf: (name: string) => string,
   place: string,
-  { at, inputs, trace, findings }: RunProgressFile,
+  { orrery, at, inputs, trace, findings }: RunProgressFile,
 ): VerdictFile {
   const source = new FileSource(pathOf('trace'));
   const { header } = new TraceReader(source, sha256Node);
@@ -68,6 +68,7 @@ function verdictOfKilled(
   const hash = new TextDecoder().decode(trace.segments.ending).trimEnd().split(' ').at(-1)!;
   const message = 'the process of the run was killed before its end';
   return {
+    ...(orrery !== undefined && { orrery }),
     verdict: 'interrupted',
     scenario: name,
     seed: header.seed,

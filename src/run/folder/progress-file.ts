@@ -9,8 +9,9 @@ import { readFileSync, rmSync } from 'node:fs';
 import * as Schema from 'effect/Schema';
 import { decode, encode, type Value } from '../../kernel/codec.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { version } from '../../platform/version.ts';
 import { replaceThrough, writing } from '../../platform/whole-file.ts';
-import { FindingEntry } from './verdict-file.ts';
+import { FindingEntry, VerdictFile } from './verdict-file.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 
@@ -22,6 +23,8 @@ const PartOfTrace = Schema.Struct({ records: PartOfFile, segments: PartOfFile })
 export type PartOfTrace = typeof PartOfTrace.Type;
 
 export const RunProgressFile = Schema.Struct({
+  /** For the verdict of a killed run, which a later version may write. */
+  orrery: VerdictFile.fields.orrery,
   /** µs of virtual time, and inputs so far. */
   at: Count,
   inputs: Count,
@@ -45,7 +48,11 @@ export function writeProgress(pathOf: (name: string) => string, name: string, pr
   const [path, next] = [pathOf(name), pathOf(nextProgress)];
   orRefuse('write', path, () => {
     // As private as the trace, of which it has the latest records.
-    replaceThrough(next, path, writing(encode(progress as unknown as Value), { mode: 0o600 }));
+    replaceThrough(
+      next,
+      path,
+      writing(encode({ ...progress, orrery: version() } as unknown as Value), { mode: 0o600 }),
+    );
   });
 }
 

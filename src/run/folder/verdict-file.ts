@@ -53,6 +53,8 @@ export const verdictFormat = 1;
 export const VerdictFile = Schema.Struct({
   /** Left out by the first versions, whose format is 1 too. */
   format: Schema.optionalKey(Schema.Literal(verdictFormat)),
+  /** The version of Orrery that made the run. Left out by 0.1.0, and by a simulation in a web page. */
+  orrery: Schema.optionalKey(Schema.String.check(Schema.isPattern(/^[\w.+-]{1,64}$/u))),
   verdict: VerdictName,
   scenario: Schema.String,
   seed: Count,

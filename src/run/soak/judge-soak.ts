@@ -3,6 +3,7 @@ import type { SystemDefinition } from '../../actors/system.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { timelineLines } from '../../kernel/call-timeline.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { unnamedVersion } from '../../kernel/unnamed-version.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { networkFolder, readLines, readPlan, type SoakPlan } from './soak-files.ts';
@@ -77,6 +78,7 @@ export function soakVerdictOf(plan: SoakPlan, series: SoakSeries, histories: rea
   return {
     format: 1,
     kind: 'soak',
+    orrery: plan.orrery ?? unnamedVersion,
     verdict: findings[0]?.class ?? 'flat',
     seed: plan.seed,
     code: plan.code,

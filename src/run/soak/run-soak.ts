@@ -12,6 +12,7 @@ import { runClock } from '../../live/service/live-network.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
 import { forkOwn, ownModule } from '../../platform/own-processes.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
+import { version } from '../../platform/version.ts';
 import { codeId, ownCodeId } from '../../scenario/identity.ts';
 import { roleFilesOf } from '../../scenario/role-files.ts';
 import { reservePorts } from '../live/ports.ts';
@@ -102,6 +103,7 @@ function writePlan({ folder, networks, seed, durationUs }: SoakRequest): void {
   }
   const plan: SoakPlan = {
     format: 1,
+    orrery: version(),
     seed,
     durationUs,
     code: codeId(),

@@ -29,6 +29,8 @@ const Positive = Schema.Finite.check(Schema.isGreaterThan(0));
 
 const SoakPlan = Schema.Struct({
   format: Schema.Literal(1),
+  /** The version of Orrery. Left out by 0.1.0. */
+  orrery: Schema.optionalKey(Schema.String),
   seed: Schema.Finite,
   durationUs: Positive,
   /** Names the version of the code. */

@@ -47,6 +47,8 @@ export interface SoakedSummary {
 export interface SoakVerdict {
   readonly format: 1;
   readonly kind: 'soak';
+  /** The version of Orrery that was soaked, which may be earlier than the one that judged. */
+  readonly orrery: string;
   readonly verdict: SoakClass;
   readonly seed: number;
   /** Names the version of the code that was soaked. */

@@ -1,5 +1,6 @@
 /** Differential privacy in simulated trainings whose data stay at their sites. */
 import { expect, test } from 'vitest';
+import { version } from '../../../src/platform/version.ts';
 import { patients, readingSites, SiteProject, tableSites } from '../../support/site-project.ts';
 
 const tables = [patients(40), patients(120), patients(400)];
@@ -17,6 +18,7 @@ test.each([
   expect(notPrivateBecause).toEqual(["a simulated run's noise follows from its seed"]);
   expect((await json('spent', 'run')).workers).toMatchObject(tables.map(() => ({ charges: 2, spent: epsilon })));
   const plan = await json('plan', 'small.yaml', '--set', 'training.sites.folder=nowhere');
+  for (const { assumes } of guarantees) expect(assumes.pop()).toContain(`Orrery ${version()}`);
   expect(plan.guarantees).toEqual(guarantees);
   const verified = await project.orrery('privacy', 'verify', 'run/artifact.json', '--model', 'run/model.safetensors');
   expect(verified.stdout).toContain('for one row in this training');

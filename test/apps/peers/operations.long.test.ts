@@ -9,6 +9,7 @@ import { operations } from '../../../src/apps/peers/operations.ts';
 import type { Json } from '../../../src/apps/peers/routes.ts';
 import { servePeer } from '../../../src/apps/peers/serve-peer.ts';
 import type { History, Training } from '../../../src/apps/peers/views.ts';
+import { version as orreryVersion } from '../../../src/platform/version.ts';
 import { SocksServer } from '../../support/socks-server.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { plainClient } from '../../support/websocket-nodes.ts';
@@ -98,6 +99,8 @@ it("trains on a user's file, takes a gradient, and controls remote work", async 
   expect(phase).toBe('stopped');
   expect(Math.max(...curve.map(({ accuracy }) => accuracy))).toBeGreaterThan(0.8);
   const before = await alice.ask('model get');
+  expect(atob(String(before['safetensors']))).toContain(`"orrery.version":"${orreryVersion()}"`);
+  expect(await alice.ask('status')).toMatchObject({ orrery: orreryVersion() });
   expect(await alice.ask('gradient submit --gradient', JSON.stringify(Array(parameters).fill(0.5)))).toEqual({
     round: round + 1,
   });

@@ -1,6 +1,7 @@
 /** The folder of a soak of two hours, without the two hours. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { version } from '../../../src/platform/version.ts';
 import type { SoakVerdict } from '../../../src/run/soak/soak-verdict.ts';
 import { trendOf } from '../../../src/run/soak/trend.ts';
 import { codeId } from '../../../src/scenario/identity.ts';
@@ -33,6 +34,7 @@ export function writeSoak(
   const verdict: SoakVerdict = {
     format: 1,
     kind: 'soak',
+    orrery: version(),
     verdict: 'flat',
     seed: 1,
     code: codeId(),

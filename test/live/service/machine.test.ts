@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import { NodeRefused } from '../../../src/live/service/node-refused.ts';
 import { runNode, type NodeEnd } from '../../../src/live/service/run-node.ts';
+import { version } from '../../../src/platform/version.ts';
 import { Project } from '../../deploy/project.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
@@ -165,7 +166,9 @@ test('a machine ends when all but its carriers have finished', async () => {
 test('no node keeps a journal beside a confidential one', async () => {
   const project = await deployed({}, 'confidential: true');
   const { stop, ended, lines, get } = await started(project);
-  await expect.poll(() => jsonOf(get('/v1/nodes/left-00/v1/status')), patiently).toMatchObject({ peersConnected: 1 });
+  await expect
+    .poll(() => jsonOf(get('/v1/nodes/left-00/v1/status')), patiently)
+    .toMatchObject({ peersConnected: 1, orrery: version() });
   stop.abort();
   expect(await ended).toEqual({ how: 'stopped', words: '' });
   const journals = Object.entries(project.contents()).filter(([name]) => name.includes('/journal/'));

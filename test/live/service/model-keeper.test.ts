@@ -1,9 +1,12 @@
 /** The model file in the folder of a live node. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { swarmPeer } from '../../../src/actors/swarm/peer.ts';
 import { ModelKeeper } from '../../../src/live/service/model-keeper.ts';
+import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
+import { version } from '../../../src/platform/version.ts';
+import { trainingProtocol } from '../../../src/protocols/learning/training/protocol.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 /** A keeper that has seen these rounds. The node had the model of each but round 9, and has freed them since. */
@@ -51,4 +54,29 @@ it('warns if the folder cannot be written', () => {
   const { keeper, said } = keeperAfter([1], join(temporaryFolder(), 'absent'));
   keeper.write();
   expect(said).toEqual([expect.stringMatching(/^warn: the model of round 1 was not written to .*ENOENT/u)]);
+});
+
+const writeModel = (marks = {}): Buffer => Buffer.from(writeSafetensors([], { ...marks, format: 'pt' }));
+
+/** Lets a client receive a finished model, and returns its file. */
+function receiveModel(folder: string, areFilesMoved: boolean): Buffer {
+  const outcome = { ...trainingProtocol.outcome!, modelFile: () => writeModel() };
+  const role = { name: 'client', protocols: [{ ...trainingProtocol, outcome }] };
+  const log = { say: (level: string, message: string) => expect(level, message).not.toBe('error') };
+  const keeper = new ModelKeeper({ role, areFilesMoved, sections: {}, folder, log, named: () => Uint8Array.of(1) });
+  keeper.wrote({ at: 0, entry: 'observed', kind: 'model-received', data: { round: 1, weights: 'a', best: 'a' } });
+  return readFileSync(join(folder, 'model.safetensors'));
+}
+
+it('names the version in a received model, unless a signed list names its digest', () => {
+  expect(receiveModel(temporaryFolder(), false)).toEqual(writeModel({ 'orrery.version': version() }));
+  expect(receiveModel(temporaryFolder(), true)).toEqual(writeModel());
+});
+
+it.each([{}, { 'orrery.version': '0.0.9' }])('an upgraded node keeps the files that it had received: %o', (marks) => {
+  const folder = temporaryFolder();
+  const names = ['artifact.json', 'best-model.safetensors', 'model.safetensors'];
+  for (const name of names) writeFileSync(join(folder, name), writeModel(marks));
+  expect(receiveModel(folder, false)).toEqual(writeModel(marks));
+  expect(readdirSync(folder).toSorted()).toEqual([...names, 'metrics.json'].toSorted());
 });

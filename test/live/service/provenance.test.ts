@@ -8,6 +8,7 @@ import { readNodeConfiguration } from '../../../src/live/service/node-configurat
 import { NodeLog } from '../../../src/live/service/node-log.ts';
 import { serveNode } from '../../../src/live/service/serve-node.ts';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
+import { version } from '../../../src/platform/version.ts';
 import { withHash } from '../../../src/protocols/personal-data/documents.ts';
 import { writeLiveNetwork } from '../../support/live-network-folder.ts';
 import { freePorts } from '../../support/ports.ts';
@@ -196,6 +197,9 @@ test('a restart and a resumed run match a reordered table and keep the best mode
   }
   await project.output(`privacy model plain.yaml ${aggregator} --best`);
   expect(project.model('model.safetensors').tensors).toEqual(best.tensors);
+  for (const { metadata } of [best, last, project.model('model.safetensors')]) {
+    expect(metadata['orrery.version']).toBe(version());
+  }
   const unfit = 'run plain.yaml --resume whole --set training.rounds=9 --set training.ignore=[age]';
   expect(await project.refusal(unfit)).toContain('columns "age"');
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { lockFileName } from '../../../src/live/node/storage/lock.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
+import { version } from '../../../src/platform/version.ts';
 import { EventReader } from '../../../src/run/folder/event-reader.ts';
 import { namedRun } from '../../../src/run/folder/named-run.ts';
 import { openRunFolder } from '../../../src/run/folder/open.ts';
@@ -47,6 +48,7 @@ it('is cut where it said that it can be read, and stands beside a whole run', as
   const { hash } = run.trace!.table;
   expect(run.verdict).toMatchObject({
     verdict: 'interrupted',
+    orrery: version(),
     partial: true,
     scenario: 'lossy-ring',
     seed: 1,

@@ -19,6 +19,8 @@ class Health(TypedDict):
 class _Status(TypedDict, total=False):
     #: Names the code: the same for all nodes unless an upgrade is under way.
     code: str
+    #: The version of Orrery. Nodes of 0.1.0 leave it out.
+    orrery: str
     #: The numerics tag of this node, if it trains through WebGPU.
     numerics: str
     #: With `numerics`: its device, or why it has none now.

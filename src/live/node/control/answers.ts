@@ -34,6 +34,7 @@ export const statusSchema = Schema.Struct({
   code: Schema.optionalKey(
     Schema.String.annotate(about('Names the code: the same for all nodes unless an upgrade is under way.')),
   ),
+  orrery: Schema.optionalKey(Schema.String.annotate(about('The version of Orrery. Nodes of 0.1.0 leave it out.'))),
   phase: Schema.Literals(phases).annotate(
     about('A node that is started on demand is idle until it is asked to start.'),
   ),

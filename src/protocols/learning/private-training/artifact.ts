@@ -97,6 +97,14 @@ const caveats = {
   trainer: "each worker's trainer sampled, clipped and added the noise, and Orrery checked only its confirmation",
 } as const;
 
+/** The frozen schema has no field for the version either, so the last assumption of each guarantee names it. */
+const versionAssumption = (orrery: string): string => `Orrery ${orrery}, which wrote this artifact, accounts correctly`;
+
+/** Finds the version of Orrery that an artifact names. Those of 0.1.0, of data leases and without noise name none. */
+export function findVersion({ guarantees }: Artifact): string | undefined {
+  return /^Orrery ([\w.+-]{1,64}), which wrote /u.exec(guarantees[0]?.assumes.at(-1) ?? '')?.[1];
+}
+
 const siteAssumptions = [
   caveats.row,
   'only this training counts: others on the same rows add to its ε, and after one without noise the total has no ' +
@@ -168,7 +176,7 @@ function guaranteesUnder(terms: PrivateTerms, rounds: number): readonly Guarante
   return [...(sharesPersons ? [ofPerson] : []), ofWorker, ...(samplingRate < 1 ? [ofOutsider()] : [])];
 }
 
-export interface FinishedTraining extends Pick<RunWithModel, 'hasOtherSettings' | 'followsUnprotected'> {
+export interface FinishedTraining extends Pick<RunWithModel, 'orrery' | 'hasOtherSettings' | 'followsUnprotected'> {
   readonly job: string;
   /** The SHA-256 of the model's file. */
   readonly modelDigest: string;
@@ -210,9 +218,10 @@ export function artifactUnder(
   } = terms;
   const rounds = Math.max(round - origin.earlierRounds, charges);
   const history = finished.followsUnprotected ? [caveats.unnoised] : [];
+  const writer = finished.orrery === undefined ? [] : [versionAssumption(finished.orrery)];
   const guarantees = guaranteesUnder(terms, rounds).map((guarantee) => ({
     ...guarantee,
-    assumes: [...history, ...guarantee.assumes],
+    assumes: [...history, ...guarantee.assumes, ...writer],
   }));
   const notPrivateBecause = [...doubts, ...whyNotPrivate(terms, isSimulated)];
   return withHash({

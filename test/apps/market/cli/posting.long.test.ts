@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { version } from '../../../../src/platform/version.ts';
 import { decodeTensors } from '../../../../src/protocols/market/vm/tensor-bytes.ts';
 import { hasModule } from '../../../support/hospital-project.ts';
 import { python } from '../../../support/python.ts';
@@ -64,6 +65,7 @@ async function postContract(network: DeployedChain): Promise<void> {
   expect(posted.exitCode, posted.words).toBe(0);
   const fetched = await market('model', 'own', '--out', network.file('own.safetensors'), '--state', state);
   expect(fetched.exitCode, fetched.words).toBe(0);
+  expect(readFileSync(network.file('own.safetensors'), 'latin1')).toContain(`"orrery.version":"${version()}"`);
   expect([...decodeTensors(new Uint8Array(readFileSync(state)))![0]!.values]).toEqual([2, -2, -3, 3]);
 }
 

@@ -4,6 +4,7 @@ import { counted, printable } from '../../../../kernel/plain-words.ts';
 import { parametersOfFile } from '../../../../ml/models/model-file.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safetensors-reader.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
+import { version } from '../../../../platform/version.ts';
 import {
   Artifact,
   artifactLines,
@@ -11,6 +12,7 @@ import {
   artifactUnder,
   assumptionLines,
   contradictionIn,
+  findVersion,
   hasPrivacy,
   privateTermsOf,
 } from '../../../../protocols/learning/private-training/artifact.ts';
@@ -50,6 +52,7 @@ export interface VerifyFlags {
 }
 
 const modelMebibytesMax = 512;
+const unnamedWriter = 'It names no version, like every artifact of Orrery 0.1.0, of a data lease, or without noise.';
 
 export async function artifact(name: string, flags: ArtifactFlags, surroundings: Surroundings): Promise<number> {
   const model = readBytes(flags.model, modelMebibytesMax);
@@ -80,7 +83,7 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
   }
   const job = flags.job === undefined ? scenario.name : nameOf('--job', flags.job);
   const finished = { job, modelDigest: toHex(sha256Node(model)), round, isSimulated: false, atUs: Date.now() * 1_000 };
-  const document = artifactUnder(terms, shape.name, finished, doubts);
+  const document = artifactUnder(terms, shape.name, { ...finished, orrery: version() }, doubts);
   const { terminal } = surroundings;
   writeLines([JSON.stringify(document, null, 2)], flags.out, terminal);
   for (const line of [...notes, ...artifactLines(document)]) terminal.words(line);
@@ -107,9 +110,11 @@ export function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   }
   const { job, mechanism, rounds, guarantees } = document;
   const ofModel = model === undefined ? 'its model was not checked' : 'the model is its own';
+  const orrery = findVersion(document);
   return [
     `The artifact of ${printable(job)} (${mechanism}, ${counted(rounds, 'round')}) is intact; ${ofModel}.`,
     ...artifactLines(document),
+    orrery === undefined ? unnamedWriter : `Orrery ${orrery} wrote it.`,
     ...(document.private ? ['This assumes:', ...assumptionLines(guarantees)] : []),
     ...(document.private && bytes !== undefined ? compareWithRecord(document, model!, marksIn(bytes) ?? {}) : []),
   ];

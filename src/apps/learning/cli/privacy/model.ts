@@ -9,6 +9,7 @@ import { SqliteRecords } from '../../../../live/node/storage/records.ts';
 import { NodeFolderRefused } from '../../../../live/node/storage/refused.ts';
 import { modelFileMarks } from '../../../../ml/models/model-file.ts';
 import { parameterCount } from '../../../../ml/models/models.ts';
+import { addVersion } from '../../../../platform/model-version.ts';
 import { createFile } from '../../../../platform/whole-file.ts';
 import { deployedMarks, trainedOf } from '../../../../protocols/learning/training/provenance.ts';
 import {
@@ -83,7 +84,7 @@ export async function model(
   }
   // Choosing the best model looks at all rounds, so its artifact counts all.
   const marks = { [deployedMarks.round]: String(round), [deployedMarks.scenario]: scenario.name };
-  createFile(flags.out, storedModelFile(stored, newest.blob, found.blobs.get(chosen.model), marks));
+  createFile(flags.out, addVersion(storedModelFile(stored, newest.blob, found.blobs.get(chosen.model), marks)));
   surroundings.terminal.result(`${flags.out} has the model of round ${chosen.round}.`);
   return exitCodes.pass;
 }

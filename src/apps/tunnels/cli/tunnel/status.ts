@@ -10,6 +10,7 @@ import { printableJson, shellWord } from '../../../../kernel/plain-words.ts';
 import { livingOwner } from '../../../../live/node/storage/lock.ts';
 import { bearerOf, callerByToken, type Caller, type GatingOptions } from '../../../../platform/http/gated-server.ts';
 import { serveReplies, type Reply } from '../../../../platform/http/serving.ts';
+import { version } from '../../../../platform/version.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
 import { resultLines } from '../../../peers/cli/result-lines.ts';
 import { readControl, removeControl, writeControl } from '../../../peers/folder.ts';
@@ -36,7 +37,7 @@ export async function serveStatus(
     if (callerOf(request) !== 'owner') return { status: 401, headers: { Connection: 'close' } };
     const current = await view().catch(() => undefined);
     if (current === undefined) return { status: 503 };
-    const body = JSON.stringify(current);
+    const body = JSON.stringify({ ...current, orrery: version() });
     return { status: 200, headers: { 'Content-Length': Buffer.byteLength(body) }, body };
   };
   const service = { limits: { receiveMs: timeoutMs }, callerOf, replyTo };

@@ -10,6 +10,7 @@ import { dial } from '../../../../../src/apps/tunnels/carriers/dial.ts';
 import type { ClientView } from '../../../../../src/apps/tunnels/client.ts';
 import { endpointOf } from '../../../../../src/apps/tunnels/configuration.ts';
 import type { ServerView } from '../../../../../src/apps/tunnels/server.ts';
+import { version } from '../../../../../src/platform/version.ts';
 import { failOvers } from '../../../../../tools/bench/tunnel.ts';
 import {
   LiveTunnel,
@@ -131,6 +132,7 @@ it('goes on beside a captive portal, forged tickets and an unlisted client, and 
   for (const at of [port, endpointOf(late.first.listen)!.port]) {
     expect(await text(await ask(at))).toBe('from the target');
   }
+  expect(client.first).toMatchObject({ orrery: version() });
   expect((await orreryHere(['tunnel', 'status', 'client'], { folder })).stdout).toMatch(
     /^ {2}h2 +h2:\S+ +(?:active|silent) /mu,
   );

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { ValueMap } from '../../../../../kernel/codec.ts';
+import { addVersion } from '../../../../../platform/model-version.ts';
 import { isEmptyOrBeginsAs } from '../../../../../platform/own-files.ts';
 import { replaceFile } from '../../../../../platform/whole-file.ts';
 import { hasEnded, marketJobKey } from '../../../../../protocols/market/entries.ts';
@@ -104,7 +105,7 @@ export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<
   // The wait may have been long.
   refuseOtherFile(out, job.job);
   if (stateFile !== undefined) replaceMachineFile('tensors', stateFile, state);
-  replaceFile(out, file, { flush: true });
+  replaceFile(out, addVersion(file), { flush: true });
   const json = {
     ...jobJson(job),
     model: digest,

@@ -1,0 +1,33 @@
+/**
+ * Names Orrery's version in a safetensors file, as `orrery.version` in its metadata.
+ *
+ * This happens only where a file is handed to the user. The files that roles and tasks make are hashed into traces and
+ * blocks, and must have the same bytes in every version.
+ */
+import { version } from './version.ts';
+
+const lengthBytes = 8;
+const opening = '{"__metadata__":{';
+const versionEntry = /^"orrery\.version":"[^"]*",/u;
+
+/** Returns the file with this version in it. A file of another format, or without metadata, is returned as it is. */
+export const addVersion = (file: Uint8Array): Uint8Array => replaceEntry(file, `"orrery.version":"${version()}",`);
+
+/** Returns the file as it was before `addVersion` of any version. */
+export const removeVersion = (file: Uint8Array): Uint8Array => replaceEntry(file, '');
+
+function replaceEntry(file: Uint8Array, entry: string): Uint8Array {
+  const bytes = Buffer.from(file.buffer, file.byteOffset, file.length);
+  const entriesAt = lengthBytes + opening.length;
+  if (bytes.toString('utf8', lengthBytes, entriesAt + 1) !== `${opening}"`) return file;
+
+  const dataAt = lengthBytes + Number(bytes.readBigUInt64LE());
+  const header = opening + entry + bytes.toString('utf8', entriesAt, dataAt).replace(versionEntry, '').trimEnd();
+
+  // Spaces pad the header to a multiple of eight bytes, which keeps the tensors aligned.
+  const headerBytes = Math.ceil(Buffer.byteLength(header) / 8) * 8;
+  const head = Buffer.alloc(lengthBytes + headerBytes, ' ');
+  head.writeBigUInt64LE(BigInt(headerBytes));
+  head.write(header, lengthBytes);
+  return Buffer.concat([head, bytes.subarray(dataAt)]);
+}

@@ -1,0 +1,19 @@
+/** What a run leaves names the version of Orrery. */
+import { globSync, readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { version } from '../../src/platform/version.ts';
+import { marksIn } from '../../src/protocols/learning/training/provenance.ts';
+import { clinic, PrivateProject } from '../support/private-project.ts';
+
+test.each(['sim', 'memory'])('verdict, report, models and artifact of a run in the world %s', async (world) => {
+  const project = new PrivateProject();
+  project.write('clinic.yaml', clinic({ consent: undefined }));
+  await project.output(`run clinic.yaml --threads 1 --world ${world} --out run`);
+
+  expect(JSON.parse(project.read('run/verdict.json'))).toMatchObject({ orrery: version() });
+  expect(/<dt>Orrery<\/dt><dd[^>]*>([^<]*)/u.exec(project.read('run/report.html'))?.[1]).toBe(version());
+  const models = globSync(project.path('run/**/*.safetensors')).map((path) => marksIn(readFileSync(path))!);
+  expect(new Set(models.map((marks) => marks['orrery.version']))).toEqual(new Set([version()]));
+  const verified = await project.output('privacy verify run/artifact.json --model run/model.safetensors');
+  expect(verified).toContain(`Orrery ${version()} wrote it.`);
+});
