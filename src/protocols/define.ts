@@ -349,8 +349,7 @@ export interface RunWithModel {
   readonly job: string;
   /** The SHA-256 of the model's file. */
   readonly modelDigest: string;
-  /** The version of Orrery. Left out of an artifact whose hash goes into a trace or a block. */
-  readonly orrery?: string;
+  readonly orrery?: string; // Its version. Left out where the artifact is hashed into a trace or a block.
   /** The last round that was finished. */
   readonly round: number;
   /** The most observations of the artifact's `kind` that one node made. */

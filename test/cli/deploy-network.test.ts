@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 import { systems } from '../../src/actors/systems.ts';
 import { expectNoSecret } from '../deploy/network-plan.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { platformHas } from '../support/platform.ts';
+import { checkWith } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, RecordingEngine } from './console.ts';
 
@@ -42,9 +42,9 @@ describe.each(['compose', 'kubernetes'])('orrery deploy --target %s', (target) =
     });
     const secrets = secretsIn(out);
     expect(secrets.size).toBe(18);
-    if (platformHas('fileModes')) {
+    checkWith('fileModes', () => {
       for (const name of secrets.keys()) expect(statSync(join(out, 'keys', name)).mode & 0o777).toBe(0o600);
-    }
+    });
     expect(readFileSync(join(out, '.gitignore'), 'utf8')).toMatch(/^\*\.pem\n\*\.token$/mu);
     expect(readFileSync(join(out, 'Dockerfile.dockerignore'), 'utf8')).toMatch(
       /^\*\*\/\*\.pem$[^]*^\*\*\/\*\.token$/mu,
@@ -115,7 +115,7 @@ describe('orrery deploy of a live network', () => {
     expect((await deploy('systemd', out, ...hosts)).exitCode).toBe(0);
     const key = join(out, 'b.example.org', 'worker-01', 'data', 'identity.pem');
     expect(readFileSync(key, 'utf8')).toBe(readFileSync(join(out, 'keys', 'worker-01.pem'), 'utf8'));
-    if (platformHas('fileModes')) expect(statSync(key).mode & 0o777).toBe(0o600);
+    checkWith('fileModes', () => expect(statSync(key).mode & 0o777).toBe(0o600));
     expect(existsSync(join(out, 'a.example.org', 'worker-01'))).toBe(false);
     const { words } = await deploy('systemd', out, '--host', '$(id)');
     expect(words.at(-1)).toContain('--host $(id) is not a host name');

@@ -6,7 +6,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { mixnet } from '../../src/actors/mixnet/system.ts';
 import { writeCountingNode, writeLiveNetwork } from '../support/live-network-folder.ts';
-import { platformHas } from '../support/platform.ts';
+import { checkWith } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery } from './console.ts';
 
@@ -46,13 +46,13 @@ describe('a node says what is wrong, where, and what to do', () => {
     expect(words).toContain(
       `cannot serve status and metrics at 127.0.0.1:${port}: the port is in use; stop the process that uses it, or`,
     );
-    if (platformHas('fileModes')) {
+    await checkWith('fileModes', async () => {
       const file = join(temporaryFolder(), 'token');
       writeFileSync(file, 'a-token-that-nobody-guesses', { mode: 0o644 });
       expect(await refusalOf(nothing, ['--token-file', file])).toMatch(
         /holds a secret, but others may use it \(mode 644\): run chmod 600/u,
       );
-    }
+    });
   });
 
   it('of a key file that is missing, or that of another node', async () => {

@@ -2,7 +2,7 @@ import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { createFile, replaceThrough, writing } from '../../src/platform/whole-file.ts';
-import { platformHas } from '../support/platform.ts';
+import { checkWith } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 function folderWithFile() {
@@ -29,5 +29,5 @@ it('the draft of a killed process neither stays nor passes on its permissions', 
   writeFileSync(draft, 'half', { mode: 0o644 });
   replaceThrough(draft, path, writing('new', { mode: 0o600 }));
   expect(contents()).toEqual(['new']);
-  if (platformHas('fileModes')) expect(statSync(path).mode & 0o777).toBe(0o600);
+  checkWith('fileModes', () => expect(statSync(path).mode & 0o777).toBe(0o600));
 });

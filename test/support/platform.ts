@@ -19,8 +19,13 @@ const features = {
 /** Something that not every operating system has. */
 export type Feature = keyof typeof features;
 
-/** Guards a single assertion of a test that runs everywhere. */
+/** Whether this system has the feature. */
 export const platformHas = (feature: Feature): boolean => features[feature].isPresent;
+
+/** Runs some assertions of a test only where the feature is present. The rest of the test runs everywhere. */
+export function checkWith<Result>(feature: Feature, check: () => Result): Result | undefined {
+  return platformHas(feature) ? check() : undefined;
+}
 
 /** Skips the running test, with the reason, if the feature is missing. Not for concurrent tests. */
 export function skipWithout(feature: Feature): void {

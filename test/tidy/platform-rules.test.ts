@@ -23,7 +23,7 @@ test.each([
   expect(findLines(wrapInTest(guard) + wrapInTest(use))).toEqual([5]);
 
   expect(findLines(wrapInTest(guard, use))).toEqual([]);
-  expect(findLines(wrapInTest(`if (platformHas('${feature}')) ${use}`))).toEqual([]);
+  expect(findLines(wrapInTest(`checkWith('${feature}', () => { ${use} });`))).toEqual([]);
   expect(findLines(wrapInTest(use), 'test/a.long.test.ts')).toEqual([]);
 });
 

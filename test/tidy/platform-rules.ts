@@ -30,7 +30,7 @@ const exceptions = [
   'end-to-end/accidents/machines',
 ];
 
-/** A use is guarded if a function around it calls `skipWithout` or `platformHas` with its feature, or with `linux`. */
+/** A use is guarded if a function around it has already asked for its feature, or for `linux`. */
 export function checkPlatform({ path: file, text, calls, functions }: ParsedSource): Finding[] {
   if (!file.startsWith('test/') || file.endsWith('.long.test.ts')) return [];
   if (exceptions.some((start) => file.startsWith(`test/${start}`))) return [];
@@ -38,7 +38,8 @@ export function checkPlatform({ path: file, text, calls, functions }: ParsedSour
   return Object.entries(uses).flatMap(([feature, pattern]) => {
     if (!pattern.test(text)) return [];
     const guards = calls.filter(
-      ({ name, args }) => /^(?:skipWithout|platformHas)$/u.test(name) && [`'${feature}'`, "'linux'"].includes(args[0]!),
+      ({ name, args }) =>
+        /^(?:skipWithout|checkWith|platformHas)$/u.test(name) && [`'${feature}'`, "'linux'"].includes(args[0]!),
     );
     const isGuarded = (line: number): boolean =>
       functions.some(
@@ -48,7 +49,7 @@ export function checkPlatform({ path: file, text, calls, functions }: ParsedSour
       );
 
     const what = `a use of ${feature}, which not every system has`;
-    const instead = `first call skipWithout('${feature}') or platformHas('${feature}') of test/support/platform.ts`;
+    const instead = `first call skipWithout('${feature}') or checkWith('${feature}') of test/support/platform.ts`;
     return text.split('\n').flatMap((code, index) => {
       const isUse = pattern.test(code) && !/^\s*(?:\/\/|\/?\*)/u.test(code);
       return isUse && !isGuarded(index + 1) ? [{ file, line: index + 1, what, instead }] : [];

@@ -22,7 +22,7 @@ import { DeployedChain } from '../../apps/chain/cli/deployed-chain.ts';
 import { writeLiveNetwork, writeParcelNetwork } from '../../support/live-network-folder.ts';
 import { lowerLimit } from '../../support/lower-limit.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
-import { platformHas } from '../../support/platform.ts';
+import { checkWith } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
@@ -70,9 +70,9 @@ it('a backup is private and holds no person, and a restored member has its key a
   const files = globSync('**', { cwd: backup })
     .map((name) => join(backup, name))
     .filter((path) => statSync(path).isFile());
-  if (platformHas('fileModes')) {
+  checkWith('fileModes', () => {
     expect(new Set(files.map((path) => statSync(path).mode & 0o777))).toEqual(new Set([0o600]));
-  }
+  });
   expect(files.filter((path) => readFileSync(path, 'latin1').includes('a planted key'))).toEqual([]);
   const [first] = nodesOfBackup(backup);
   expect(describeBackup(backup, first!.takenAtMs + 5)).toMatchObject({ kind: 'valid', ageMs: 5, isPrivate: true });
@@ -89,13 +89,13 @@ it('a backup is private and holds no person, and a restored member has its key a
   opened.close();
   expect(opened.lives).toBeGreaterThan(first!.lives);
 
-  if (platformHas('fileModes')) {
+  await checkWith('fileModes', async () => {
     chmodSync(backup, 0o755);
     expect(await run('backup', '--verify', 'monday')).toMatchObject({
       exitCode: 0,
       stderr: expect.stringContaining('chmod 700'),
     });
-  }
+  });
 });
 
 it('an encrypted backup shows no content, and is restored only with its passphrase', async () => {

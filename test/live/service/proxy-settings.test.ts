@@ -9,7 +9,7 @@ import { nodeIdsOf, rosterText } from '../../../src/live/service/roster.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { problemText } from '../../../src/scenario/problems.ts';
 import { secretOf } from '../../support/live-nodes.ts';
-import { platformHas } from '../../support/platform.ts';
+import { checkWith } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const [proxy, secret, onion] = [
@@ -47,10 +47,10 @@ it('reads credentials from a private file', async () => {
   expect(await load({ proxyFile })).toContain('does not exist');
   writeFileSync(proxyFile, `${secret}\n`, { mode: 0o600 });
   expect(await load({ proxyFile })).toMatchObject({ proxy: { url: proxy, credentials: expect.any(Function) } });
-  if (platformHas('fileModes')) {
+  await checkWith('fileModes', async () => {
     chmodSync(proxyFile, 0o644);
     expect(await load({ proxyFile })).toContain('chmod 600');
-  }
+  });
 });
 
 it.each([

@@ -7,7 +7,7 @@ import { makeKeyFiles } from '../../../src/live/service/key-files.ts';
 import { nodeIdsOf, readRoster, rosterText } from '../../../src/live/service/roster.ts';
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { problemText } from '../../../src/scenario/problems.ts';
-import { platformHas } from '../../support/platform.ts';
+import { checkWith } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const nodes = { worker: [0, 1, 3], bootstrap: [0] };
@@ -33,7 +33,7 @@ describe('key files', () => {
     ]);
     for (const [id, publicKey] of publicKeys) {
       const file = join(folder, `${id}.pem`);
-      if (platformHas('fileModes')) expect(statSync(file).mode & 0o777).toBe(0o600);
+      checkWith('fileModes', () => expect(statSync(file).mode & 0o777).toBe(0o600));
       const bytes = new Uint8Array([1, 2, 3]);
       expect(ed25519Node.verify(sign(null, bytes, createPrivateKey(readFileSync(file))), bytes, publicKey)).toBe(true);
     }

@@ -14,7 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { platformHas } from '../../support/platform.ts';
+import { checkWith } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
@@ -101,22 +101,22 @@ test('entries that are damaged, or that others could write, are made again', () 
   expect(entries()).toHaveLength(2);
   for (const path of entries()) writeFileSync(path, readFileSync(path).fill(0x20, 100, 160));
   expect(run()).toBe('1');
-  if (platformHas('fileModes')) {
+  checkWith('fileModes', () => {
     for (const path of entries()) chmodSync(path, 0o666);
     expect(run()).toBe('1');
     expect(entries().map((path) => statSync(path).mode & 0o777)).toEqual([0o600, 0o600]);
-  }
+  });
 });
 
 test('runs without a store where its folder cannot be made, or is open to others', () => {
   const { folder, cache, run, entries } = installation(oneValue);
   expect(run({ NODE_COMPILE_CACHE: join(folder, 'user.js') })).toBe('1');
-  if (platformHas('fileModes')) {
+  checkWith('fileModes', () => {
     const open = join(cache, `orrery-code-${process.geteuid!()}`);
     mkdirSync(open);
     chmodSync(open, 0o777);
     expect([run(), entries()]).toEqual(['1', []]);
-  }
+  });
 });
 
 test('a new installation removes the entries of one that is gone', () => {

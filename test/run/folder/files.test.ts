@@ -12,7 +12,7 @@ import { FileSource } from '../../../src/run/folder/trace-files.ts';
 import type { JournalEntry } from '../../../src/run/recorder.ts';
 import { anyValue } from '../../support/json-values.ts';
 import { observed } from '../../support/observations.ts';
-import { platformHas } from '../../support/platform.ts';
+import { checkWith } from '../../support/platform.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const refused = (words: string) =>
@@ -113,7 +113,7 @@ describe('a journal', () => {
         '{"model":{"$bytes":"00ab"},"rate":{"$number":"NaN"},"text":"line\\nbreak ü"}}}',
       '',
     ]);
-    if (platformHas('fileModes')) expect(statSync(path).mode & 0o777).toBe(0o600);
+    checkWith('fileModes', () => expect(statSync(path).mode & 0o777).toBe(0o600));
   });
 
   it('reads back as what was given, across the reader’s buffers', () => {

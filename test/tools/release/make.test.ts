@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { platformHas } from '../../support/platform.ts';
+import { checkWith } from '../../support/platform.ts';
 import { hasSshKeygen, makeSshKey, writeFiles } from '../../support/signed-release.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
@@ -25,9 +25,9 @@ test.skipIf(!hasSshKeygen)(
 
     expect(release('key')).toMatchObject(refused('move it out of the checkout'));
     expect(release('../key')).toMatchObject(refused('commit these changes first:\nA  edited.ts'));
-    if (platformHas('fileModes')) {
+    checkWith('fileModes', () => {
       chmodSync(join(folder, 'key'), 0o640);
       expect(release('../key')).toMatchObject(refused('chmod 600'));
-    }
+    });
   },
 );

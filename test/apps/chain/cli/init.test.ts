@@ -3,7 +3,7 @@ import { chmodSync, existsSync, globSync, readFileSync, statSync, writeFileSync 
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { platformHas } from '../../../support/platform.ts';
+import { checkWith } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { command, readJson } from './served-ledger.ts';
 
@@ -27,9 +27,9 @@ it('makes private secrets once, shows none, and never replaces a chain', async (
     'validator-00',
     'validator-01',
   ]);
-  if (platformHas('fileModes')) {
+  checkWith('fileModes', () => {
     for (const name of Object.keys(before)) expect(statSync(file(name)).mode & 0o777, name).toBe(0o600);
-  }
+  });
   const { secret } = readJson(file('wallets/alice.wallet'));
   const scenario = readFileSync(file('chain.yaml'), 'utf8');
   expect(made.out + made.words + scenario).not.toContain(secret);
@@ -91,10 +91,10 @@ it('a wallet that is damaged or open to others is refused without being quoted',
     expect([exitCode, (words + out).includes(secret.slice(0, 8))]).toEqual([2, false]);
   }
   writeFileSync(path, text);
-  if (platformHas('fileModes')) {
+  await checkWith('fileModes', async () => {
     chmodSync(path, 0o644);
     expect((await chain('key', 'show', 'carol')).words).toContain('chmod 600');
-  }
+  });
 });
 
 it('every target of deploy gives validators a token and a control server', async () => {
@@ -109,7 +109,7 @@ it('every target of deploy gives validators a token and a control server', async
     control: '127.0.0.1:5004',
     tokenFile: '../control.token',
   });
-  if (platformHas('fileModes')) expect(statSync(file('b.example.org/control.token')).mode & 0o777).toBe(0o600);
+  checkWith('fileModes', () => expect(statSync(file('b.example.org/control.token')).mode & 0o777).toBe(0o600));
   expect((await chain('start')).words).toContain('several machines');
   expect(await deploy('compose')).toBe(0);
   expect(yamlOf('compose.yaml')).toMatchObject({ services: { 'validator-03': { ports: ['127.0.0.1:7073:7070'] } } });

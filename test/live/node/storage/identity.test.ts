@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ed25519Pure } from '../../../../src/crypto/ed25519.ts';
 import { identityFileName, openIdentity } from '../../../../src/live/node/storage/identity.ts';
-import { platformHas, skipWithout } from '../../../support/platform.ts';
+import { checkWith, skipWithout } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const secret = new Uint8Array(32).fill(7);
@@ -31,7 +31,7 @@ describe('the key of a node', () => {
     const made = openIdentity(folder, {}, false);
     expect(made).toHaveLength(32);
     expect(readdirSync(folder)).toEqual([identityFileName]);
-    if (platformHas('fileModes')) expect(statSync(join(folder, identityFileName)).mode & 0o777).toBe(0o600);
+    checkWith('fileModes', () => expect(statSync(join(folder, identityFileName)).mode & 0o777).toBe(0o600));
     expect(readFileSync(join(folder, identityFileName), 'utf8')).toMatch(/^-----BEGIN PRIVATE KEY-----\n/u);
     expect(openIdentity(folder, {}, true)).toEqual(made);
     expect(openIdentity(temporaryFolder(), {}, false)).not.toEqual(made);

@@ -11,7 +11,7 @@ import { frameHeadBytes, journalHead } from '../../../../src/live/node/storage/j
 import { readJournal, type JournalEnd } from '../../../../src/live/node/storage/journal-reader.ts';
 import { FileJournalWriter } from '../../../../src/live/node/storage/journal-writer.ts';
 import { lowerLimit } from '../../../support/lower-limit.ts';
-import { platformHas } from '../../../support/platform.ts';
+import { checkWith } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const newPath = () => join(temporaryFolder(), '0.journal');
@@ -56,7 +56,7 @@ describe('a journal', () => {
     const path = newPath();
     write(path, someEntries);
     expect(read(path)).toEqual({ entries: someEntries, end: { entries: 6, bytes: statSync(path).size, torn: '' } });
-    if (platformHas('fileModes')) expect(statSync(path).mode & 0o777).toBe(0o600);
+    checkWith('fileModes', () => expect(statSync(path).mode & 0o777).toBe(0o600));
     expect(() => write(path, [])).toThrow(refusal('something of that name exists already'));
   });
 

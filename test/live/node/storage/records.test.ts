@@ -9,7 +9,7 @@ import { limits } from '../../../../src/kernel/limits.ts';
 import { SqliteRecords } from '../../../../src/live/node/storage/records.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { lowerLimit } from '../../../support/lower-limit.ts';
-import { platformHas } from '../../../support/platform.ts';
+import { checkWith } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const blobs = new BlobStore(sha256Node);
@@ -53,7 +53,7 @@ describe('the records of a node', () => {
   it('come back as they were saved, with the blobs that they name', async () => {
     const path = newPath();
     const records = open(path);
-    if (platformHas('fileModes')) expect(statSync(path).mode & 0o777).toBe(0o600);
+    checkWith('fileModes', () => expect(statSync(path).mode & 0o777).toBe(0o600));
     const [first, second] = [blobOf(1), blobOf(2)];
     await records.save('term', { term: 4, vote: 'aggregator-01' }, readBlob);
     await records.save('model', { model: first, others: [second, first] }, readBlob);

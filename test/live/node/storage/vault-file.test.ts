@@ -8,7 +8,7 @@ import { BlobStore } from '../../../../src/kernel/blobs.ts';
 import { openLiveVault } from '../../../../src/live/node/host/node-vault.ts';
 import { readVaultFile } from '../../../../src/live/node/storage/vault-file.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
-import { platformHas } from '../../../support/platform.ts';
+import { checkWith } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { lease, planted, speaker } from '../../../support/whispers.ts';
 
@@ -23,15 +23,15 @@ function written() {
 
 test('only its owner can read it, and a forgotten entry is in no file', () => {
   const { folder, vault, path } = written();
-  if (platformHas('fileModes')) expect(statSync(path).mode & 0o777).toBe(0o600);
+  checkWith('fileModes', () => expect(statSync(path).mode & 0o777).toBe(0o600));
   expect(readFileSync(path).includes(Buffer.from(planted.key))).toBe(true);
   vault.run(command(0, forgetEntries.call({ handles: ['key'] })));
   expect(readdirSync(folder)).toEqual(['vault']);
   expect(readFileSync(path, 'hex')).toMatch(/^6f72727661756c7401000000.{8}818267636f756e7465721903e8$/u);
-  if (platformHas('fileModes')) {
+  checkWith('fileModes', () => {
     chmodSync(path, 0o640);
     expect(() => readVaultFile(folder)).toThrow(`run chmod 600 ${path}`);
-  }
+  });
 });
 
 test('a write that was cut short is removed, and one that fails changes nothing', () => {

@@ -1,7 +1,7 @@
 /** `orrery privacy access`. */
 import { statSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { platformHas } from '../../../../support/platform.ts';
+import { checkWith } from '../../../../support/platform.ts';
 import { PrivateProject } from '../../../../support/private-project.ts';
 
 const access = 'privacy access ada clinic.yaml nodes/worker-00';
@@ -30,7 +30,7 @@ test('a person gets their rows as they were enrolled, without unused columns or 
     { age: 31, pulse: 70, height: 1.7, site: 'north', label: 'low' },
     { age: 0, pulse: -72.25, height: 1.615, site: 'west', label: 'high' },
   ]);
-  if (platformHas('fileModes')) expect(statSync(project.path('ada.json')).mode & 0o777).toBe(0o600);
+  checkWith('fileModes', () => expect(statSync(project.path('ada.json')).mode & 0o777).toBe(0o600));
   expect(await project.refusal(`${access} --out ada.json`)).toContain('ada.json');
   expect(await project.refusal(access.replace('ada', 'Ada'))).toContain('holds nothing about Ada');
 });

@@ -3,7 +3,7 @@ import { chmodSync, cpSync, readdirSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
 import { SqliteRecords } from '../../../../../src/live/node/storage/records.ts';
 import { SaveFailed } from '../../../../../src/live/node/storage/save-failed.ts';
-import { platformHas } from '../../../../support/platform.ts';
+import { checkWith } from '../../../../support/platform.ts';
 import { clinic, privacy, PrivateProject, publicTable } from '../../../../support/private-project.ts';
 
 const worker = 'nodes/worker-00';
@@ -36,11 +36,11 @@ test('a vault is encrypted, gets another key and is decrypted, and a wrong key c
   expect(project.read(`${worker}/vault`)).not.toContain('personal/');
   project.write('key', '\uFEFFthe second passphrase\r\n');
   vi.stubEnv('ORRERY_NEW_VAULT_KEY_FILE', project.path('key'));
-  if (platformHas('fileModes')) {
+  await checkWith('fileModes', async () => {
     chmodSync(project.path('key'), 0o644);
     expect(await project.refusal(encrypt)).toContain('chmod 600');
-    chmodSync(project.path('key'), 0o440);
-  }
+  });
+  chmodSync(project.path('key'), 0o440);
   await project.output(encrypt);
   expect(await project.refusal(enrol)).toContain('does not open with ORRERY_VAULT_PASSPHRASE');
   vi.stubEnv('ORRERY_VAULT_PASSPHRASE', '');

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { loadEnd } from '../../../../../src/apps/tunnels/configuration.ts';
 import { orreryHere } from '../../../../support/orrery-here.ts';
-import { platformHas } from '../../../../support/platform.ts';
+import { checkWith } from '../../../../support/platform.ts';
 import { temporaryFolder } from '../../../../support/temporary-folder.ts';
 
 async function initialised(...flags: string[]) {
@@ -28,12 +28,12 @@ const refused = (words: RegExp) => ({ exitCode: 2, stderr: expect.stringMatching
 
 it('makes folders that only their owner can read, and never replaces them', async () => {
   const { tunnel, at } = await initialised();
-  if (platformHas('fileModes')) {
+  checkWith('fileModes', () => {
     const modes = ['server', 'client'].flatMap((end) =>
       readdirSync(at(end)).map((file) => statSync(at(join(end, file))).mode & 0o777),
     );
     expect(modes).toEqual(Array.from({ length: 10 }, () => 0o600));
-  }
+  });
   expect((await loadEnd(at('server'), 'server')).routes.map(({ address }) => address)).toEqual([
     'websocket://127.0.0.1:8443/feed',
     'h2://127.0.0.1:8444/feed',
@@ -114,8 +114,8 @@ it('says what keeps an end from starting', async () => {
   expect(await tunnel('serve')).toMatchObject(refused(/certificate.key: does not hold the private key/u));
   writeFileSync(at('client/client.key'), 'planted secret');
   expect(await tunnel('connect')).toMatchObject(refused(/^(?!.*planted).*client.key: holds no key/u));
-  if (platformHas('fileModes')) {
+  await checkWith('fileModes', async () => {
     chmodSync(at('client/client.key'), 0o644);
     expect(await tunnel('connect')).toMatchObject(refused(/chmod 600/u));
-  }
+  });
 });

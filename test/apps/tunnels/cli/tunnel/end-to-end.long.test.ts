@@ -132,7 +132,7 @@ it('goes on beside a captive portal, forged tickets and an unlisted client, and 
   for (const at of [port, endpointOf(late.first.listen)!.port]) {
     expect(await text(await ask(at))).toBe('from the target');
   }
-  expect(client.first).toMatchObject({ orrery: version() });
+  expect(await client.until(() => true)).toMatchObject({ orrery: version() });
   expect((await orreryHere(['tunnel', 'status', 'client'], { folder })).stdout).toMatch(
     /^ {2}h2 +h2:\S+ +(?:active|silent) /mu,
   );
