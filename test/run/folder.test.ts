@@ -29,6 +29,7 @@ import { defaultRunPath, latestPath } from '../../src/run/folder/place.ts';
 import { parseVerdictFile, type VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { manyInputs, smallHeader } from '../support/memory-trace.ts';
 import { observed } from '../support/observations.ts';
+import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const measures = [{ name: 'accuracy', kind: 'evaluated', field: 'accuracy', roundField: 'round' }];
@@ -154,6 +155,7 @@ describe('a run folder', () => {
   });
 
   it('keeps records as private as the journal', () => {
+    skipWithout('fileModes');
     const path = join(temporaryFolder(), 'run');
     writeRun(path, { records: 3 });
     for (const name of ['trace', 'observations', 'journal.jsonl']) {
@@ -217,6 +219,7 @@ describe('a folder that cannot be written', () => {
   it.skipIf(process.getuid?.() === 0)(
     'is refused without permission, and leaves nothing (needs a user other than root)',
     () => {
+      skipWithout('fileModes');
       const root = temporaryFolder();
       mkdirSync(join(root, 'closed'));
       chmodSync(join(root, 'closed'), 0o555);
@@ -267,6 +270,7 @@ describe('a folder that cannot be written', () => {
   it.skipIf(process.getuid?.() === 0)(
     'costs no run that has ended: the next command puts it there (needs a user other than root)',
     () => {
+      skipWithout('fileModes');
       const root = temporaryFolder();
       const path = join(root, 'run');
       const folder = new RunFolder({ path, measures });
