@@ -8,6 +8,7 @@ import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkS
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { skipWithout } from './support/platform.ts';
 import { repositoryRoot } from './tidy/sources.ts';
 
 let folder = '';
@@ -58,6 +59,7 @@ function runWith(
   programs: Readonly<Record<string, string>> = needed,
   ...flags: string[]
 ) {
+  skipWithout('shell');
   const cases = Object.entries({
     start: ['verdict=pass', 0],
     'test -- --all': ['50 passed, 0 failed', 0],

@@ -17,7 +17,7 @@ const scripts = [
   'tools/reference/threat-table.ts',
   ...globSync(['test/tiers/!(*.test).ts', 'src/platform/code-cache/*'], { cwd: repositoryRoot }),
 ];
-const settings = ['vitest.config.ts', 'tsconfig.json', 'tsconfig.source.json', '.oxlintrc.json', '.oxfmtrc.json'];
+const settings = ['vitest.config.ts', 'tsconfig.json', '.oxlintrc.json', '.oxfmtrc.json'];
 let folder = '';
 
 beforeEach(() => {

@@ -1,6 +1,6 @@
 /**
- * `npm test`: type check, format, lint and tests. docs/project/contributing.md#tests has the arguments; those it lacks
- * go to vitest.
+ * `npm test`: format, lint and tests, and in CI the type check. docs/project/contributing.md#tests has the arguments;
+ * those it lacks go to vitest.
  *
  * Every step runs even when another fails, so that one run tells everything. What passes is quiet. The last line is
  * always `N passed, N failed`: the tests as the runner counted them, and one failure more for each other step that
@@ -60,7 +60,7 @@ function fail(subject: string, reason: string): void {
   add(failureOf(subject, `${subject}: ${reason}`));
 }
 
-async function runPlan({ types, lints, files, covered = [], choice }: Plan): Promise<void> {
+async function runPlan({ checksTypes, lints, files, covered = [], choice }: Plan): Promise<void> {
   if (choice !== undefined) sayChoice(choice);
   // Coverage needs all of its files in one run.
   const kept = new Set([...files, ...(complete.has('coverage') ? covered : [])].filter((file) => complete.has(file)));
@@ -70,7 +70,7 @@ async function runPlan({ types, lints, files, covered = [], choice }: Plan): Pro
 
   // Each further thread of the compiler would repeat much of the work, and the tests use the other cores.
   const checks = [
-    types && runCheck('type check', ['node_modules/typescript/bin/tsc', '-p', types, '--singleThreaded']),
+    checksTypes && runCheck('type check', ['node_modules/typescript/bin/tsc', '-p', '.', '--singleThreaded']),
     lints && runCheck('format (npm run format)', ['node_modules/oxfmt/bin/oxfmt', '--check']),
     lints && runCheck('lint', ['node_modules/oxlint/bin/oxlint', '--deny-warnings']),
   ];

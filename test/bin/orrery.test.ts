@@ -11,6 +11,7 @@ import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, rmSync, symlinkSy
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { skipWithout } from '../support/platform.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const commandLine = `
@@ -99,6 +100,8 @@ describe('under a Node that is new enough', () => {
 });
 
 describe('under an older Node', () => {
+  beforeEach(() => skipWithout('signals'));
+
   test('the same command runs under the bundled one, also when that is hoisted', ({ skip }) => {
     skip(oldNode === undefined, noOldNode);
     const launcher = layOut(join(folder, 'node_modules', 'orrery'), true);

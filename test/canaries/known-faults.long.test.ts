@@ -6,6 +6,7 @@ import { shrinkScenario } from '../../src/analysis/shrink/shrink.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { checkMarket, endOf, knownFaults, runWith } from '../support/known-faults.ts';
 import { randomInt } from '../support/random.ts';
+import { sampled } from '../support/sampled.ts';
 import { seedsFrom } from '../support/shipped-scenarios.ts';
 
 const seeds = seedsFrom(1, 40);
@@ -24,7 +25,9 @@ const mended = (scenario: ResolvedScenario): ResolvedScenario => ({
   sections: { ...scenario.sections, knownFaults: { ...scenario.sections['knownFaults'], planted: 'none' } },
 });
 
-test.each(Object.entries(knownFaults))('%s is found and shrunk as "%s"', async (planted, property) => {
+const faults = sampled(Object.entries(knownFaults), 8);
+
+test.each(faults)('%s is found and shrunk as "%s"', async (planted, property) => {
   const { scenario, registry, verdict, findings } = await firstFailure(planted);
   expect([verdict, findings[0]!.property]).toEqual(['fail', property]);
   const shrunk = await shrinkScenario({

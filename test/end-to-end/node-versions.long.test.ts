@@ -21,11 +21,9 @@ function otherNode(): string {
 }
 
 test('every protocol takes the same steps, and those that are pinned (npm run pin -- "REASON" pins others)', async () => {
-  const linesUnder = async (node: string) => (await promisify(execFile)(node, [program], { encoding: 'utf8' })).stdout;
-  const [ours, theirs] = await Promise.all([linesUnder(process.execPath), linesUnder(otherNode())]);
-  expect(ours).toMatch(/^(?:\S+ [0-9a-f]{64} \S+ \d+\n)+$/u);
-  expect(theirs).toBe(ours);
-  expect(ours.trim().split('\n').sort()).toEqual([...pinnedLines().values()].map(({ line }) => line).sort());
+  // test/scenarios.test.ts compares Node 24 with the same pins.
+  const { stdout } = await promisify(execFile)(otherNode(), [program], { encoding: 'utf8' });
+  expect(stdout.trim().split('\n').sort()).toEqual([...pinnedLines().values()].map(({ line }) => line).sort());
 });
 
 /** Real training is shortened: two rounds go through every kernel, and a fault moves into them. */

@@ -29,7 +29,6 @@ const rows = Array.from({ length: 2_000 }, (_, index) => {
 const files = {
   'package.json': '{}',
   'pumps.csv': ['heat,load,state', ...rows].join('\n'),
-  'new.csv': 'heat,load\n3,5\n38,50\n',
   'pumps.yaml': readFileSync(join(repositoryRoot, 'scenarios/kill-five-workers.yaml'), 'utf8'),
 };
 
@@ -55,5 +54,7 @@ test.for(sampled(machines, 2))('Node $node with $manager', (machine) => {
 
   const table = '--set training.dataset=csv:pumps.csv --set training.label=state';
   expect(shell(`${launcher} run pumps.yaml ${table}`)).toContain('verdict=pass');
-  expect(shell(`${launcher} predict runs/latest/model.safetensors new.csv`)).toMatch(/runs.*\n.*fails/u);
+  const verdict = JSON.parse(shell('cat runs/latest/verdict.json'));
+  expect(verdict).toMatchObject({ orrery: version(), rounds: 20 });
+  expect(verdict.accuracy).toBeGreaterThan(0.9);
 });

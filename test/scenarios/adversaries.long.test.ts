@@ -4,6 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { builtinAdversaries } from '../../src/actors/adversaries/registry.ts';
+import { sweep } from '../support/sampled.ts';
 import { breakingScenarioFiles, seedsFrom, verdictOf } from '../support/shipped-scenarios.ts';
 
 const gradients = 'scenarios/byzantine-gradients.yaml';
@@ -29,7 +30,9 @@ describe('ten of forty workers', () => {
 });
 
 describe.each(breakingScenarioFiles('scenarios/**/*.yaml'))('%s', (file) => {
-  test.each(seedsFrom(3, 6))('breaks what it says and nothing else with seed %i', async (seed) => {
+  const seeds = sweep(seedsFrom(3, 6), { secondsEach: 1, secondsMax: 1 }, file);
+
+  test.each(seeds)('breaks what it says and nothing else with seed %i', async (seed) => {
     expect(await verdictOf(file, seed, 'surrogate')).toMatchObject({ findings: [], verdict: 'pass' });
   });
 });

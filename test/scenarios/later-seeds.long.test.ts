@@ -1,14 +1,13 @@
 /**
  * The later nineteen of the twenty seeds over which every scenario that ships keeps its promises; see
- * test/scenarios.test.ts. Each run of the tests takes a sample of them, and a smaller one for a scenario of many
- * events.
+ * test/scenarios.test.ts. Each scenario has the same budget, so one of many events runs fewer of them.
  */
 import { describe, expect, test } from 'vitest';
 import { pinnedLines } from '../support/pinned-traces.ts';
-import { sampled } from '../support/sampled.ts';
+import { sweep } from '../support/sampled.ts';
 import { faithfulScenarioFiles, seedsFrom, verdictOf } from '../support/shipped-scenarios.ts';
 
-const manyEvents = 5_000;
+const eventsPerSecond = 5_000;
 const pins = pinnedLines();
 
 /** Seeds whose drawn faults leave a part of their scenario unexercised. */
@@ -22,7 +21,7 @@ const unjudgedSeeds: Readonly<Record<string, number>> = {
 function seedsOf(file: string): readonly number[] {
   const events = Number(pins.get(file)?.line.split(' ').at(-1) ?? 0);
   const seeds = seedsFrom(2, 20).filter((seed) => seed !== unjudgedSeeds[file]);
-  return sampled(seeds, events < manyEvents ? 9 : 3, file);
+  return sweep(seeds, { secondsEach: 0.1 + events / eventsPerSecond, secondsMax: 1.5 }, file);
 }
 
 describe.each(faithfulScenarioFiles('scenarios/**/*.yaml', 'examples/lease/*.yaml'))('%s', (file) => {

@@ -3,8 +3,7 @@ import { chooseLongFiles, type History, type LongChoice } from './long-files.ts'
 import { isCovering, isLong, isRotating, partsOf, tierOf, type Costs } from './tiers.ts';
 
 export interface Plan {
-  /** The project that the type checker reads, if it runs. */
-  readonly types?: string;
+  readonly checksTypes?: boolean;
   readonly lints?: boolean;
   readonly files: readonly string[];
   /** Files that run apart, with coverage, which makes them half as slow again. */
@@ -40,7 +39,7 @@ export function planOf({ tier, part, filters }: Request, suite: Suite): Plan | s
   if (tier === '--all') return planOfPart(part ?? '1/1', suite);
   if (tier === '--long') return { files: files.filter(isLong) };
   if (tier === '--ci') return planOfCi(suite);
-  return { types: 'tsconfig.source.json', lints: true, files: files.filter((file) => tierOf(file, costs) === 'quick') };
+  return { lints: true, files: files.filter((file) => tierOf(file, costs) === 'quick') };
 }
 
 /** What `.ci/run` adds to `npm test`. */
@@ -48,7 +47,7 @@ function planOfCi({ files, costs, history }: Suite): Plan {
   const always = files.filter((file) => tierOf(file, costs) !== 'quick' && !isRotating(file) && !isCovering(file));
   const choice = chooseLongFiles(files.filter(isRotating), costs, history);
   return {
-    types: 'tsconfig.json',
+    checksTypes: true,
     files: [...always, ...choice.near, ...choice.inTurn],
     covered: files.filter(isCovering),
     choice,
@@ -80,7 +79,5 @@ function planOfPart(part: string, { files, costs }: Suite): Plan | string {
     count,
     costs,
   )[index - 1]!;
-  return index > 1
-    ? { files: own }
-    : { types: 'tsconfig.json', lints: true, files: own, covered: files.filter(isCovering) };
+  return index > 1 ? { files: own } : { checksTypes: true, lints: true, files: own, covered: files.filter(isCovering) };
 }

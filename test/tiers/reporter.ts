@@ -24,6 +24,7 @@ function failureLine(place: string, message: string): string {
 
 /** The note of `skip(…)`, or the words `(needs …)` in the title of a test or suite with `skipIf`. */
 function skipReasonOf(test: TestCase): string {
+  if (test.project.globalConfig.testNamePattern !== undefined) return 'left out by -t, or for a reason of their own';
   const result = test.result();
   const note = result.state === 'skipped' ? result.note : undefined;
   return note ?? /\((needs [^)]+)\)/u.exec(test.fullName)?.[1] ?? `left out of ${test.module.relativeModuleId}`;

@@ -24,6 +24,9 @@ const alwaysQuick = [
   'test/tools/release/licences.test.ts',
 ];
 
+/** Creating its database takes a tenth of the time of all quick files. */
+const slowStopOfTour = 'test/end-to-end/tour/queue.test.ts';
+
 /** Long files that every `.ci/run` has. */
 const alwaysInCi = [
   'test/end-to-end/journeys/',
@@ -70,6 +73,7 @@ export function sumSeconds(files: readonly string[], costs: Costs): number {
 
 export function tierOf(file: string, costs: Costs): Tier {
   if (isLong(file)) return 'long';
+  if (file === slowStopOfTour) return 'slow';
   return secondsOf(file, costs) <= quickSecondsMax || isAmong(alwaysQuick, file) ? 'quick' : 'slow';
 }
 

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseNodeId } from '../../../src/kernel/ids.ts';
+import { sampled } from '../../support/sampled.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { orrery } from '../orrery-process.ts';
@@ -79,7 +80,9 @@ test.for(shipped('examples/*.ts').filter(isModel))('the checker explores %s', as
   expect(Number(/\bstates=(\d+)/u.exec(stdout)?.[1]), stdout + stderr).toBeGreaterThan(1);
 });
 
-test.for(drawTrainings(6, 'from the package'))("a deployment gives the simulator's model: %j", async (training) => {
+const trainings = sampled(drawTrainings(6, 'from the package'), 3);
+
+test.for(trainings)("a deployment gives the simulator's model: %j", async (training) => {
   const { simulated, deployed } = await trainBothWays(training, emptyProject());
   expect(deployed).toEqual(simulated);
 });

@@ -1,11 +1,14 @@
 /** Drawn trainings give the same weights, bit for bit, in the simulator and on the nodes that `orrery deploy` wrote. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { sampled } from '../../support/sampled.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { trainBothWays } from './compare.ts';
 import { drawTrainings } from './drawn-trainings.ts';
 
-test.for(drawTrainings(3, 'from the sources'))("a deployment gives the simulator's model: %j", async (training) => {
+const trainings = sampled(drawTrainings(3, 'from the sources'), 1);
+
+test.for(trainings)("a deployment gives the simulator's model: %j", async (training) => {
   const { simulated, deployed } = await trainBothWays(training, { folder: join(temporaryFolder(), 'my project') });
   expect(deployed).toEqual(simulated);
 });

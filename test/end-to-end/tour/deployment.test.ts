@@ -1,8 +1,9 @@
 /** The verbs of an operator, on live nodes: a validator, a layer server and its paying client. */
 import { rmSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { copyStorage } from '../../../src/live/node/storage/node-copy.ts';
 import { patiently } from '../../support/patience.ts';
+import { skipWithout } from '../../support/platform.ts';
 import { freeRange } from '../../support/ports.ts';
 import { beginStop, type Shell } from './stop.ts';
 
@@ -60,6 +61,8 @@ async function loseAndRestoreValidator(shell: Shell): Promise<void> {
   expect(shell.read(`${data}/identity.pem`)).toBe(key);
   expect(storedBlocks()).toEqual(blocks);
 }
+
+beforeEach(() => skipWithout('signals'));
 
 test('chain, deploy, node, status, ready, serve, receipts, backup, restore: a network sells a text', async () => {
   const shell = beginStop();
