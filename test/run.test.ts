@@ -118,8 +118,9 @@ function commitAll(): void {
     ['init', '-q'],
     ['add', '--all'],
     [...author, 'commit', '-qm', 'Change'],
-  ])
+  ]) {
     execFileSync('git', words, { cwd: folder });
+  }
 }
 
 /** Writes long files that note each of their runs, and fail while a file named after them exists. */

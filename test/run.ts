@@ -65,8 +65,9 @@ async function runPlan({ checksTypes, lints, files, covered = [], choice }: Plan
   // Coverage needs all of its files in one run.
   const kept = new Set([...files, ...(complete.has('coverage') ? covered : [])].filter((file) => complete.has(file)));
   for (const file of kept) results.push(...complete.get(file)!);
-  if (kept.size > 0)
+  if (kept.size > 0) {
     say(`${kept.size} files passed in earlier attempts. To run them again, remove ${attempts!.folder}`);
+  }
 
   // Each further thread of the compiler would repeat much of the work, and the tests use the other cores.
   const checks = [
@@ -139,8 +140,9 @@ async function runTests(files: readonly string[], options: readonly string[]): P
   rmSync(folder, { recursive: true });
 
   const missing = files.filter((file) => !sent.some(({ subject }) => subject === file));
-  if (missing.length > 0)
+  if (missing.length > 0) {
     fail('tests', `the runner ended without the results of ${missing.length} files, such as ${missing[0]}`);
+  }
   // The runner's exit code also covers what is not a test: the coverage threshold, above all.
   else if (code !== 0 && !hasFailures(sent)) fail('coverage, or the runner itself', 'the reason is above');
   return code === 0 && missing.length === 0;

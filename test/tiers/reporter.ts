@@ -121,8 +121,9 @@ export class CountingReporter extends MinimalReporter {
     if (module.errors().length > 0) return [];
     const tests = Array.from(module.children.allTests(), (test) => ({ name: test.name, state: test.result().state }));
     const found = unconfirmed(this.#threats, new Map([[module.relativeModuleId, tests]]));
-    for (const { isAbsent, words } of found)
+    for (const { isAbsent, words } of found) {
       if (!isAbsent) this.#skippedThreats.add(/^threat (\S+):/u.exec(words)![1]!);
+    }
     return found.filter(({ isAbsent }) => isAbsent).map(({ words }) => words);
   }
 }
