@@ -2,7 +2,7 @@
  * Decides what a repeated `orrery deploy` does with a file that exists, from the digests of what it wrote there before.
  *
  * An edit is never lost. node.yaml is merged by setting, and roster.json by node. Any other edited file stays if the
- * deployment needs no change of it, and is a conflict otherwise.
+ * deployment needs no change of it, and is a conflict otherwise: the deployment wins, and a copy of the file is kept.
  */
 import { hash } from 'node:crypto';
 import * as Option from 'effect/Option';
@@ -18,11 +18,14 @@ export type Content = string | Uint8Array;
 export const Version = Schema.Struct({ digest: Schema.String, parts: Schema.Record(Schema.String, Schema.String) });
 export type Version = typeof Version.Type;
 
-export type Decision =
-  /** `kept` names the user's edits that `content` has. */
-  | { readonly kind: 'write'; readonly content: Content; readonly kept: readonly string[] }
-  /** `why` continues a sentence that begins with the file. */
-  | { readonly kind: 'conflict'; readonly why: string };
+/** The next content of a file. */
+export interface Decision {
+  readonly content: Content;
+  /** Names the user's edits that `content` has. */
+  readonly kept: readonly string[];
+  /** Why `content` lacks something of the user's. It continues a sentence that begins with the file. */
+  readonly conflict?: string;
+}
 
 export const digestOf = (content: Content): string => hash('sha256', content, 'hex').slice(0, 32);
 export const textOf = (content: Content): string =>
@@ -80,19 +83,19 @@ export function versionOf(name: string, content: Content): Version {
 export function decide(name: string, found: Content, wanted: Content, versions: readonly Version[]): Decision {
   const [ofFound, ofWanted] = [digestOf(found), digestOf(wanted)];
   const isUnedited = ofFound === ofWanted || versions.some(({ digest }) => digest === ofFound);
-  if (isUnedited) return { kind: 'write', content: wanted, kept: [] };
-  if (versions.length === 0) return { kind: 'conflict', why: 'was not written by orrery deploy' };
+  if (isUnedited) return { content: wanted, kept: [] };
+  if (versions.length === 0) return { content: wanted, kept: [], conflict: 'was not written by orrery deploy' };
   // A signed roster is the newest of the folder, or has taken over the edits of an unsigned one.
-  if (isRoster(name) && isSignedFormat(textOf(wanted))) return { kind: 'write', content: wanted, kept: [] };
+  if (isRoster(name) && isSignedFormat(textOf(wanted))) return { content: wanted, kept: [] };
   const wantedParts = partsOf(name, wanted);
   if (wantedParts === undefined) {
     if (versions.every(({ digest }) => digest === ofWanted)) {
-      return { kind: 'write', content: found, kept: ['your edits'] };
+      return { content: found, kept: ['your edits'] };
     }
-    return { kind: 'conflict', why: 'was edited, and this deployment changes it too' };
+    return { content: wanted, kept: [], conflict: 'was edited, and this deployment changes it too' };
   }
   const foundParts = partsOf(name, found);
-  if (foundParts === undefined) return { kind: 'conflict', why: 'was edited, and is invalid' };
+  if (foundParts === undefined) return { content: wanted, kept: [], conflict: 'was edited, and was invalid' };
   const differing = [...new Set([...foundParts.keys(), ...wantedParts.keys()])].filter(
     (key) => digestOfPart(foundParts.get(key)) !== digestOfPart(wantedParts.get(key)),
   );
@@ -100,14 +103,14 @@ export function decide(name: string, found: Content, wanted: Content, versions: 
     versions.every(({ parts }) => parts[key] !== digestOfPart(foundParts.get(key))),
   );
   if (isRoster(name)) return mergedRoster(found, wanted, edited);
-  const contested = edited.find((key) =>
+  const contested = edited.filter((key) =>
     versions.some(({ parts }) => parts[key] !== digestOfPart(wantedParts.get(key))),
   );
-  if (contested !== undefined) {
-    return { kind: 'conflict', why: `has your own "${contested}", which this deployment changes too` };
-  }
-  const outdated = differing.filter((key) => !edited.includes(key));
-  return { kind: 'write', content: withSettings(found, wantedParts, outdated), kept: edited };
+  const kept = edited.filter((key) => !contested.includes(key));
+  const outdated = differing.filter((key) => !kept.includes(key));
+  const content = withSettings(found, wantedParts, outdated);
+  if (contested.length === 0) return { content, kept };
+  return { content, kept, conflict: `had your own "${contested.join('", "')}", which this deployment changes too` };
 }
 
 /** Changes the user's text, so that its comments stay. */
@@ -133,5 +136,5 @@ function mergedRoster(found: Content, wanted: Content, edited: readonly string[]
     return { id: entry.id, publicKey: fromHex(entry.publicKey), addresses };
   });
   const kept = peers.filter(({ id }) => own.has(id)).map(({ id }) => `the addresses of ${id}`);
-  return { kind: 'write', content: rosterText(peers), kept };
+  return { content: rosterText(peers), kept };
 }

@@ -1,5 +1,7 @@
 /**
- * Keeps commands from replacing files that Orrery did not write.
+ * Keeps commands from destroying files that Orrery did not write. `writeResults` and the functions named `keep…` save
+ * them as `PATH.before`, `PATH.before-2` and so on. `writeOwnFiles` refuses instead, so it is not for a command that
+ * has replaced such files in any release.
  *
  * A result is recognised by its content, and not by a list of written files. So results of earlier releases are
  * recognised too, and so are those that came from another machine. All functions throw `FolderRefused`.
@@ -7,9 +9,10 @@
  * Two commands ask more than the kind of a file: `orrery chain` whether it is of the same chain, and `orrery deploy`
  * whether the user has edited it.
  */
-import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import { closeSync, lstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
 import { FolderRefused, orRefuse } from './refused.ts';
-import { createFile, replaceFile } from './whole-file.ts';
+import { createCopy, publishDraft, replaceFile } from './whole-file.ts';
 
 export interface FileKind {
   /** For messages, such as `report`. */
@@ -73,20 +76,85 @@ export function writeOwnFiles(...files: readonly OwnFile[]): string[] {
   return files.map(({ path }) => path);
 }
 
-/**
- * Copies a file that is about to get other content to `PATH.before`, `PATH.before-2` and so on. This is for files that
- * users edit. Returns a sentence for the user; undefined if nothing would be lost.
- */
-export function keepEarlierContent(path: string, content: string | Uint8Array): string | undefined {
+/** Receives a sentence for the user, which says where earlier content is kept. */
+export type OnKept = (sentence: string) => void;
+
+/** Refuses a folder where a file is to be written. A long command calls this before its work. */
+export function refuseFolder(path: string): void {
+  const found = orRefuse('write', path, () => statSync(path, { throwIfNoEntry: false }));
+  if (found?.isDirectory() === true) throw new FolderRefused(`cannot write ${path}: it is a folder`, path);
+}
+
+/** Writes each file whole, and returns the paths. It keeps all foreign files before it replaces any. */
+export function writeResults(files: readonly OwnFile[], onKept?: OnKept): string[] {
+  for (const { path } of files) refuseFolder(path);
+  for (const { path, kind, content } of files) {
+    if (!isReplaceable(path, kind)) keepEarlierContent(path, content, onKept);
+  }
+  for (const { path, content } of files) replaceFile(path, content);
+  return files.map(({ path }) => path);
+}
+
+/** Whether a path has a file with exactly this content. */
+export function hasContent(path: string, content: string | Uint8Array): boolean {
   return orRefuse('read', path, () => {
     const found = statSync(path, { throwIfNoEntry: false });
-    if (found?.isFile() !== true || found.size === 0) return undefined;
-    const earlier = readFileSync(path);
-    if (earlier.equals(Buffer.from(content))) return undefined;
-    for (let number = 1; ; number += 1) {
-      const copy = number === 1 ? `${path}.before` : `${path}.before-${number}`;
-      if (!existsSync(copy)) createFile(copy, earlier, { mode: found.mode, flush: true });
-      if (earlier.equals(readFileSync(copy))) return `The earlier content of ${path} is in ${copy}.`;
-    }
+    return (
+      found?.isFile() === true &&
+      found.size === Buffer.byteLength(content) &&
+      readFileSync(path).equals(Buffer.from(content))
+    );
   });
+}
+
+/** Keeps a file of any kind that is about to get other content. This is for files that users edit. */
+export function keepEarlierContent(path: string, content: string | Uint8Array, onKept?: OnKept): void {
+  if (!hasContent(path, content)) keepFile(path, onKept);
+}
+
+/** A larger file is copied again, and not read into memory to find an equal copy. */
+const comparedBytesMax = 64 * 1_048_576;
+
+/** Copies a file that is about to be replaced, unless it is empty or has such a copy already. */
+export function keepFile(path: string, onKept?: OnKept): void {
+  orRefuse('keep', path, () => {
+    const found = statSync(path, { throwIfNoEntry: false });
+    if (found?.isFile() !== true || found.size === 0) return;
+    // A link is no copy, and neither is the file that `path` links to.
+    const isEqualCopy = (other: string): boolean => {
+      const copy = lstatSync(other);
+      return (
+        copy.isFile() &&
+        copy.ino !== found.ino &&
+        found.size <= comparedBytesMax &&
+        hasContent(other, readFileSync(path))
+      );
+    };
+    const kept = findKeptPath(path, isEqualCopy);
+    if (isFree(kept)) createCopy(path, kept);
+    onKept?.(describeKept(path, kept));
+  });
+}
+
+/** Renames a folder that is about to be replaced. */
+export function keepFolder(path: string, onKept?: OnKept): void {
+  orRefuse('keep', path, () => {
+    const kept = findKeptPath(resolve(path), () => false);
+    const sentence = describeKept(path, relative('.', kept));
+    publishDraft(resolve(path), kept);
+    onKept?.(sentence);
+  });
+}
+
+/** The name of the file from which a kept copy was made. Any other name stays as it is. */
+export const stripKeptSuffix = (name: string): string => name.replace(/\.before(?:-\d+)?$/u, '');
+
+const isFree = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) === undefined;
+const describeKept = (path: string, kept: string): string => `The earlier content of ${path} is in ${kept}.`;
+
+function findKeptPath(path: string, canReuse: (taken: string) => boolean): string {
+  for (let number = 1; ; number += 1) {
+    const kept = number === 1 ? `${path}.before` : `${path}.before-${number}`;
+    if (isFree(kept) || canReuse(kept)) return kept;
+  }
 }

@@ -7,6 +7,7 @@
  */
 import {
   closeSync,
+  copyFileSync,
   existsSync,
   fsyncSync,
   linkSync,
@@ -43,11 +44,23 @@ export function replaceFile(path: string, content: string | Uint8Array, options:
 
 /** Writes a file that must not exist yet. */
 export function createFile(path: string, content: string | Uint8Array, options: WriteOptions = {}): void {
+  createThrough(path, writing(content, options));
+}
+
+/** Copies a file of any size, with its permissions, to a path that must not exist yet. Waits for the disk. */
+export function createCopy(original: string, path: string): void {
+  createThrough(path, (draft) => {
+    copyFileSync(original, draft);
+    syncPath(draft);
+  });
+}
+
+function createThrough(path: string, write: (draft: string) => void): void {
   const draft = draftOf(path);
   orRefuse('write', path, () => {
     makeParent(path);
     withDraft(draft, () => {
-      writing(content, options)(draft);
+      write(draft);
       try {
         linkSync(draft, path); // Unlike renaming, this fails where another process was first.
       } catch {
@@ -83,8 +96,15 @@ export function writing(content: string | Uint8Array, options: WriteOptions): (d
   return (draft) => writeFileSync(draft, content, { ...options, flag: 'wx' });
 }
 
-/** Replaces a folder by one with these files. A kill may leave no folder, but never a part of the new one. */
-export function replaceFolder(path: string, files: Iterable<readonly [name: string, string | Uint8Array]>): void {
+/**
+ * Replaces a folder by one with these files. A kill may leave no folder, but never a part of the new one.
+ * `beforeReplacing` runs once all files are written.
+ */
+export function replaceFolder(
+  path: string,
+  files: Iterable<readonly [name: string, string | Uint8Array]>,
+  beforeReplacing?: () => void,
+): void {
   const folder = resolve(path); // Without a final slash, which would put the draft inside.
   const draft = draftOf(folder);
   rmSync(draft, { recursive: true, force: true });
@@ -94,6 +114,7 @@ export function replaceFolder(path: string, files: Iterable<readonly [name: stri
       makeParent(file);
       writeFileSync(file, content);
     }
+    beforeReplacing?.();
     rmSync(folder, { recursive: true, force: true });
     renameSync(draft, folder);
   } finally {
@@ -109,12 +130,16 @@ export function publishDraft(draft: string, path: string, { flush }: Pick<WriteO
 
 /** Syncs a folder's entries to disk. Without this, even a synced file can disappear after a power loss. */
 export function syncFolder(path: string): void {
-  if (process.platform === 'win32') return; // Windows cannot open a folder as a file, and its names need no sync.
-  const folder = openSync(path, 'r');
+  syncPath(path);
+}
+
+function syncPath(path: string): void {
+  if (process.platform === 'win32') return; // Windows syncs neither a folder nor a file that is open for reading.
+  const opened = openSync(path, 'r');
   try {
-    fsyncSync(folder);
+    fsyncSync(opened);
   } finally {
-    closeSync(folder);
+    closeSync(opened);
   }
 }
 

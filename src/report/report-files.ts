@@ -1,13 +1,13 @@
 /**
  * Writes reports to files: report.html of a run folder, its charts as SVG, its numbers as CSV.
  *
- * Each file is complete or does not exist, and replaces only a file of its kind. Errors in reading or writing
+ * Each file is complete or does not exist, and a foreign file at its path is kept. Errors in reading or writing
  * throw `FolderRefused`.
  */
 import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
 import type { Table } from '../kernel/table.ts';
-import { writeOwnFiles, type OwnFile } from '../platform/own-files.ts';
+import { writeResults, type OnKept, type OwnFile } from '../platform/own-files.ts';
 import { replaceFile } from '../platform/whole-file.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { ReadingWatch } from '../run/folder/trace-files.ts';
@@ -42,6 +42,7 @@ export interface ReportRequest {
   readonly csvFolder?: string;
   /** Receives the progress of reading the trace: once for its hashes, and once for the report. */
   readonly onRead?: ReadingWatch;
+  readonly onKept?: OnKept;
 }
 
 /** Writes the report of a finished run again, and returns the paths of the written files. Throws `FolderRefused`. */
@@ -52,15 +53,16 @@ export async function reportOnFolder({
   svgFolder,
   csvFolder,
   onRead,
+  onKept,
 }: ReportRequest): Promise<string[]> {
   const material = await readFinishedRun(folder, systems, 'any', onRead);
   const page = out ?? join(folder, runFiles.report);
   const files: OwnFile[] = [{ path: page, kind: pageKind, content: await runReportOf(material) }];
-  if (svgFolder === undefined && csvFolder === undefined) return writeOwnFiles(...files);
+  if (svgFolder === undefined && csvFolder === undefined) return writeResults(files, onKept);
   const charts = Object.values(await chartsOf(material)).flat();
   if (svgFolder !== undefined) files.push(...(await chartFiles(charts, svgFolder)));
   if (csvFolder !== undefined) files.push(...tableFiles(charts, material, csvFolder));
-  return writeOwnFiles(...files);
+  return writeResults(files, onKept);
 }
 
 /**

@@ -129,6 +129,8 @@ function notesOf({ path, fate, earlier }: Settled, named: (path: string) => stri
         `The run that was there before cannot be made again, and is kept in ${there}.`,
         `To compare them: npx orrery report ${shellWord(there)} ${shellWord(here)} --compare`,
       ];
+    case 'moved':
+      return [`The earlier content of ${here} is in ${there}.`];
     case 'foreign':
       return [`${there} now holds something that is not a run, so this run is in ${here}.`];
     case 'replaced':

@@ -1,19 +1,20 @@
 /**
  * Changes the files of a deployment's folder, and keeps the record of what `orrery deploy` wrote there.
  *
- * All conflicts are found before the first write. While files are written, the record lists both their old and
- * their new versions, so the command can be repeated after a kill or a full disk.
+ * While files are written, the record lists both their old and their new versions,
+ * so the command can be repeated after a kill or a full disk.
  */
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
-import { decide, digestOf, textOf, Version, versionOf, type Content } from '../deploy/edited-files.ts';
+import { decide, digestOf, textOf, Version, versionOf, type Content, type Decision } from '../deploy/edited-files.ts';
 import { withKeptSettings } from '../deploy/kept-settings.ts';
 import { KeyHistory } from '../deploy/site-keys.ts';
 import { counted, printable } from '../kernel/plain-words.ts';
 import { tokenFile } from '../live/service/key-files.ts';
 import { keepFileOutOfGit } from '../platform/git-ignore.ts';
+import { keepFile, type OnKept } from '../platform/own-files.ts';
 import { orRefuse } from '../platform/refused.ts';
 import { createFile, replaceFile } from '../platform/whole-file.ts';
 import { CommandRefused } from './command-refused.ts';
@@ -71,13 +72,11 @@ export function keepCopy(file: string, content: Content, mode: number = 0o666): 
   return copy;
 }
 
-interface Change {
+interface Change extends Decision {
   readonly name: string;
-  readonly content: Content;
   readonly found: Content | undefined;
   /** The record does not say whether the file was edited, so a copy of it is kept. */
   readonly isUnrecorded: boolean;
-  readonly kept: readonly string[];
 }
 
 /** Each generated file that begins with a comment has always had that comment. A scenario's comments are the user's. */
@@ -87,8 +86,8 @@ function looksGenerated(name: string, found: Content, wanted: Content): boolean 
   return heading === undefined || /^(?:scenario|node)\.yaml$/u.test(basename(name)) || textOf(found).includes(heading);
 }
 
-/** What happens to a file, or why it cannot be written. */
-function changeOf(folder: string, record: DeploymentRecord, name: string, wanted: Content): Change | string {
+/** What happens to a file. */
+function changeOf(folder: string, record: DeploymentRecord, name: string, wanted: Content): Change {
   const found = contentOf(join(folder, name));
   const change = { name, found, content: wanted, isUnrecorded: false, kept: [] };
   if (found === undefined) return change;
@@ -98,37 +97,32 @@ function changeOf(folder: string, record: DeploymentRecord, name: string, wanted
       typeof wanted === 'string' ? withKeptSettings(new Map([[name, wanted]]), folder, () => textOf(found)) : undefined;
     return { ...change, content: merged?.files.get(name) ?? wanted, isUnrecorded: true };
   }
-  const decision = decide(name, found, wanted, versions);
-  if (decision.kind === 'conflict') return `${join(folder, name)} ${decision.why}`;
-  return { ...change, content: decision.content, kept: decision.kept };
+  return { ...change, ...decide(name, found, wanted, versions) };
 }
 
-const conflictsNamedMax = 5;
 const andOthers = ({ length }: readonly unknown[]): string =>
   length === 1 ? '' : ` and ${counted(length - 1, 'other file')}`;
 
-function changesOf(folder: string, record: DeploymentRecord, files: ReadonlyMap<string, Content>): Change[] {
-  const outcomes = [...files].map(([name, wanted]) => changeOf(folder, record, name, wanted));
-  const conflicts = outcomes.filter((outcome) => typeof outcome === 'string');
-  if (conflicts.length === 0) return outcomes.filter((outcome) => typeof outcome !== 'string');
-  const more = conflicts.length > conflictsNamedMax ? [`${conflicts.length - conflictsNamedMax} more files too`] : [];
-  const advice = 'Nothing was changed: move such files away, deploy and repeat your edits, or name another --out';
-  throw new CommandRefused(`${[...conflicts.slice(0, conflictsNamedMax), ...more].join('; ')}. ${advice}`);
+/** Keeps the user's side of a conflict. The copy of a token is a secret too. */
+function keepConflicting(file: string, found: Content, onKept: OnKept): void {
+  if (basename(file) === tokenFile) onKept(`The earlier token is in ${keepCopy(file, found, 0o600)}.`);
+  else keepFile(file, onKept);
 }
 
-/** Writes the files, and gives lines for the user. `writeSecrets` runs first, once no conflict can stop the command. */
+/** Writes the files, and gives lines for the user. `writeSecrets` runs first, once all of them have been read. */
 export function changeFolder(
   folder: string,
   record: DeploymentRecord,
   files: ReadonlyMap<string, Content>,
   writeSecrets: () => void = () => {},
 ): string[] {
-  const changes = changesOf(folder, record, files);
+  const changes = [...files].map(([name, wanted]) => changeOf(folder, record, name, wanted));
   const [during, after] = [{ ...record.files }, { ...record.files }];
-  for (const { name, content, isUnrecorded } of changes) {
+  for (const { name, content, isUnrecorded, conflict } of changes) {
     const version = versionOf(name, files.get(name) ?? content);
     after[name] = [version];
-    if (!isUnrecorded) {
+    // The record must not claim a file of the user, or a repetition after a kill would take it for an edit to keep.
+    if (!isUnrecorded && (conflict === undefined || name in record.files)) {
       during[name] = [...(during[name] ?? []).filter(({ digest }) => digest !== version.digest), version];
     }
   }
@@ -138,10 +132,14 @@ export function changeFolder(
   rmSync(join(folder, formerRecordName), { force: true });
   writeSecrets();
   const copies: string[] = [];
-  for (const { name, content, found, isUnrecorded } of changes) {
+  const conflicts: string[] = [];
+  for (const { name, content, found, isUnrecorded, conflict } of changes) {
     if (found !== undefined && digestOf(found) === digestOf(content)) continue;
     const options = basename(name) === tokenFile ? { mode: 0o600 } : {};
     if (found !== undefined && isUnrecorded) copies.push(keepCopy(join(folder, name), found, options.mode));
+    if (found !== undefined && conflict !== undefined) {
+      keepConflicting(join(folder, name), found, (kept) => conflicts.push(`${name} ${printable(conflict)}. ${kept}`));
+    }
     replaceFile(join(folder, name), content, options);
   }
   save(after);
@@ -150,6 +148,7 @@ export function changeFolder(
     ({ kept }) => printable(kept.join(', ')),
   );
   const lines = [...edited].map(([kept, all]) => `Kept ${kept} in ${join(folder, all[0]!.name)}${andOthers(all)}.`);
+  lines.push(...conflicts);
   if (copies.length === 0) return lines;
   const kept = `What was replaced is in ${copies[0]}${andOthers(copies)}: repeat any edits of yours.`;
   return [...lines, `${folder} had no record of what orrery deploy wrote. ${kept}`];

@@ -23,18 +23,20 @@ const generatedIn = (project: Project): string[] =>
 describe.each(['compose', 'kubernetes', 'systemd', 'kubernetes-job'])('--target %s', (target) => {
   const command = `deploy small.yaml --target ${target} --out net`;
 
-  it('replaces no file of the user that has the name of one of its own', async () => {
+  it("keeps a copy of a user's file that has the name of one of its own", async () => {
     const project = new Project();
     await project.run(command);
     for (const name of generatedIn(project).filter((path) => !path.endsWith('roster.json'))) {
       project.remove('net');
       project.write('net/keys/house.txt', 'mine');
       project.write(name, 'mine: true\n');
-      await expectRefusal(project, command, `${name} was not written by orrery deploy`);
+      expect(await project.run(command)).toContain(`was not written by orrery deploy. The earlier content of ${name}`);
+      expect(project.read(`${name}.before`)).toBe('mine: true\n');
+      expect(project.read(name)).not.toContain('mine: true');
     }
   });
 
-  it('keeps edits, and refuses where it would have to change an edited file', async () => {
+  it('keeps edits, in a copy where it has to change an edited file', async () => {
     const project = new Project();
     await project.run(command);
     project.write('net/.gitignore', 'mine\n');
@@ -44,7 +46,10 @@ describe.each(['compose', 'kubernetes', 'systemd', 'kubernetes-job'])('--target 
     const edited = project.contents();
     expect(await project.run(command)).toContain('Kept your edits in');
     expect(project.contents()).toEqual(edited);
-    await expectRefusal(project, `${command} --memory 3Gi`, 'was edited, and this deployment changes it too');
+    expect(await project.run(`${command} --memory 3Gi`)).toContain('was edited, and this deployment changes it too');
+    const withEdits = Object.values(edited).filter((text) => text.includes('# mine'));
+    expect(withEdits).not.toEqual([]);
+    expect(Object.values(project.contents())).toEqual(expect.arrayContaining(withEdits));
   });
 
   it('reads and renames a record that has its former name', async () => {
@@ -79,7 +84,12 @@ it('merges settings and addresses, with comments', async () => {
   expect(parse(project.read(settings))).toMatchObject({ announce: ['/ip4/192.0.2.1/tcp/9'], set: ['nodes.worker=4'] });
   expect(project.read(settings)).toContain('# our router');
   expect(await project.load('worker-00')).toMatchObject({ self: { addresses: ['/ip4/192.0.2.1/tcp/9'] } });
-  await expectRefusal(project, 'deploy small.yaml --target systemd --out net --port 5001', 'has your own "announce"');
+
+  project.edit(settings, 'log: json', 'log: text');
+  const edited = project.read(settings);
+  expect(await project.deploy('systemd', '--port 5001')).toContain('had your own "announce"');
+  expect(parse(project.read(settings))).toMatchObject({ announce: ['/ip4/127.0.0.1/tcp/5007'], log: 'text' });
+  expect(project.read(`${settings}.before`)).toBe(edited);
 });
 
 describe.each([
@@ -139,9 +149,8 @@ it("never destroys the only copy of a node's key", async () => {
 it("chain init keeps the user's chain.yaml and .gitignore", async () => {
   const project = new Project();
   for (const name of ['keys/house.txt', 'chain.yaml', '.gitignore']) project.write(`chain/${name}`, 'mine');
-  await expectRefusal(project, 'chain init --validators 1', 'was not written by orrery chain init');
-  project.remove('chain/chain.yaml');
-  await project.run('chain init --validators 1');
+  expect(await project.run('chain init --validators 1')).toContain('is in chain/chain.yaml.before');
+  expect(project.read('chain/chain.yaml.before')).toBe('mine');
   expect(project.read('chain/.gitignore')).toBe('mine');
 });
 

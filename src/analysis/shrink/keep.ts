@@ -10,7 +10,7 @@ import type { SystemDefinition } from '../../actors/system.ts';
 import { failsTheSameWay } from '../../judge/failure-shape.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { programFileName } from '../../kernel/programs.ts';
-import { keepEarlierContent, refuseForeignFile, type FileKind } from '../../platform/own-files.ts';
+import { keepEarlierContent, type OnKept } from '../../platform/own-files.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
@@ -27,9 +27,6 @@ export const foundFolder = join('scenarios', 'found');
 /** Points to scenario.schema.json, relative to that folder. The schema covers only the built-in roles. */
 const schemaLine = '# yaml-language-server: $schema=../../scenario.schema.json\n';
 
-/** A shrunk scenario begins with the comment of `storyOf`, which may be wrapped anywhere. */
-export const shrunkKind: FileKind = { name: 'shrunk scenario', head: /^#[^]*by[\s#]+`orrery[\s#]+shrink`/u };
-
 export interface KeepRequest {
   readonly shrunk: Shrunk;
   readonly run: OpenedRun;
@@ -38,7 +35,7 @@ export interface KeepRequest {
   readonly file: string | undefined;
   readonly systems: readonly SystemDefinition[];
   /** Receives the place of an earlier file with other content, which the user may have edited. */
-  readonly onKept?: (sentence: string) => void;
+  readonly onKept?: OnKept;
 }
 
 /**
@@ -48,7 +45,6 @@ export async function keepShrunk({ shrunk, run, origin, file, systems, onKept }:
   const wanted = file ?? join(foundFolder, `${slugOf(shrunk)}-${digestOf(shrunk)}.yaml`);
   const path =
     shrunk.cut !== null && (await isFinished(wanted)) ? wanted.replace(/(\.ya?ml)?$/u, '.unfinished$1') : wanted;
-  refuseForeignFile(path, shrunkKind);
   const scenario = withModulesInPlace(withRolesSeenFrom(withStory(shrunk), run.file, dirname(path), run.files));
   const fitsSchema = file === undefined && Object.keys(scenario.roles).length === 0;
   const text = `${fitsSchema ? schemaLine : ''}${tell(scenario, run.registry, storyOf(shrunk, origin, path))}`;
@@ -64,8 +60,7 @@ export async function keepShrunk({ shrunk, run, origin, file, systems, onKept }:
     await rm(temporary, { force: true });
     throw new FolderRefused(`cannot write ${path}: ${error.message}`, path, error);
   }
-  const kept = keepEarlierContent(path, text);
-  if (kept !== undefined) onKept?.(kept);
+  keepEarlierContent(path, text, onKept);
   replaceFile(path, text);
   return path;
 }

@@ -73,7 +73,7 @@ export async function checkModel(named: string, flags: CheckFlags, surroundings:
       const { failingScenario } = await import('../../analysis/check/scenarios/failing-scenario.ts');
       return failingScenario(loaded, summary, counterexample);
     });
-    writeFolder(flags.out, files, checkResults);
+    writeFolder(flags.out, files, checkResults, terminal.words);
     for (const note of notes) terminal.words(note);
     if (flags.quiet !== true) terminal.words(`The results are in ${flags.out}.`);
   }

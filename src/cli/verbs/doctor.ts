@@ -6,7 +6,7 @@
  */
 import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
 import { worldKinds } from '../../kernel/world-kinds.ts';
-import { writeOwnFiles } from '../../platform/own-files.ts';
+import { writeResults, type OnKept } from '../../platform/own-files.ts';
 import { scenarioJsonSchemaText } from '../../scenario/json-schema.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
 import { createRegistry, type Registry } from '../../scenario/registry.ts';
@@ -20,7 +20,7 @@ export async function doctor(flags: DoctorFlags, { terminal, engine }: Surroundi
     const registry = createRegistry(await loadSystems((await engine()).systems));
     if (flags.properties === true) for (const line of vocabularyLines(registry)) terminal.result(line);
     if (flags.schema === true) terminal.result(scenarioJsonSchemaText(registry).trimEnd());
-    if (typeof flags.schema === 'string') writeSchema(flags.schema, registry);
+    if (typeof flags.schema === 'string') writeSchema(flags.schema, registry, terminal.words);
     return exitCodes.pass;
   }
   const checks = await checkMachine(terminal.environment);
@@ -28,9 +28,9 @@ export async function doctor(flags: DoctorFlags, { terminal, engine }: Surroundi
   return checks.some(({ state }) => state === 'missing') ? exitCodes.invalid : exitCodes.pass;
 }
 
-function writeSchema(path: string, registry: Registry): void {
+function writeSchema(path: string, registry: Registry, onKept: OnKept): void {
   const kind = { name: 'schema', head: /"title": "Orrery scenario"/u };
-  writeOwnFiles({ path, kind, content: scenarioJsonSchemaText(registry) });
+  writeResults([{ path, kind, content: scenarioJsonSchemaText(registry) }], onKept);
 }
 
 /** All words that are valid under `expect` and `at`, and all sections, one line each. */

@@ -5,7 +5,7 @@
  * a damaged one, is refused with exit code 2, and then nothing is written.
  */
 import { basename, join } from 'node:path';
-import { refuseForeignFile } from '../../platform/own-files.ts';
+import { isReplaceable, keepFile, refuseFolder } from '../../platform/own-files.ts';
 import { eventFileName, exportRun } from '../../report/export/export-run.ts';
 import { writeWholePieces } from '../../report/export/write-pieces.ts';
 import { exportKind } from '../../report/file-kinds.ts';
@@ -40,8 +40,11 @@ export async function exportStoredRun(
   // The run may come from an untrusted source, so its name must not lead to another folder.
   const named = out ?? `${verdict.scenario.replaceAll(/[/\\]/gu, '-')}-${verdict.seed}.${ending}`;
   const file = format === 'tensorboard' && !basename(named).includes('tfevents') ? join(named, eventFileName) : named;
-  refuseForeignFile(file, exportKind);
-  if (!(await writeWholePieces(file, bytes, terminal.interrupted))) return exitCodes.interrupted;
+  refuseFolder(file);
+  const keepForeign = (): void => {
+    if (!isReplaceable(file, exportKind)) keepFile(file, terminal.words);
+  };
+  if (!(await writeWholePieces(file, bytes, terminal.interrupted, keepForeign))) return exitCodes.interrupted;
   terminal.result(file);
   return exitCodes.pass;
 }

@@ -19,7 +19,7 @@ import type { Mutant } from '../../analysis/mutation/mutants.ts';
 import { titleOf } from '../../kernel/modules.ts';
 import { counted, printableJson } from '../../kernel/plain-words.ts';
 import { orRefuse } from '../../platform/refused.ts';
-import { refuseForeignCoverage, writeCoverage } from '../../report/hunt/coverage-files.ts';
+import { checkCoveragePaths, writeCoverage } from '../../report/hunt/coverage-files.ts';
 import { enoughKilled, mutantJson, mutantLastLine, mutantLines, type MutantReport } from '../../report/hunt/mutants.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { loadSystems } from '../../scenario/needed-systems.ts';
@@ -38,7 +38,7 @@ export async function huntMutants(
   flags: HuntFlags,
   { terminal, engine }: Surroundings,
 ): Promise<number> {
-  if (flags.coverage !== undefined) refuseForeignCoverage(flags.coverage);
+  if (flags.coverage !== undefined) checkCoveragePaths(flags.coverage);
   const systems = await loadSystems((await engine()).systems);
   const dataFolder = dataFoldersOf(terminal.environment);
   const variables = terminal.environment;
@@ -66,7 +66,7 @@ export async function huntMutants(
     throw new CommandRefused(`--mutate ${role.name}: mutants change a role's chart, and a program has none; ${advice}`);
   }
   const report = await reportOf(planned.plan, { role, roles, dataFolder }, flags, terminal);
-  if (flags.coverage !== undefined) writeCoverage(flags.coverage, report.coverage);
+  if (flags.coverage !== undefined) writeCoverage(flags.coverage, report.coverage, terminal.words);
   if (flags.json === true) terminal.result(printableJson(mutantJson(report)));
   else for (const line of [...mutantLines(report), mutantLastLine(report)]) terminal.result(line);
   if (report.interrupted) return exitCodes.interrupted;

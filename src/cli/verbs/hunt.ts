@@ -11,7 +11,7 @@ import { Ledger } from '../../analysis/results/ledger.ts';
 import { LedgerRefused } from '../../analysis/results/sqlite.ts';
 import { printableJson } from '../../kernel/plain-words.ts';
 import { FolderRefused } from '../../platform/refused.ts';
-import { refuseForeignCoverage, writeCoverage } from '../../report/hunt/coverage-files.ts';
+import { checkCoveragePaths, writeCoverage } from '../../report/hunt/coverage-files.ts';
 import { digestLines, inertJson } from '../../report/hunt/digest-text.ts';
 import { huntFiles, huntResultsKind } from '../../report/hunt/files.ts';
 import { storeHuntFailure } from '../../report/hunt/latest-failure.ts';
@@ -36,7 +36,7 @@ export async function hunt(
 ): Promise<number> {
   const { systems } = await engine();
   if (flags.out !== undefined) refuseForeignFolder(flags.out, huntResultsKind);
-  if (flags.coverage !== undefined) refuseForeignCoverage(flags.coverage);
+  if (flags.coverage !== undefined) checkCoveragePaths(flags.coverage);
   refuseJunit(flags.junit);
   let ledger: Ledger | undefined;
   try {
@@ -54,10 +54,10 @@ export async function hunt(
     if (flags.out !== undefined) {
       const { huntPage } = await import('../../report/hunt/page.ts');
       const written = new Map([...huntFiles(results, eachEntry), ['report.html', huntPage(digests)]]);
-      writeFolder(flags.out, written, huntResultsKind);
+      writeFolder(flags.out, written, huntResultsKind, terminal.words);
       if (flags.quiet !== true) terminal.words(`The results are in ${flags.out}.`);
     }
-    if (flags.coverage !== undefined) writeCoverage(flags.coverage, results.coverage);
+    if (flags.coverage !== undefined) writeCoverage(flags.coverage, results.coverage, terminal.words);
     reportToCi(digests, flags.junit, terminal);
     const isBrief = exitCodeOf(results) === exitCodes.pass && flags.coverage === undefined;
     const lines = isBrief ? digestLines(digests) : huntLines(results);

@@ -5,7 +5,7 @@
  * trace, is refused with exit code 2, and then nothing is written.
  */
 import { existsSync } from 'node:fs';
-import { writeOwnFiles } from '../../platform/own-files.ts';
+import { writeResults } from '../../platform/own-files.ts';
 import { pageKind } from '../../report/file-kinds.ts';
 import { huntFailure } from '../../report/hunt/latest-failure.ts';
 import { namedRun } from '../../run/folder/named-run.ts';
@@ -64,7 +64,7 @@ export async function report(
       sides.push({ folder, material: await files.readFinishedRun(folder, systems, 'whole', onRead) });
     }
     const out = flags.out ?? comparisonFile;
-    writeOwnFiles({ path: out, kind: pageKind, content: await comparisonOf(sides[0]!, sides[1]!) });
+    writeResults([{ path: out, kind: pageKind, content: await comparisonOf(sides[0]!, sides[1]!) }], terminal.words);
     terminal.result(out);
     return exitCodes.pass;
   }
@@ -72,6 +72,7 @@ export async function report(
     folder: first,
     systems,
     onRead: readingLines(terminal, readings),
+    onKept: terminal.words,
     ...(flags.out === undefined ? {} : { out: flags.out }),
     ...(flags.svg === undefined ? {} : { svgFolder: flags.svg }),
     ...(flags.csv === undefined ? {} : { csvFolder: flags.csv }),

@@ -8,7 +8,7 @@
  */
 import { basename, resolve } from 'node:path';
 import { openFailingRun, type OpenedRun } from '../../analysis/shrink/failing-run.ts';
-import { keepShrunk, shrunkKind } from '../../analysis/shrink/keep.ts';
+import { keepShrunk } from '../../analysis/shrink/keep.ts';
 import { removalWords } from '../../analysis/shrink/removals.ts';
 import { shrinkScenario, type ScenarioSize, type Shrunk } from '../../analysis/shrink/shrink.ts';
 import { sizeWords, type Origin } from '../../analysis/shrink/story.ts';
@@ -18,7 +18,7 @@ import { shapeText } from '../../judge/failure-shape.ts';
 import { timelineLines } from '../../kernel/call-timeline.ts';
 import { printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
-import { refuseForeignFile } from '../../platform/own-files.ts';
+import { refuseFolder } from '../../platform/own-files.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { SectionRefused } from '../../protocols/define.ts';
@@ -78,7 +78,7 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
       `--out ${flags.out} is the scenario that is to be shrunk: give the smaller one another name`,
     );
   }
-  if (flags.out !== undefined) refuseForeignFile(flags.out, shrunkKind);
+  if (flags.out !== undefined) refuseFolder(flags.out);
   const asked: ShrinkRequest = { name: opened.scenario.name, flags, terminal, fromMs };
   installNodeTripwires();
   await startBackends();

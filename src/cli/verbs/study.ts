@@ -12,7 +12,7 @@ import { LedgerRefused } from '../../analysis/results/sqlite.ts';
 import { studyMeasures } from '../../analysis/study/measures/registry.ts';
 import type { StudyPlan } from '../../analysis/study/plan.ts';
 import type { StudySummary } from '../../analysis/study/summary.ts';
-import { refuseForeignFolder, writeFolder } from '../../report/study/files.ts';
+import { refuseForeignFolder, studyResults, writeFolder } from '../../report/study/files.ts';
 import { writeGalleryIndex } from '../../report/study/gallery.ts';
 import { galleryFiles, studyFiles } from '../../report/study/results.ts';
 import { cellLines } from '../../report/study/text.ts';
@@ -83,6 +83,8 @@ async function makeEach(
       writeFolder(
         folder,
         await studyFiles({ summary: ended.summary, command: studyPasteLine([file], pastedFlags(flags)) }),
+        studyResults,
+        terminal.words,
       );
       if (flags.quiet !== true) terminal.words(`The results are in ${folder}.`);
     }
@@ -109,7 +111,8 @@ async function makeGallery(
     const full = await session.conduct(file, 'full', check);
     if (full.kind === 'done') {
       const command = studyPasteLine([file], pastedFlags(flags));
-      writeFolder(folderOf(full.summary.plan), await galleryFiles({ summary: full.summary, command }, small.summary));
+      const results = await galleryFiles({ summary: full.summary, command }, small.summary);
+      writeFolder(folderOf(full.summary.plan), results, studyResults, terminal.words);
       shown.push(full.summary);
     }
     codes.push(endStudy(full, terminal));
@@ -117,7 +120,12 @@ async function makeGallery(
   }
   // A first page that lists only some of the studies would hide the others.
   if (shown.length === files.length) {
-    writeGalleryIndex(flags.gallery, shown, studyPasteLine(files, { ...pastedFlags(flags), gallery: flags.gallery }));
+    writeGalleryIndex(
+      flags.gallery,
+      shown,
+      studyPasteLine(files, { ...pastedFlags(flags), gallery: flags.gallery }),
+      terminal.words,
+    );
   }
   return Math.max(...codes);
 }

@@ -19,7 +19,7 @@ import { shownMoments, whyLines } from '../../analysis/explain/words.ts';
 import { startBackends } from '../../compute/backends.ts';
 import { counted, printableJson } from '../../kernel/plain-words.ts';
 import { withTimerNames } from '../../kernel/timer-names.ts';
-import { writeOwnFiles, type OwnFile } from '../../platform/own-files.ts';
+import { writeResults, type OnKept, type OwnFile } from '../../platform/own-files.ts';
 import { installNodeTripwires } from '../../platform/tripwires.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { chartKind, jsonKind } from '../../report/file-kinds.ts';
@@ -102,7 +102,7 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   if (certainty !== undefined && flags.json !== true) {
     for (const line of certaintyLines(certainty)) terminal.result(line);
   }
-  const written = await writePictures(subject, explanation, certainty, flags);
+  const written = await writePictures(subject, explanation, certainty, flags, terminal.words);
   for (const file of written) terminal.words(`Written: ${file}`);
   return finish(
     { why: 'told', scenario, explanation, ...(certainty === undefined ? {} : { certainty }) },
@@ -250,13 +250,14 @@ export async function writePictures(
   explanation: Explanation,
   certainty: Inevitability | undefined,
   { svg, out }: Pick<WhyFlags, 'svg' | 'out'>,
+  onKept: OnKept,
 ): Promise<string[]> {
   if (svg === undefined && out === undefined) return [];
   const { drawInevitable, drawWhy } = await import('../../report/why-charts.ts');
   const chartFile = (path: string, text: string): OwnFile => ({ path, kind: chartKind, content: `${text}\n` });
   const picture = await drawWhy(explanation.cut, scenario.faults);
   const files = svg === undefined ? [] : [chartFile(svg, picture)];
-  if (out === undefined) return writeOwnFiles(...files);
+  if (out === undefined) return writeResults(files, onKept);
   const graph = { ...whyGraph(explanation, { scenario: scenario.name }), certainty: certainty ?? null };
   files.push(chartFile(join(out, 'why.svg'), picture), {
     path: join(out, 'why.json'),
@@ -264,5 +265,5 @@ export async function writePictures(
     content: `${JSON.stringify(graph, undefined, 2)}\n`,
   });
   if (certainty !== undefined) files.push(chartFile(join(out, 'inevitable.svg'), await drawInevitable(certainty)));
-  return writeOwnFiles(...files);
+  return writeResults(files, onKept);
 }

@@ -9,12 +9,14 @@ import { draftOf, publishDraft } from '../../platform/whole-file.ts';
 
 /**
  * Writes a temporary file and renames it; returns false when it was interrupted, after which no file is left.
- * The file contains the nodes' messages, so only its owner may read it. Throws `FolderRefused`.
+ * The file contains the nodes' messages, so only its owner may read it. `beforeReplacing` runs once all pieces are
+ * written. Throws `FolderRefused`.
  */
 export async function writeWholePieces(
   path: string,
   pieces: Iterable<Uint8Array>,
   signal: AbortSignal,
+  beforeReplacing: () => void,
 ): Promise<boolean> {
   const earlier = orRefuse('write', path, () => statSync(path, { throwIfNoEntry: false }));
   if (earlier?.isFile() === false) return writeStream(path, pieces, signal);
@@ -30,6 +32,7 @@ export async function writeWholePieces(
       if (signal.aborted) return false;
     }
     file.close();
+    beforeReplacing();
     orRefuse('write', path, () => publishDraft(beside, target));
     return true;
   } finally {

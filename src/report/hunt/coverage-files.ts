@@ -1,6 +1,6 @@
 /** Writes the two files of `hunt --coverage`: all data as JSON, and the same as a table of plain text beside it. */
 import type { RoleTally } from '../../host/intent.ts';
-import { refuseForeignFile, writeOwnFiles, type FileKind } from '../../platform/own-files.ts';
+import { refuseFolder, writeResults, type FileKind, type OnKept } from '../../platform/own-files.ts';
 import { coverageJson, coverageTable } from './coverage.ts';
 
 // Both files are blank after a hunt without runs.
@@ -8,20 +8,21 @@ const dataKind: FileKind = { name: 'coverage file', head: /^\{\s+".+": \{\s+"sta
 const textKind: FileKind = { name: 'coverage table', head: /^coverage of .+: states \d+ of |^\s*$/u };
 
 /** Throws `FolderRefused` before a hunt if `writeCoverage` would do so after it. */
-export function refuseForeignCoverage(path: string): void {
-  refuseForeignFile(path, dataKind);
-  refuseForeignFile(tablePathOf(path), textKind);
+export function checkCoveragePaths(path: string): void {
+  refuseFolder(path);
+  refuseFolder(tablePathOf(path));
 }
 
 /**
  * Writes both files; `path` ends in .json, and the table in .txt. Throws `FolderRefused` where that is not
  * possible.
  */
-export function writeCoverage(path: string, coverage: readonly RoleTally[]): void {
-  writeOwnFiles(
+export function writeCoverage(path: string, coverage: readonly RoleTally[], onKept?: OnKept): void {
+  const files = [
     { path, kind: dataKind, content: `${JSON.stringify(coverageJson(coverage), null, 2)}\n` },
     { path: tablePathOf(path), kind: textKind, content: coverageTable(coverage) },
-  );
+  ];
+  writeResults(files, onKept);
 }
 
 /** The path of the table for a coverage file. */

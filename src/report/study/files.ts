@@ -2,11 +2,19 @@
  * Writes the folder with the results of a study, a hunt or a check.
  *
  * The files are written to a temporary folder and moved when all of them are complete; they replace an
- * earlier result. A folder with any other content is refused and stays unchanged.
+ * earlier result. A folder with names that no such result has is refused and stays unchanged. One with other content
+ * under a result's names is kept beside the new one.
  */
-import { lstatSync, readdirSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { isReplaceable, type FileKind } from '../../platform/own-files.ts';
+import {
+  hasContent,
+  isReplaceable,
+  keepFolder,
+  stripKeptSuffix,
+  type FileKind,
+  type OnKept,
+} from '../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { replaceFolder } from '../../platform/whole-file.ts';
 import { chartKind, pageKind, tableKind } from '../file-kinds.ts';
@@ -22,7 +30,8 @@ export interface ResultsKind {
   readonly files: readonly (readonly [names: RegExp, kind: FileKind])[];
 }
 
-const studyResults: ResultsKind = {
+/** The folder of a study, also in a gallery. */
+export const studyResults: ResultsKind = {
   what: 'a study',
   folders: /^charts$/u,
   files: [
@@ -36,32 +45,36 @@ const studyResults: ResultsKind = {
   ],
 };
 
-/** The name of the first entry below `root` that is no result of this kind. */
-function foreignIn(root: string, kind: ResultsKind, prefix = ''): string | undefined {
-  for (const entry of readdirSync(join(root, prefix), { withFileTypes: true })) {
+/** Whether anything below `root` is neither a result of this kind, nor about to be written again as it is. */
+function hasForeignContent(root: string, kind: ResultsKind, files: Files, prefix = ''): boolean {
+  return readdirSync(join(root, prefix), { withFileTypes: true }).some((entry) => {
     const name = `${prefix}${entry.name}`;
-    if (entry.isDirectory() && kind.folders?.test(name) === true) {
-      const below = foreignIn(root, kind, `${name}/`);
-      if (below !== undefined) return below;
-    } else if (!kind.files.some(([names, file]) => names.test(name) && isReplaceable(join(root, name), file))) {
-      return name;
-    }
-  }
-  return undefined;
+    if (entry.isDirectory())
+      return kind.folders?.test(name) !== true || hasForeignContent(root, kind, files, `${name}/`);
+    const [path, content] = [join(root, name), files.get(name)];
+    if (content !== undefined && hasContent(path, content)) return false;
+    return !kind.files.some(([names, file]) => names.test(name) && isReplaceable(path, file));
+  });
 }
 
-/** Refuses a path that is not a folder, or a folder with anything but results of this kind. Throws `FolderRefused`. */
+const isResultName = (name: string, { folders, files }: ResultsKind): boolean =>
+  folders?.test(name) === true || files.some(([names]) => names.test(stripKeptSuffix(name)));
+
+/** Refuses a path that is not a folder, or a folder with a name that no such result has. Throws `FolderRefused`. */
 export function refuseForeignFolder(path: string, kind: ResultsKind = studyResults): void {
   const found = orRefuse('look at', path, () => lstatSync(resolve(path), { throwIfNoEntry: false }));
   if (found === undefined) return;
   if (!found.isDirectory()) throw new FolderRefused(`${path} exists and is not a folder; it stays as it is`, path);
-  const foreign = orRefuse('read', path, () => foreignIn(path, kind));
+  const foreign = orRefuse('read', path, () => readdirSync(path)).find((name) => !isResultName(name, kind));
   if (foreign === undefined) return;
   throw new FolderRefused(`${path} holds ${foreign}, which is no part of ${kind.what}; it stays as it is`, path);
 }
 
 /** Writes a folder completely, or not at all. Throws `FolderRefused`. */
-export function writeFolder(path: string, files: Files, kind: ResultsKind = studyResults): void {
+export function writeFolder(path: string, files: Files, kind: ResultsKind = studyResults, onKept?: OnKept): void {
   refuseForeignFolder(path, kind);
-  orRefuse('write', path, () => replaceFolder(path, files));
+  const keepForeign = (): void => {
+    if (existsSync(path) && hasForeignContent(path, kind, files)) keepFolder(path, onKept);
+  };
+  orRefuse('write', path, () => replaceFolder(path, files, keepForeign));
 }

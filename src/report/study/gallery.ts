@@ -1,13 +1,18 @@
 /** A gallery: the results of several studies in a folder that is kept under version control. */
 import { join } from 'node:path';
 import type { StudySummary } from '../../analysis/study/summary.ts';
-import { writeOwnFiles, type FileKind } from '../../platform/own-files.ts';
+import { writeResults, type FileKind, type OnKept } from '../../platform/own-files.ts';
 
 const indexKind: FileKind = { name: 'page of a gallery', head: /^# Gallery of studies[^]*npx orrery study /u };
 
 /** Writes the first page of a gallery. `command` makes the whole gallery again. Throws `FolderRefused`. */
-export function writeGalleryIndex(folder: string, studies: readonly StudySummary[], command: string): void {
-  writeOwnFiles({ path: join(folder, 'index.md'), kind: indexKind, content: galleryIndex(studies, command) });
+export function writeGalleryIndex(
+  folder: string,
+  studies: readonly StudySummary[],
+  command: string,
+  onKept: OnKept,
+): void {
+  writeResults([{ path: join(folder, 'index.md'), kind: indexKind, content: galleryIndex(studies, command) }], onKept);
 }
 
 function galleryIndex(studies: readonly StudySummary[], command: string): string {

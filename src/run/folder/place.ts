@@ -19,6 +19,7 @@ import {
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { livingOwner, lockFileName, writeLock } from '../../live/node/storage/lock.ts';
+import { stripKeptSuffix } from '../../platform/own-files.ts';
 import { answersFolder } from '../../platform/programs/kept-answers.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { isDraft } from '../../platform/whole-file.ts';
@@ -174,6 +175,14 @@ function foreignAt(path: string): string | undefined {
   return foreign === undefined ? undefined : `${path} holds ${foreign}, which is not part of a run`;
 }
 
+/** Whether all that is foreign in a folder are files named like those of a run, or kept copies of such files. */
+function hasOnlyNamesOfRun(path: string): boolean {
+  if (look(path)?.isDirectory() !== true || foreignIn(path) === undefined) return false;
+  const isRun = existsSync(join(path, runFiles.scenario));
+  const entries = orRefuse('read', path, () => readdirSync(path, { withFileTypes: true }));
+  return entries.every((entry) => ownNames.has(stripKeptSuffix(entry.name)) && (isRun || entry.isFile()));
+}
+
 function refuseForeign(path: string): void {
   const words = foreignAt(path);
   if (words !== undefined) throw new FolderRefused(`${words}; it stays as it is`, path);
@@ -185,9 +194,9 @@ export interface Settled {
   readonly path: string;
   /**
    * What happened to the earlier run at the target path; `foreign` if something other than a run appeared there
-   * meanwhile.
+   * meanwhile; `moved` if the folder had files of the user, and is kept under another name.
    */
-  readonly fate: Fate | 'foreign';
+  readonly fate: Fate | 'foreign' | 'moved';
   /** The path of the earlier run, if it still exists. */
   readonly earlier?: string;
 }
@@ -205,7 +214,8 @@ export class RunPlace {
     this.path = resolve(path);
     this.temporaryPath = `${this.path}.tmp`;
     this.#links = { ...(latest === undefined ? {} : { latest }), ...(newest === undefined ? {} : { newest }) };
-    for (const taken of [this.path, this.temporaryPath, `${this.path}.old`, newest ?? this.path]) refuseForeign(taken);
+    for (const taken of [this.path, newest ?? this.path]) if (!hasOnlyNamesOfRun(taken)) refuseForeign(taken);
+    for (const taken of [this.temporaryPath, `${this.path}.old`]) refuseForeign(taken);
     if (latest !== undefined && look(latest)?.isSymbolicLink() === false) {
       throw new FolderRefused(`${latest} exists and is not a symbolic link; it stays as it is`, latest);
     }
@@ -270,6 +280,11 @@ export class RunPlace {
 
 /** Moves a finished run to its path, and replaces, moves or keeps the run that is already there. */
 function putInPlace(from: string, path: string): Settled {
+  if (hasOnlyNamesOfRun(path)) {
+    const earlier = placeOfEarlier(path, 'kept');
+    orRefuse('move', path, () => renameSync(path, earlier));
+    return { ...putInPlace(from, path), fate: 'moved', earlier };
+  }
   if (foreignAt(path) !== undefined) return putBeside(from, path, 'foreign');
   const fate = fateOfFolder(path, from);
   if (fate === 'stays') return putBeside(from, path, fate);

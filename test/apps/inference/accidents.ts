@@ -4,5 +4,5 @@ import type { Commands } from '../../end-to-end/accidents/of-systems.ts';
 export const commands: Commands = {
   readers: ['receipts'],
   delegates: { infer: 'data fetch', serve: 'data fetch' },
-  writers: [{ line: 'manifest tiny' }],
+  writers: [{ line: 'manifest tiny', replaces: /./u }],
 };

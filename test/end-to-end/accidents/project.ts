@@ -20,6 +20,8 @@ export interface Writer {
   readonly isOnce?: boolean;
   /** It may move what is in its way to another name. */
   readonly movesAside?: boolean;
+  /** Results that take the place of a user's file, as in earlier releases. The command says where that file is kept. */
+  readonly replaces?: RegExp;
   /** Existing files that it is meant to change. */
   readonly updates?: RegExp;
   /** Results whose names or sizes differ from run to run. */

@@ -6,6 +6,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { assert, expect } from 'vitest';
+import { isDraft } from '../../../src/platform/whole-file.ts';
 import { randomFraction } from '../../support/random.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { filesOf, imageOf, restoreImage, type Image } from './images.ts';
@@ -22,6 +23,9 @@ const bookkeeping = /^hunts\/(?:recent\/|latest-failure)|\.journal$|-(?:wal|shm)
 
 /** 2 is a refused command, 3 an operation that a peer refused, and 21 a live run whose node crashed. */
 const exitCodesAfter = { kill: [null, 2], 'full disk': [2, 3, 21] };
+
+/** A kept copy is written as a draft, which is linked and removed. */
+const changesOfCopy = 3;
 
 function drawn<Item>(items: readonly Item[], count: number): Item[] {
   const ranked = items.map((item) => ({ item, rank: randomFraction() }));
@@ -116,16 +120,33 @@ class Trial {
     assert.equal(exitCode, 0, `${usedBy}, ${situation}: ${output}`);
   }
 
-  async runOntoUsersFile(image: Image, name: string): Promise<void> {
+  async runOntoUsersFile(image: Image, name: string, isResult: boolean): Promise<void> {
     restoreImage(this.folder, image);
     this.write(name, usersText);
-    const { output } = await this.run(`with the user's ${name}`, [2]);
-    const files = this.files();
-    const places = this.#writer.movesAside === true ? [...files.values()] : [files.get(name)];
-    assert.isTrue(
-      places.some((text) => text?.includes(usersText)),
-      `the user's ${name} is kept: ${output}`,
-    );
+    const isReplaced = this.#writer.replaces?.test(name) === true && isResult;
+    const { output } = await this.run(`with the user's ${name}`, isReplaced ? [] : [2]);
+    const place = this.#findUsersText(output);
+    if (isReplaced) assert.notEqual(place, name, `the user's ${name} is replaced: ${output}`);
+    if (place === name || this.#writer.movesAside === true) return;
+    const kept = /^.*(?:\.before|\.old$)/u.exec(place)?.[0];
+    assert.include(output, ` is in ${kept}.`, `the place of the user's ${name} is named`);
+  }
+
+  /** The command meets a file of the user, and then an accident. */
+  async failOntoUsersFile(image: Image, name: string, accident: NonNullable<Invocation['accident']>): Promise<void> {
+    restoreImage(this.folder, image);
+    this.write(name, usersText);
+    const situation = `a ${accident.kind} at change ${accident.change} with the user's ${name}`;
+    await this.run(situation, exitCodesAfter[accident.kind], accident);
+    this.#findUsersText(situation);
+    await this.run(`after ${situation}`, []);
+    assert.notEqual(this.#findUsersText(`after ${situation}`), name, `it is replaced after ${situation}`);
+  }
+
+  #findUsersText(situation: string): string {
+    const found = [...this.files()].find(([name, text]) => !isDraft(name) && text.includes(usersText));
+    assert.isDefined(found, `the user's file is kept: ${situation}`);
+    return found[0];
   }
 }
 
@@ -145,9 +166,9 @@ export async function expectSurvival(writer: Writer, machine: Machine, drawsMax:
   await trial.expectResults(results, 'the second time');
 
   const created = [...results.keys()].filter((name) => !fresh.has(name) && writer.varying?.test(name) !== true);
-  for (const name of drawn(created, drawsMax)) await trial.runOntoUsersFile(fresh, name);
+  for (const name of drawn(created, drawsMax)) await trial.runOntoUsersFile(fresh, name, true);
   const folders = [...new Set(created.map((name) => dirname(name)))];
-  for (const name of drawn(folders, drawsMax)) await trial.runOntoUsersFile(done, join(name, 'logo.svg'));
+  for (const name of drawn(folders, drawsMax)) await trial.runOntoUsersFile(done, join(name, 'logo.svg'), false);
 
   const bytes = [...results.values()].reduce((sum, text) => sum + text.length + 4_096, 0);
   const moments = [
@@ -164,6 +185,17 @@ export async function expectSurvival(writer: Writer, machine: Machine, drawsMax:
       const { output } = await trial.repeat(`after ${situation}`);
       await trial.expectResults(results, `after ${situation}: ${output}`);
     }
+  }
+
+  const replaced = created.filter((name) => writer.replaces?.test(name));
+  for (const name of drawn(replaced, 1)) {
+    const share = randomFraction();
+    const [change, freeBytes] = [Math.floor(share * (first.changes + changesOfCopy)), Math.floor(share * bytes)];
+    await trial.failOntoUsersFile(fresh, name, {
+      kind: randomFraction() < 0.5 ? 'kill' : 'full disk',
+      change,
+      freeBytes,
+    });
   }
 
   if (writer.edit === undefined) return;

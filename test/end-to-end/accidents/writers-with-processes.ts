@@ -92,14 +92,15 @@ export const fetchingData: Writer = { line: 'data fetch mnist --to data', prepar
 export const writersWithWorkers: readonly Writer[] = [
   {
     line: 'hunt faulty.yaml --seeds 1..2 --jobs 1 --out hunted --coverage coverage.json',
+    replaces: /^(?:hunted|coverage)/u,
     exitCode: 20,
     edit: moreFaulty,
   },
-  { line: 'study sweep.yaml --jobs 1', edit: moreTickers },
+  { line: 'study sweep.yaml --jobs 1', replaces: /^studies\/sweep\//u, edit: moreTickers },
 ];
 
 export const writersWithProcesses: readonly Writer[] = [
-  { line: 'study sweep.yaml --jobs 1 --gallery gallery', edit: moreTickers },
+  { line: 'study sweep.yaml --jobs 1 --gallery gallery', replaces: /^gallery\//u, edit: moreTickers },
   { line: 'hunt-worker --queue pglite:queue --once --jobs 1', varying: /^queue\/.+\//u },
   {
     line: 'run sound.yaml --world tcp --no-report --out live',
@@ -120,8 +121,8 @@ export const writersWithProcesses: readonly Writer[] = [
     after: ['run small.yaml --world tcp --no-report --out live'],
     isOnce: true,
   },
-  { line: 'peer model get --out model.safetensors', prepare: withPeer },
-  { line: 'peer bundle get bob notes --out notes.tar', prepare: withPeer },
+  { line: 'peer model get --out model.safetensors', replaces: /./u, prepare: withPeer },
+  { line: 'peer bundle get bob notes --out notes.tar', replaces: /./u, prepare: withPeer },
   {
     line: 'market join --net mine --timeout 400',
     prepare: withOpenMarket,

@@ -13,6 +13,7 @@ import type { Unsigned } from '../../../kernel/integers.ts';
 import { counted, shellWord } from '../../../kernel/plain-words.ts';
 import { makeKeyFiles } from '../../../live/service/key-files.ts';
 import { nodeIdsOf } from '../../../live/service/roster.ts';
+import { keepEarlierContent } from '../../../platform/own-files.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
@@ -36,7 +37,6 @@ import { problemText } from '../../../scenario/problems.ts';
 import { yamlText } from '../../../scenario/yaml-text.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { keepSecretsOutOfGit, refuseForeignFolder } from '../../../terminal/deployment-folder.ts';
-import { contentOf, keepCopy } from '../../../terminal/deployment-record.ts';
 import { scenarioFile } from '../../../terminal/scenario-names.ts';
 import { readFile, replaceFile as replaceChainFile, type Files } from './files.ts';
 import { amountOf, countOf, decimal, folderOf, isName, walletFileOf, type Call } from './flags.ts';
@@ -194,12 +194,6 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   const { loaded, file } = await load(call, given);
   const unkeyed = planIn(loaded);
   const before = existsSync(genesisPath) ? await readFile('checkpoint', genesisPath) : undefined;
-  const found = contentOf(scenarioPath)?.toString();
-  if (before === undefined && found?.includes(heading.trim()) === false) {
-    throw new CommandRefused(
-      `${scenarioPath} was not written by orrery chain init: rename it, or name another folder with --net`,
-    );
-  }
   orRefuse('write', folder, () => keepSecretsOutOfGit(folder));
   const identities = makeKeyFiles(join(folder, 'keys'), nodeIdsOf(loaded.scenario.nodes));
   if (identities.kind === 'refused') throw new CommandRefused(problemText(identities.problems[0]!));
@@ -211,11 +205,9 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
     throw new CommandRefused(`${folder} holds another chain, which stays as it is: name a new folder with --net`);
   }
   // The owner may have edited the scenario of a chain that exists.
-  if (before === undefined || found === undefined) {
+  if (before === undefined || !existsSync(scenarioPath)) {
     const text = scenarioText(loaded, file, folder, plan);
-    if (found !== undefined && found !== text) {
-      call.terminal.words(`The earlier scenario is now ${keepCopy(scenarioPath, found)}.`);
-    }
+    keepEarlierContent(scenarioPath, text, call.terminal.words);
     replaceFile(scenarioPath, text, { flush: true });
     const steadiness = steadinessOf(loaded);
     if (steadiness !== undefined) call.terminal.words(steadiness.note);

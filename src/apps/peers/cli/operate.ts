@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
 import { printable, printableJson, shellWord } from '../../../kernel/plain-words.ts';
-import { keepEarlierContent, refuseForeignFile, type FileKind } from '../../../platform/own-files.ts';
+import { keepEarlierContent, isReplaceable, type FileKind } from '../../../platform/own-files.ts';
 import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
@@ -138,13 +138,9 @@ function jsonOf(text: string, name: string): unknown {
 }
 
 const modelKind: FileKind = { name: 'model', head: /^[^]{8}\{.*"orrery":/u };
-const bundleKind: FileKind = { name: 'bundle', head: /^[^]{257}ustar/u };
 
 function save(path: string, field: string, bytes: Uint8Array, terminal: Terminal): void {
-  const isBundle = field === 'tar';
-  refuseForeignFile(path, isBundle ? bundleKind : modelKind);
   // A received archive cannot be told from one of the user.
-  const kept = isBundle ? keepEarlierContent(path, bytes) : undefined;
-  if (kept !== undefined) terminal.words(kept);
+  if (field === 'tar' || !isReplaceable(path, modelKind)) keepEarlierContent(path, bytes, terminal.words);
   replaceFile(path, bytes);
 }

@@ -34,17 +34,17 @@ export function addManifest(program: Command, { terminal }: Surroundings, end: (
 }
 
 async function writeManifest(model: string, { precision, out }: ManifestFlags, terminal: Terminal): Promise<number> {
-  const [{ withModelErrors }, { packModel }, { refuseForeignFile, writeOwnFiles }] = await Promise.all([
+  const [{ withModelErrors }, { packModel }, { refuseFolder, writeResults }] = await Promise.all([
     import('./local-model.ts'),
     import('../../language-models/model-data-file.ts'),
     import('../../../../platform/own-files.ts'),
   ]);
   const kind = { name: 'manifest', head: /^[^]eshape[^]*keyValueHeads/u }; // The first keys of its CBOR.
-  refuseForeignFile(out, kind);
+  refuseFolder(out);
   return withModelErrors(terminal, async () => {
     const { environment, interrupted: signal, words: tell } = terminal;
     const file = await packModel(model, precision, { environment, signal, tell }, false);
-    writeOwnFiles({ path: out, kind, content: file });
+    writeResults([{ path: out, kind, content: file }], tell);
     terminal.result(`manifest=${out} bytes=${file.length}`);
     return exitCodes.pass;
   });
