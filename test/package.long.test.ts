@@ -170,7 +170,9 @@ describe('the packed package', () => {
   test('has the types for all promised names, for the examples of its API, and for files of earlier users', () => {
     const folder = join(project, 'typed');
     writeExamples(folder);
-    cpSync(join(root, 'test/compatibility/stored/1f64f5b0/src'), join(folder, 'earlier'), { recursive: true });
+    for (const commit of ['1f64f5b0', '25e50ced']) {
+      cpSync(join(root, 'test/compatibility/stored', commit, 'src'), join(folder, commit), { recursive: true });
+    }
     writeFileSync(join(folder, 'promised.ts'), promisedImports());
     writeFileSync(join(folder, 'live-program.ts'), liveProgram);
     writeEmbeddingProject(folder, 'module');

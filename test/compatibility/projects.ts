@@ -1,18 +1,24 @@
 /** Copies of users' projects in which `orrery` is a given checkout. */
-import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const storedFolder = join(import.meta.dirname, 'stored');
 /** The archive in a project that holds what the project's commit wrote. */
 export const archiveName = 'written.tar.gz';
 
-const exports = { '.': './source/index.ts', './testing': './source/testing/testing.ts', './*': './source/*.ts' };
+/** The entry points of a checkout, leading to its sources. */
+function readExports(checkout: string): object {
+  const { exports } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+  const sources = JSON.stringify(exports).replaceAll(/dist\/([^"]+)\.js"/gu, 'source/$1.ts"');
+  return { ...JSON.parse(sources), './*': './source/*.ts' };
+}
 
 export function copyProject(project: string, folder: string, checkout: string): void {
   cpSync(project, folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "name": "project", "type": "module" }\n');
   const installed = join(folder, 'node_modules', 'orrery');
   mkdirSync(installed, { recursive: true });
+  const exports = readExports(checkout);
   writeFileSync(join(installed, 'package.json'), JSON.stringify({ name: 'orrery', type: 'module', exports }));
   symlinkSync(join(checkout, 'src'), join(installed, 'source'), 'dir');
   for (const name of ['effect', 'fast-check']) {

@@ -5,40 +5,22 @@
  * release wrote into an archive there.
  */
 import { execFileSync } from 'node:child_process';
-import { globSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { hostname, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { gzipSync } from 'node:zlib';
 import type * as Cli from '../../src/cli/main.ts';
+import { freeRange } from '../support/ports.ts';
 import type * as Answers from './answers.ts';
+import { portCount, projectMark } from './deployments.ts';
 import { jsonAnswers, type Printed } from './json-answers.ts';
 import { archiveName, copyProject, storedFolder } from './projects.ts';
 import { writePromises } from './promises.ts';
 import type * as Surface from './public-surface.ts';
+import { recordings } from './recordings.ts';
+import { Release } from './release.ts';
 import { shipped } from './shipped.ts';
-
-/** Each command, with the beginning of its result. */
-const commands: readonly (readonly [words: string, result: string])[] = [
-  ['run scenarios/market.yaml --world memory --no-report --out market', 'verdict=pass'],
-  ['run scenarios/sponsored.yaml --world memory --no-report --out sponsored', 'verdict=pass'],
-  ['run scenarios/live.yaml --world memory --no-report --out runs/live', 'verdict=pass'],
-  ['run scenarios/hasty.yaml --seed 3 --no-report --out runs/hasty', 'verdict=fail'],
-  ['run scenarios/sites.yaml --no-report --out runs/sites', 'verdict=pass'],
-  [
-    'run scenarios/sites.yaml --no-report --resume runs/sites --set training.rounds=5 --out runs/resumed',
-    'verdict=pass',
-  ],
-  ['run scenarios/trainer.yaml --no-report --out runs/trainer', 'verdict=pass'],
-  ['hunt scenarios/hasty.yaml --seeds 1..6 --jobs 1 --out hunts/found', 'hunt=found'],
-  ['study saves.yaml --jobs 1', 'study=saves'],
-];
-
-const archived = [
-  'runs/{live,hasty,sites,resumed,trainer}',
-  'hunts',
-  'studies/**/*.{sqlite,csv,yaml}',
-  '{market,sponsored}/nodes/{requester,sponsor,light-client}-00/records.sqlite',
-];
 
 const [given, part] = process.argv.slice(2);
 if (given === undefined || (part !== 'lists' && part !== 'files')) {
@@ -78,13 +60,36 @@ async function recordLists(folder: string): Promise<void> {
 }
 
 async function recordFiles(folder: string): Promise<void> {
+  const recording = recordings[commit];
+  if (recording === undefined) throw new Error(`recordings.ts has no entry for ${commit}`);
+  const { commands, deployments = {}, archived } = recording;
   const project = join(storedFolder, commit);
   copyProject(project, folder, checkout);
   for (const [words, result] of commands) {
     const { stdout, stderr } = await orrery([...words.split(' '), '--quiet']);
     if (!stdout.includes(result)) throw new Error(`orrery ${words} did not end with ${result}: ${stdout}${stderr}`);
   }
-  execFileSync('tar', ['-czf', join(project, archiveName), ...globSync(archived).toSorted()]);
+
+  const release = new Release(checkout);
+  for (const [name, record] of Object.entries(deployments)) {
+    const firstPort = await freeRange(portCount);
+    const answers = await record(release, firstPort).finally(() => release.stop());
+    writeFileSync(`${name}.json`, JSON.stringify({ firstPort, ...answers }));
+  }
+  for (const file of globSync(['*/*/*/node.yaml', '*/README.txt'])) {
+    const text = readFileSync(file, 'utf8').replaceAll(process.execPath, 'node');
+    writeFileSync(file, text.replaceAll(checkout, 'node_modules/orrery').replaceAll(folder, projectMark));
+  }
+  writeFileSync(join(project, archiveName), pack(globSync([...archived]).toSorted(), folder));
+}
+
+/** Makes an archive that says nothing of this machine. It leaves out the units of systemd, which name its paths. */
+function pack(paths: readonly string[], folder: string): Buffer {
+  const flags = ['--owner=0', '--group=0', '--numeric-owner', '--exclude=*.service'];
+  const archive = execFileSync('tar', ['-c', ...flags, ...paths], { maxBuffer: Infinity });
+  const leaked = [folder, checkout, process.execPath, `"${hostname()}`].find((text) => archive.includes(text));
+  if (leaked !== undefined) throw new Error(`a file of the archive contains ${leaked}`);
+  return gzipSync(archive, { level: 9 });
 }
 
 const scratch = mkdtempSync(join(tmpdir(), 'orrery-record-'));

@@ -1,63 +1,40 @@
-/** The programs of a user of commit 1f64f5b0 work, and what that commit wrote for them (record.ts) opens. */
-import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync, rmSync } from 'node:fs';
+/** The programs of a user of commit 1f64f5b0 work, and what that commit wrote for them (recordings.ts) opens. */
 import { join } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { lightClient } from '../../src/actors/chain/light-client.ts';
 import { sponsor } from '../../src/actors/chain/sponsor.ts';
 import type { RoleDefinition } from '../../src/actors/define.ts';
 import { requester } from '../../src/actors/market/requester.ts';
-import type { RunKey } from '../../src/analysis/results/entry.ts';
-import { Ledger } from '../../src/analysis/results/ledger.ts';
 import type { ValueMap } from '../../src/kernel/codec.ts';
 import { limits } from '../../src/kernel/limits.ts';
 import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { readHunts } from '../../src/report/hunt/recent.ts';
-import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
-import { orreryHere } from '../support/orrery-here.ts';
-import { temporaryFolder } from '../support/temporary-folder.ts';
-import { repositoryRoot } from '../tidy/sources.ts';
-import { archiveName, copyProject, storedFolder } from './projects.ts';
+import { ReleaseProject } from './release-project.ts';
 
-let folder: string;
+let project: ReleaseProject;
 
-beforeEach(() => {
-  folder = temporaryFolder();
-  copyProject(join(storedFolder, '1f64f5b0'), folder, repositoryRoot);
-  execFileSync('tar', ['-xzf', archiveName], { cwd: folder });
-});
-
-const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
-const verdictOf = (run: string): VerdictFile => JSON.parse(read(`${run}/verdict.json`)) as VerdictFile;
-const orrery = (words: string) => orreryHere(words.split(' '), { folder, environment: { PATH: process.env['PATH']! } });
+beforeEach(() => void (project = new ReleaseProject('1f64f5b0')));
 
 test("tests of roles that import 'orrery' and 'orrery/testing' pass", () => {
-  const words = ['--test-reporter=tap', '--import=./test/ids.ts', '--import=./test/bank.ts', 'test/averaging.ts'];
-  const { stdout, stderr } = spawnSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });
-  expect(stdout, stderr).toContain('# pass 6\n# fail 0\n');
+  expect(project.runTests('test/averaging.ts', 'test/ids.ts', 'test/bank.ts')).toContain('# pass 6\n# fail 0\n');
 });
 
 describe('a run folder', () => {
-  test.each(['hasty', 'live', 'resumed', 'trainer'])('runs/%s replays, and has a report', async (name) => {
-    // The folder has its own copies of data and of a trainer's answers.
-    rmSync(join(folder, 'scenarios'), { recursive: true });
-    const { verdict, trace } = verdictOf(`runs/${name}`);
-    const { stdout, stderr } = await orrery(`replay runs/${name} --quiet --json`);
-    expect(JSON.parse(stdout), stderr).toMatchObject({ verdict, trace });
-    expect(await orrery(`report runs/${name} --out report.html`)).toMatchObject({ exitCode: 0 });
-    expect(read('report.html')).toContain(trace.slice(0, 12));
-  });
+  test.each(['hasty', 'live', 'resumed', 'trainer'])('runs/%s replays, and has a report', (name) =>
+    project.expectWholeRun(`runs/${name}`),
+  );
 
   test.each([
     ['sites.yaml --resume runs/sites --set training.rounds=5', 'runs/resumed'],
     ['sites.yaml --resume runs/sites/checkpoints/2', 'runs/sites'],
     ['trainer.yaml', 'runs/trainer'],
   ])('run %s ends with the model of %s', async (words, stored) => {
-    expect(await orrery(`run scenarios/${words} --no-report --quiet --out again`)).toMatchObject({ exitCode: 0 });
-    expect(verdictOf('again').modelHash).toBe(verdictOf(stored).modelHash);
+    expect(await project.orrery(`run scenarios/${words} --no-report --quiet --out again`)).toMatchObject({
+      exitCode: 0,
+    });
+    expect(project.readVerdict('again').modelHash).toBe(project.readVerdict(stored).modelHash);
   });
 });
 
@@ -65,20 +42,13 @@ test.each([
   ['hunts', 6],
   ['studies', 4],
 ])('the ledger of %s gives its %d runs', async (name, count) => {
-  const file = join(folder, name, 'ledger.sqlite');
-  const database = new DatabaseSync(file, { readOnly: true });
-  const keys = database.prepare('SELECT code, scenario, seed FROM runs').all() as unknown as RunKey[];
-  database.close();
-  const ledger = await Ledger.open(file);
-  const found = keys.filter((key) => ledger.find(key)?.seed === key.seed);
-  ledger.close();
-  expect(found).toHaveLength(count);
+  expect(await project.countLedgerRuns(name)).toBe(count);
 });
 
 test('a hunt is listed, and its failure is the subject of a command that names none', async () => {
   const hunt = { seeds: '1..6', scenarios: [{ file: 'scenarios/hasty.yaml', runs: 6 }] };
-  expect(readHunts(folder, [join(folder, 'hunts', 'found', 'hunt.json')])).toMatchObject([hunt, hunt]);
-  const { exitCode, stderr } = await orrery('why');
+  expect(readHunts(project.folder, [join(project.folder, 'hunts', 'found', 'hunt.json')])).toMatchObject([hunt, hunt]);
+  const { exitCode, stderr } = await project.orrery('why');
   expect(stderr).toContain('Using the failure of the latest hunt: scenarios/hasty.yaml --seed 3');
   expect(exitCode).toBe(0);
 });
@@ -86,12 +56,12 @@ test('a hunt is listed, and its failure is the subject of a command that names n
 describe('the records of a live node', () => {
   /** Starts a role on what its first node left in a run of a scenario. */
   function restart(role: RoleDefinition, scenario: string) {
-    const file = join(folder, scenario, 'nodes', `${role.name}-00`, 'records.sqlite');
+    const file = join(project.folder, scenario, 'nodes', `${role.name}-00`, 'records.sqlite');
     const store = new SqliteRecords(file, { bytesMax: limits.diskBytesMax, hasLived: true });
     const revisions = Object.entries(store.restore(() => {}).records as Record<string, { value: ValueMap }>);
     store.close();
     const records = Object.fromEntries(revisions.map(([key, { value }]) => [key, value]));
-    const written = parse(read(`scenarios/${scenario}.yaml`));
+    const written = parse(project.read(`scenarios/${scenario}.yaml`));
     const keys = [...role.protocols, role].flatMap(({ section }) => section?.key ?? []);
     const sections = Object.fromEntries(keys.map((key) => [key, written[key]]));
     return { records, context: actorHarness(role, { nodes: written.nodes, sections, records }).context };

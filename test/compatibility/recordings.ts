@@ -1,0 +1,58 @@
+/** What each release does in its project, stored/COMMIT, and which of the files that it writes are kept. */
+import { recordFederation, recordMachine, recordMarket } from './record-deployments.ts';
+import type { Release } from './release.ts';
+
+/** The steps of `record.ts CHECKOUT files`. */
+export interface Recording {
+  /** Each command, with the beginning of its result. */
+  readonly commands: readonly (readonly [words: string, result: string])[];
+  /** Each runs live, is stopped, and gives the release's last answers. They are kept as NAME.json. */
+  readonly deployments?: Readonly<Record<string, (release: Release, firstPort: number) => Promise<object>>>;
+  readonly archived: readonly string[];
+}
+
+/** By commit. */
+export const recordings: Readonly<Record<string, Recording>> = {
+  '1f64f5b0': {
+    commands: [
+      ['run scenarios/market.yaml --world memory --no-report --out market', 'verdict=pass'],
+      ['run scenarios/sponsored.yaml --world memory --no-report --out sponsored', 'verdict=pass'],
+      ['run scenarios/live.yaml --world memory --no-report --out runs/live', 'verdict=pass'],
+      ['run scenarios/hasty.yaml --seed 3 --no-report --out runs/hasty', 'verdict=fail'],
+      ['run scenarios/sites.yaml --no-report --out runs/sites', 'verdict=pass'],
+      [
+        'run scenarios/sites.yaml --no-report --resume runs/sites --set training.rounds=5 --out runs/resumed',
+        'verdict=pass',
+      ],
+      ['run scenarios/trainer.yaml --no-report --out runs/trainer', 'verdict=pass'],
+      ['hunt scenarios/hasty.yaml --seeds 1..6 --jobs 1 --out hunts/found', 'hunt=found'],
+      ['study saves.yaml --jobs 1', 'study=saves'],
+    ],
+    archived: [
+      'runs/{live,hasty,sites,resumed,trainer}',
+      'hunts',
+      'studies/**/*.{sqlite,csv,yaml}',
+      '{market,sponsored}/nodes/{requester,sponsor,light-client}-00/records.sqlite',
+    ],
+  },
+  '25e50ced': {
+    commands: [
+      ['run scenarios/listener.yaml --no-report --out runs/listener', 'verdict=pass'],
+      ['run scenarios/svm.yaml --no-report --out runs/svm', 'verdict=pass'],
+      ['run scenarios/store.yaml --no-report --out runs/store', 'verdict=pass'],
+      ['check src/clock.ts --out checked', 'check=pass'],
+      ['hunt scenarios/hasty.yaml --seeds 1..6 --jobs 1', 'hunt='],
+      ['hunt scenarios/hasty.yaml --search guided --runs 20 --jobs 1', 'hunt=found'],
+    ],
+    deployments: { machine: recordMachine, federation: recordFederation, market: recordMarket },
+    archived: [
+      'runs/{listener,svm,store}',
+      'checked',
+      'hunts',
+      '{machine,federation,market}{,.json}',
+      '{north,south}/!(rows.csv)',
+      'ada',
+      'first.safetensors',
+    ],
+  },
+};

@@ -1,0 +1,79 @@
+/** A copy of the project stored/COMMIT, with what that commit wrote in it, and with today's Orrery installed. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { expect } from 'vitest';
+import type { RunKey } from '../../src/analysis/results/entry.ts';
+import { Ledger } from '../../src/analysis/results/ledger.ts';
+import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
+import type { Ended } from '../end-to-end/orrery-process.ts';
+import { orreryHere } from '../support/orrery-here.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+import { archiveName, copyProject, storedFolder } from './projects.ts';
+
+/** It lasts until the end of the test. */
+export class ReleaseProject {
+  readonly folder = temporaryFolder();
+
+  constructor(commit: string) {
+    copyProject(join(storedFolder, commit), this.folder, repositoryRoot);
+    execFileSync('tar', ['-xzf', archiveName], { cwd: this.folder });
+  }
+
+  readBytes(path: string): Buffer {
+    return readFileSync(join(this.folder, path));
+  }
+
+  read(path: string): string {
+    return this.readBytes(path).toString();
+  }
+
+  readVerdict(run: string): VerdictFile {
+    return JSON.parse(this.read(`${run}/verdict.json`)) as VerdictFile;
+  }
+
+  orrery(line: string): Promise<Ended> {
+    return orreryHere(line.split(' '), { folder: this.folder, environment: { PATH: process.env['PATH']! } });
+  }
+
+  /** Runs a command that must succeed, and gives its output. */
+  async run(line: string): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.orrery(line);
+    expect(exitCode, `orrery ${line}: ${stdout}${stderr}`).toBe(0);
+    return stdout;
+  }
+
+  /** Runs the user's test files in one process, and gives what they print. */
+  runTests(first: string, ...others: readonly string[]): string {
+    const words = ['--test-reporter=tap', ...others.map((file) => `--import=./${file}`), first];
+    const { stdout, stderr } = spawnSync(process.execPath, words, { cwd: this.folder, encoding: 'utf8' });
+    return stdout + stderr;
+  }
+
+  /** Expects a run to replay without the project's scenarios and data, and to have a report. */
+  async expectWholeRun(run: string): Promise<void> {
+    rmSync(join(this.folder, 'scenarios'), { recursive: true });
+    const { verdict, trace, node = process.version } = this.readVerdict(run);
+    // Only the same Node repeats the trace of a program. On another one, the stored bundle must still run.
+    const isRepeatable = node === process.version;
+    const line = isRepeatable ? `replay ${run}` : `run ${run}/scenario.resolved.yaml --no-report --out again`;
+    const { stdout, stderr } = await this.orrery(`${line} --quiet --json`);
+    expect(JSON.parse(stdout), stderr).toMatchObject(isRepeatable ? { verdict, trace } : { verdict });
+    await this.run(`report ${run} --out report.html`);
+    expect(this.read('report.html')).toContain(trace.slice(0, 12));
+  }
+
+  /** Counts the rows of a folder's ledger that today's code finds. */
+  async countLedgerRuns(name: string): Promise<number> {
+    const file = join(this.folder, name, 'ledger.sqlite');
+    const database = new DatabaseSync(file, { readOnly: true });
+    const keys = database.prepare('SELECT code, scenario, seed FROM runs').all() as unknown as RunKey[];
+    database.close();
+    const ledger = await Ledger.open(file);
+    const found = keys.filter((key) => ledger.find(key)?.seed === key.seed);
+    ledger.close();
+    return found.length;
+  }
+}
