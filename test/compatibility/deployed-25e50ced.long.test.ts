@@ -85,8 +85,9 @@ test('a federation has its roster, model and privacy accounts, and charges a sec
   const models = ['fetched', `${north}/models/wards`, `${south}/models/wards`];
   for (const { name, sha256 } of recorded.trainings.files) {
     // Each site has its own version of the other files.
-    for (const folder of name === 'model.safetensors' ? models : ['fetched'])
+    for (const folder of name === 'model.safetensors' ? models : ['fetched']) {
       expect(hashFile(`${folder}/${name}`)).toBe(sha256);
+    }
   }
   expect(await project.run('privacy verify fetched/artifact.json --model fetched/model.safetensors')).toContain(
     'ε ≤ 1.35',

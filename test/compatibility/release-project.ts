@@ -52,19 +52,6 @@ export class ReleaseProject {
     return stdout + stderr;
   }
 
-  /** Expects a run to replay without the project's scenarios and data, and to have a report. */
-  async expectWholeRun(run: string): Promise<void> {
-    rmSync(join(this.folder, 'scenarios'), { recursive: true });
-    const { verdict, trace, node = process.version } = this.readVerdict(run);
-    // Only the same Node repeats the trace of a program. On another one, the stored bundle must still run.
-    const isRepeatable = node === process.version;
-    const line = isRepeatable ? `replay ${run}` : `run ${run}/scenario.resolved.yaml --no-report --out again`;
-    const { stdout, stderr } = await this.orrery(`${line} --quiet --json`);
-    expect(JSON.parse(stdout), stderr).toMatchObject(isRepeatable ? { verdict, trace } : { verdict });
-    await this.run(`report ${run} --out report.html`);
-    expect(this.read('report.html')).toContain(trace.slice(0, 12));
-  }
-
   /** Counts the rows of a folder's ledger that today's code finds. */
   async countLedgerRuns(name: string): Promise<number> {
     const file = join(this.folder, name, 'ledger.sqlite');
@@ -76,4 +63,17 @@ export class ReleaseProject {
     ledger.close();
     return found.length;
   }
+}
+
+/** Expects a run to replay without the project's scenarios and data, and to have a report. */
+export async function expectWholeRun(project: ReleaseProject, run: string): Promise<void> {
+  rmSync(join(project.folder, 'scenarios'), { recursive: true });
+  const { verdict, trace, node = process.version } = project.readVerdict(run);
+  // Only the same Node repeats the trace of a program. On another one, the stored bundle must still run.
+  const isRepeatable = node === process.version;
+  const line = isRepeatable ? `replay ${run}` : `run ${run}/scenario.resolved.yaml --no-report --out again`;
+  const { stdout, stderr } = await project.orrery(`${line} --quiet --json`);
+  expect(JSON.parse(stdout), stderr).toMatchObject(isRepeatable ? { verdict, trace } : { verdict });
+  await project.run(`report ${run} --out report.html`);
+  expect(project.read('report.html')).toContain(trace.slice(0, 12));
 }

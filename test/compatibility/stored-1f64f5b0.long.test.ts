@@ -11,7 +11,7 @@ import { limits } from '../../src/kernel/limits.ts';
 import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { readHunts } from '../../src/report/hunt/recent.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
-import { ReleaseProject } from './release-project.ts';
+import { expectWholeRun, ReleaseProject } from './release-project.ts';
 
 let project: ReleaseProject;
 
@@ -23,7 +23,7 @@ test("tests of roles that import 'orrery' and 'orrery/testing' pass", () => {
 
 describe('a run folder', () => {
   test.each(['hasty', 'live', 'resumed', 'trainer'])('runs/%s replays, and has a report', (name) =>
-    project.expectWholeRun(`runs/${name}`),
+    expectWholeRun(project, `runs/${name}`),
   );
 
   test.each([

@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { ReleaseProject } from './release-project.ts';
+import { expectWholeRun, ReleaseProject } from './release-project.ts';
 
 let project: ReleaseProject;
 
@@ -13,7 +13,7 @@ test('tests of a Node program and of an embedded node pass', () => {
 });
 
 test.each(['listener', 'svm', 'store'])('runs/%s replays, and has a report', (name) =>
-  project.expectWholeRun(`runs/${name}`),
+  expectWholeRun(project, `runs/${name}`),
 );
 
 test('a training resumes, and ends with the model of one that was never stopped', async () => {

@@ -49,8 +49,9 @@ export const studyResults: ResultsKind = {
 function hasForeignContent(root: string, kind: ResultsKind, files: Files, prefix = ''): boolean {
   return readdirSync(join(root, prefix), { withFileTypes: true }).some((entry) => {
     const name = `${prefix}${entry.name}`;
-    if (entry.isDirectory())
+    if (entry.isDirectory()) {
       return kind.folders?.test(name) !== true || hasForeignContent(root, kind, files, `${name}/`);
+    }
     const [path, content] = [join(root, name), files.get(name)];
     if (content !== undefined && hasContent(path, content)) return false;
     return !kind.files.some(([names, file]) => names.test(name) && isReplaceable(path, file));

@@ -128,8 +128,8 @@ class Trial {
     const place = this.#findUsersText(output);
     if (isReplaced) assert.notEqual(place, name, `the user's ${name} is replaced: ${output}`);
     if (place === name || this.#writer.movesAside === true) return;
-    const kept = /^.*(?:\.before|\.old$)/u.exec(place)?.[0];
-    assert.include(output, ` is in ${kept}.`, `the place of the user's ${name} is named`);
+    const kept = /[^/]+\.before/u.exec(place)?.[0];
+    assert.include(output, `${kept}.\n`, `the place of the user's ${name} is named`);
   }
 
   /** The command meets a file of the user, and then an accident. */

@@ -38,7 +38,8 @@ export const writers: readonly Writer[] = [
   { line: 'doctor --schema schema.json', replaces: /./u },
   ...['compose', 'kubernetes', 'systemd', 'kubernetes-job'].map((target) => ({
     line: `deploy small.yaml --target ${target} --out network`,
-    replaces: /(?:\.yaml|\.txt|\.service|Dockerfile)$/u,
+    // A folder that has any other file alone is no deployment, and is refused.
+    replaces: /\/Dockerfile$/u,
     edit: moreWorkers,
   })),
   { line: 'deploy small.yaml --target systemd --invite worker --out network' },

@@ -10,6 +10,8 @@ ledger:
     rules: 2
     beaconMembers: 2
     probationLeases: 0
+    # Every lease is audited, so that no draw decides what happens.
+    auditRateBps: 10000
     # No deadline passes, however slow the machine is.
     draftBlocks: 10000
     offerBlocks: 10000
