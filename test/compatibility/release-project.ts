@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { expect } from 'vitest';
+import { assert, expect } from 'vitest';
 import type { RunKey } from '../../src/analysis/results/entry.ts';
 import { Ledger } from '../../src/analysis/results/ledger.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
@@ -41,7 +41,7 @@ export class ReleaseProject {
   /** Runs a command that must succeed, and gives its output. */
   async run(line: string): Promise<string> {
     const { exitCode, stdout, stderr } = await this.orrery(line);
-    expect(exitCode, `orrery ${line}: ${stdout}${stderr}`).toBe(0);
+    assert.equal(exitCode, 0, `orrery ${line}: ${stdout}${stderr}`);
     return stdout;
   }
 
