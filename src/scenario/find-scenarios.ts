@@ -1,7 +1,6 @@
 /** Finds the scenario files of a folder, and those that ship with Orrery. It runs none of their code. */
 import { readFile, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { limits } from '../kernel/limits.ts';
 import { encodingOf } from '../kernel/text-encoding.ts';
 import { problemText } from './problems.ts';
@@ -17,9 +16,6 @@ export interface FoundScenario {
   /** Why the file cannot be parsed; null if it can. Its keys are not validated. */
   readonly problem: string | null;
 }
-
-/** The folder of the scenarios that ship with Orrery. */
-export const shippedFolder: string = fileURLToPath(new URL('../../scenarios', import.meta.url));
 
 /** These are searched at any depth, and their subfolders may have names such as `tests`. */
 export const usualFolders: readonly string[] = ['scenarios', 'examples', 'canaries'];

@@ -8,7 +8,7 @@ import { nodeIdsOf } from '../../live/service/roster.ts';
 import { stopIdlePrograms } from '../../platform/programs/program-pool.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
-import { dataFoldersOf, splitFolders } from '../../scenario/data/data-folders.ts';
+import { dataFoldersOf, lastFoldersOf, splitFolders } from '../../scenario/data/data-folders.ts';
 import { dataSourceOf, isShipped } from '../../scenario/data/data-sources.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { DeployFlags } from '../../terminal/surroundings.ts';
@@ -97,7 +97,7 @@ function locate(
   const named = scenario.dataFolder === undefined ? [] : [resolve(dirname(file), scenario.dataFolder)];
   if (kind === 'model') return { name, kind, path: firstIn(...named, dirname(file), '.') };
   if (kind === 'published') return { name, kind, path: firstIn(...splitFolders(dataFolders)) };
-  return { name, kind: 'own', path: firstIn(...named, ...splitFolders(dataFolders), dirname(file)) };
+  return { name, kind: 'own', path: firstIn(...named, ...splitFolders(dataFolders), ...lastFoldersOf(dirname(file))) };
 }
 
 /** `every aggregator, layer-server-00`. */

@@ -19,7 +19,7 @@ import { soakFiles, type SoakLine } from '../../run/soak/soak-files.ts';
 import { soakExitCodes } from '../../run/soak/soak-verdict.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
-import { shippedFolder } from '../../scenario/find-scenarios.ts';
+import { shippedFolder } from '../../scenario/data/data-folders.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
 import { youngerKey } from '../../scenario/registry.ts';

@@ -6,7 +6,7 @@ import { registerHooks } from 'node:module';
 import { dirname, extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { dataFileNames } from '../../scenario/data/data-files.ts';
-import { splitFolders } from '../../scenario/data/data-folders.ts';
+import { lastFoldersOf, splitFolders } from '../../scenario/data/data-folders.ts';
 import { dataSourceOf, isModel } from '../../scenario/data/data-sources.ts';
 import { readText } from '../../scenario/load.ts';
 import { namedProgram, programOf } from '../../scenario/programs.ts';
@@ -72,7 +72,11 @@ export function dataPaths(
   file: string,
   dataFolders: string | undefined,
 ): string[] {
-  const folders = [resolve(dirname(file), scenario.dataFolder ?? '.'), ...splitFolders(dataFolders), dirname(file)];
+  const folders = [
+    resolve(dirname(file), scenario.dataFolder ?? '.'),
+    ...splitFolders(dataFolders),
+    ...lastFoldersOf(dirname(file)),
+  ];
   return dataFileNames(scenario, registry)
     .filter((name) => !isModel(name))
     .flatMap((name) => folders.map((folder) => resolve(folder, dataSourceOf(name).name)));

@@ -22,7 +22,7 @@ import { openProgram, warningsOfProgram, type OpenOptions } from '../programs.ts
 import type { Registry } from '../registry.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { FoundFile, ModelPlaces } from '../services.ts';
-import { splitFolders } from './data-folders.ts';
+import { lastFoldersOf, splitFolders } from './data-folders.ts';
 import { dataSourceOf, isModel, isPublishedFile } from './data-sources.ts';
 
 export type DataFiles =
@@ -193,7 +193,7 @@ async function readDataFile(
   }
   const dataFolders = splitFolders(folders);
   const isOwn = !isPublishedFile(name);
-  const [first, last] = [isOwn && named !== undefined ? [named] : [], isOwn ? [beside] : []];
+  const [first, last] = [isOwn && named !== undefined ? [named] : [], isOwn ? lastFoldersOf(beside) : []];
   for (const folder of [...first, ...dataFolders, ...last]) {
     const read = await readUnder(folder, name);
     if (typeof read === 'string') return read;

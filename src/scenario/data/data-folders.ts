@@ -4,8 +4,9 @@
  * Folders travel as one text, separated as in PATH, so that a child process is told of them as it would be
  * by a shell. The earlier folder wins.
  */
-import { existsSync } from 'node:fs';
-import { delimiter, isAbsolute, join } from 'node:path';
+import { existsSync, realpathSync } from 'node:fs';
+import { delimiter, isAbsolute, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -31,4 +32,13 @@ export function dataFoldersOf(environment: Environment): string | undefined {
 /** The folders of such a text, in their order. */
 export function splitFolders(folders: string | undefined): readonly string[] {
   return (folders ?? '').split(delimiter).filter((folder) => folder !== '');
+}
+
+/** The folder of the scenarios that ship with Orrery. */
+export const shippedFolder: string = fileURLToPath(new URL('../../../scenarios', import.meta.url));
+
+/** Where a scenario in `folder` looks last. Users keep no files beside a shipped one, so it has the working folder too. */
+export function lastFoldersOf(folder: string): string[] {
+  const isShipped = existsSync(folder) && realpathSync(folder) === shippedFolder;
+  return isShipped ? [folder, resolve('.')] : [folder];
 }
