@@ -42,7 +42,7 @@ const needed = {
 };
 
 /** Programs that .ci/run uses besides npm. */
-const tools = ['bash', 'dirname', 'env', 'grep', 'head', 'ln', 'mkdir', 'mktemp', 'rm', 'tail', 'tee'];
+const tools = ['bash', 'cat', 'dirname', 'env', 'grep', 'head', 'ln', 'mkdir', 'mktemp', 'rm', 'tail', 'tee'];
 
 const allWell = {
   ci: ['added', 0],

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { testSeed } from './support/seed.ts';
 import { readCosts } from './tiers/costs.ts';
 import { root, testFiles } from './tiers/files.ts';
-import { openAttempts, readHistory, saveGreenRun } from './tiers/history.ts';
+import { openAttempts, readHistory, saveHistory } from './tiers/history.ts';
 import type { LongChoice } from './tiers/long-files.ts';
 import { planOf, type Plan } from './tiers/plan.ts';
 import { closingLines, completeResults, failureOf, hasFailures, type Results } from './tiers/results.ts';
@@ -87,15 +87,20 @@ async function runPlan({ checksTypes, lints, files, covered = [], choice }: Plan
   if (measures && hasPassed) add({ subject: 'coverage', passed: 0, failures: [], skipReasons: [] });
   await Promise.all(checks);
 
-  // A test that passes only at a second attempt is a bug too.
+  // A kill fails tests too, so only the reader can tell whether one of these fails now and then.
   const earlierFailures = attempts?.earlier.flat().flatMap(({ failures }) => failures);
   for (const failure of new Set(earlierFailures)) say(`failed in an earlier attempt: ${failure}`);
-  if (choice !== undefined && given.length === 0 && !hasFailures(results)) saveGreenRun(choice.nextTurn);
+  if (choice !== undefined && given.length === 0) saveHistory(history, choice, results);
+  if (choice?.leftOut.length) say(`${choice.leftOut.length} long files near a change were left for later runs`);
 }
 
 function sayChoice({ near, inTurn, leftOut }: LongChoice): void {
   say(`Long files for ORRERY_TEST_BASE=${history.base.slice(0, 12)} ORRERY_TEST_TURN=${history.turn}`);
-  const groups = { 'near a change': near, 'in turn': inTurn, 'near a change, but left out for lack of time': leftOut };
+  const groups = {
+    'failed before, or near a change': near,
+    'in turn': inTurn,
+    'near a change, but left out for lack of time': leftOut,
+  };
   for (const [title, files] of Object.entries(groups)) {
     if (files.length > 0) say(`  ${files.length} ${title}: ${files.join(' ')}`);
   }

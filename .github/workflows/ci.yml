@@ -23,7 +23,15 @@ jobs:
           persist-credentials: false
       - name: Own the checkout, as git requires
         run: chown -R root:root .
+      # The history says which long tests are next, and which commit was the last to pass.
+      - uses: actions/cache/restore@v4
+        with:
+          path: ~/.cache/orrery-tests
+          key: test-history-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: test-history-
       - run: .ci/run
-        env:
-          ORRERY_TEST_BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
-          ORRERY_TEST_TURN: ${{ github.run_number }}
+      - uses: actions/cache/save@v4
+        if: ${{ !cancelled() }}
+        with:
+          path: ~/.cache/orrery-tests
+          key: test-history-${{ github.run_id }}-${{ github.run_attempt }}

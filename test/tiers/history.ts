@@ -1,5 +1,5 @@
 /**
- * What earlier runs of the tests left on this machine: the last green run of CI, and the attempts at `--all`.
+ * What earlier runs of the tests left on this machine: the last run of CI, and the attempts at `--all`.
  *
  * It is kept in the user's cache, because CI starts each run in a fresh clone.
  */
@@ -10,11 +10,11 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { testSeed } from '../support/seed.ts';
 import { root } from './files.ts';
-import type { History } from './long-files.ts';
+import type { History, LongChoice } from './long-files.ts';
 import type { Results } from './results.ts';
 
 const folder = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'orrery-tests');
-const lastGreenFile = join(folder, 'last-green');
+const nextRunFile = join(folder, 'next-run.json');
 
 /** The lines that git prints; none if it fails, as it does outside of a repository. */
 function askGit(...words: string[]): string[] {
@@ -42,19 +42,29 @@ function findBase(candidates: readonly (string | undefined)[]): string {
   return known[0] ?? askGit('rev-list', '-1', `--before=${dayBeforeSeconds}`, 'HEAD')[0] ?? 'HEAD';
 }
 
+/** A history, with the commit from which its changes count. */
+export type DatedHistory = History & { readonly base: string };
+type NextRun = Omit<DatedHistory, 'changed'>;
+
 /** ORRERY_TEST_BASE and ORRERY_TEST_TURN come first. A new machine starts at the turn of the number of commits. */
-export function readHistory(): History & { readonly base: string } {
-  const [lastCommit, nextTurn] = existsSync(lastGreenFile) ? readFileSync(lastGreenFile, 'utf8').split(' ') : [];
-  const base = findBase([process.env['ORRERY_TEST_BASE'], lastCommit]);
-  const turn = process.env['ORRERY_TEST_TURN'] || nextTurn || askGit('rev-list', '--count', 'HEAD')[0] || '0';
+export function readHistory(): DatedHistory {
+  const saved: Partial<NextRun> = existsSync(nextRunFile) ? JSON.parse(readFileSync(nextRunFile, 'utf8')) : {};
+  const base = findBase([process.env['ORRERY_TEST_BASE'], saved.base]);
+  const turn = process.env['ORRERY_TEST_TURN'] || String(saved.turn ?? askGit('rev-list', '--count', 'HEAD')[0] ?? 0);
   if (!/^\d{1,15}$/u.test(turn)) throw new Error(`ORRERY_TEST_TURN must be a whole number, not "${turn}".`);
-  return { base, changed: listChangesSince(base), turn: Number(turn) };
+  return { ...saved, base, changed: listChangesSince(base), turn: Number(turn) };
 }
 
-/** Only a green run moves the turn on, so that a failing file runs until it is mended. */
-export function saveGreenRun(nextTurn: number): void {
+/** Saves where the next run of CI begins. Only a green run moves the base and the turn on. */
+export function saveHistory(
+  before: DatedHistory,
+  { nextTurn, leftOut }: LongChoice,
+  results: readonly Results[],
+): void {
+  const failed = results.filter(({ failures }) => failures.length > 0).map(({ subject }) => subject);
+  const { base, turn } = failed.length > 0 ? before : { base: askGit('rev-parse', 'HEAD')[0] ?? '', turn: nextTurn };
   mkdirSync(folder, { recursive: true });
-  writeFileSync(lastGreenFile, `${askGit('rev-parse', 'HEAD')[0] ?? ''} ${nextTurn}`);
+  writeFileSync(nextRunFile, JSON.stringify({ base, turn, failed, leftOut } satisfies NextRun));
 }
 
 /** The attempts at `--all` with the same commit, uncommitted changes, seed and Node. */
@@ -65,19 +75,29 @@ export interface Attempts {
   readonly save: (results: Results) => void;
 }
 
-/** Undefined outside of a repository, where nothing tells whether the code is the same. */
-export function openAttempts(): Attempts | undefined {
+/** Names all that is under test. Undefined outside of a repository, where nothing tells whether the code is the same. */
+function identifyCode(): string | undefined {
   const [commit] = askGit('rev-parse', 'HEAD');
   if (commit === undefined) return undefined;
   const changes = listChangesSince(commit).map((path) => `${path} ${digestOf(join(root, path))}`);
-  const digest = hash('sha256', [testSeed, process.version, ...changes].join('\n'));
-  const own = join(folder, `${commit.slice(0, 12)}-${digest.slice(0, 12)}`);
+  const { ORRERY_TEST_TARBALL: tarball, ORRERY_TEST_PLATFORM: platform } = process.env;
+  const digest = hash('sha256', [testSeed, process.version, tarball, platform, ...changes].join('\n'));
+  return `${commit.slice(0, 12)}-${digest.slice(0, 12)}`;
+}
+
+export function openAttempts(): Attempts | undefined {
+  const code = identifyCode();
+  if (code === undefined) return undefined;
+  const own = join(folder, code);
   mkdirSync(own, { recursive: true });
   const file = join(own, `${Date.now()}-${process.pid}.jsonl`);
   return {
     folder: own,
     earlier: readdirSync(own).map((name) => readAttempt(join(own, name))),
-    save: (results) => appendFileSync(file, `${JSON.stringify(results)}\n`),
+    save(results) {
+      // After an edit during the run, a pass says nothing about the code from before.
+      if (results.failures.length > 0 || identifyCode() === code) appendFileSync(file, `${JSON.stringify(results)}\n`);
+    },
   };
 }
 

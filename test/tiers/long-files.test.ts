@@ -29,3 +29,10 @@ test('many changes do not stop the turns, and what finds no room is named', () =
   const choice = choose(['src/live/node/a.ts', meshRules!]);
   expect(choice).toEqual({ near: [meshRules, node], leftOut: [service], inTurn: [chain], nextTurn: 1 });
 });
+
+test('no change displaces a file that failed, and one that was left out comes before further shares', () => {
+  const afterFailure = { changed: ['src/live/node/a.ts'], turn: 0, failed: [install!, 'type check'] };
+  expect(chooseLongFiles(files, costs, afterFailure)).toMatchObject({ near: [install, node], leftOut: [service] });
+  const next = chooseLongFiles(files, costs, { changed: [], turn: 1, leftOut: [service!] });
+  expect(next).toMatchObject({ near: [service], inTurn: [meshRoles, install] });
+});

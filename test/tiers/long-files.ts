@@ -1,7 +1,7 @@
 /**
  * Which long files a run of CI takes within its budget: those near the changed files, and those whose turn it is.
  *
- * The long files are cut into shares in the order of their names, so a new cost moves a file by one share at most.
+ * The long files are cut into shares in the order of their names, so new costs keep their order.
  * Turn N begins with share N, counted round and round.
  */
 import { posix } from 'node:path';
@@ -16,9 +16,14 @@ export interface History {
   /** The paths that changed since a commit that was tested. */
   readonly changed: readonly string[];
   readonly turn: number;
+  /** The files that failed in the last run. */
+  readonly failed?: readonly string[];
+  /** The files that the last run left out. */
+  readonly leftOut?: readonly string[];
 }
 
 export interface LongChoice {
+  /** Files that failed, or are near a change. */
   readonly near: readonly string[];
   /** Files near a change that the budget had no room for. */
   readonly leftOut: readonly string[];
@@ -43,6 +48,11 @@ const subjectRules: readonly (readonly [RegExp, string])[] = [
     /^(?:bin\/.*|build\.mjs|package(?:-lock)?\.json|tools\/(?:bundled|release)\/.*|assets\/templates\/.*)$/u,
     'install/*',
   ],
+  [/^src\/cli\/verbs\/init/u, 'install/'],
+  [/^src\/(?:kernel|crypto|scenario)\//u, 'scenarios/'],
+  [/^src\/terminal\//u, 'cli/'],
+  [/^src\/explorer\//u, 'page/'],
+  [/^src\/testing\//u, 'examples/'],
   [/^sdk\/python\/orrery_trainer\//u, 'compute/'],
   [/^sdk\//u, 'api/'],
   [/^sims\//u, 'gallery/'],
@@ -81,10 +91,16 @@ function rankByChanges(files: readonly string[], changed: readonly string[], cos
     .map(({ file }) => file);
 }
 
-/** One share always runs, so that no file waits for ever. Changes get the rest, and further shares what they leave. */
-export function chooseLongFiles(files: readonly string[], costs: Costs, { changed, turn }: History): LongChoice {
+/**
+ * Failed files and one share always run, so that no file waits for ever. The rest of the budget goes to changes, then to
+ * the files that were left out before, and then to further shares.
+ */
+export function chooseLongFiles(files: readonly string[], costs: Costs, history: History): LongChoice {
+  const { changed, turn } = history;
+  const existing = (names: readonly string[] = []): string[] => names.filter((name) => files.includes(name));
+  const failed = existing(history.failed);
   const shares = sharesOf(files, costs);
-  let chosen = new Set(shares[turn % shares.length]);
+  let chosen = new Set([...failed, ...(shares[turn % shares.length] ?? [])]);
   const tryToAdd = (more: readonly string[]): boolean => {
     const larger = new Set([...chosen, ...more]);
     const fits = sumSeconds([...larger], costs) <= longSecondsMax;
@@ -92,7 +108,7 @@ export function chooseLongFiles(files: readonly string[], costs: Costs, { change
     return fits;
   };
 
-  const ranked = rankByChanges(files, changed, costs);
+  const ranked = [...new Set([...failed, ...rankByChanges(files, changed, costs), ...existing(history.leftOut)])];
   for (const file of ranked) tryToAdd([file]);
 
   let nextTurn = turn + 1;

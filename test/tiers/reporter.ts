@@ -11,7 +11,7 @@ import { MinimalReporter, type TestCase, type TestModule, type TestRunEndReason 
 import { readThreats, unconfirmed } from '../../tools/reference/threat-table.ts';
 import { testSeed } from '../support/seed.ts';
 import { readCosts, recordCost } from './costs.ts';
-import { closingLines, failureOf, type Results } from './results.ts';
+import { closingLines, failureOf, unknownFile, type Results } from './results.ts';
 import { tierOf } from './tiers.ts';
 
 const failureLengthMax = 600;
@@ -111,7 +111,7 @@ export class CountingReporter extends MinimalReporter {
     for (const error of errors.filter((one) => !this.#counted.has(one))) {
       this.#counted.add(error);
       const path = error['VITEST_TEST_PATH'];
-      const subject = typeof path === 'string' ? posix.relative(this.ctx.config.root, path) : 'tests';
+      const subject = typeof path === 'string' ? posix.relative(this.ctx.config.root, path) : unknownFile;
       this.#report(failureOf(subject, failureLine(`${subject}, outside of all tests`, error.message)));
     }
   }

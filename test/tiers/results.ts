@@ -19,10 +19,21 @@ export const failureOf = (subject: string, failure: string): Results => ({
 export const hasFailures = (results: readonly Results[]): boolean =>
   results.some(({ failures }) => failures.length > 0);
 
+/** The subject of an error that no test file is known to have caused. */
+export const unknownFile = 'an unknown file';
+
+/** If only an unknown file failed, repeating the failed files would not meet the error again. */
+function hasUnexplainedError(attempt: readonly Results[]): boolean {
+  const failed = attempt.filter(({ failures }) => failures.length > 0).map(({ subject }) => subject);
+  return failed.includes(unknownFile) && !failed.some((subject) => subject.endsWith('.test.ts'));
+}
+
 /** By subject, the results of an attempt in which nothing of that subject failed or was skipped. */
 export function completeResults(attempts: readonly (readonly Results[])[]): Map<string, readonly Results[]> {
   const isComplete = ({ failures, skipReasons }: Results): boolean => failures.length + skipReasons.length === 0;
-  const groups = attempts.flatMap((attempt) => [...Map.groupBy(attempt, ({ subject }) => subject)]);
+  const groups = attempts
+    .filter((attempt) => !hasUnexplainedError(attempt))
+    .flatMap((attempt) => [...Map.groupBy(attempt, ({ subject }) => subject)]);
   return new Map(groups.filter(([, results]) => results.every(isComplete)));
 }
 

@@ -25,7 +25,7 @@ const alwaysQuick = [
 ];
 
 /** Creating its database takes a tenth of the time of all quick files. */
-const slowStopOfTour = 'test/end-to-end/tour/queue.test.ts';
+const queueTour = 'test/end-to-end/tour/queue.test.ts';
 
 /** Long files that every `.ci/run` has. */
 const alwaysInCi = [
@@ -73,7 +73,7 @@ export function sumSeconds(files: readonly string[], costs: Costs): number {
 
 export function tierOf(file: string, costs: Costs): Tier {
   if (isLong(file)) return 'long';
-  if (file === slowStopOfTour) return 'slow';
+  if (file === queueTour) return 'slow';
   return secondsOf(file, costs) <= quickSecondsMax || isAmong(alwaysQuick, file) ? 'quick' : 'slow';
 }
 
