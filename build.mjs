@@ -9,7 +9,7 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { findBundledNode } from './bin/bundled-node.mjs';
+import { findBundledNode, isNewEnough } from './bin/bundled-node.mjs';
 
 const { npm_package_resolved: packedFrom, npm_command: command, npm_config_local_prefix: project } = process.env;
 const isLinked = command === 'exec' && project === process.cwd();
@@ -40,11 +40,13 @@ async function build() {
   await buildExamples(join('dist', 'examples'), join('dist', 'compiled-examples'));
   // With another NODE_ENV, vite builds for development, with the paths of the sources.
   const env = { ...process.env, NODE_ENV: 'production' };
-  // `npm test` checks the types. Unions in declarations follow the order in which the compiler met their members, so it
+  // CI checks the types. Unions in declarations follow the order in which the compiler met their members, so it
   // gets one thread.
   const compiling = [compiler, '-p', 'tsconfig.build.json', '--noCheck', '--singleThreaded'];
+  const node = isNewEnough ? process.execPath : (bundledNode ?? process.execPath);
   for (const step of [compiling, [join('tools', 'release', 'finish-build.ts')]]) {
-    const { status } = spawnSync(bundledNode ?? process.execPath, step, { stdio: 'inherit', env });
+    const { status, error } = spawnSync(node, step, { stdio: 'inherit', env });
+    if (error !== undefined) throw error;
     if (status !== 0) return status ?? 1;
   }
   return 0;

@@ -1,7 +1,7 @@
 /**
  * The package as others get it: packed, unpacked into somebody else's project, and run from there.
  *
- * Dependencies are linked from this checkout, because no test reaches a registry.
+ * Dependencies are linked from this checkout; test/install has real installs.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

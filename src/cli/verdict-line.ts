@@ -1,5 +1,5 @@
-import { version } from '../platform/version.ts';
 /** The last line on standard output, the same for every end of a run. */
+import { version } from '../platform/version.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 
 /** `verdict=pass scenario=… seed=… world=… trace=… id=… events=… virtual=… wall=…` */

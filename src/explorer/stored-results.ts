@@ -26,7 +26,7 @@ export function storedResultsIn(root: string): StoredResults {
       const path = join(folder, entry.name);
       if (entry.isFile() && entry.name === 'hunt.json') found.huntFiles.push(path);
       if (entry.isFile() && /\.shrunk(?:\.unfinished)?\.yaml$/u.test(entry.name)) found.shrunkFiles.push(path);
-      const isSearched = entry.isDirectory() && !/^\.|^node_modules$|\.(?:tmp|old)$/u.test(entry.name);
+      const isSearched = entry.isDirectory() && !/^\.|^node_modules$|\.(?:tmp|old|before(?:-\d+)?)$/u.test(entry.name);
       if (isSearched && depth < depthMax && queue.length < foldersMax) queue.push({ folder: path, depth: depth + 1 });
     }
   }

@@ -8,10 +8,11 @@ import { version } from './version.ts';
 
 const lengthBytes = 8;
 const opening = '{"__metadata__":{';
-const versionEntry = /^"orrery\.version":"[^"]*",/u;
+const versionEntry = /^"orrery\.version":"[\w.+-]{1,64}",/u;
 
-/** Returns the file with this version in it. A file of another format, or without metadata, is returned as it is. */
-export const addVersion = (file: Uint8Array): Uint8Array => replaceEntry(file, `"orrery.version":"${version()}",`);
+/** Returns the file with a version in it. A file of another format, or without metadata, is returned as it is. */
+export const addVersion = (file: Uint8Array, named: string = version()): Uint8Array =>
+  replaceEntry(file, `"orrery.version":"${named}",`);
 
 /** Returns the file as it was before `addVersion` of any version. */
 export const removeVersion = (file: Uint8Array): Uint8Array => replaceEntry(file, '');

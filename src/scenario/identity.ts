@@ -23,11 +23,13 @@ const forwardersFolder = join(sourceRoot, 'former', sep);
 
 let codeDigest: Uint8Array | undefined;
 
-/** Digest of every source file of Orrery and of the lock file, or of package.json where there is none. */
+/** Digest of every source file of Orrery and of the lock file, for which a package has its SBOM. */
 function digestOfCode(): Uint8Array {
   if (codeDigest !== undefined) return codeDigest;
   const files = codeFilesIn(sourceRoot).sort();
-  const lock = ['package-lock.json', 'package.json'].map((file) => join(packageRoot, file)).find(existsSync);
+  const lock = ['package-lock.json', 'dist/sbom.cdx.json', 'package.json']
+    .map((file) => join(packageRoot, file))
+    .find(existsSync);
   if (lock !== undefined) files.push(lock);
   const digest = (): Uint8Array => sha256Node(concatBytes(...files.map((file) => sha256Node(readFileSync(file)))));
   codeDigest = new Uint8Array(remembered('digest of the code', files.map(stampOf).join(), digest));

@@ -1,6 +1,7 @@
 /** What a run leaves names the version of Orrery. */
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { addVersion } from '../../src/platform/model-version.ts';
 import { version } from '../../src/platform/version.ts';
 import { marksIn } from '../../src/protocols/learning/training/provenance.ts';
 import { clinic, PrivateProject } from '../support/private-project.ts';
@@ -16,4 +17,11 @@ test.each(['sim', 'memory'])('verdict, report, models and artifact of a run in t
   expect(new Set(models.map((marks) => marks['orrery.version']))).toEqual(new Set([version()]));
   const verified = await project.output('privacy verify run/artifact.json --model run/model.safetensors');
   expect(verified).toContain(`Orrery ${version()} wrote it.`);
+
+  // A later version writes the same model with another SHA-256.
+  const later = addVersion(readFileSync(project.path('run/model.safetensors')), '10.20.30-beta.4');
+  writeFileSync(project.path('later'), later);
+  expect(await project.output('privacy verify run/artifact.json --model later')).toContain('the model is its own');
+  writeFileSync(project.path('later'), later.with(later.length - 2, later.at(-2)! ^ 1));
+  expect(await project.refusal('privacy verify run/artifact.json --model later')).toContain('is not the model of');
 });

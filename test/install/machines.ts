@@ -7,6 +7,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect } from 'vitest';
+import { skipWithout } from '../support/platform.ts';
 import { testSeed } from '../support/seed.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { makeOnce } from '../tiers/made-once.ts';
@@ -61,6 +62,7 @@ export function environmentOf({ node, manager }: Machine): NodeJS.ProcessEnv {
 export const shellIn =
   (cwd: string, machine: Machine) =>
   (line: string, exitCode = 0): string => {
+    skipWithout('shell');
     const { status, stdout, stderr } = spawnSync(line, {
       shell: true,
       cwd,

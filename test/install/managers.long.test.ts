@@ -1,22 +1,20 @@
 /** The tarball needs no install script and no newer Node, is light, and trains on a user's table. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { version } from '../../src/platform/version.ts';
 import { packedTarball } from '../end-to-end/deployed/packed-package.ts';
 import { sampled } from '../support/sampled.ts';
 import { writeFiles } from '../support/signed-release.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { repositoryRoot } from '../tidy/sources.ts';
 import { launcher, managers, nodes, seedTestsOf, shellIn } from './machines.ts';
 
 const packagesMax = 70;
 const mebibytesMax = 440;
 
-const machines = [
+/** Its Node is too old, and its npm blocks install scripts. */
+const strictest = { node: nodes[22], manager: managers.npm12 };
+const others = [
   { node: nodes[20], manager: managers.npm10 },
   { node: nodes[20], manager: managers.pnpm },
-  { node: nodes[22], manager: managers.npm12 },
   { node: nodes[24], manager: managers.npm11 },
   { node: nodes[26], manager: managers.pnpm },
 ];
@@ -29,10 +27,9 @@ const rows = Array.from({ length: 2_000 }, (_, index) => {
 const files = {
   'package.json': '{}',
   'pumps.csv': ['heat,load,state', ...rows].join('\n'),
-  'pumps.yaml': readFileSync(join(repositoryRoot, 'scenarios/kill-five-workers.yaml'), 'utf8'),
 };
 
-test.for(sampled(machines, 2))('Node $node with $manager', (machine) => {
+test.for([strictest, ...sampled(others, 1)])('Node $node with $manager', (machine) => {
   const folder = temporaryFolder();
   writeFiles(folder, files);
   const shell = shellIn(folder, machine);
@@ -55,7 +52,7 @@ test.for(sampled(machines, 2))('Node $node with $manager', (machine) => {
   expect(shell(`${manager} run check && ${manager} test`)).toContain('pass 2');
 
   const table = '--set training.dataset=csv:pumps.csv --set training.label=state';
-  expect(shell(`${launcher} run pumps.yaml ${table}`)).toContain('verdict=pass');
+  expect(shell(`${launcher} run kill-five-workers ${table}`)).toContain('verdict=pass');
   const verdict = JSON.parse(shell('cat runs/latest/verdict.json'));
   expect(verdict).toMatchObject({ orrery: version(), rounds: 20 });
   expect(verdict.accuracy).toBeGreaterThan(0.9);

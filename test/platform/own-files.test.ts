@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { writeResults } from '../../src/platform/own-files.ts';
 import { writeFolder } from '../../src/report/study/files.ts';
+import { checkWith } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 let folder: string;
@@ -20,7 +21,7 @@ test('each foreign content is kept once, with its permissions, and an earlier re
   }
   const files = Object.fromEntries(readdirSync(folder).map((name) => [name, read(name)]));
   expect(files).toEqual({ out: 'result', 'out.before': 'first', 'out.before-2': 'second' });
-  expect(statSync(at('out.before')).mode & 0o777).toBe(0o600);
+  checkWith('fileModes', () => expect(statSync(at('out.before')).mode & 0o777).toBe(0o600));
 });
 
 test('links, their targets and folders are not taken for copies', () => {

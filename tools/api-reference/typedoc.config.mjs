@@ -21,7 +21,7 @@ export default {
   flattenOutputFiles: true,
   sortEntryPoints: false,
   sort: ['source-order'],
-  // `npm test` checks the types, with the project's own compiler.
+  // CI checks the types, with the project's own compiler.
   skipErrorChecking: true,
   validation: { notExported: false },
   treatWarningsAsErrors: true,

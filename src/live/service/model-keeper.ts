@@ -17,8 +17,8 @@ export interface ModelKeeperParts {
   readonly role: Pick<RoleDefinition, 'protocols' | 'confidential'> & { readonly name?: string };
   /** The name of the training, for the artifact of a model that the node receives. */
   readonly job?: string;
-  /** Whether the files move to a folder of their training when it ends. The log then names that folder. */
-  readonly areFilesMoved?: boolean;
+  /** Whether the training is one of the network's signed list. Its files then move to its own folder when it ends. */
+  readonly isListedTraining?: boolean;
   readonly sections: LiveNetwork['sections'];
   readonly folder: string;
   readonly log: Pick<NodeLog, 'say'>;
@@ -81,10 +81,10 @@ export class ModelKeeper {
   }
 
   #fileOf(blob: string, weights: Uint8Array): Uint8Array | undefined {
-    const { provenance, areFilesMoved } = this.#parts;
+    const { provenance, isListedTraining } = this.#parts;
     const file = provenance ? provenance.modelFile(blob, weights) : this.#outcome!.modelFile!(this.#section, weights);
     // The signed list of trainings names their models by SHA-256, on which nodes of all versions must agree.
-    return file === undefined || areFilesMoved === true ? file : addVersion(file);
+    return file === undefined || isListedTraining === true ? file : addVersion(file);
   }
 
   /** A finished model is written at once, before the node acknowledges it. */
@@ -106,7 +106,7 @@ export class ModelKeeper {
         fileOf,
         hasOtherSettings,
       });
-      log.say(this.#parts.areFilesMoved === true ? 'debug' : 'info', `the finished model is in ${file}`);
+      log.say(this.#parts.isListedTraining === true ? 'debug' : 'info', `the finished model is in ${file}`);
     } catch (error) {
       const remedy = 'Mend that and restart the node, which then receives it again';
       log.say('error', `the finished model was not written to ${folder}: ${(error as Error).message}. ${remedy}`);

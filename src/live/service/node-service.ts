@@ -97,7 +97,7 @@ export class NodeService {
     } = parts;
     this.models = new ModelKeeper({
       job: parts.loaded.network.scenario.name,
-      areFilesMoved: 'trainingRun' in parts.loaded.specification.config,
+      isListedTraining: 'trainingRun' in parts.loaded.specification.config,
       role,
       sections,
       folder,

@@ -281,6 +281,7 @@ export class RunPlace {
 /** Moves a finished run to its path, and replaces, moves or keeps the run that is already there. */
 function putInPlace(from: string, path: string): Settled {
   if (hasOnlyNamesOfRun(path)) {
+    if (fateOfFolder(path, from) === 'stays') return putBeside(from, path, 'stays');
     const earlier = placeOfEarlier(path, 'kept');
     orRefuse('move', path, () => renameSync(path, earlier));
     return { ...putInPlace(from, path), fate: 'moved', earlier };

@@ -59,11 +59,11 @@ it('warns if the folder cannot be written', () => {
 const writeModel = (marks = {}): Buffer => Buffer.from(writeSafetensors([], { ...marks, format: 'pt' }));
 
 /** Lets a client receive a finished model, and returns its file. */
-function receiveModel(folder: string, areFilesMoved: boolean): Buffer {
+function receiveModel(folder: string, isListedTraining: boolean): Buffer {
   const outcome = { ...trainingProtocol.outcome!, modelFile: () => writeModel() };
   const role = { name: 'client', protocols: [{ ...trainingProtocol, outcome }] };
   const log = { say: (level: string, message: string) => expect(level, message).not.toBe('error') };
-  const keeper = new ModelKeeper({ role, areFilesMoved, sections: {}, folder, log, named: () => Uint8Array.of(1) });
+  const keeper = new ModelKeeper({ role, isListedTraining, sections: {}, folder, log, named: () => Uint8Array.of(1) });
   keeper.wrote({ at: 0, entry: 'observed', kind: 'model-received', data: { round: 1, weights: 'a', best: 'a' } });
   return readFileSync(join(folder, 'model.safetensors'));
 }

@@ -3,6 +3,7 @@ import { toHex } from '../../../../kernel/bytes.ts';
 import { counted, printable } from '../../../../kernel/plain-words.ts';
 import { parametersOfFile } from '../../../../ml/models/model-file.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safetensors-reader.ts';
+import { addVersion, removeVersion } from '../../../../platform/model-version.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import { version } from '../../../../platform/version.ts';
 import {
@@ -90,6 +91,12 @@ export async function artifact(name: string, flags: ArtifactFlags, surroundings:
   return exitCodes.pass;
 }
 
+/** Whether a file is the artifact's model but for the version that wrote it, as after an upgrade. */
+function isOtherExport(model: Uint8Array, document: Artifact): boolean {
+  const earlierForms = [removeVersion(model), addVersion(model, findVersion(document))];
+  return earlierForms.some((bytes) => toHex(sha256Node(bytes)) === document.model.sha256);
+}
+
 export function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   const { where, value } = found;
   if (schemaIdOf(found) === artifactSchemaId && ((value as Partial<Artifact>).seedDigest ?? '') === '') {
@@ -103,7 +110,7 @@ export function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   if (contradiction !== undefined) throw new CommandRefused(`${where} is not a valid artifact: ${contradiction}`);
   const bytes = model === undefined ? undefined : readBytes(model, modelMebibytesMax);
   const digest = bytes && toHex(sha256Node(bytes));
-  if (digest !== undefined && digest !== document.model.sha256) {
+  if (bytes !== undefined && digest !== document.model.sha256 && !isOtherExport(bytes, document)) {
     throw new CommandRefused(
       `${model} is not the model of ${where}: its SHA-256 is ${digest}, and not ${document.model.sha256}`,
     );
@@ -114,7 +121,9 @@ export function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   return [
     `The artifact of ${printable(job)} (${mechanism}, ${counted(rounds, 'round')}) is intact; ${ofModel}.`,
     ...artifactLines(document),
-    orrery === undefined ? unnamedWriter : `Orrery ${orrery} wrote it.`,
+    orrery === undefined
+      ? unnamedWriter
+      : `Orrery ${orrery} wrote it. If an earlier version began the training, its warnings apply.`,
     ...(document.private ? ['This assumes:', ...assumptionLines(guarantees)] : []),
     ...(document.private && bytes !== undefined ? compareWithRecord(document, model!, marksIn(bytes) ?? {}) : []),
   ];
