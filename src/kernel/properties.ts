@@ -35,7 +35,7 @@ export interface Fact {
 
 /**
  * What an observation did to a property.
- * - `applies`: its antecedent fired, so that it was not vacuous.
+ * - `applies`: its antecedent fired, so that it was not vacuous. Otherwise `because` may say what is missing.
  * - `holds`: an `always` that applies and does not hold is violated; a `sometimes` or `eventually`
  *   that holds is fulfilled.
  * - `expired`: an `eventually` that can no longer be fulfilled in its bound.
@@ -185,8 +185,13 @@ export function factOf(observation: Observation, words: string): Fact {
   return { sequence: observation.sequence, at: observation.at, node: observation.node, words };
 }
 
+/** Whether `outcomeOf` is inside a property's code. */
+let isObserving = false;
+/** The violations that this code has made, and whose `holds` no code has read. */
+let unreadViolations: Set<Outcome> | undefined;
+
 /**
- * A violated `always`, with the facts that conflict.
+ * A violated `always`, with the facts that conflict. Return it: a property that makes one and drops it is wrong.
  *
  * @example
  * ```ts
@@ -200,7 +205,19 @@ export function factOf(observation: Observation, words: string): Fact {
  * ```
  */
 export function violated(because: string, ...facts: readonly Fact[]): Outcome {
-  return { applies: true, holds: false, because, facts };
+  const unread = isObserving ? (unreadViolations ??= new Set()) : undefined;
+  const violation: Outcome = {
+    applies: true,
+    // A property that wraps another may look at its violation, and excuse it on purpose.
+    get holds() {
+      unread?.delete(violation);
+      return false;
+    },
+    because,
+    facts,
+  };
+  unread?.add(violation);
+  return violation;
 }
 
 /** A property that threw, or gave no outcome: a mistake in its code. `cause` is what it threw. */
@@ -230,11 +247,31 @@ function withSoundFacts(outcome: Outcome): Outcome {
 /** Applies a property to an observation. Throws `PropertyFailed`. */
 export function outcomeOf(property: Property, state: Value, observation: Observation): Outcome {
   let outcome: Outcome;
+  unreadViolations = undefined;
+  isObserving = true;
   try {
     outcome = property.observe(state, observation);
   } catch (error) {
     throw new PropertyFailed(`its \`observe\` threw at an observation "${observation.kind}"`, { cause: error });
+  } finally {
+    isObserving = false;
   }
+  const checked = checkOutcome(outcome, observation);
+  if (checked.holds) refuseDroppedViolation();
+  return checked;
+}
+
+/** A violation is an object, so `every(…)` takes it for true. */
+function refuseDroppedViolation(): void {
+  const dropped = unreadViolations?.values().next().value;
+  if (dropped === undefined) return;
+  throw new PropertyFailed(
+    `it called violated(${valueWords(dropped.because)}) and did not return that: ` +
+      'return it from a `for` loop, because every(…) and forEach(…) lose it',
+  );
+}
+
+function checkOutcome(outcome: Outcome, observation: Observation): Outcome {
   // A forgotten `return` or an `async` in user code would otherwise hide every violation.
   if (typeof outcome === 'object' && outcome !== null && 'applies' in outcome) {
     if (typeof outcome.holds === 'boolean') return withSoundFacts(outcome);

@@ -1,7 +1,16 @@
 /** A mistake in a property's code is told with its name and file, and never passes for a promise that held. */
 import { expect, it } from 'vitest';
 import { Evaluation } from '../../src/judge/evaluate.ts';
-import { factOf, satisfied, violated, type Observation, type Property } from '../../src/kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  unmet,
+  violated,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../src/kernel/properties.ts';
 
 const observation: Observation = {
   sequence: 7,
@@ -90,4 +99,25 @@ it('facts need not be a list', () => {
     facts: [sound],
   });
   expect(findingsOf(returning({ ...violated('no'), facts: null }))[0]).toMatchObject({ class: 'fail', facts: [] });
+});
+
+const check = (balance: number) => balance >= 0 || violated(`a balance is ${balance}`);
+
+it.each<[string, (balances: number[]) => Outcome]>([
+  ['every', (balances) => ({ applies: true, holds: balances.every(check) })],
+  ['a condition', (balances) => (check(balances[1]!) ? satisfied : unmet)],
+  ['map', (balances) => (balances.map(check).includes(true) ? irrelevant : unmet)],
+  ['the field `holds`', (balances) => ({ applies: true, holds: check(balances[1]!) as boolean })],
+])('a violation that is lost in %s is a mistake, under every kind of property', (_, observe) => {
+  const message = expect.stringMatching(/is wrong: it called violated\(.*a balance is -5.*\) and did not return/u);
+  for (const kind of ['always', 'sometimes', 'eventually'] as const) {
+    expect(findingsOf({ kind, observe: () => observe([3, -5, 2]) })).toMatchObject([{ class: 'crash', message }]);
+    expect(findingsOf({ kind, observe: () => observe([3, 5, 2]) }).map((one) => one.class)).not.toContain('crash');
+  }
+});
+
+it('a property may excuse a violation that it has looked at, or return one of several', () => {
+  expect(findingsOf({ observe: () => (violated('late').holds ? unmet : satisfied) })).toEqual([]);
+  const findings = findingsOf({ observe: () => [violated('first'), violated('second')][1]! });
+  expect(findings).toMatchObject([{ class: 'fail', message: 'second' }]);
 });
