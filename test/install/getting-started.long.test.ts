@@ -127,7 +127,7 @@ describe.each([
       recursive: true,
     });
     expect(shell('npx --no-install orrery run ring/lossy-ring.yaml --quiet')).toMatch(
-      /^verdict=pass scenario=lossy-ring /u,
+      /^verdict=pass scenario=lossy-ring /mu,
     );
   });
 });

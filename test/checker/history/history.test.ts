@@ -154,8 +154,9 @@ test.each([
   ['an unanswered write that is read', inTurn(unansweredPut, get('x'))],
   ['only swaps', inTurn(swap(null), swap('z'))],
 ])('a history with %s passes', (_, moments) => {
-  for (const model of ['key-value', whole, byKey] as const)
+  for (const model of ['key-value', whole, byKey] as const) {
     expect(findingOf(moments, evaluationOf(model))).toBeUndefined();
+  }
 });
 
 test.each([false, true])('a history that cannot be judged is no pass, with breaks: %s', (breaks) => {
