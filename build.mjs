@@ -1,7 +1,7 @@
 /**
  * Builds what the package ships into dist: code and declarations, the pages, the examples, the SBOM and the notices.
  *
- * npm runs this as `prepare --when-installed` on three occasions. After `npm ci` in a checkout there is nothing to build,
+ * npm runs this as `prepare --when-installed` on three occasions. After `npm ci` in a checkout nothing is built,
  * because a checkout runs from its sources. `npm pack` and `npm publish` have built already, by `prepack`. A git
  * dependency, and a folder with `--install-links`, are packed without `prepack`, so that they are built here. npm sets
  * `npm_package_resolved` while it packs, and when the first `npx orrery` in a checkout links it, which needs no build.

@@ -75,7 +75,7 @@ export interface Attempts {
   readonly save: (results: Results) => void;
 }
 
-/** Names all that is under test. Undefined outside of a repository, where nothing tells whether the code is the same. */
+/** Names all that is under test. Undefined outside of a repository, where changes cannot be told. */
 function identifyCode(): string | undefined {
   const [commit] = askGit('rev-parse', 'HEAD');
   if (commit === undefined) return undefined;

@@ -92,8 +92,8 @@ function rankByChanges(files: readonly string[], changed: readonly string[], cos
 }
 
 /**
- * Failed files and one share always run, so that no file waits for ever. The rest of the budget goes to changes, then to
- * the files that were left out before, and then to further shares.
+ * Failed files and one share always run, so that no file waits for ever. The rest of the budget goes to changes, then
+ * to the files that were left out before, and then to further shares.
  */
 export function chooseLongFiles(files: readonly string[], costs: Costs, history: History): LongChoice {
   const { changed, turn } = history;

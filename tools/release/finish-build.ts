@@ -1,6 +1,6 @@
 /**
- * The last step of build.mjs: bundles libraries and pages, checks licences, writes SBOM, notices and forwarding modules,
- * removes private declarations, and gives the packed files fixed modes.
+ * The last step of build.mjs: bundles libraries and pages, checks licences, writes SBOM, notices and forwarding
+ * modules, removes private declarations, and gives the packed files fixed modes.
  */
 import { chmodSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -37,7 +37,7 @@ export function splitFolders(folders: string | undefined): readonly string[] {
 /** The folder of the scenarios that ship with Orrery. */
 export const shippedFolder: string = fileURLToPath(new URL('../../../scenarios', import.meta.url));
 
-/** Where a scenario in `folder` looks last. Users keep no files beside a shipped one, so it has the working folder too. */
+/** Where a scenario in `folder` looks last. Users keep no files beside a shipped one, so it adds the working folder. */
 export function lastFoldersOf(folder: string): string[] {
   const isShipped = existsSync(folder) && realpathSync(folder) === shippedFolder;
   return isShipped ? [folder, resolve('.')] : [folder];

@@ -93,7 +93,7 @@ describe.skipIf(!hasSshKeygen)('with ssh-keygen (needs ssh-keygen)', () => {
   ])('the commands of the manual, without Orrery, notice %s', (_, planted, isIntact) => {
     skipWithout('linux');
     const { folder, installed, keyFile, secretFile } = signedRelease();
-    const release = join(folder, 'orrery-0.1.0');
+    const release = join(folder, 'orrery-VERSION');
     writeFiles(release, {
       'orrery-0.1.0.tgz': 'packed',
       'sbom.cdx.json': '{}',
