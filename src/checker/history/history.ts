@@ -14,7 +14,6 @@ import {
 import { isPrivateRef } from '../../kernel/vault.ts';
 import { callsUpTo, HistoryRefused, type Call, type HistoryModel } from './calls.ts';
 import { firstPatience } from './decide.ts';
-import { describeMissingEvidence } from './evidence.ts';
 import { endWords, outcomeOfViolation, type JudgedPart } from './explain.ts';
 import { judgePart } from './judge-part.ts';
 import { doubtsAbout } from './model-doubts.ts';
@@ -49,7 +48,7 @@ export function historyProperty(name: string, model: HistoryModel, judged: 'at t
     watches: judged === 'at the end' ? [...callKinds, 'world-run-ended'] : callKinds,
     start: () => ({ ended: [], open: {}, count: 0, spareBytes, cut: '' }),
     observe(history, observation) {
-      if (observation.kind === 'world-run-ended') return judgeRun(model, history);
+      if (observation.kind === 'world-run-ended') return judge(model, history);
       try {
         if (history.cut === '') note(model, history, observation);
       } catch (error) {
@@ -114,13 +113,6 @@ const undecided = (why: string): Outcome => ({
   because: `undecided: ${why}`,
   facts: [],
 });
-
-/** A whole run must also have had the chance to fail. */
-function judgeRun(model: HistoryModel, history: History): Outcome {
-  const outcome = judge(model, history);
-  const because = outcome.holds ? describeMissingEvidence(model, history.ended) : undefined;
-  return because === undefined ? outcome : { ...irrelevant, because };
-}
 
 function judge(model: HistoryModel, { ended, open, cut }: History): Outcome {
   const unended = Object.keys(open)

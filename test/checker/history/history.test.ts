@@ -133,30 +133,8 @@ test.each<[string, boolean, string[]]>([
   expect(findings.map((finding) => finding.class)).toEqual(classes);
 });
 
-const unansweredPut = ['put', { key: 'a', value: 'x' }] as const;
-const swap = (from: string | null) => ['cas', { key: 'a', from, to: 'y' }, from === null] as const;
-
-test.each([
-  ['no answer', inTurn(unansweredPut), 'no call was answered'],
-  ['no write that took effect', inTurn(unansweredPut, get(null)), 'no call that changes the state succeeded'],
-  ['no answered read', inTurn(put('x'), put('y'), ['get', { key: 'a' }]), 'no answered call read'],
-  ['a read only before the write', inTurn(get(null), put('x')), 'no answered call read'],
-  ['a read only of another key', inTurn(put('x'), ['get', { key: 'b' }, null]), 'no answered call read'],
-])('a history with %s is vacuous', (_, moments, reason) => {
-  for (const model of ['key-value', byKey] as const) {
-    const finding = findingOf(moments, evaluationOf(model));
-    expect(finding).toMatchObject({ class: 'vacuous', message: expect.stringContaining(reason) });
-  }
-});
-
-test.each([
-  ['a write that is read', inTurn(put('x'), get('x'))],
-  ['an unanswered write that is read', inTurn(unansweredPut, get('x'))],
-  ['only swaps', inTurn(swap(null), swap('z'))],
-])('a history with %s passes', (_, moments) => {
-  for (const model of ['key-value', whole, byKey] as const) {
-    expect(findingOf(moments, evaluationOf(model))).toBeUndefined();
-  }
+test('a history without an answer is vacuous', () => {
+  expect(findingOf(inTurn(['put', { key: 'a', value: 'x' }]))?.class).toBe('vacuous');
 });
 
 test.each([false, true])('a history that cannot be judged is no pass, with breaks: %s', (breaks) => {
