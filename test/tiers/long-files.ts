@@ -8,7 +8,7 @@ import { posix } from 'node:path';
 import { secondsOf, sumSeconds, type Costs } from './tiers.ts';
 
 /** The recorded processor seconds that a run of CI spends on the files chosen here. No long file may cost more. */
-export const longSecondsMax = 640;
+export const longSecondsMax = 500;
 const shareSecondsMax = longSecondsMax / 2;
 
 /** What a run of CI knows of the runs before it. */

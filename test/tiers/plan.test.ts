@@ -6,6 +6,7 @@ import { planOf, type Request } from './plan.ts';
 import { isLong, isRotating, partsOf, sumSeconds } from './tiers.ts';
 
 const [files, costs] = [testFiles(), readCosts()];
+const rotates = (file: string): boolean => isRotating(file, costs);
 
 function filesOf(request: Partial<Request>, turn = 0, changed: string[] = []): string[] {
   const plan = planOf(
@@ -32,12 +33,18 @@ test.each([[[]], [['src/actors/learning/worker.ts', 'src/live/a.ts', 'package.js
   'after changes to %j, runs of CI keep their budget, and take every file in turn',
   (changed) => {
     const quick = filesOf({});
-    const turns = sharesOf(files.filter(isRotating), costs).map((_, turn) => filesOf({ tier: '--ci' }, turn, changed));
+    const turns = sharesOf(files.filter(rotates), costs).map((_, turn) => filesOf({ tier: '--ci' }, turn, changed));
     const runs = turns.map((added) => new Set([...quick, ...added]));
     const sometimes = files.filter((file) => !runs.every((run) => run.has(file)));
-    expect(sometimes.filter((file) => !isLong(file) || /compatibility|journeys\/|\/package\./u.test(file))).toEqual([]);
+    expect(
+      sometimes.filter(
+        (file) =>
+          (!isLong(file) && !(costs[file]! > 10)) ||
+          /^test\/scenarios\.|tour\/|compatibility|journeys\/|\/package\./u.test(file),
+      ),
+    ).toEqual([]);
     expect(files.filter((file) => !runs.some((run) => run.has(file)))).toEqual([]);
-    for (const added of turns) expect(sumSeconds(added.filter(isRotating), costs)).toBeLessThanOrEqual(longSecondsMax);
+    for (const added of turns) expect(sumSeconds(added.filter(rotates), costs)).toBeLessThanOrEqual(longSecondsMax);
   },
 );
 

@@ -44,8 +44,11 @@ export function planOf({ tier, part, filters }: Request, suite: Suite): Plan | s
 
 /** What `.ci/run` adds to `npm test`. */
 function planOfCi({ files, costs, history }: Suite): Plan {
-  const always = files.filter((file) => tierOf(file, costs) !== 'quick' && !isRotating(file) && !isCovering(file));
-  const choice = chooseLongFiles(files.filter(isRotating), costs, history);
+  const rotating = files.filter((file) => isRotating(file, costs));
+  const always = files.filter(
+    (file) => tierOf(file, costs) !== 'quick' && !rotating.includes(file) && !isCovering(file),
+  );
+  const choice = chooseLongFiles(rotating, costs, history);
   return {
     checksTypes: true,
     files: [...always, ...choice.near, ...choice.inTurn],

@@ -27,9 +27,14 @@ const alwaysQuick = [
 /** Creating its database takes a tenth of the time of all quick files. */
 const queueTour = 'test/end-to-end/tour/queue.test.ts';
 
-/** Long files that every `.ci/run` has. */
+/** `.ci/run` chooses a slow file that costs more as it chooses long ones. */
+const alwaysSlowSecondsMax = 10;
+
+/** Files that every `.ci/run` has, at any cost. */
 const alwaysInCi = [
   'test/end-to-end/journeys/',
+  queueTour,
+  'test/scenarios.test.ts',
   'test/compatibility/',
   'test/package.long.test.ts',
   'test/end-to-end/main-job.long.test.ts',
@@ -59,7 +64,10 @@ const isAmong = (paths: readonly string[], file: string): boolean => paths.some(
 export const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
 
 /** Whether `.ci/run` takes a file only after a change near it, or in its turn (long-files.ts). */
-export const isRotating = (file: string): boolean => isLong(file) && !isAmong(alwaysInCi, file);
+export function isRotating(file: string, costs: Costs): boolean {
+  if (tierOf(file, costs) === 'quick' || isCovering(file) || isAmong(alwaysInCi, file)) return false;
+  return isLong(file) || secondsOf(file, costs) > alwaysSlowSecondsMax;
+}
 
 export const isCovering = (file: string): boolean => !isLong(file) && isAmong(covering, file) && !exploring.test(file);
 
