@@ -130,7 +130,11 @@ export class Evaluation {
       slot.finding = this.#mistakeIn(property, observation, error);
       return;
     }
-    if (!outcome.applies) return;
+    if (!outcome.applies) {
+      const { because } = outcome;
+      if (property.kind === 'always' && because !== undefined) slot.standing = { because, facts: [] };
+      return;
+    }
     slot.applied += 1;
     if (outcome.holds) {
       slot.held += 1;
@@ -321,7 +325,7 @@ function tallyFinding(tally: PropertyTally, end: RunEnd): Finding | undefined {
   // An invariant applies to every run, so one that was never exercised in this run is reported without a
   // finding.
   if (!tally.stated) return undefined;
-  return absence('vacuous', name, 'no observation ever exercised this property', end);
+  return absence('vacuous', name, tally.standing?.because ?? 'no observation ever exercised this property', end);
 }
 
 function stalledFinding({ property, standing }: PropertyTally, end: RunEnd): Finding {

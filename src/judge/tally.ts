@@ -23,7 +23,7 @@ export interface PropertyTally {
   readonly expired: boolean;
   /** The first violation or the expiry; null while there is none. */
   readonly finding: Finding | null;
-  /** The last progress report of an `eventually` that was not fulfilled; null when it gave none. */
+  /** Why an `eventually` was not fulfilled, or an `always` did not apply; null when it gave no reason. */
   readonly standing: Standing | null;
 }
 
