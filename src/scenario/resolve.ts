@@ -229,7 +229,7 @@ class Resolver {
 
   #draws(words: Readonly<Record<string, unknown>>): DrawsVersion {
     const version = words[youngerKey('draws', this.#registry)];
-    return version === 2 || version === 3 ? version : 1;
+    return version === 2 || version === 3 || version === 4 ? version : 1;
   }
 
   #radio(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario['weather'], 'radio'> {

@@ -64,7 +64,7 @@ export interface ResolvedScenario {
    * The version of random draws. Left out for version 1, so that its trace headers and ids are those of runs that named
    * none.
    */
-  readonly draws?: 2 | 3;
+  readonly draws?: 2 | 3 | 4;
   /** Left out for a cold run. */
   readonly warm?: WarmStart;
   readonly world: 'sim' | 'memory' | 'tcp';

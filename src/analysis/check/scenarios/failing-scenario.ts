@@ -87,7 +87,7 @@ function keptWords({ loaded: { words, scenario, registry } }: OpenScenario): Val
     'expect',
   ]);
   const kept = Object.entries(words).filter(([key]) => keys.has(key));
-  return { name: '', about: '', seed: 1, [youngerKey('draws', registry)]: 3, ...Object.fromEntries(kept) };
+  return { name: '', about: '', seed: 1, [youngerKey('draws', registry)]: 4, ...Object.fromEntries(kept) };
 }
 
 function* timingsOf(system: ActorSystem, steps: readonly PathStep[], length: number): Generator<PathTimes> {
