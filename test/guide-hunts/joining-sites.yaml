@@ -1,0 +1,30 @@
+name: joining-sites
+about: >-
+  A fourth site joins and another is removed, as in operate/joining.md and learning/federation.md.
+draws: 4
+nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
+training:
+  dataset: sites
+  label: outcome
+  sites:
+    folder: four-sites
+    classes: [well, ill]
+    columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
+  model: softmax
+  rounds: 6
+  quorum: 60%
+  secureAggregation: { protocol: secagg }
+faults:
+  - { id: invited, at: round 2, join: { id: worker-03 }, roster: true }
+  - { id: removed, at: { observe: worker-admitted, where: { worker: worker-03 } }, leave: { id: worker-01 }, roster: true }
+network: { profile: wan, latency: 150ms }
+disk: { save: 100ms }
+chaos:
+  until: 20s
+  strikes: 8..32
+  lasting: 100ms..6s
+  atOnce: { bootstrap: all, aggregator: all, worker: all, client: all }
+  at: [round-opened, sum-step-begun, update-sent, round-closed, leader-elected]
+limits: { virtualTime: 5m }
+expect:
+  - eventually: training finished

@@ -1,0 +1,17 @@
+name: one-aggregator
+about: >-
+  The first training of start/from-flower.md, with a built-in model in the place of its trainer.
+draws: 4
+nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
+training: { dataset: "csv:patients.csv", label: outcome, model: softmax, strategy: fedprox, rounds: 6, clientMetrics: true }
+network: { profile: wan, latency: 150ms }
+disk: { save: 100ms }
+chaos:
+  until: 20s
+  strikes: 8..32
+  lasting: 100ms..6s
+  atOnce: { bootstrap: all, aggregator: all, worker: all, client: all }
+  at: [round-opened, update-sent, round-closed, leader-elected]
+limits: { virtualTime: 5m }
+expect:
+  - eventually: training finished

@@ -1,0 +1,28 @@
+name: private-hospitals
+about: >-
+  The second training of learning/federation.md, which is also that of learning/privacy.md and learning/artifacts.md.
+draws: 4
+nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
+training:
+  dataset: sites
+  label: outcome
+  sites:
+    folder: three-sites
+    classes: [well, ill]
+    columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
+  model: softmax
+  rounds: 4
+  quorum: 60%
+  secureAggregation: { protocol: secagg }
+  privacy: { mechanism: dp-sgd, epsilon: 8, noiseMultiplier: 3, samplingRate: 50% }
+network: { profile: wan, latency: 150ms }
+disk: { save: 100ms }
+chaos:
+  until: 20s
+  strikes: 8..32
+  lasting: 100ms..6s
+  atOnce: { bootstrap: all, aggregator: all, worker: all, client: all }
+  at: [round-opened, sum-step-begun, update-sent, round-closed, leader-elected]
+limits: { virtualTime: 5m }
+expect:
+  - eventually: training finished
