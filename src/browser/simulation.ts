@@ -20,9 +20,10 @@ import { SectionRefused } from '../protocols/define.ts';
 import { execute } from '../run/execute.ts';
 import type { RunRecorder } from '../run/recorder.ts';
 import { reportOf, verdictFileOf } from '../run/verdict-of.ts';
-import { misfitOfModel, modelFilesOf } from '../scenario/linearizable.ts';
+import { modelFilesOf } from '../scenario/linearizable.ts';
 import { prepareSections } from '../scenario/prepare.ts';
 import { problemText } from '../scenario/problems.ts';
+import { findMisfit } from '../scenario/ready-properties.ts';
 import { createRegistry } from '../scenario/registry.ts';
 import { openScenario, resolveScenario } from '../scenario/resolve.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -78,7 +79,7 @@ export class Simulation {
   ): Promise<SimulationEnd> {
     const opened = this.open(request.scenario);
     if (opened.kind === 'refused') return opened;
-    const misfit = await misfitOfModel(opened.scenario, this.registry);
+    const misfit = await findMisfit(opened.scenario, this.registry);
     if (misfit !== undefined) return { kind: 'refused', messages: [`${misfit.path.join('.')}: ${misfit.message}`] };
     let accelerator: Accelerator | undefined;
     try {

@@ -1,4 +1,5 @@
 /** Builds effects of any kind and finds their target nodes. */
+import type { Micros } from '../kernel/time.ts';
 import type { BasicEffect } from './define.ts';
 import type { Selection } from './faults.ts';
 import { faultKindOf, type AnyFaultKind, type FaultEffect } from './registry.ts';
@@ -57,4 +58,12 @@ export function effectOf(
 export function isOverAtOnce(effect: FaultEffect): boolean {
   const { lasts, isOver } = faultKindOf(effect);
   return lasts === 'none' || lasts === 'restart' || isOver?.(effect) === true;
+}
+
+/** The effect, cut so that it ends and its nodes restart within a span. Nodes that never restart stay down. */
+export function endingWithin(effect: FaultEffect, spanUs: Micros): FaultEffect {
+  const { forUs = Infinity, restartAfterUs = 0 }: BasicEffect = effect;
+  if (restartAfterUs > spanUs) return effectOf(faultKindOf(effect), effect, { restartAfterUs: spanUs });
+  const lasts = faultKindOf(effect).frames !== undefined || !isOverAtOnce(effect);
+  return lasts && forUs > spanUs ? effectOf(faultKindOf(effect), effect, { forUs: spanUs }) : effect;
 }

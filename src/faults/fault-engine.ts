@@ -11,7 +11,7 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { Ways } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FrameFault, NodeFaults } from './define.ts';
-import { isOverAtOnce, selectionsOf, victimsOf } from './effects.ts';
+import { endingWithin, isOverAtOnce, selectionsOf, victimsOf } from './effects.ts';
 import type { Fault, Selection } from './faults.ts';
 import { faultKindOf } from './registry.ts';
 import type { FrameRule, NamedFrame, NamedFrames } from './rules.ts';
@@ -56,9 +56,12 @@ export class FaultEngine {
   /** Undefined where no nodes share a machine. */
   readonly #ways: Ways | undefined;
   readonly #struck = new StruckNodes();
+  /** No fault begins after this time, and none lasts beyond it. */
+  readonly #healAtUs: Micros;
   #matches = new TriggerMatches();
 
-  constructor(world: FaultWorld, faults: readonly Fault[], standingRoot: DrawKey, ways?: Ways) {
+  constructor(world: FaultWorld, faults: readonly Fault[], standingRoot: DrawKey, ways?: Ways, healAtUs = Infinity) {
+    this.#healAtUs = healAtUs;
     this.#ways = ways;
     this.#world = world;
     this.#standingRoot = standingRoot;
@@ -89,7 +92,7 @@ export class FaultEngine {
 
   /** Puts every fault that has a time within a span into the queue; a named frame is watched for from time 0. */
   schedule(fromUs: Micros = 0, beforeUs: Micros = Infinity): void {
-    const isWithin = (at: Micros): boolean => at >= fromUs && at < beforeUs;
+    const isWithin = (at: Micros): boolean => at >= fromUs && at < beforeUs && at <= this.#healAtUs;
     for (const { id, effect, trigger } of this.#faults.values()) {
       if (faultKindOf(effect).fromStart === true) {
         if (isWithin(0)) this.begin(id);
@@ -106,6 +109,7 @@ export class FaultEngine {
     for (const fault of waiting) {
       const { trigger } = fault;
       if (this.#begun.has(fault.id) || trigger.kind !== 'record') continue;
+      if (this.#world.now + trigger.offsetUs > this.#healAtUs) continue;
       if (!this.#matches.fires(fault.id, trigger, data, this.#world.now)) continue;
       this.#begun.add(fault.id);
       if (trigger.offsetUs > 0) this.#world.schedule(this.#world.now + trigger.offsetUs, fault.id, 'faultBegin');
@@ -123,8 +127,9 @@ export class FaultEngine {
   }
 
   begin(id: string): void {
-    const fault = this.#faults.get(id);
-    assert(fault !== undefined, `fault "${id}" is unknown`);
+    const planned = this.#faults.get(id);
+    assert(planned !== undefined, `fault "${id}" is unknown`);
+    const fault = { ...planned, effect: endingWithin(planned.effect, Math.max(1, this.#healAtUs - this.#world.now)) };
     this.#begun.add(id);
     if (!this.#isWithinLimit(fault)) return;
     this.#apply(fault);

@@ -201,7 +201,8 @@ export class Evaluation {
   /** Ends the run and returns its findings; the caller merges them with findings from other sources. */
   finish(end: RunEnd): EvaluationSummary {
     const { sequence, at } = end;
-    const data = { complete: end.complete, finished: end.because === concludedWords && end.stopped === undefined };
+    const finished = end.because === concludedWords && end.stopped === undefined;
+    const data = { complete: end.complete, finished, unfinished: end.unfinished ?? [] };
     this.observe({ sequence, at, node: '', role: '', honest: true, kind: runEndedKind, data });
     return {
       findings: findingsAtEnd(this.#slots, this.#faults, this.#faultHits, end),

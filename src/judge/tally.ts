@@ -39,4 +39,6 @@ export interface RunEnd {
   readonly because: string;
   /** What ended the work of its nodes early, where something did. */
   readonly stopped?: Fact;
+  /** The nodes whose end the run awaited in vain. */
+  readonly unfinished?: readonly string[];
 }

@@ -21,6 +21,7 @@ export type WorldData = {
   'world-floods-ended': { clients: number; share: number };
   'world-frame-fate': { fate: string; frame: string };
   'world-frame-routed': { from: NodeId; kind: string; sentAt: Micros; isDirect: boolean };
+  'world-healed': {};
   'world-intruder-failed': { step: number; reason: string };
   'world-intruder-finished': {};
   'world-intruder-learned': { node: NodeId; secret: string };
@@ -49,6 +50,8 @@ export type WorldData = {
     isUnexpected?: true;
   };
   'world-operations-counted': { answered: number; declined: number; open: number; medianMs?: number; p99Ms?: number };
+  /** `answered` lists operations. `failed` has the last call of a probe that has used up its tries. */
+  'world-probed': { answered: readonly string[]; failed?: { call: string; tries: number } };
   'world-proxy-failed': { reason: string };
   'world-radio-linked': { peer: NodeId };
   'world-radio-unlinked': { peer: NodeId; reason: string };
@@ -66,10 +69,14 @@ export type WorldData = {
     /** Present if the fault `restore` has replaced the whole disk. */
     backup?: { readonly recoversWithinUs: Micros | null };
   };
-  'world-run-ended': { complete: boolean };
+  /** `finished`: the nodes that conclude have done all their work. `unfinished` lists those that were still at it. */
+  'world-run-ended': { complete: boolean; finished?: boolean; unfinished?: readonly NodeId[] };
   /** Revisions grow with every save of a node. */
   'world-save-acknowledged': { key: string; revision: number; removed?: boolean };
+  /** `living` lists the honest nodes that are up. */
+  'world-settled': { living: readonly NodeId[] };
   'world-thief-tried': { period: string; read: boolean };
+  'world-verified': {};
 };
 
 export const worldKinds: Readonly<Record<string, string>> = {
@@ -83,6 +90,7 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-frame-fate': 'a frame was not delivered normally: what happened to it',
   'world-frame-routed':
     'a frame from or to a client of a proxy arrived: `isDirect` says whether it went around the proxy',
+  'world-healed': 'in a run with `finally`, all faults have ended',
   'world-intruder-failed': 'the fault `intrude` cannot evaluate a recipe: `step` counts from 1, `reason` says why',
   'world-intruder-finished': 'the fault `intrude` has taken its last step',
   'world-intruder-learned': 'the intruder can compute the value that `node` calls `secret`',
@@ -95,6 +103,8 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-operation-ended':
     'a `call` ended: its `outcome` is answered, with a `result`, or declined or unknown, with a `reason`',
   'world-operations-counted': 'a run with calls is over: so many were `answered`, `declined` or left `open`',
+  'world-probed':
+    'the probes of `recovers` are over: these operations were `answered`, and one probe may have `failed`',
   'world-proxy-failed': 'a dial failed at the proxy, for a `reason`',
   'world-radio-linked': 'the radio opened a link between this node and `peer`',
   'world-radio-unlinked': 'the radio link between this node and `peer` ended, for a `reason`',
@@ -102,7 +112,9 @@ export const worldKinds: Readonly<Record<string, string>> = {
   'world-restored': 'an incarnation started, with the records restored from its disk',
   'world-run-ended': 'the run is over: `complete` says whether it was cut short',
   'world-save-acknowledged': 'a record is on a disk',
+  'world-settled': 'the system has had its time to settle, and the final calls to the `living` nodes begin',
   'world-thief-tried': 'a thief tried the secrets of this node on a message: its `period`, and whether it was `read`',
+  'world-verified': 'the final calls have ended',
 } satisfies Record<keyof WorldData, string>;
 
 /** Kinds that a world observes of itself; no role may record them. */

@@ -4,6 +4,7 @@ import {
   clientOf,
   clientsOf,
   endedKind,
+  isFinalCall,
   lineOf,
   type CallEnd,
   type CallPlan,
@@ -50,10 +51,14 @@ export class CallTally {
   readonly #unrouted = new Map<string, CallEnd>();
   readonly #openSince = new Map<string, Micros>();
   readonly #latenciesUs: Micros[] = [];
+  /** Whether the scenario has final checks that the run has not reached the end of. */
+  #isUnverified: boolean;
   #calls = 0;
   #declined = 0;
 
-  constructor({ written, workloads }: CallPlan, expect: ResolvedScenario['expect']) {
+  constructor({ written: ordinary, workloads, ending }: CallPlan, expect: ResolvedScenario['expect']) {
+    const written = [...ordinary, ...(ending?.verify ?? [])];
+    this.#isUnverified = ending !== undefined;
     this.#written = new Map(written.map((call) => [call.id, call]));
     this.#unmade = new Set(this.#written.keys());
     for (const { name, workload } of clientsOf(workloads)) {
@@ -68,6 +73,7 @@ export class CallTally {
   }
 
   observe(observation: Observation): void {
+    if (observation.kind === 'world-verified') this.#isUnverified = false;
     if (isKind(observation, calledKind)) {
       this.#calls += 1;
       this.#openSince.set(observation.data.call, observation.at);
@@ -106,6 +112,7 @@ export class CallTally {
 
   #whyUnmade({ id, who, trigger }: WrittenCall): [property: string, message: string] {
     const property = `the call ${id} is made`;
+    if (isFinalCall(id) && !this.#isUnverified) return [property, 'it was never made: it selects no living node'];
     const previous = trigger.kind === 'record' && trigger.record === endedKind ? String(trigger.where['call']) : '';
     if (this.#unmade.has(previous) || this.#openSince.has(previous)) {
       return [property, `it was never made: it follows ${previous}, which did not end`];
@@ -127,6 +134,9 @@ export class CallTally {
     for (const line of new Set([...this.#openSince.keys()].map(lineOf))) {
       const { expect = 'unknown' } = this.#written.get(line) ?? {};
       if (expect !== 'unknown') add('stalled', expectationOfCall(line), 'it was still open when the run ended');
+    }
+    if (this.#isUnverified) {
+      add('vacuous', 'the final checks are made', 'the run ended before them: raise its `limits`');
     }
     for (const id of this.#unmade) add('vacuous', ...this.#whyUnmade(this.#written.get(id)!));
     for (const [group, end] of this.#unanswered) {

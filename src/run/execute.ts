@@ -26,8 +26,8 @@ import type { Observation } from '../kernel/properties.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
 import { figuresOf } from '../scenario/carry.ts';
-import { loadHistoryJudge } from '../scenario/linearizable.ts';
 import { prepare, type Prepared, type Supplies } from '../scenario/prepare.ts';
+import { loadJudges } from '../scenario/ready-properties.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { startSeedOf, type ResolvedScenario } from '../scenario/resolved.ts';
 import { hasAttacker } from '../simulator/attackers.ts';
@@ -99,7 +99,7 @@ export interface Execution extends FinishedRun {
 
 /** Runs a resolved scenario. Throws `SectionRefused` before anything has happened, and nothing after. */
 export async function execute(scenario: ResolvedScenario, registry: Registry, ports: ExecutePorts): Promise<Execution> {
-  const loading = loadHistoryJudge(scenario, registry);
+  const loading = loadJudges(scenario, registry);
   if (loading !== undefined) await loading;
   const calls = scenario.calls && (await ownerFor(scenario.calls, scenario, registry, ports));
   const carriage = scenario.carry && (await carriageFor(scenario, registry));
@@ -142,6 +142,7 @@ export function worldOptionsOf(
     salt,
     environment: { ...scenario.weather, disk: { ...disk, bytesMax } },
     faults,
+    healAtUs: scenario.calls?.ending?.healAtUs,
     reseed,
     buggify,
     virtualTimeMaxUs,
@@ -249,7 +250,7 @@ class RunningScenario {
     this.#progress();
     const end = await this.#loop();
     const { now, counters, recreation } = this.#world;
-    const judged = this.#judged.finish(this.#blobs, { at: now, ...end });
+    const judged = this.#judged.finish(this.#blobs, { at: now, ...end, unfinished: this.#world.unfinished() });
     const remarked = (finding: Finding): Finding => withCorruptionRemark(finding, counters.corruptions, this.#scenario);
     return {
       ...judged,

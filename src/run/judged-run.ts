@@ -55,6 +55,7 @@ export interface JudgedEnd {
   readonly at: Micros;
   readonly complete: boolean;
   readonly because: string;
+  readonly unfinished?: readonly string[];
 }
 
 /** What was found. */

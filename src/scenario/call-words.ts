@@ -1,6 +1,6 @@
-/** The words of `operate` and `workload`. What they mean for the nodes of a scenario is decided in calls.ts. */
+/** The words of `operate`, `workload` and `finally`. calls.ts decides what they mean for the nodes of a scenario. */
 import * as Schema from 'effect/Schema';
-import type { CallPlan, Workload, WrittenCall } from '../faults/calls/plan.ts';
+import type { CallPlan, EndingPlan, Workload, WrittenCall } from '../faults/calls/plan.ts';
 import type { SelectorSchemas } from '../faults/define.ts';
 import { selectorWordsOf } from '../faults/selector-words.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -98,10 +98,27 @@ function workloadWords({ who }: SelectorSchemas) {
   });
 }
 
+function endingWords(selectors: SelectorSchemas) {
+  const { id: _id, at: _at, ...fields } = callWords(selectors).fields;
+  const until = described(fields.expect, 'Repeats the call at each node until it ends so, as when a queue is drained.');
+  return Schema.Struct({
+    heal: described(
+      optional(DurationUs),
+      'Every fault ends by this time, and none begins later. By default when chaos and the written faults are over.',
+    ),
+    settle: described(optional(DurationUs), 'The time without faults and calls before `verify`; 10s by default.'),
+    verify: described(
+      optional(Schema.Array(Schema.Struct({ ...fields, until }))),
+      'The final calls, one after another. By default every key that a call has named is read at every living node.',
+    ),
+  });
+}
+
+export type EndingWords = ReturnType<typeof endingWords>['Type'];
 export type CallWords = ReturnType<typeof callWords>['Type'];
 export type WorkloadWords = ReturnType<typeof workloadWords>['Type'];
 
-/** The schemas of both keys. */
+/** The schemas of the three keys. */
 export function callKeys(registry: Registry, selectors: SelectorSchemas): Schema.Struct.Fields {
   const workload = workloadWords(selectors);
   return {
@@ -113,16 +130,26 @@ export function callKeys(registry: Registry, selectors: SelectorSchemas): Schema
       optional(Schema.Union([workload, Schema.Array(workload)])),
       'Concurrent clients that call operations; or a list of such workloads.',
     ),
+    [youngerKey('finally', registry)]: described(
+      optional(endingWords(selectors)),
+      'Ends all faults, lets the system settle, and then makes final calls.',
+    ),
   };
 }
 
 /** The words of a plan under their keys. */
-export function callWordsOf({ written, workloads }: CallPlan, registry: Registry): object {
+export function callWordsOf({ written, workloads, ending }: CallPlan, registry: Registry): object {
   const loads = workloads.map(workloadWordsOf);
   return {
     ...(written.length > 0 && { [youngerKey('operate', registry)]: written.map((call) => lineOf(call, registry)) }),
     ...(loads.length > 0 && { [youngerKey('workload', registry)]: loads.length === 1 ? loads[0] : loads }),
+    ...(ending && { [youngerKey('finally', registry)]: endingWordsOf(ending, registry) }),
   };
+}
+
+function endingWordsOf({ healAtUs, settleUs, verify }: EndingPlan, registry: Registry): EndingWords {
+  const lines = verify?.map((call) => lineOf(call, registry)).map(({ id: _id, at: _at, ...line }) => line);
+  return { heal: healAtUs, settle: settleUs, ...(lines && { verify: lines }) };
 }
 
 function lineOf({ trigger, who, timeoutUs, ...rest }: WrittenCall, { progress }: Registry): CallWords {

@@ -6,18 +6,18 @@ import {
   clientOf,
   endedKind,
   endsAfterDefaultUs,
+  finalCallId,
   operationsOf,
   writtenTimeoutDefaultUs,
   type CallPlan,
   type ExpectedEnd,
   type FieldChoice,
+  type FinalCall,
   type Workload,
   type WrittenCall,
 } from '../faults/calls/plan.ts';
 import { expanded, ValueRefused } from '../faults/calls/written-values.ts';
-import type { BasicEffect } from '../faults/define.ts';
 import type { Fault, Selection, Trigger } from '../faults/faults.ts';
-import { isMemberKind } from '../faults/registry.ts';
 import { judgeInput } from '../host/operation-input.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { encode, type Value } from '../kernel/codec.ts';
@@ -27,10 +27,11 @@ import { isModulePath } from '../kernel/modules.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
 import { formatMisfits, fromJsonForm, jsonFormRemedy } from '../protocols/json-form.ts';
-import type { CallWords, WorkloadWords } from './call-words.ts';
+import type { CallWords, EndingWords, WorkloadWords } from './call-words.ts';
+import { needsEnding, resolveEnding, spanOf, type BeforeEnding } from './ending.ts';
 import { nearestWord } from './nearest-word.ts';
 import type { KeyPath } from './problems.ts';
-import { youngerKey, type Registry } from './registry.ts';
+import { youngerKey, type Registry, type YoungerKey } from './registry.ts';
 import type { ResolveContext } from './resolve-context.ts';
 import { versionsOf } from './role-versions.ts';
 import { resolveSelector } from './selectors.ts';
@@ -52,50 +53,56 @@ type Words = ScenarioWords & Readonly<Record<string, unknown>>;
 function callWordsIn(
   words: Words,
   registry: Registry,
-): { lines: readonly CallWords[]; loads: readonly WorkloadWords[] } {
-  const listAt = (name: 'operate' | 'workload'): unknown[] => [words[youngerKey(name, registry)] ?? []].flat();
-  return { lines: listAt('operate') as CallWords[], loads: listAt('workload') as WorkloadWords[] };
+): { lines: readonly CallWords[]; loads: readonly WorkloadWords[]; ending: EndingWords | undefined } {
+  const listAt = (name: YoungerKey): unknown[] => [words[youngerKey(name, registry)] ?? []].flat();
+  const [ending] = listAt('finally') as EndingWords[];
+  return { lines: listAt('operate') as CallWords[], loads: listAt('workload') as WorkloadWords[], ending };
 }
 
 export function hasCalls(words: Words, registry: Registry): boolean {
-  const { lines, loads } = callWordsIn(words, registry);
-  return lines.length + loads.length > 0;
+  const { lines, loads, ending } = callWordsIn(words, registry);
+  return lines.length + loads.length + (ending?.verify?.length ?? 0) > 0;
 }
 
-/** The calls of a file; undefined if it has none. */
+/** The calls and the ending of a file; undefined if it has neither. */
 export function resolveCalls(
   words: Words,
   registry: Registry,
-  run: { readonly faults: readonly Fault[]; readonly virtualTimeMaxUs: Micros },
+  run: Pick<BeforeEnding, 'faults' | 'expect' | 'virtualTimeMaxUs'>,
   context: ResolveContext,
 ): CallPlan | undefined {
   const { afterCalls, virtualTime } = words.limits ?? {};
-  if (!hasCalls(words, registry)) {
+  const implied: EndingWords | undefined = needsEnding(run.expect, context.vocabulary) ? {} : undefined;
+  const { lines, loads, ending = implied } = callWordsIn(words, registry);
+  if (!hasCalls(words, registry) && ending === undefined) {
     if (afterCalls !== undefined) context.report(['limits', 'afterCalls'], 'has no effect without operate or workload');
     return undefined;
   }
-  const { lines, loads } = callWordsIn(words, registry);
+
   const reader = new CallReader(context, run.virtualTimeMaxUs);
   const key = youngerKey('workload', registry);
-  const calmFromUs = Math.max(words.chaos?.until ?? 0, ...run.faults.map(endOf));
-  const byDefault = virtualTime === undefined ? endsAfterDefaultUs : null;
-  return {
+  const chaosUntilUs = words.chaos?.until;
+  const calmFromUs = ending?.heal ?? Math.max(chaosUntilUs ?? 0, ...run.faults.map(endOf));
+  const restUs = ending === undefined ? endsAfterDefaultUs : 0;
+  const byDefault = virtualTime === undefined ? restUs : null;
+  const plan = {
     written: reader.lines(lines, youngerKey('operate', registry), loads.length > 0),
     workloads: loads.map((load, index) =>
       reader.workload(load, Array.isArray(words[key]) ? [key, index] : [key], calmFromUs),
     ),
     endsAfterUs: afterCalls === undefined ? byDefault : afterCalls,
   };
+  if (ending === undefined) return plan;
+
+  const path = [youngerKey('finally', registry)];
+  const phases = resolveEnding(ending, path, { ...run, ...plan, chaosUntilUs }, context);
+  const verify = ending.verify && reader.finalLines(ending.verify, [...path, 'verify']);
+  return { ...plan, ending: { ...phases, ...(verify && { verify }) } };
 }
 
 /** Drawn faults count as 0, so that the workload is the same for every seed. */
-function endOf({ trigger, effect, drawn }: Fault): Micros {
-  const { forUs = 0, restartAfterUs = 0 }: BasicEffect = effect;
-  if (drawn || trigger.kind !== 'time') return 0;
-  if (effect.kind !== 'upgrade' || !isMemberKind(effect.kind)) return trigger.atUs + forUs + restartAfterUs;
-  const { down = 0, every = 0 } = effect.pace;
-  return trigger.atUs + down + every * (effect.who.kind === 'nodes' ? effect.who.nodes.length - 1 : 0);
-}
+const endOf = (fault: Fault): Micros =>
+  fault.drawn || fault.trigger.kind !== 'time' ? 0 : fault.trigger.atUs + spanOf(fault);
 
 const rolesIn = (who: Selection): string[] =>
   who.kind === 'state' ? [who.role] : [...new Set(who.nodes.map((node) => parseNodeId(node)!.role))];
@@ -197,6 +204,19 @@ class CallReader {
       calls.push(this.#line(id, words, calls.at(-1), [key, index]));
     }
     return calls;
+  }
+
+  finalLines(lines: NonNullable<EndingWords['verify']>, path: KeyPath): FinalCall[] {
+    const trigger: Trigger = { kind: 'record', record: 'world-settled', where: {}, offsetUs: 0 };
+    return lines.map((words, index) => {
+      const until = this.#expectation(words.until, [...path, index, 'until']);
+      if (typeof until === 'object' && 'result' in until) this.#expanded(until.result, [...path, index, 'until']);
+      return {
+        ...this.#line(finalCallId(index), words, undefined, [...path, index]),
+        trigger,
+        ...(until && { until }),
+      };
+    });
   }
 
   #line(id: string, words: CallWords, previous: WrittenCall | undefined, path: KeyPath): WrittenCall {

@@ -16,6 +16,7 @@ import { propertyOfPhrase } from './expectations.ts';
 import { linearizablePropertyOf } from './linearizable.ts';
 import { ownProperty } from './own-parts.ts';
 import { fileOfRole, isProgramPath, programAt } from './program-roles.ts';
+import { makeReadyProperty } from './ready-properties.ts';
 import { vocabularyOf, type Registry } from './registry.ts';
 import type { Expectation, ResolvedScenario } from './resolved.ts';
 
@@ -36,7 +37,7 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
   const ofScenario = [modelled, scenario.carry && nothingAroundCarrier(scenario)].filter((one) => one !== undefined);
   invariants.push(...ofScenario);
   const expectations = scenario.expect
-    .map((expectation) => judged(expectation, vocabulary))
+    .map((expectation) => judged(expectation, scenario, vocabulary))
     .map(({ property, breaks }) => ({
       property: ofScenario.find(({ name }) => name === property.name) ?? guarded(property),
       breaks,
@@ -97,10 +98,11 @@ function declaredFaults(scenario: ResolvedScenario): DeclaredFault[] {
   ];
 }
 
-function judged(expectation: Expectation, vocabulary: Registry): JudgedExpectation {
+function judged(expectation: Expectation, scenario: ResolvedScenario, vocabulary: Registry): JudgedExpectation {
   if ('phrase' in expectation) {
     const property = present(
-      propertyOfPhrase(vocabulary, expectation.phrase, expectation.kind),
+      makeReadyProperty(expectation, scenario, vocabulary) ??
+        propertyOfPhrase(vocabulary, expectation.phrase, expectation.kind),
       `the property "${expectation.phrase}"`,
     );
     return { property, breaks: expectation.kind === 'breaks' };

@@ -8,15 +8,19 @@ import * as Schema from 'effect/Schema';
 import { aroundCarrierPhrase, nothingAroundCarrier } from '../judge/around-carrier.ts';
 import { measureWords } from '../judge/measures.ts';
 import { assert } from '../kernel/assert.ts';
+import type { ValueMap } from '../kernel/codec.ts';
 import { satisfied, type Property, type PropertyKind } from '../kernel/properties.ts';
 import { dimensions, readQuantity, writeQuantity } from '../kernel/units.ts';
 import { findMeasure } from '../protocols/named-measures.ts';
 import { described } from '../protocols/quantities.ts';
+import { builtInName } from './beside-own.ts';
 import { linearizablePhrase, linearizablePropertyOf } from './linearizable.ts';
 import type { KeyPath } from './problems.ts';
+import { findReadyProperty, readyProperties } from './ready-properties.ts';
 import { isObservable, printedKindsIn, type Registry } from './registry.ts';
 import { reportUnknown, reportUnknownKind, type ResolveContext } from './resolve-context.ts';
 import type { Comparison, Expectation } from './resolved.ts';
+import { decodeStrictly } from './schema-problems.ts';
 
 const boundForm = 'a comparison such as ">= 0.90" or "< 5%"';
 const boundPattern = /^(>=|<=|==|!=|>|<) ?(-?\d+(?:\.\d+)?(?:e[+-]?\d+)?) ?(%?)$/u;
@@ -48,6 +52,7 @@ function phrasesOf(registry: Registry): string[] {
       ...records.keys(),
       linearizablePhrase(registry),
       aroundCarrierPhrase,
+      ...readyProperties.flatMap(({ phrase }) => [phrase, builtInName(phrase)]),
     ]),
   ];
 }
@@ -64,6 +69,15 @@ export function propertyOfPhrase(
   if (properties.has(phrase) || !isObservable(registry, phrase)) return properties.get(phrase)?.property;
   const kind = asked === 'eventually' ? asked : 'sometimes';
   return { name: phrase, kind, watches: [phrase], start: () => null, observe: () => satisfied };
+}
+
+/** The kind of the property that a phrase names, ready ones included; undefined if there is none. */
+export function kindOfPhrase(
+  registry: Registry,
+  phrase: string,
+  asked: PropertyKind | 'breaks',
+): PropertyKind | undefined {
+  return (findReadyProperty({ kind: asked, phrase }, registry) ?? propertyOfPhrase(registry, phrase, asked))?.kind;
 }
 
 /** The schema of one line under `expect`, with the names of a registry. */
@@ -91,12 +105,18 @@ export function expectationWords(registry: Registry) {
     sometimes: described(Promised, 'Must hold at least once, or the run is vacuous.'),
     eventually: described(Promised, 'Must hold by the end of the run, or `within` its bound.'),
     breaks: described(Schema.optionalKey(Phrase), 'A property that this scenario is expected to violate.'),
+    with: described(
+      Schema.optionalKey(Schema.Record(Schema.String, Schema.Unknown)),
+      'The options of a ready property, such as `recovers`.',
+    ),
   });
 }
 
 type Bounds = Readonly<Record<string, string>>;
 type MeasureWords = Readonly<Record<string, string | Bounds>>;
-export type ExpectationWords = Readonly<Partial<Record<PropertyKind | 'breaks', string | MeasureWords>>>;
+export type ExpectationWords = Readonly<Partial<Record<PropertyKind | 'breaks', string | MeasureWords>>> & {
+  readonly with?: ValueMap;
+};
 
 /**
  * All expectations of a file; at least one `sometimes` or `eventually` must be among them, unless it has calls, which
@@ -139,7 +159,27 @@ function exampleKind(
   );
 }
 
-function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveContext): Expectation[] {
+function resolveLine(
+  { with: options, ...words }: ExpectationWords,
+  path: KeyPath,
+  context: ResolveContext,
+): Expectation[] {
+  const [line] = resolveClaim(words, path, context);
+  if (line === undefined) return [];
+  if (options === undefined) return [line];
+
+  const ready = findReadyProperty(line, context.vocabulary);
+  if (ready === undefined || !('phrase' in line)) {
+    context.report([...path, 'with'], `applies only to ${readyProperties.map(({ phrase }) => phrase).join(', ')}`);
+    return [];
+  }
+  const decoded = decodeStrictly(ready.options, options, [...path, 'with']);
+  if (decoded.kind === 'decoded') return [{ ...line, with: options }];
+  for (const problem of decoded.problems) context.report(problem.path, problem.message, problem.nearest);
+  return [];
+}
+
+function resolveClaim(line: Omit<ExpectationWords, 'with'>, path: KeyPath, context: ResolveContext): Expectation[] {
   const entries = Object.entries(line) as [PropertyKind | 'breaks', string | MeasureWords][];
   const [entry] = entries;
   if (entry === undefined || entries.length > 1) {
@@ -152,13 +192,12 @@ function resolveLine(line: ExpectationWords, path: KeyPath, context: ResolveCont
     return resolveMeasure(kind, flattened(promised), [...path, kind], context);
   }
   const phrase = canonicalName(context.vocabulary, promised);
-  const property = propertyOfPhrase(context.vocabulary, phrase, kind);
-  if (property === undefined) {
+  const actual = kindOfPhrase(context.vocabulary, phrase, kind);
+  if (actual === undefined) {
     reportUnknownKind(context, [...path, kind], 'phrase', promised, phrasesOf(context.vocabulary));
     return [];
   }
   if (kind === 'breaks') return [{ kind, phrase }];
-  const actual = property.kind;
   if (actual !== kind) {
     context.report([...path, kind], `"${promised}" is a property of kind ${actual}: write "${actual}: ${promised}"`);
   }
@@ -218,7 +257,9 @@ function resolveWithin(
 
 /** The words of an expectation. */
 export function expectationWordsOf(expectation: Expectation): ExpectationWords {
-  if ('phrase' in expectation) return { [expectation.kind]: expectation.phrase };
+  if ('phrase' in expectation) {
+    return { [expectation.kind]: expectation.phrase, ...(expectation.with && { with: expectation.with }) };
+  }
   const { kind, measure, entry, comparison, bound, withinRounds, withinUs } = expectation;
   const rounds = withinRounds === undefined ? {} : { within: `${withinRounds} rounds` };
   const span = withinUs === undefined ? {} : { within: writeQuantity(withinUs, dimensions.duration) };

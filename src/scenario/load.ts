@@ -18,7 +18,6 @@ import { recordingName } from '../simulator/recording.ts';
 import { builtInName } from './beside-own.ts';
 import { isPublishedFile, isShipped } from './data/data-sources.ts';
 import { folderWords, otherKind } from './file-kinds.ts';
-import { misfitOfModel } from './linearizable.ts';
 import { nearestWord } from './nearest-word.ts';
 import { isUnloaded, loadSystems, roleNamesIn } from './needed-systems.ts';
 import { unknownKindsOf, type KindsKnown } from './observation-kinds.ts';
@@ -26,6 +25,7 @@ import { withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import { fileOfRole, pathOfRole, programAt, isProgramPath } from './program-roles.ts';
 import { problemsOfPrograms, replacedPrograms, type ProgramWords } from './program-words.ts';
+import { findMisfit } from './ready-properties.ts';
 import { RegistryClash, createRegistry, printedKindsIn, vocabularyOf, type Registry } from './registry.ts';
 import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
@@ -148,7 +148,7 @@ async function loadAmong(
   const registry = vocabularyOf(available, [...available.own, ...Object.keys(scenario.nodes)]);
   const unknown = unknownKinds(scenario, registry, file, opened.root);
   if (unknown.problems.length > 0) return { kind: 'refused', problems: unknown.problems };
-  const misfit = await misfitOfModel(scenario, registry);
+  const misfit = await findMisfit(scenario, registry);
   if (misfit !== undefined) {
     return { kind: 'refused', problems: [{ ...placeOf(opened.root, misfit.path), message: misfit.message }] };
   }

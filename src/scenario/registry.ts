@@ -111,7 +111,8 @@ export type YoungerKey =
   | 'carry'
   | 'linearizable'
   | 'operate'
-  | 'workload';
+  | 'workload'
+  | 'finally';
 
 /** How a scenario writes a younger key: a section of that name goes first, and the key is then `built-in-NAME`. */
 export const youngerKey = (name: YoungerKey, { sections }: Pick<Registry, 'sections'>): string =>

@@ -169,7 +169,7 @@ class Resolver {
     const expect = this.#options.isUnjudged === true ? [] : resolveExpectations(words.expect ?? [], context, hasOwners);
     const judged = resolveLinearizable(words, this.#registry);
     const faults = this.#faults(words, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
-    const calls = resolveCalls(words, this.#registry, { faults, virtualTimeMaxUs }, context);
+    const calls = resolveCalls(words, this.#registry, { faults, expect, virtualTimeMaxUs }, context);
     const modules = [...modelFilesOf(judged), ...generatorsOf(calls)];
     const scenario: ResolvedScenario = {
       name: words.name,

@@ -18,7 +18,8 @@ export type Comparison = '>=' | '>' | '<=' | '<' | '==' | '!=';
 
 /** One line under `expect`. */
 export type Expectation =
-  | { readonly kind: PropertyKind; readonly phrase: string }
+  /** `with` has the options of a ready property. */
+  | { readonly kind: PropertyKind; readonly phrase: string; readonly with?: ValueMap }
   | {
       readonly kind: PropertyKind;
       readonly measure: string;
@@ -30,7 +31,7 @@ export type Expectation =
       readonly withinUs?: Micros;
     }
   /** The run must break this property; anything else is a failure. */
-  | { readonly kind: 'breaks'; readonly phrase: string };
+  | { readonly kind: 'breaks'; readonly phrase: string; readonly with?: ValueMap };
 
 /** Nodes of a role that one kind of adversary wraps. */
 export interface Wrap {
@@ -85,7 +86,7 @@ export interface ResolvedScenario {
   readonly carry?: readonly CarryRule[];
   readonly wrap: readonly Wrap[];
   readonly faults: readonly Fault[];
-  /** What `operate` and `workload` say; left out where no operation is called. */
+  /** What `operate`, `workload` and `finally` say; left out where the scenario has none of them. */
   readonly calls?: CallPlan;
   readonly reseed: readonly Reseed[];
   /** The share of buggify points that are enabled, above 0 (see kernel/buggify); left out where none are. */

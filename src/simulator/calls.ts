@@ -79,6 +79,14 @@ export class SimCalls implements CallWorld {
     return this.#parts.lifecycle.isAbsent(node);
   }
 
+  isHonest(node: NodeId): boolean {
+    return this.#parts.nodes.get(node)!.hosted.honest;
+  }
+
+  lastChangeAt(): Micros {
+    return this.#parts.timeline.entries().findLast(({ value }) => isChange(value))?.at ?? this.#changeAt;
+  }
+
   roleOf(node: NodeId): RoleDefinition {
     return this.#parts.nodes.get(node)!.hosted.role;
   }

@@ -42,6 +42,8 @@ export interface SimWorldOptions {
   readonly machines?: readonly Machine[] | undefined;
   readonly environment: Environment;
   readonly faults: readonly Fault[];
+  /** When all faults end, in a run with `finally`. */
+  readonly healAtUs?: Micros | undefined;
   /** Makes the owner of the nodes, in a run that calls operations. */
   readonly calls?: ((parts: CallParts) => SimCalls) | undefined;
   /** Makes the carriages, in a run with `carry`. */

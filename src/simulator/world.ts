@@ -154,12 +154,12 @@ export class SimWorld {
   }
 
   #makeFaults(): FaultEngine {
-    const { faults, branch, seed, salt } = this.#options;
+    const { faults, branch, seed, salt, healAtUs } = this.#options;
     const [timeline, chance, recorder, lifecycle] = [this.#timeline, this.#chance, this.#recorder, this.#lifecycle];
     const world = faultWorldOf({ timeline, chance, recorder, lifecycle, playback: this.#playback }, () => {
       return { network: this.#network, proxying: this.#proxying, attackers: this.#attackers, floods: this.#floods };
     });
-    return new FaultEngine(world, faults, seedKey(branch?.seed ?? seed, salt), this.#ways);
+    return new FaultEngine(world, faults, seedKey(branch?.seed ?? seed, salt), this.#ways, healAtUs);
   }
 
   #makeFloods(): Floods | undefined {

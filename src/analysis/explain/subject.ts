@@ -12,7 +12,7 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { openRunFolder } from '../../run/folder/open.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
-import { propertyOfPhrase } from '../../scenario/expectations.ts';
+import { kindOfPhrase } from '../../scenario/expectations.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
 import type { Registry } from '../../scenario/registry.ts';
@@ -91,7 +91,7 @@ export const expectsViolation = ({ scenario }: Subject): boolean =>
 export function withBreaksAsFailures(subject: Subject): Subject {
   const { scenario, registry } = subject;
   const expect = scenario.expect.map((line) =>
-    line.kind === 'breaks' ? { ...line, kind: propertyOfPhrase(registry, line.phrase, 'breaks')!.kind } : line,
+    line.kind === 'breaks' ? { ...line, kind: kindOfPhrase(registry, line.phrase, 'breaks')! } : line,
   );
   return { ...subject, scenario: { ...scenario, expect }, trace: null, stored: undefined };
 }

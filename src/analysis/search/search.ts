@@ -13,9 +13,9 @@ import { AnswersInMemory } from '../../platform/programs/kept-answers.ts';
 import { watched } from '../../platform/watchdog.ts';
 import { carriageFor, ownerFor } from '../../run/execute.ts';
 import { TrialRunner, type TrialOptions } from '../../run/trial.ts';
-import { loadHistoryJudge } from '../../scenario/linearizable.ts';
 import { programsAmong } from '../../scenario/program-roles.ts';
 import { programOf } from '../../scenario/programs.ts';
+import { loadJudges } from '../../scenario/ready-properties.ts';
 import { vocabularyOf } from '../../scenario/registry.ts';
 import { resolveScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -76,7 +76,7 @@ export class GuidedSearch {
     const trials = new TrialRunner();
     const given = { registry, files, ...(options.signal && { signal: options.signal }) };
     const assumed = nodeAt(root, ['chaos']) === undefined ? await assumedChaos(scenario, trials, given) : undefined;
-    await loadHistoryJudge(scenario, registry);
+    await loadJudges(scenario, registry);
     return new GuidedSearch(scenario, boundsOf(root, registry, assumed), assumed !== undefined, trials, given, options);
   }
 

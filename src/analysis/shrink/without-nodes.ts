@@ -12,7 +12,7 @@ import { aroundCarrierPhrase } from '../../judge/around-carrier.ts';
 import { compareNodeIds, makeNodeId, type NodeId } from '../../kernel/ids.ts';
 import { readTitle } from '../../kernel/modules.ts';
 import { findMeasure } from '../../protocols/named-measures.ts';
-import { propertyOfPhrase } from '../../scenario/expectations.ts';
+import { kindOfPhrase } from '../../scenario/expectations.ts';
 import { modelFilesOf } from '../../scenario/linearizable.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { Expectation, ResolvedScenario, Wrap } from '../../scenario/resolved.ts';
@@ -109,7 +109,7 @@ function keysKept<Item>(
 }
 
 function isSpoken(expectation: Expectation, vocabulary: Registry): boolean {
-  if ('phrase' in expectation) return propertyOfPhrase(vocabulary, expectation.phrase, expectation.kind) !== undefined;
+  if ('phrase' in expectation) return kindOfPhrase(vocabulary, expectation.phrase, expectation.kind) !== undefined;
   return findMeasure(vocabulary.measures, expectation.measure) !== undefined;
 }
 

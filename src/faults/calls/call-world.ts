@@ -19,10 +19,13 @@ export interface CallWorld {
   isUp(node: NodeId): boolean;
   /** Whether a node has yet to join, or has left. */
   isAbsent?(node: NodeId): boolean;
+  isHonest(node: NodeId): boolean;
+  /** When a fault last began or ended, or a node started. It is now or later while such a change is pending. */
+  lastChangeAt(): Micros;
   roleOf(node: NodeId): RoleDefinition;
   /** Gives a valid input to a node that is up. The world calls `answered`, at once or later. */
   deliver(node: NodeId, operation: Operation): void;
-  /** Records an observation, and gives it to the triggers of faults. */
+  /** Records an observation, and gives it to the triggers of faults. `node` is empty for one of the whole run. */
   observe(node: NodeId, kind: string, data: ValueMap): void;
   /** Is told of each call with its private fields, which no observation has. */
   made?(call: MadeCall): void;

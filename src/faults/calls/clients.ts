@@ -1,5 +1,6 @@
 /** The clients of workloads. Each pauses, makes one call and waits for its end. A call's draws are keyed by its id. */
-import type { Value } from '../../kernel/codec.ts';
+import { assert } from '../../kernel/assert.ts';
+import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { childKey, drawUniform, purposes } from '../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -7,7 +8,7 @@ import type { CallOptions, CallWorld } from './call-world.ts';
 import { DrawnCalls } from './drawn-calls.ts';
 import { pickOf } from './drawn-values.ts';
 import { Generator, type PlainCall } from './generator.ts';
-import { clientOf, clientsOf, type CallEnd, type MadeCall, type Workload } from './plan.ts';
+import { clientOf, clientsOf, type CallEnd, type NextCall, type Workload } from './plan.ts';
 
 type ClientState = {
   /** The number of its call that is open or scheduled, from 1. */
@@ -26,6 +27,7 @@ interface Source {
 interface Client extends Source {
   readonly name: string;
   readonly index: number;
+  readonly workloadIndex: number;
   readonly callsMax: number;
   state: ClientState;
 }
@@ -38,6 +40,7 @@ export type SavedClients = {
 export class Clients {
   readonly #world: CallWorld;
   readonly #schedule: (at: Micros, call: string) => void;
+  readonly #sources: readonly Source[];
   readonly #clients = new Map<string, Client>();
   /** By key, the value that was written last, which a drawn compare-and-set mostly expects. */
   readonly #latest = new Map<string, Value>();
@@ -46,16 +49,17 @@ export class Clients {
     this.#world = world;
     this.#schedule = schedule;
     const { workloads } = options.plan;
-    const sources = workloads.map((workload, index) =>
+    this.#sources = workloads.map((workload, index) =>
       this.#sourceOf(workload, workloads.length > 1 ? ['workload', String(index)] : ['workload'], options),
     );
     for (const [index, { name, workload, place }] of clientsOf(workloads).entries()) {
       const { calls = Infinity, clients } = workloads[workload]!;
       const callsMax = Math.ceil((calls - place) / clients);
       this.#clients.set(name, {
-        ...sources[workload]!,
+        ...this.#sources[workload]!,
         name,
         index,
+        workloadIndex: workload,
         callsMax,
         state: { number: 0, last: null, memory: {} },
       });
@@ -90,7 +94,7 @@ export class Clients {
   }
 
   /** The call of this id; undefined if its client has no more, or no node runs a version that takes it. */
-  next(id: string): Omit<MadeCall, 'atUs' | 'isValid'> | undefined {
+  next(id: string): NextCall | undefined {
     const client = this.#clients.get(clientOf(id))!;
     const { who, timeoutUs } = client.workload;
     const inState = who.kind === 'state' ? this.#world.nodesInState(who.role, who.state) : [];
@@ -133,6 +137,29 @@ export class Clients {
     client.state = { ...client.state, last };
     if (client.maker instanceof DrawnCalls) client.maker.ended(this.#world.roleOf(last.node), last);
     this.#pause(client, this.#world.now);
+  }
+
+  /** The index of the workload that made a call; undefined for any other call. */
+  workloadOf(call: string): number | undefined {
+    return clientOf(call) === call ? undefined : this.#clients.get(clientOf(call))?.workloadIndex;
+  }
+
+  /** Draws the input of a probe, with values that no client has used. `number` counts the probes from 1. */
+  drawProbe(workload: number, { id, node, name }: Pick<NextCall, 'id' | 'node' | 'name'>, number: number): ValueMap {
+    const callsPerClient = Math.max(...[...this.#clients.values()].map(({ state }) => state.number));
+    const serial = callsPerClient * this.#clients.size + number;
+    return this.#drawnCallsOf(workload).drawInput(this.#world.roleOf(node), name, serial, this.#randomOf(id));
+  }
+
+  /** Notes what a probe has written, which a later compare-and-set must expect. */
+  noteProbe(workload: number, node: NodeId, end: CallEnd & { readonly input: ValueMap }): void {
+    this.#drawnCallsOf(workload).ended(this.#world.roleOf(node), end);
+  }
+
+  #drawnCallsOf(workload: number): DrawnCalls {
+    const maker = this.#sources[workload]?.maker;
+    assert(maker instanceof DrawnCalls, 'the calls of a generator are repeated, not drawn');
+    return maker;
   }
 
   save(): SavedClients {

@@ -76,7 +76,7 @@ export class DrawnCalls {
     const random = (): number => drawUniform(seedKey(1, 0), purposes.selection, (draws += 1));
     try {
       for (const role of among.roles) {
-        for (const [name] of this.#mixOf(role)) this.#inputOf(role, name, 1, random);
+        for (const [name] of this.#mixOf(role)) this.drawInput(role, name, 1, random);
       }
     } catch (error) {
       throw error instanceof UserMistake ? new SectionRefused(error.message, among.path) : error;
@@ -101,7 +101,7 @@ export class DrawnCalls {
     const mix = this.#mixOf(role);
     let left = random() * mix.reduce((sum, [, weight]) => sum + weight, 0);
     const [name] = mix.find(([, weight]) => (left -= weight) < 0) ?? mix.at(-1)!;
-    return { name, input: this.#inputOf(role, name, serial, random) };
+    return { name, input: this.drawInput(role, name, serial, random) };
   }
 
   #fieldsOf(role: RoleDefinition, definition: OperationDefinition): readonly Field[] {
@@ -110,7 +110,7 @@ export class DrawnCalls {
     return fields;
   }
 
-  #inputOf(role: RoleDefinition, name: string, serial: number, random: () => number): ValueMap {
+  drawInput(role: RoleDefinition, name: string, serial: number, random: () => number): ValueMap {
     const definition = operationOf(role, name)!;
     const fields = this.#fieldsOf(role, definition);
     const drawing = { random, number: serial, isKey: false, nodes: this.#among.nodes };

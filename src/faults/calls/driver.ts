@@ -12,15 +12,17 @@ import type { Micros } from '../../kernel/time.ts';
 import { TriggerMatches, type MatchCounts } from '../trigger-matches.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';
 import { Clients, type SavedClients } from './clients.ts';
+import { Ending, endingMoment, type SavedEnding } from './ending.ts';
 import { isAsExpected } from './expected-ends.ts';
 import {
   calledKind,
   clientOf,
   endedKind,
+  isFinalCall,
   lineOf,
   operationOf,
   type CallEnd,
-  type MadeCall,
+  type NextCall,
   type WrittenCall,
 } from './plan.ts';
 import { admitted, readInput } from './written-values.ts';
@@ -37,6 +39,7 @@ export type SavedCalls = {
   readonly scheduled: number;
   readonly lastEndAt: Micros;
   readonly clients: SavedClients;
+  readonly ending?: SavedEnding;
 };
 
 const beginPrefix = 'call ';
@@ -56,6 +59,7 @@ export class CallDriver {
   readonly #written: ReadonlyMap<string, WrittenCall>;
   readonly #awaited: ReadonlyMap<string, readonly WrittenCall[]>;
   readonly #clients: Clients;
+  readonly #ending: Ending | undefined;
   readonly #open = new Map<string, OpenCall>();
   readonly #openCounts = new Map<NodeId, number>();
   /** Written calls whose observation has yet to come. */
@@ -68,9 +72,9 @@ export class CallDriver {
 
   /** Throws `SectionRefused` for a workload that cannot make calls. */
   constructor(world: CallWorld, options: CallOptions) {
-    const { written } = options.plan;
+    const { written, ending } = options.plan;
     this.#world = world;
-    this.#written = new Map(written.map((call) => [call.id, call]));
+    this.#written = new Map([...written, ...(ending?.verify ?? [])].map((call) => [call.id, call]));
     this.#awaited = Map.groupBy(written, ({ trigger }) =>
       trigger.kind === 'record' ? awaitedName(trigger.record, trigger.where['call']) : '',
     );
@@ -79,10 +83,21 @@ export class CallDriver {
       ...new Set(written.flatMap(({ trigger }) => (trigger.kind === 'record' ? trigger.record : []))),
     ];
     this.#clients = new Clients(world, options, (at, call) => this.#schedule(at, call));
+    this.#ending =
+      ending &&
+      new Ending(ending, world, options, {
+        clients: this.#clients,
+        idleSince: () => (this.#hasPendingCalls ? undefined : this.#lastEndAt),
+        call: (call) => this.#call(call),
+      });
   }
 
-  /** Whether a call is open or has a time. */
+  /** Whether a call is open or has a time, or the phases of `finally` are not over. */
   get isBusy(): boolean {
+    return this.#hasPendingCalls || this.#ending?.isOver === false;
+  }
+
+  get #hasPendingCalls(): boolean {
     return this.#scheduled > 0 || this.#open.size > 0;
   }
 
@@ -101,6 +116,7 @@ export class CallDriver {
       if (trigger.kind === 'time') this.#schedule(Math.max(1, trigger.atUs), id);
     }
     this.#clients.begin();
+    this.#ending?.begin();
   }
 
   #schedule(at: Micros, call: string): void {
@@ -123,6 +139,11 @@ export class CallDriver {
   }
 
   due(moment: string): void {
+    if (moment === endingMoment) {
+      this.#ending!.advance();
+      if (this.#ending!.isOver) this.#lastEndAt = this.#world.now;
+      return;
+    }
     if (moment.startsWith(timeoutPrefix)) {
       return this.#end(moment.slice(timeoutPrefix.length), { outcome: 'unknown', reason: 'timedOut' });
     }
@@ -163,7 +184,7 @@ export class CallDriver {
     return operationOf(this.#world.roleOf(node), name);
   }
 
-  #call(call: Omit<MadeCall, 'atUs' | 'isValid'>): void {
+  #call(call: NextCall): void {
     const world = this.#world;
     const { id, node, name, timeoutUs } = call;
     const definition = this.#definitionOf(call);
@@ -173,6 +194,7 @@ export class CallDriver {
     const refusal = this.#refusalBy(node) ?? mistake;
     const operation = { id, name, input, privateFields: definition?.privateFields ?? [] };
     world.made?.({ ...call, atUs: world.now, isValid: mistake === undefined });
+    if (mistake === undefined) this.#ending?.noteCall(call);
     this.#opened(id, { node, name });
     const shown = { call: id, client: clientOf(id), name, input: shownInput(operation) };
     this.#observe(node, calledKind, mistake === undefined ? shown : { ...shown, isMalformed: true });
@@ -224,7 +246,8 @@ export class CallDriver {
     const shown = { call, name, ...how };
     const end = revealed === undefined ? shown : { ...shown, result: revealed };
     const written = this.#written.get(lineOf(call));
-    if (written === undefined) this.#clients.ended(end);
+    if (isFinalCall(call)) this.#ending!.noteEnd(end);
+    else if (written === undefined) this.#clients.ended(end);
     const isExpected = written?.expect === undefined || isAsExpected(end, written.expect, this.#definitionOf(open));
     this.#observe(node, endedKind, isExpected ? shown : { ...shown, isUnexpected: true });
   }
@@ -243,6 +266,7 @@ export class CallDriver {
       scheduled: this.#scheduled,
       lastEndAt: this.#lastEndAt,
       clients: this.#clients.save(),
+      ...(this.#ending && { ending: this.#ending.save() }),
     };
   }
 
@@ -256,5 +280,6 @@ export class CallDriver {
     this.#scheduled = saved.scheduled;
     this.#lastEndAt = saved.lastEndAt;
     this.#clients.load(saved.clients);
+    if (saved.ending !== undefined) this.#ending?.load(saved.ending);
   }
 }

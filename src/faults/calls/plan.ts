@@ -48,7 +48,27 @@ export interface Workload {
   readonly generator?: string;
 }
 
+/** One line under `finally.verify`. With `until`, it is repeated at each of its nodes until it ends so. */
+export type FinalCall = WrittenCall & { readonly until?: ExpectedEnd };
+
+/** What `finally` says. ending.ts carries it out. */
+export interface EndingPlan {
+  /** All faults have ended by this time. */
+  readonly healAtUs: Micros;
+  /** The time without faults and calls that the system gets before it is verified. */
+  readonly settleUs: Micros;
+  /** Left out for the default, which reads every key at every living node. */
+  readonly verify?: readonly FinalCall[];
+  /** The options of `recovers`, if it is expected. */
+  readonly probes?: {
+    readonly declines: readonly string[];
+    readonly ignore: readonly string[];
+    readonly watchesProgress: boolean;
+  };
+}
+
 export interface CallPlan {
+  readonly ending?: EndingPlan;
   readonly written: readonly WrittenCall[];
   readonly workloads: readonly Workload[];
   /** A run without a role that concludes ends so long after its last call and fault; null for never. */
@@ -66,6 +86,20 @@ export interface MadeCall {
   /** Whether the node has the operation, and its schema accepts the input. */
   readonly isValid: boolean;
 }
+
+/** A call that is about to be made. */
+export type NextCall = Omit<MadeCall, 'atUs' | 'isValid'>;
+
+/** The ids of final calls and probes have a colon, which no id under `operate` may have. */
+export const finalCallId = (index: number): string => `final:${index + 1}`;
+export const probeId = (index: number): string => `probe:${index + 1}`;
+
+/** Whether a call was made after the system had settled: a final call or a probe. */
+export const isFinalCall = (id: string): boolean => id.includes(':');
+
+/** Whether a written call is meant to succeed. */
+export const expectsAnswer = ({ expect = 'answered' }: WrittenCall): boolean =>
+  typeof expect === 'object' ? 'result' in expect : expect === 'answered';
 
 export const writtenTimeoutDefaultUs = 10_000_000;
 export const endsAfterDefaultUs = 5_000_000;
@@ -104,12 +138,21 @@ export const isAwaited = (
 /** The plan for the header of a trace. Beside a role with private fields it has no values, which may be secrets. */
 export function withoutSecrets(plan: CallPlan, roles: readonly RoleDefinition[]): CallPlan {
   const named = [
-    ...plan.written.map(({ name }) => name),
+    ...[...plan.written, ...(plan.ending?.verify ?? [])].map(({ name }) => name),
     ...plan.workloads.flatMap(({ mix }) => Object.keys(mix ?? {})),
   ];
   const getsSecrets = ({ hostedOperations, operations = {} }: RoleDefinition): boolean =>
     hostedOperations !== undefined || named.some((name) => operations[name]?.privateFields !== undefined);
   if (!roles.some(getsSecrets)) return plan;
-  const written = plan.written.map(({ expect: _expect, ...call }) => ({ ...call, input: {} }));
-  return { ...plan, written, workloads: plan.workloads.map(({ fields: _fields, ...workload }) => workload) };
+  const withoutValues = ({ expect: _expect, until: _until, ...call }: FinalCall): WrittenCall => ({
+    ...call,
+    input: {},
+  });
+  const { ending } = plan;
+  return {
+    ...plan,
+    written: plan.written.map(withoutValues),
+    workloads: plan.workloads.map(({ fields: _fields, ...workload }) => workload),
+    ...(ending?.verify && { ending: { ...ending, verify: ending.verify.map(withoutValues) } }),
+  };
 }

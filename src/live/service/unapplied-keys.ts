@@ -73,7 +73,7 @@ const unappliedKeys: readonly UnappliedKeys[] = [
     because: 'no faults are injected into a deployed node',
   },
   {
-    keys: ['operate', 'workload', 'linearizable'],
+    keys: ['operate', 'workload', 'finally', 'linearizable'],
     uses: ['deployment'],
     because: 'only its own clients call a deployed node; `orrery run --world tcp` makes and judges these calls',
   },
@@ -91,6 +91,7 @@ const youngerKeys: readonly YoungerKey[] = [
   'devices',
   'operate',
   'workload',
+  'finally',
   'linearizable',
 ];
 

@@ -289,7 +289,7 @@ class LiveRun {
     const complete = end.kind !== 'crashed' && end.kind !== 'interrupted';
     bringModel(judged, place, cast.keys(), shared);
     return {
-      ...judged.finish(shared, { at: now, complete, because: endWords[end.kind] }),
+      ...judged.finish(shared, { at: now, complete, because: endWords[end.kind], unfinished: injector.unfinished() }),
       findings: finding === undefined ? [] : [finding],
       complete,
       data,

@@ -30,7 +30,7 @@ export class TrainingRefused extends Error {
 }
 
 /** The keys that only a run applies. They may name nodes that the network no longer has. */
-const runKeys = ['faults', 'chaos', 'operate', 'workload', 'linearizable', 'expect'];
+const runKeys = ['faults', 'chaos', 'operate', 'workload', 'finally', 'linearizable', 'expect'];
 /** The keys that name folders of the machine where the scenario was written. */
 export const folderKeys: readonly string[] = ['programFolder', 'dataFolder'];
 

@@ -119,11 +119,12 @@ export class FaultInjector {
       dismiss: (id) => this.#dismiss(id),
       rosterChanged: () => nodes.forEach((id) => this.#tellRoster(id)),
     });
-    this.#engine = new FaultEngine(this.#faultWorld(), faults, root, options.machines && this.#ways);
+    const plan = calling?.network.scenario.calls;
+    const ways = options.machines && this.#ways;
+    this.#engine = new FaultEngine(this.#faultWorld(), faults, root, ways, plan?.ending?.healAtUs);
     this.#standing = new StandingFaults(this.#engine, faults, nodes, (node, order) => {
       if (this.#isUp(node)) launcher.order(node, order);
     });
-    const plan = calling?.network.scenario.calls;
     this.#calls = calling && plan && new LiveCalls(plan, calling, this.#calledNodes());
   }
 

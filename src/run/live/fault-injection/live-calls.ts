@@ -65,6 +65,8 @@ export class LiveCalls {
       root: seedKey(scenario.seed, scenario.salt),
       schedule: (at, moment) => timeline.at(at, () => this.#drive((driver) => driver.due(moment))),
       roleOf: (id) => inVersion(present(cast.get(id), `the node ${id}`), nodes.versionOf(id)).role,
+      isHonest: (id) => cast.get(id)?.wrapping === undefined,
+      lastChangeAt: () => (nodes.isChanging() ? timeline.now : this.#changeAt),
       observe: (node, kind, data) => this.#observe(node, kind, data),
     };
     this.#driver = new CallDriver(world, { plan, nodes: [...cast.keys()], modules: registry.modules });
@@ -100,10 +102,10 @@ export class LiveCalls {
 
   #observe(node: NodeId, kind: string, data: ValueMap): void {
     const entry = { entry: 'observed', at: this.#options.network.now(), kind, data } as const;
-    const placed: CallEntry = { node, incarnation: this.#nodes.incarnationOf(node), entry };
+    const placed: CallEntry = { node, incarnation: node === '' ? 0 : this.#nodes.incarnationOf(node), entry };
     this.#journal?.append(placed);
     this.#journal?.flush();
-    this.#options.observed?.(placed);
+    if (node !== '') this.#options.observed?.(placed);
     this.#nodes.triggerFaults(kind, data);
   }
 

@@ -1,0 +1,149 @@
+/**
+ * Takes a run with `finally` through its last phases, in any world: heal, settle, verify, probe.
+ *
+ * The fault engine ends the faults by itself. This class observes where each phase ends, and makes the calls of the
+ * last two phases, one at a time.
+ */
+import type { NodeId } from '../../kernel/ids.ts';
+import { microsPerMs, type Micros } from '../../kernel/time.ts';
+import type { CallOptions, CallWorld } from './call-world.ts';
+import type { Clients } from './clients.ts';
+import { FinalCalls, type SavedFinalCalls } from './final-calls.ts';
+import type { CallEnd, EndingPlan, NextCall } from './plan.ts';
+import { Probes, type SavedProbes } from './probes.ts';
+
+/** The name under which an ending schedules its next step. */
+export const endingMoment = 'ending';
+
+const pauseAfterAnswerUs = microsPerMs;
+const pauseAfterFailureUs = 100 * microsPerMs;
+
+/** While `watching`, the run only goes on, so that nodes can show their progress. */
+type Phase = 'faulty' | 'settling' | 'verifying' | 'probing' | 'watching' | 'over';
+
+export type SavedEnding = {
+  readonly phase: Phase;
+  readonly finalCalls: SavedFinalCalls;
+  readonly probes: SavedProbes;
+};
+
+/** What an ending asks of the driver of calls. */
+export interface EndingDriver {
+  readonly clients: Clients;
+  /** When the last ordinary call ended; undefined while one is open or scheduled. */
+  idleSince(): Micros | undefined;
+  call(call: NextCall): void;
+}
+
+export class Ending {
+  readonly #plan: EndingPlan;
+  readonly #world: CallWorld;
+  readonly #nodes: readonly NodeId[];
+  readonly #driver: EndingDriver;
+  readonly #finalCalls: FinalCalls;
+  readonly #probes: Probes;
+  #phase: Phase = 'faulty';
+
+  constructor(plan: EndingPlan, world: CallWorld, options: CallOptions, driver: EndingDriver) {
+    this.#plan = plan;
+    this.#world = world;
+    this.#nodes = options.nodes;
+    this.#driver = driver;
+    this.#finalCalls = new FinalCalls(options.plan, world);
+    this.#probes = new Probes(options.plan, world, driver.clients);
+  }
+
+  get isOver(): boolean {
+    return this.#phase === 'over';
+  }
+
+  begin(): void {
+    // One microsecond later, the faults that end at `healAtUs` have ended.
+    this.#world.schedule(this.#plan.healAtUs + 1, endingMoment);
+  }
+
+  /** Takes note of a valid ordinary call, from which final reads and probes get their inputs. */
+  noteCall(call: NextCall): void {
+    if (this.#phase !== 'faulty' && this.#phase !== 'settling') return;
+    this.#finalCalls.noteCall(call);
+    this.#probes.noteCall(call);
+  }
+
+  /** Takes the end of a final call or a probe. */
+  noteEnd(end: CallEnd): void {
+    (this.#phase === 'verifying' ? this.#finalCalls : this.#probes).noteEnd(end);
+    this.#continueAfter(end.outcome === 'answered' ? pauseAfterAnswerUs : pauseAfterFailureUs);
+  }
+
+  /** Takes the step that was scheduled as `endingMoment`. */
+  advance(): void {
+    switch (this.#phase) {
+      case 'faulty':
+        this.#phase = 'settling';
+        this.#world.observe('', 'world-healed', {});
+        return this.#settle();
+      case 'settling':
+        return this.#settle();
+      case 'verifying':
+        return this.#verify();
+      case 'probing':
+        return this.#probe();
+      case 'watching':
+      case 'over':
+        this.#phase = 'over';
+        return this.#world.observe('', 'world-probed', this.#probes.result());
+    }
+  }
+
+  #continueAfter(delayUs: Micros): void {
+    this.#world.schedule(this.#world.now + delayUs, endingMoment);
+  }
+
+  #living(): NodeId[] {
+    const world = this.#world;
+    return this.#nodes.filter((node) => world.isUp(node) && world.isAbsent?.(node) !== true && world.isHonest(node));
+  }
+
+  /** Waits until no fault, start or call has happened for `settleUs`. */
+  #settle(): void {
+    const world = this.#world;
+    const { healAtUs, settleUs } = this.#plan;
+    const calmSince = Math.max(healAtUs, world.lastChangeAt(), this.#driver.idleSince() ?? world.now);
+    if (world.now < calmSince + settleUs) return world.schedule(calmSince + settleUs, endingMoment);
+
+    const living = this.#living();
+    this.#phase = 'verifying';
+    world.observe('', 'world-settled', { living });
+    this.#finalCalls.begin(living);
+    this.#verify();
+  }
+
+  #verify(): void {
+    const call = this.#finalCalls.next();
+    if (call !== undefined) return this.#driver.call(call);
+
+    this.#phase = this.#plan.probes === undefined ? 'over' : 'probing';
+    this.#world.observe('', 'world-verified', {});
+    if (this.isOver) return;
+    this.#probes.begin(this.#living());
+    this.#probe();
+  }
+
+  #probe(): void {
+    const call = this.#probes.next();
+    if (call !== undefined) return this.#driver.call(call);
+
+    this.#phase = 'watching';
+    this.#continueAfter(this.#plan.probes?.watchesProgress === true ? this.#plan.settleUs : 1);
+  }
+
+  save(): SavedEnding {
+    return { phase: this.#phase, finalCalls: this.#finalCalls.save(), probes: this.#probes.save() };
+  }
+
+  load({ phase, finalCalls, probes }: SavedEnding): void {
+    this.#phase = phase;
+    this.#finalCalls.load(finalCalls);
+    this.#probes.load(probes);
+  }
+}

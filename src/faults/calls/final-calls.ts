@@ -1,0 +1,145 @@
+/** Chooses the calls that verify a settled system: the lines of `finally.verify`, or else a read of every key. */
+import { present } from '../../kernel/assert.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { CallWorld } from './call-world.ts';
+import { isAsExpected } from './expected-ends.ts';
+import {
+  finalCallId,
+  operationOf,
+  operationsOf,
+  writtenTimeoutDefaultUs,
+  type CallEnd,
+  type CallPlan,
+  type FinalCall,
+  type NextCall,
+} from './plan.ts';
+import { admitted, readInput } from './written-values.ts';
+
+/** The most distinct reads that are made by default. */
+const readsMax = 10_000;
+/** The most calls that a line with `until` makes at one node. */
+const repeatsMax = 100_000;
+/** A call that may be repeated is given up after so many failures in a row. */
+const failuresMax = 3;
+
+type Read = { readonly role: string; readonly name: string; readonly input: ValueMap; readonly timeoutUs: Micros };
+
+type Position = {
+  /** The nodes that may still be called. */
+  readonly living: readonly NodeId[];
+  /** The index of the current line of `verify`, or of the current default read. */
+  readonly line: number;
+  /** The nodes that this line has yet to call. The first is the current one. */
+  readonly nodes: readonly NodeId[];
+  readonly callsOfLine: number;
+  readonly callsAtNode: number;
+  readonly failures: number;
+};
+
+export type SavedFinalCalls = { readonly reads: readonly Read[]; readonly position: Position };
+
+const identityOf = ({ role, name, input }: Read): string => JSON.stringify([role, name, input]);
+
+export class FinalCalls {
+  readonly #world: CallWorld;
+  /** Undefined if the default reads are made. */
+  readonly #lines: readonly FinalCall[] | undefined;
+  readonly #hasOrdinaryCalls: boolean;
+  #reads: Read[] = [];
+  #knownReads = new Set<string>();
+  #position: Position = { living: [], line: -1, nodes: [], callsOfLine: 0, callsAtNode: 0, failures: 0 };
+
+  constructor({ ending, written, workloads }: CallPlan, world: CallWorld) {
+    this.#world = world;
+    this.#lines = ending?.verify;
+    this.#hasOrdinaryCalls = written.length + workloads.length > 0;
+  }
+
+  /** Collects each read whose input is a part of this call's input: `get({ key })` for `put({ key, value })`. */
+  noteCall({ node, input: given, timeoutUs }: Pick<NextCall, 'node' | 'input' | 'timeoutUs'>): void {
+    if (this.#lines !== undefined) return;
+    const role = this.#world.roleOf(node);
+    for (const [name, operation] of Object.entries(operationsOf(role))) {
+      if (operation.changes || operation.privateFields?.length || this.#reads.length >= readsMax) continue;
+      const fields = Object.keys(operation.input.fields).filter((field) => Object.hasOwn(given, field));
+      const input = Object.fromEntries(fields.map((field) => [field, given[field]!]));
+      const read = { role: role.name, name, input, timeoutUs };
+
+      const identity = identityOf(read);
+      if (this.#knownReads.has(identity)) continue;
+      this.#knownReads.add(identity);
+      if (typeof admitted(operation, input) !== 'string') this.#reads.push(read);
+    }
+  }
+
+  begin(living: readonly NodeId[]): void {
+    this.#position = { ...this.#position, living };
+    if (this.#hasOrdinaryCalls) return;
+    for (const node of living) this.noteCall({ node, input: {}, timeoutUs: writtenTimeoutDefaultUs });
+  }
+
+  /** The next call; undefined after the last one. */
+  next(): NextCall | undefined {
+    const lines = this.#lines ?? this.#reads;
+    while (this.#position.nodes.length === 0) {
+      const line = this.#position.line + 1;
+      if (line >= lines.length) return undefined;
+      this.#position = { ...this.#position, line, nodes: this.#nodesOf(lines[line]!), callsOfLine: 0 };
+    }
+
+    const { line, nodes, callsOfLine } = this.#position;
+    const { name, input, timeoutUs } = lines[line]!;
+    const node = nodes[0]!;
+    const lineId = this.#lines?.[line]?.id ?? finalCallId(line);
+    const id = callsOfLine === 0 ? lineId : `${lineId}.${callsOfLine + 1}`;
+    const plain = this.#lines === undefined ? input : readInput(input, operationOf(this.#world.roleOf(node), name));
+    return { id, node, name, input: plain, timeoutUs };
+  }
+
+  #nodesOf(line: FinalCall | Read): NodeId[] {
+    const { living } = this.#position;
+    if ('who' in line) {
+      const { who } = line;
+      const selected = new Set(who.kind === 'nodes' ? who.nodes : this.#world.nodesInState(who.role, who.state));
+      return living.filter((node) => selected.has(node));
+    }
+    return living.filter((node) => {
+      const role = this.#world.roleOf(node);
+      return role.name === line.role && operationOf(role, line.name) !== undefined;
+    });
+  }
+
+  noteEnd(end: CallEnd): void {
+    const before = this.#position;
+    const node = present(before.nodes[0], 'the node of a final call');
+    const failures = end.outcome === 'answered' ? 0 : before.failures + 1;
+    const after = { ...before, failures, callsOfLine: before.callsOfLine + 1, callsAtNode: before.callsAtNode + 1 };
+    if (this.#needsRepeat(end, node) && failures < failuresMax && after.callsAtNode < repeatsMax) {
+      this.#position = after;
+      return;
+    }
+
+    // A silent node gets no more default reads, each of which would wait for its time-outs.
+    const isSilent = this.#lines === undefined && end.reason === 'timedOut';
+    const living = isSilent ? before.living.filter((other) => other !== node) : before.living;
+    this.#position = { ...after, living, nodes: before.nodes.slice(1), callsAtNode: 0, failures: 0 };
+  }
+
+  #needsRepeat(end: CallEnd, node: NodeId): boolean {
+    if (this.#lines === undefined) return end.outcome === 'unknown';
+    const { until } = this.#lines[this.#position.line]!;
+    return until !== undefined && !isAsExpected(end, until, operationOf(this.#world.roleOf(node), end.name));
+  }
+
+  save(): SavedFinalCalls {
+    return { reads: [...this.#reads], position: this.#position };
+  }
+
+  load({ reads, position }: SavedFinalCalls): void {
+    this.#reads = [...reads];
+    this.#knownReads = new Set(reads.map(identityOf));
+    this.#position = position;
+  }
+}

@@ -1,0 +1,164 @@
+/**
+ * Chooses the probes of `recovers`: a call of each operation that the scenario uses, at each living node that it calls.
+ *
+ * A probe that fails goes to the end of the queue, because it may need another one first, as a withdrawal needs a
+ * deposit.
+ */
+import { present } from '../../kernel/assert.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { WorldData } from '../../kernel/world-kinds.ts';
+import type { Selection } from '../faults.ts';
+import type { CallWorld } from './call-world.ts';
+import type { Clients } from './clients.ts';
+import {
+  expectsAnswer,
+  operationOf,
+  operationsOf,
+  probeId,
+  type CallEnd,
+  type CallPlan,
+  type NextCall,
+} from './plan.ts';
+import { readInput } from './written-values.ts';
+
+/** A drawn input may be declined by chance, so a probe has many tries. Few of them may wait for a time-out. */
+const triesMax = 20;
+const timeoutsMax = 3;
+
+type Target = {
+  readonly node: NodeId;
+  readonly name: string;
+  readonly timeoutUs: Micros;
+  /** The index of the workload that draws a new input for each try; null if `input` is repeated. */
+  readonly workload: number | null;
+  readonly input: ValueMap;
+};
+
+type Probe = Target & { readonly tries: number; readonly timeouts: number };
+
+type ProbeResult = WorldData['world-probed'];
+
+export type SavedProbes = {
+  readonly generated: readonly (readonly [string, ValueMap])[];
+  readonly queue: readonly Probe[];
+  readonly made: number;
+  readonly result: ProbeResult;
+};
+
+export class Probes {
+  readonly #plan: CallPlan;
+  readonly #world: CallWorld;
+  readonly #clients: Clients;
+  /** By `WORKLOAD OPERATION`, the last input that a generator made. */
+  #generated = new Map<string, ValueMap>();
+  /** The probes that have yet to succeed. The first is the current one. */
+  #queue: Probe[] = [];
+  #made = 0;
+  #result: ProbeResult = { answered: [] };
+
+  constructor(plan: CallPlan, world: CallWorld, clients: Clients) {
+    this.#plan = plan;
+    this.#world = world;
+    this.#clients = clients;
+  }
+
+  noteCall({ id, name, input }: NextCall): void {
+    const workload = this.#clients.workloadOf(id);
+    if (workload === undefined || this.#plan.workloads[workload]!.generator === undefined) return;
+    this.#generated.set(`${workload} ${name}`, input);
+  }
+
+  begin(living: readonly NodeId[]): void {
+    const { ignore } = present(this.#plan.ending?.probes, 'the plan of the probes');
+    const targets = [...this.#writtenTargets(living), ...this.#workloadTargets(living)];
+    const lastOfEach = new Map(targets.map((target) => [`${target.node} ${target.name}`, target]));
+    this.#queue = [...lastOfEach.values()]
+      .filter(({ name }) => !ignore.includes(name))
+      .map((target) => ({ ...target, tries: 0, timeouts: 0 }));
+  }
+
+  *#writtenTargets(living: readonly NodeId[]): Generator<Target> {
+    for (const { who, name, input, timeoutUs } of this.#plan.written.filter(expectsAnswer)) {
+      for (const node of this.#select(who, living)) {
+        const operation = operationOf(this.#world.roleOf(node), name);
+        if (operation !== undefined) {
+          yield { node, name, timeoutUs, workload: null, input: readInput(input, operation) };
+        }
+      }
+    }
+  }
+
+  *#workloadTargets(living: readonly NodeId[]): Generator<Target> {
+    for (const [workload, { who, mix, generator, timeoutUs }] of this.#plan.workloads.entries()) {
+      for (const node of this.#select(who, living)) {
+        for (const name of Object.keys(operationsOf(this.#world.roleOf(node)))) {
+          const isDrawn = generator === undefined && (mix === undefined || (mix[name] ?? 0) > 0);
+          const input = isDrawn ? {} : this.#generated.get(`${workload} ${name}`);
+          if (input !== undefined) yield { node, name, timeoutUs, workload: isDrawn ? workload : null, input };
+        }
+      }
+    }
+  }
+
+  /** If no node is in a selected state, such as `leader`, all nodes of the role are probed. */
+  #select(who: Selection, living: readonly NodeId[]): NodeId[] {
+    const selected = new Set(who.kind === 'nodes' ? who.nodes : this.#world.nodesInState(who.role, who.state));
+    if (who.kind === 'state' && selected.size === 0) return living.filter((id) => parseNodeId(id)?.role === who.role);
+    return living.filter((node) => selected.has(node));
+  }
+
+  /** The next call; undefined once all probes have succeeded, or one has used up its tries. */
+  next(): NextCall | undefined {
+    const [probe] = this.#queue;
+    if (probe === undefined) return undefined;
+
+    const { node, name, timeoutUs, workload } = probe;
+    const id = probeId(this.#made);
+    this.#made += 1;
+    const input = workload === null ? probe.input : this.#clients.drawProbe(workload, { id, node, name }, this.#made);
+    this.#queue[0] = { ...probe, input };
+    return { id, node, name, input, timeoutUs };
+  }
+
+  noteEnd(end: CallEnd): void {
+    const probe = present(this.#queue.shift(), 'the probe that has ended');
+    const { node, name, workload, input } = probe;
+    const { outcome, reason = '' } = end;
+    const { answered } = this.#result;
+    if (outcome === 'answered') {
+      if (workload !== null) this.#clients.noteProbe(workload, node, { ...end, input });
+      if (!answered.includes(name)) this.#result = { answered: [...answered, name] };
+      return;
+    }
+
+    // A node may refer its clients elsewhere, but only if some node does answer.
+    const { declines } = present(this.#plan.ending?.probes, 'the plan of the probes');
+    if (outcome === 'declined' && declines.some((part) => reason.includes(part)) && answered.includes(name)) return;
+
+    const tries = probe.tries + 1;
+    const timeouts = probe.timeouts + (reason === 'timedOut' ? 1 : 0);
+    if (tries < triesMax && timeouts < timeoutsMax) {
+      this.#queue.push({ ...probe, tries, timeouts });
+      return;
+    }
+    this.#result = { answered, failed: { call: end.call, tries } };
+    this.#queue = [];
+  }
+
+  result(): ProbeResult {
+    return this.#result;
+  }
+
+  save(): SavedProbes {
+    return { generated: [...this.#generated], queue: [...this.#queue], made: this.#made, result: this.#result };
+  }
+
+  load({ generated, queue, made, result }: SavedProbes): void {
+    this.#generated = new Map(generated);
+    this.#queue = [...queue];
+    this.#made = made;
+    this.#result = result;
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * `eventually: recovers`. Once the faults are over and the system has settled, all of these must hold:
+ *
+ * - every probe succeeds (faults/calls/probes.ts makes them);
+ * - the observations under `progress` are made again;
+ * - the nodes whose role `concludes` finish.
+ */
+import * as Schema from 'effect/Schema';
+import { expectsAnswer, isFinalCall, operationsOf } from '../../faults/calls/plan.ts';
+import { present } from '../../kernel/assert.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
+import { abridged, printable } from '../../kernel/plain-words.ts';
+import {
+  factOf,
+  irrelevant,
+  observing,
+  satisfied,
+  type Fact,
+  type Observation,
+  type Outcome,
+  type Property,
+} from '../../kernel/properties.ts';
+import { UserMistake } from '../../kernel/user-calls.ts';
+import type { WorldData } from '../../kernel/world-kinds.ts';
+import { RecoversOptions, type ReadyRequest } from '../ready-properties.ts';
+import { isObservable } from '../registry.ts';
+import { versionsOf } from '../role-versions.ts';
+
+type Options = typeof RecoversOptions.Type;
+
+/** An observation that is still awaited from a node, or from any node if `node` is empty. */
+type Awaited = { readonly node: NodeId; readonly kind: string };
+
+type State = {
+  awaited: Awaited[];
+  /** The latest final call or probe that was not answered. */
+  lastFailure: { readonly name: string; readonly isDeclined: boolean; readonly fact: Readonly<Fact> } | null;
+  /** Whether a probe was answered, or an awaited observation was made. */
+  hasWorked: boolean;
+  /** Whether a node of a role that `concludes` has finished. */
+  hasFinished: boolean;
+  isProbed: boolean;
+};
+
+const { isKind } = observing<WorldData>();
+
+const failure = (because: string): Outcome => ({ applies: true, holds: false, expired: true, because, facts: [] });
+
+const kindsOf = ({ progress = {} }: Options): string[] =>
+  typeof progress === 'string' ? [progress] : Object.values(progress);
+
+/** Makes the property. Throws `UserMistake` if nothing in the scenario could show a recovery. */
+export function makeProperty(request: ReadyRequest): Property<State> {
+  const options = Schema.decodeUnknownSync(RecoversOptions)(request.options);
+  const roles = [...request.vocabulary.roles.values()].filter(({ name }) => request.scenario.nodes[name]?.length);
+  const concluding = new Set(roles.filter(({ concludes }) => concludes === true).map(({ name }) => name));
+  checkOptions(options, request);
+  if (concluding.size === 0) checkEvidence(options, request);
+
+  return {
+    name: request.name,
+    kind: 'eventually',
+    watches: [
+      'world-settled',
+      'world-operation-ended',
+      'world-left',
+      'world-probed',
+      'world-run-ended',
+      ...kindsOf(options),
+    ],
+    start: () => ({ awaited: [], lastFailure: null, hasWorked: false, hasFinished: false, isProbed: false }),
+    observe(state, observation) {
+      if (isKind(observation, 'world-probed')) return judgeProbes(state, observation.data);
+      if (isKind(observation, 'world-run-ended')) return judgeEnd(state, observation.data);
+
+      if (isKind(observation, 'world-settled')) state.awaited = listAwaited(options, observation.data.living);
+      else if (isKind(observation, 'world-operation-ended')) noteCallEnd(state, observation, observation.data);
+      else if (observation.kind !== 'world-left') noteProgress(state, observation);
+      else if (concluding.has(observation.role)) state.hasFinished = true;
+      return irrelevant;
+    },
+  };
+}
+
+function checkOptions(options: Options, { scenario, vocabulary }: ReadyRequest): void {
+  const roles = Object.keys(scenario.nodes);
+  const operations = roles
+    .flatMap((role) => versionsOf(vocabulary, role))
+    .flatMap((role) => Object.keys(operationsOf(role)));
+  const refuseUnknown = (what: string, given: readonly string[], known: readonly string[]): void => {
+    const unknown = given.find((name) => !known.includes(name));
+    if (unknown === undefined) return;
+    throw new UserMistake(
+      `unknown ${what} "${unknown}" under \`with\`: this scenario has ${known.join(', ') || 'none'}`,
+    );
+  };
+
+  refuseUnknown('operation', options.ignore ?? [], operations);
+  if (typeof options.progress === 'object') refuseUnknown('role', Object.keys(options.progress), roles);
+  const unobservable = kindsOf(options).filter((kind) => !isObservable(vocabulary, kind));
+  refuseUnknown('observation', unobservable, [...vocabulary.records.keys()]);
+}
+
+function checkEvidence(options: Options, { name, scenario }: ReadyRequest): void {
+  const { written = [], workloads = [] } = scenario.calls ?? {};
+  if (kindsOf(options).length > 0 || workloads.length > 0 || written.some(expectsAnswer)) return;
+  throw new UserMistake(
+    `nothing here can show that the system ${name}: add a \`workload\`, or name what working nodes observe, as in ` +
+      '`with: { progress: { ROLE: OBSERVATION } }`',
+  );
+}
+
+function listAwaited({ progress = {} }: Options, living: readonly NodeId[]): Awaited[] {
+  if (typeof progress === 'string') return [{ node: '', kind: progress }];
+  return Object.entries(progress).flatMap(([role, kind]) =>
+    living.filter((node) => parseNodeId(node)?.role === role).map((node) => ({ node, kind })),
+  );
+}
+
+function noteProgress(state: State, { node, kind }: Observation): void {
+  const index = state.awaited.findIndex((one) => one.kind === kind && (one.node === '' || one.node === node));
+  if (index < 0) return;
+  state.awaited.splice(index, 1);
+  state.hasWorked = true;
+}
+
+function noteCallEnd(state: State, observation: Observation, end: WorldData['world-operation-ended']): void {
+  const { call, name, outcome, reason = '' } = end;
+  if (outcome === 'answered' || !isFinalCall(call)) return;
+  const isDeclined = outcome === 'declined';
+  const words = printable(`${name} was ${isDeclined ? 'declined' : 'left open'} (${abridged(reason, 200)})`);
+  state.lastFailure = { name, isDeclined, fact: factOf(observation, words) };
+}
+
+function judgeProbes(state: State, { answered, failed }: WorldData['world-probed']): Outcome {
+  state.isProbed = true;
+  state.hasWorked ||= answered.length > 0;
+  if (failed === undefined) return irrelevant;
+
+  const { name, isDeclined, fact } = present(state.lastFailure ?? undefined, 'the probe that failed');
+  const mayBeSound = isDeclined && answered.includes(name);
+  const advice = mayBeSound ? '; if a sound node may say so, list the reason under `with: { declines: […] }`' : '';
+  const because = `${fact.node} does not serve ${name} after the faults: ${failed.tries} tries failed${advice}`;
+  return { ...failure(because), facts: [fact], failedAt: fact };
+}
+
+function judgeEnd(state: State, { complete, finished, unfinished = [] }: WorldData['world-run-ended']): Outcome {
+  if (!complete) return irrelevant;
+  if (!state.isProbed) {
+    return { ...failure('the run ended before its recovery was checked: raise its `limits`'), isUndecided: true };
+  }
+  if (unfinished.length > 0) return { applies: true, holds: false, because: `${unfinished[0]} has not finished` };
+
+  // Work that is done needs no more progress.
+  if (finished === true && state.hasFinished) return satisfied;
+
+  const [first, ...others] = state.awaited;
+  if (first === undefined) return state.hasWorked ? satisfied : failure('no node did any work after the faults');
+  if (first.node === '') return failure(`no node observed ${first.kind} after the system had settled`);
+  const rest = others.length === 0 ? '' : `, and ${others.length} more made no progress`;
+  return failure(`${first.node} did not observe ${first.kind} after the system had settled${rest}`);
+}

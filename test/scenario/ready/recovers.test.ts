@@ -1,0 +1,103 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { protocol, role, Schema } from 'orrery';
+import { runScenario } from 'orrery/testing';
+import { describe, expect, test } from 'vitest';
+import { crash, runRegisters } from '../../faults/calls/flawed-register.ts';
+import { put } from '../../faults/calls/scenarios.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+const recovers = (options = {}) => ({ faults: [crash], expect: [{ eventually: 'recovers', with: options }] });
+const loaded = (options = {}) => ({ ...recovers(options), workload: { calls: 8 } });
+
+describe.for([
+  ['a workload', loaded()],
+  ['a generator', { ...recovers(), workload: { calls: 8, generator: './calls.mjs' } }],
+  ['written calls', { ...recovers(), operate: [{ ...put, node: 'all' }] }],
+  ['progress', recovers({ progress: { register: 'worked' } })],
+] as const)('judged by %s', ([, words]) => {
+  function run(register: object, more = {}) {
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, 'calls.mjs'), `export const generate = () => (${JSON.stringify(put)});`);
+    return runRegisters({ ...words, register, ...more }, folder);
+  }
+
+  test.for(['none', 'slow'])('a system with the flaw "%s" recovers', async (flaw) => {
+    expect((await run({ flaw })).findings).toEqual([]);
+  });
+
+  test.for(['silent', 'erring', 'readOnly', 'notLeader'])('a system that is always %s does not', async (flaw) => {
+    expect((await run({ flaw, isInborn: true })).findings[0]).toMatchObject({ class: 'fail', property: 'recovers' });
+  });
+
+  test.for(['silent', 'erring', 'readOnly'])('one node that is %s after its restart is named', async (flaw) => {
+    const { findings } = await run({ flaw });
+    expect(findings).toMatchObject([{ class: 'fail', message: expect.stringContaining('register-01') }]);
+  });
+
+  test('a system that needs longer than `settle` does not', async () => {
+    expect((await run({ flaw: 'slow' }, { finally: { settle: '100ms' } })).verdict).toBe('fail');
+  });
+
+  test('a node that stays dead is excused, but not all of them', async () => {
+    const dead = (kill: unknown) => ({ nodes: { register: 3 }, faults: [{ id: 'dead', at: '2s', kill }] });
+    expect((await run({}, dead({ register: 1 }))).verdict).toBe('pass');
+    expect((await run({}, dead('all'))).verdict).not.toBe('pass');
+  });
+});
+
+test.for([
+  ['notLeader', {}, 'pass'],
+  ['notLeader', { declines: [] }, 'fail'],
+  ['readOnly', { declines: ['readOnly'] }, 'pass'],
+  ['readOnly', { ignore: ['put'] }, 'pass'],
+  ['readOnly', { ignore: ['put'], progress: 'worked' }, 'pass'],
+] as const)('a node that says %s, with %j: %s', async ([flaw, options, verdict]) => {
+  expect((await runRegisters({ ...loaded(options), register: { flaw } })).verdict).toBe(verdict);
+});
+
+test('probes write values that no other call has', async () => {
+  const { calls } = await runRegisters(loaded());
+  const values = calls.filter(({ name }) => name === 'put').map(({ input }) => input['value']);
+  expect(calls.filter(({ call }) => call.startsWith('probe:'))).toHaveLength(4);
+  expect(new Set(values).size).toBe(values.length);
+});
+
+test('a run that its limits cut short is undecided', async () => {
+  const { findings } = await runRegisters({ ...loaded(), limits: { events: 200 } });
+  expect(findings).toMatchObject([{ class: 'vacuous' }, { class: 'bounded', property: 'recovers' }]);
+});
+
+test.for([
+  [true, 'pass'],
+  [false, 'stalled'],
+] as const)('a job that resumes after a restart (%s): %s', async ([resumes, verdict]) => {
+  const job = role('job', {
+    protocol: protocol('working', { messages: {} }),
+    options: { resumes: Schema.Boolean },
+    concludes: true,
+    disk: { hasRun: false },
+    start(node, { hasRun }) {
+      node.save('hasRun', true);
+      if (!hasRun || node.options.resumes) node.after('1m', 'done');
+    },
+    timers: { done: (node) => node.finish() },
+  });
+  const words = { ...recovers(), faults: [{ ...crash, kill: { job: 1 } }], job: { resumes } };
+  const run = await runScenario({ name: 'jobs', nodes: { job: 2 }, ...words }, { roles: [job] });
+
+  expect(run.verdict).toBe(verdict);
+  expect(run.findings.some(({ property }) => property === 'recovers')).toBe(!resumes);
+});
+
+test.for([
+  [recovers(), 'nothing here can show'],
+  [loaded({ ignore: ['putt'] }), 'unknown operation "putt"'],
+  [loaded({ progress: 'walked' }), 'unknown observation "walked"'],
+  [loaded({ progress: { worker: 'worked' } }), 'unknown role "worker"'],
+  [loaded({ progres: 'worked' }), 'progres'],
+  [{ expect: [{ sometimes: 'worked', with: {} }] }, 'applies only to'],
+  [{ ...loaded(), expect: [{ always: 'recovers' }] }, 'write "eventually: recovers"'],
+] as const)('%j is refused', async ([words, message]) => {
+  await expect(runRegisters(words)).rejects.toThrow(message);
+});
