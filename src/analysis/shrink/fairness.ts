@@ -20,8 +20,9 @@ import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import { linearizablePhrase } from '../../scenario/linearizable.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { QuietTimes } from './quiet-times.ts';
 import type { RunNotes } from './run-notes.ts';
-import { leastSpanUs, lengthOf, momentsOf, startOf } from './spans.ts';
+import { earliestOf, familyOf, leastSpanUs, lengthOf, momentsOf, startOf } from './spans.ts';
 
 /** A run of a scenario, and its most severe finding. */
 export interface FailingRun {
@@ -37,6 +38,15 @@ export function calmed(original: ResolvedScenario): ResolvedScenario {
   const network = { ...scenario.weather.network, loss: 0, duplicate: 0, reorder: 0, corrupt: 0 };
   return { ...scenario, faults: [], reseed: [], wrap: [], weather: { ...scenario.weather, network } };
 }
+
+/** Makes the scenario of a control run, which lacks something that a failure may need. */
+export type Control = (scenario: ResolvedScenario) => ResolvedScenario;
+
+/** A scenario without its list of faults, and without every disturbance. A reseed is none: it only changes draws. */
+export const controls: readonly Control[] = [
+  (scenario) => ({ ...scenario, faults: [] }),
+  (scenario) => ({ ...calmed(scenario), reseed: scenario.reseed }),
+];
 
 function propertiesOf(scenario: ResolvedScenario, registry: Registry): Property[] {
   const { expectations, invariants } = evaluationOptions(scenario, registry);
@@ -73,15 +83,17 @@ export function lastChangeOf({ scenario, notes }: Pick<FailingRun, 'scenario' | 
 const targetsOf = ({ effect }: Fault): readonly string[] =>
   selectionsOf(effect).flatMap((who) => (who.kind === 'nodes' ? who.nodes : [who.role]));
 
-/** The targets of the faults that nothing ends. */
-function neverHealed({ faults }: ResolvedScenario): string[] {
-  const revived = new Set(
-    faults.filter(({ effect }) => effect.kind === 'restart' || effect.kind === 'join').flatMap(targetsOf),
-  );
+/** The targets of the faults that nothing ends, each with the family of its fault. */
+function listUnhealed({ faults }: ResolvedScenario): { family: string; target: string }[] {
+  const revivals = faults.filter(({ effect }) => effect.kind === 'restart' || effect.kind === 'join');
+  const isRevived = (target: string, { trigger }: Fault): boolean =>
+    revivals.some((one) => targetsOf(one).includes(target) && (startOf(one) ?? Infinity) >= earliestOf(trigger));
+
   return faults.flatMap((fault) => {
-    if (lengthOf(fault) !== undefined) return [];
-    if (faultKindOf(fault.effect).lasts === 'restart') return targetsOf(fault).filter((id) => !revived.has(id));
-    return isOverAtOnce(fault.effect) ? [] : targetsOf(fault);
+    const stopsNodes = faultKindOf(fault.effect).lasts === 'restart';
+    if (lengthOf(fault) !== undefined || (!stopsNodes && isOverAtOnce(fault.effect))) return [];
+    const targets = targetsOf(fault).filter((target) => !stopsNodes || !isRevived(target, fault));
+    return targets.map((target) => ({ family: familyOf(fault), target }));
   });
 }
 
@@ -102,17 +114,15 @@ function downAtOnce({ faults }: ResolvedScenario, { firstHits }: RunNotes): numb
   return recoveriesUs.map((recoveryUs) => Math.max(0, ...outages.map(({ fromUs }) => downAt(fromUs, recoveryUs))));
 }
 
-/** The kind of a fault, where all that take nodes down count as one. */
-const familyOf = ({ effect }: Fault): string => (faultKindOf(effect).lasts === 'restart' ? 'kill' : effect.kind);
-
-const isAmong = (finding: Finding, others: readonly Finding[]): boolean =>
+/** Whether one of the other findings has the same class and property. */
+export const isAmong = (finding: Finding, others: readonly Finding[]): boolean =>
   others.some((other) => other.class === finding.class && other.property === finding.property);
 
 export class Fairness {
   readonly isLack: boolean;
   readonly #found: FailingRun;
   readonly #calm: readonly Finding[];
-  readonly #needsProgress: boolean;
+  readonly #quietTimes: QuietTimes;
   readonly #downAtOnce: readonly number[];
 
   /** `calm` are the findings of the failing scenario's calm run. */
@@ -120,7 +130,7 @@ export class Fairness {
     this.#found = found;
     this.#calm = calm;
     this.isLack = isLack(found, registry);
-    this.#needsProgress = this.isLack || awaitsProgress(found.scenario, registry);
+    this.#quietTimes = new QuietTimes(found.scenario, found.notes);
     this.#downAtOnce = downAtOnce(found.scenario, found.notes);
   }
 
@@ -140,22 +150,27 @@ export class Fairness {
   /** Whether a scenario has the nodes and restarts that correct code may need, where no run can tell. */
   #keepsEnough(scenario: ResolvedScenario): boolean {
     const { scenario: original, finding } = this.#found;
-    const unhealed = neverHealed(scenario);
-    const unhealedBefore = new Set(neverHealed(original));
-    if (this.#needsProgress && unhealed.some((target) => !unhealedBefore.has(target))) return false;
+    const unhealed = listUnhealed(scenario);
+    const unhealedBefore = new Set(listUnhealed(original).map(({ family, target }) => `${family} ${target}`));
+    if (unhealed.some(({ family, target }) => !unhealedBefore.has(`${family} ${target}`))) return false;
+
     const roles = Object.keys(original.nodes);
     if (!this.isLack) {
       const showsProgress = this.#calm.every((one) => one.class !== 'crash' && one.class !== 'stalled');
       return showsProgress || roles.every((role) => role in scenario.nodes);
     }
-    const weakened = [...unhealed.map((id) => parseNodeId(id)?.role ?? id), ...scenario.wrap.map(({ role }) => role)];
+    const weakened = [
+      ...unhealed.map(({ target }) => parseNodeId(target)?.role ?? target),
+      ...scenario.wrap.map(({ role }) => role),
+    ];
     const whole = isAmong(finding, this.#calm) ? roles : weakened;
     return whole.every((role) => scenario.nodes[role]?.length === original.nodes[role]?.length);
   }
 
-  /** Whether no more nodes were down at once than in the failing run, and what lacks had as much time. */
+  /** Whether no more nodes were down at once than in the failing run, and the system had as much time. */
   isNoHarsher(scenario: ResolvedScenario, notes: RunNotes): boolean {
     if (this.isLack && momentsOf(scenario).at(-1)! > lastChangeOf(this.#found)) return false;
+    if (!this.#quietTimes.areKept(scenario, notes)) return false;
     return downAtOnce(scenario, notes).every((nodes, place) => nodes <= this.#downAtOnce[place]!);
   }
 
@@ -164,7 +179,7 @@ export class Fairness {
     const { execution, finding } = this.#found;
     const before = trialEnd(execution).findings;
     if (findings.some((one) => one.class === 'stalled' && !isAmong(one, before))) return false;
-    // A violation may turn out to need no fault. A crash would hide what else the calm run lacks.
+    // `Trials.controls` decide whether a violation may need no fault. A crash would hide what else the calm run lacks.
     const allowed = this.isLack || finding.class === 'crash' ? this.#calm : [...this.#calm, finding];
     return calm.every((one) => one.class === 'vacuous' || isAmong(one, allowed));
   }

@@ -14,7 +14,7 @@ import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { keepsNeededCalls, likenessOfCalls, writeOutCalls } from './calls.ts';
 import { fewerExpectations, letFaultsMiss } from './expectations.ts';
-import { calmed, Fairness, type FailingRun } from './fairness.ts';
+import { calmed, controls, Fairness, type FailingRun } from './fairness.ts';
 import { removingPasses, replacingPasses, simplifyingPasses, type Pass } from './passes.ts';
 import { renameFaults, sortFaults } from './readable-faults.ts';
 import { tryRemovals, type RemovalCounts } from './removals.ts';
@@ -195,6 +195,8 @@ class Shrinking {
     trials.isMeaningful = keepsNeededCalls(scenario, finding, notes.calls);
     trials.hasLikeCalls = likenessOfCalls(scenario, finding, notes);
     await writeOutCalls(smallest, finding, notes.calls);
+    // Without faults a workload makes other calls. Only the same calls tell whether the failure needs a fault.
+    trials.controls = await trials.selectPassedControls(smallest.scenario, controls);
     return trials.fairness;
   }
 

@@ -42,9 +42,7 @@ async function fewerMembers({ id, effect }: Fault, smallest: Smallest): Promise<
 }
 
 async function plainerKind(fault: Fault, smallest: Smallest): Promise<void> {
-  // A node that stays dead may stall the nodes that wait for it: for a stall that would be another, stronger fault.
-  const mayStayDead = smallest.shape.class !== 'stalled';
-  for (const effect of faultKindOf(fault.effect).weaker?.plainer?.(fault.effect, mayStayDead) ?? []) {
+  for (const effect of faultKindOf(fault.effect).weaker?.plainer?.(fault.effect) ?? []) {
     if (await smallest.offerFault({ ...fault, effect })) return plainerKind({ ...fault, effect }, smallest);
   }
 }

@@ -18,6 +18,9 @@ export function lengthOf({ effect }: { readonly effect: BasicEffect }): Micros |
   return effect.forUs ?? effect.restartAfterUs;
 }
 
+/** The kind of a fault, where all that take nodes down count as one. */
+export const familyOf = ({ effect }: Fault): string => (faultKindOf(effect).lasts === 'restart' ? 'kill' : effect.kind);
+
 export const startingAt = (fault: Fault, atUs: Micros): Fault => ({ ...fault, trigger: { kind: 'time', atUs } });
 
 /** The fault with another duration, if it states one. */

@@ -7,6 +7,7 @@
  */
 import { failsTheSameWay, type FailureShape } from '../../judge/failure-shape.ts';
 import type { Finding } from '../../judge/verdict.ts';
+import { present } from '../../kernel/assert.ts';
 import { equalBytes, toHex } from '../../kernel/bytes.ts';
 import { encode, type Value } from '../../kernel/codec.ts';
 import { programFileName } from '../../kernel/programs.ts';
@@ -22,7 +23,7 @@ import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { toYaml } from '../../scenario/write.ts';
 import type { Witness } from '../../simulator/recorder.ts';
-import { calmed, type Fairness } from './fairness.ts';
+import { calmed, isAmong, type Control, type Fairness } from './fairness.ts';
 import { RunNotes } from './run-notes.ts';
 
 /**
@@ -87,6 +88,8 @@ export class Trials {
   /** A run for which this is false fails for another reason, even if its failure has the same shape. */
   hasLikeCalls: ((notes: RunNotes) => boolean) | undefined;
   fairness: Fairness | undefined;
+  /** The control runs in which the failing scenario does not fail. A smaller one must not fail in them either. */
+  controls: readonly Control[] = [];
   /** While this is set, answers are provisional: runs end at this time, and only their failure is examined. */
   horizonUs: Micros | undefined;
   readonly #options: TrialsOptions;
@@ -191,7 +194,21 @@ export class Trials {
       await this.findingsOf(scenario),
       await this.findingsOf(calmed(scenario)),
     );
-    return isFair === false ? 'refused' : 'same';
+    if (isFair === false) return 'refused';
+    return (await this.selectPassedControls(scenario, this.controls)).length < this.controls.length
+      ? 'refused'
+      : 'same';
+  }
+
+  /** The controls in whose runs the failure of a scenario does not happen. */
+  async selectPassedControls(scenario: ResolvedScenario, controls: readonly Control[]): Promise<Control[]> {
+    const finding = present((await this.findingsOf(scenario))[0], 'the finding of a scenario that failed before');
+
+    const passed: Control[] = [];
+    for (const control of controls) {
+      if (!isAmong(finding, await this.findingsOf(control(scenario)))) passed.push(control);
+    }
+    return passed;
   }
 
   async #outcome(scenario: ResolvedScenario, wanted: FailureShape, key: string): Promise<Answer> {

@@ -20,11 +20,10 @@ export const kill = defineFault({
   lasts: 'restart',
   strike: ({ restartAfterUs }, node, nodes) => nodes.killNode(node, 'kill', restartAfterUs),
   endsLives: true,
-  weaker: { plainer: (effect, mayStayDead) => (mayStayDead ? withoutRestart(effect) : []) },
   drawn: [{ name: 'kill', number: 1, begins: 'by observation too', draw: ({ who }) => ({ who }) }],
 });
 
-/** Nodes that stay down are simpler to think about than nodes that come back. */
+/** The effect without its restart, if it has one. Only programs of earlier releases use this. */
 export function withoutRestart({ kind, who, restartAfterUs }: StopEffect): readonly StopEffect[] {
   return restartAfterUs === undefined ? [] : [{ kind, who }];
 }

@@ -57,10 +57,6 @@ export const leave = defineFault({
   strike: ({ restartAfterUs, changesRoster }, node, { members }) =>
     (changesRoster ? members?.remove(node) : members?.leave(node, restartAfterUs)) === true,
   endsLives: true,
-  weaker: {
-    plainer: ({ restartAfterUs, ...forGood }, mayStayDead) =>
-      mayStayDead && restartAfterUs !== undefined ? [forGood] : [],
-  },
   drawn: [{ name: 'leave', number: 13, byNameOnly: true, begins: 'by observation too', draw: ({ who }) => ({ who }) }],
 });
 

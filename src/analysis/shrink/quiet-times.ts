@@ -1,0 +1,111 @@
+/**
+ * Keeps the time that a scenario gives its system before a call.
+ *
+ * A read at 9 s, after writes until 3 s, lets the copies agree for six seconds. Directly after a write or a fault,
+ * correct code would fail that read too. No run tells how much of the time it needs, so all of it stays.
+ */
+import { clientOf, clientsOf, type MadeCall } from '../../faults/calls/plan.ts';
+import type { Fault } from '../../faults/faults.ts';
+import type { Micros } from '../../kernel/time.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import type { RunNotes } from './run-notes.ts';
+import { familyOf, lengthOf, startOf } from './spans.ts';
+
+/** When a fault began and ended in a run. For one without a duration, both are its start. */
+interface FaultSpan {
+  readonly family: string;
+  readonly fromUs: Micros;
+  readonly toUs: Micros;
+}
+
+/** What the failing run had before a moment that the scenario's author chose. */
+interface QuietTime {
+  readonly atUs: Micros;
+  /** By operation, the time since its last call. */
+  readonly afterCallsUs: ReadonlyMap<string, Micros>;
+  /** The time since the last end of a fault; undefined if none had ended. */
+  readonly afterFaultsUs: Micros | undefined;
+  /** The families of the faults that were in effect, and so may be again. */
+  readonly activeFamilies: ReadonlySet<string>;
+  /** Whether no fault began later. */
+  readonly followsAllFaults: boolean;
+}
+
+/** The quiet times of a failing run, against which the runs of smaller scenarios are checked. */
+export class QuietTimes {
+  /** By the id of a call. */
+  readonly #byCall = new Map<string, QuietTime>();
+  /** When each call of the failing run was made. */
+  readonly #calledAtUs: ReadonlyMap<string, Micros>;
+
+  constructor({ calls: plan, faults }: ResolvedScenario, notes: RunNotes) {
+    const { workloads = [] } = plan ?? {};
+    const spans = listFaultSpans(faults, notes);
+    const startsUs = new Map(clientsOf(workloads).map(({ name, workload }) => [name, workloads[workload]!.fromUs]));
+    this.#calledAtUs = new Map(notes.calls.map(({ id, atUs }) => [id, atUs]));
+
+    // The author chose the time of a written line, but of a workload only the start. Its pauses are drawn.
+    const byChosenTime = Map.groupBy(notes.calls, ({ id, atUs }) =>
+      clientOf(id) === id ? atUs : (startsUs.get(clientOf(id)) ?? 0),
+    );
+    byChosenTime.delete(0);
+    for (const [atUs, calls] of byChosenTime) {
+      const quiet = measureQuietTime(atUs, notes.calls, spans);
+      for (const { id } of calls) this.#byCall.set(id, quiet);
+    }
+  }
+
+  /** Whether each remaining call comes at least as long after faults and other calls as in the failing run. */
+  areKept({ faults, calls }: ResolvedScenario, notes: RunNotes): boolean {
+    const spans = listFaultSpans(faults, notes);
+    const byQuietTime = Map.groupBy(notes.calls, ({ id }) => this.#byCall.get(id));
+
+    // A call that waits for an observation has its delay in its trigger, which shrinking leaves as it is.
+    const waiting = new Set(calls?.written.filter(({ trigger }) => trigger.kind !== 'time').map(({ id }) => id));
+    // Workloads that are not written out draw other times in each run.
+    const timed = calls?.workloads.length === 0 ? notes.calls : notes.calls.filter(({ id }) => clientOf(id) === id);
+
+    return [...byQuietTime].every(([quiet, [first]]) => {
+      if (quiet === undefined) return true;
+      const { id, atUs } = first!;
+      return isClearOfFaults(atUs, quiet, spans) && (waiting.has(id) || this.#isClearOfCalls(atUs, quiet, timed));
+    });
+  }
+
+  #isClearOfCalls(atUs: Micros, quiet: QuietTime, calls: readonly MadeCall[]): boolean {
+    return calls.every((call) => {
+      const cameBefore = (this.#calledAtUs.get(call.id) ?? Infinity) < quiet.atUs;
+      return !cameBefore || atUs - call.atUs >= (quiet.afterCallsUs.get(call.name) ?? 0);
+    });
+  }
+}
+
+/** A fault that waits for an observation or a frame counts from its first hit. */
+function listFaultSpans(faults: readonly Fault[], { firstHits }: RunNotes): FaultSpan[] {
+  return faults.flatMap((fault) => {
+    const fromUs = startOf(fault) ?? firstHits.get(fault.id);
+    return fromUs === undefined ? [] : [{ family: familyOf(fault), fromUs, toUs: fromUs + (lengthOf(fault) ?? 0) }];
+  });
+}
+
+function measureQuietTime(atUs: Micros, calls: readonly MadeCall[], spans: readonly FaultSpan[]): QuietTime {
+  const begun = spans.filter(({ fromUs }) => fromUs < atUs);
+  const endsUs = begun.map(({ toUs }) => toUs).filter((toUs) => toUs <= atUs);
+
+  return {
+    atUs,
+    afterCallsUs: new Map(calls.filter((call) => call.atUs < atUs).map((call) => [call.name, atUs - call.atUs])),
+    afterFaultsUs: endsUs.length === 0 ? undefined : atUs - Math.max(...endsUs),
+    activeFamilies: new Set(begun.filter(({ toUs }) => toUs > atUs).map(({ family }) => family)),
+    followsAllFaults: begun.length === spans.length,
+  };
+}
+
+function isClearOfFaults(atUs: Micros, quiet: QuietTime, spans: readonly FaultSpan[]): boolean {
+  const { afterFaultsUs, activeFamilies, followsAllFaults } = quiet;
+  if (afterFaultsUs === undefined) return true;
+
+  return spans
+    .filter(({ family, fromUs }) => !activeFamilies.has(family) && (followsAllFaults || fromUs < atUs))
+    .every(({ toUs }) => atUs - toUs >= afterFaultsUs);
+}
