@@ -9,6 +9,7 @@ import { defineProtocol } from '../../define.ts';
 import { sometimes } from '../../sometimes.ts';
 import type { MarketEvents } from '../events.ts';
 import type { MarketData } from '../observations.ts';
+import { presentRequestersAreServed } from './liveness.ts';
 import { exchangeMessages } from './messages.ts';
 
 const { property } = observing<MarketData & MarketEvents>();
@@ -92,6 +93,7 @@ export const exchangeProtocol = defineProtocol({
   invariants: [],
   phrases: [
     allJobsSettle,
+    presentRequestersAreServed,
     {
       name: 'a requester has the model of a settled job',
       kind: 'eventually',
