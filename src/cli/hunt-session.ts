@@ -107,7 +107,7 @@ function resultsOf(
 ): HuntResults {
   // The chart of a program has one state, and says nothing about its code.
   const coverage = new IntentTally(new Map([...roles].filter(([, role]) => role.isProgram !== true)));
-  const talliers = plan.scenarios.map(({ faultKinds, invariants }) => new HuntTallier(faultKinds, invariants));
+  const talliers = plan.scenarios.map(({ faultKinds }) => new HuntTallier(faultKinds));
   conducted.eachEntry((scenario, entry) => {
     talliers[scenario]!.add(entry);
     coverage.add(entry.intent);

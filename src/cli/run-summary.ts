@@ -1,7 +1,3 @@
-/**
- * The summary at the end of a run: the verdict, the expectations, what happened, the next commands, and the link to the
- * report.
- */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -9,6 +5,11 @@ import { callMeasures } from '../faults/calls/measures.ts';
 import { accelerationLines } from '../judge/acceleration.ts';
 import { headingOf } from '../judge/verdict.ts';
 import { counted, grouped, shellWord } from '../kernel/plain-words.ts';
+/**
+ * The summary at the end of a run: the verdict, the expectations, what happened, the next commands, and the link to the
+ * report.
+ */
+import { describeOperations, findUnanswered } from '../run/call-outcomes.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { ExpectationResult, RunResult } from '../run/result.ts';
 import type { RunFlags } from '../terminal/surroundings.ts';
@@ -51,7 +52,8 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
 }
 
 function expectationLines({ expectations = [], verdict }: RunResult): StyledLine[] {
-  if (expectations.length === 0) return [];
+  const reasons = new Map(Object.entries(verdict.unjudged ?? {}));
+  if (expectations.length + reasons.size === 0) return [];
   // Invariants and faults are checked without being listed under `expect`.
   const implied = verdict.findings
     .filter(({ property }) => property !== '' && !expectations.some(({ name }) => name === property))
@@ -60,10 +62,16 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
       name: one.property,
       status: one.class === 'vacuous' ? 'unexercised' : 'failed',
     }));
+  const listed = [...expectations, ...implied];
+  for (const name of reasons.keys()) {
+    if (listed.every((line) => line.name !== name)) listed.push({ kind: 'implied', name, status: 'unexercised' });
+  }
   return [
     plain('expected:'),
-    ...[...expectations, ...implied].map(({ kind, name, status, checks }) => {
-      const [mark, style, remark] = marks[status];
+    ...listed.map(({ kind, name, status, checks }) => {
+      const reason = status === 'undecided' ? undefined : reasons.get(name);
+      const [mark, style, usualRemark] = marks[reason === undefined ? status : 'unexercised'];
+      const remark = reason === undefined ? usualRemark : ` (${reason})`;
       // The name of a bound on a measure begins with its kind.
       const title = name.startsWith(`${kind} `) ? name.slice(kind.length + 1) : name;
       const times = checks === undefined ? '' : ` (checked ${counted(checks, 'time')})`;
@@ -83,6 +91,14 @@ function callsLine({ answered, declined, open, medianMs, p99Ms }: NonNullable<Ru
   return `${ends}; median latency ${medianMs.toFixed(1)} ms, 99th percentile ${p99Ms.toFixed(1)} ms`;
 }
 
+function operationLines({ operations = {} }: RunResult['verdict']): string[] {
+  const { ever, afterFaults } = findUnanswered(operations);
+  const lines = describeOperations(operations).map((line) => `  ${line}`);
+  if (ever.length > 0) lines.push(`No call of ${ever.join(' or ')} succeeded.`);
+  if (afterFaults.length > 0) lines.push(`No call of ${afterFaults.join(' or ')} succeeded after the faults.`);
+  return lines;
+}
+
 function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
   const { verdict, measures = {}, folder, calls, stopReason, artifactLines = [], reportLines = [] } = result;
   if (verdict.verdict === 'invalid') return [];
@@ -99,7 +115,7 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
     ...(rounds === null ? [] : [counted(rounds, 'round')]),
     ...learningParts({ round: null, rounds: null, measures: calls === undefined ? measures : withoutCalls(measures) }),
   ];
-  if (calls !== undefined) lines.push(callsLine(calls));
+  if (calls !== undefined) lines.push(callsLine(calls), ...operationLines(verdict));
   if (figures.length > 0) lines.push(figures.join(' · '));
   if (stopReason !== undefined) lines.push(stopReason);
   lines.push(...artifactLines, ...reportLines, ...accelerationLines(verdict));

@@ -38,6 +38,8 @@ export interface EvaluationOptions {
   /** Properties of this scenario. One with the name of an invariant replaces it. */
   readonly expectations: readonly Expectation[];
   readonly faults: readonly DeclaredFault[];
+  /** Whether calls are drawn, so that an inconclusive history makes the run vacuous. */
+  readonly hasWorkload?: boolean;
   /** The file of each property where it is known, for messages about errors in it. */
   readonly files?: ReadonlyMap<string, string>;
   /** Describes what a property threw, with its place in the code. */
@@ -53,6 +55,19 @@ export interface EvaluationSummary {
   readonly faultHits: Readonly<Record<string, number>>;
   /** Invariants whose antecedent never fired: reported, but no failure of the scenario. */
   readonly unexercised: readonly string[];
+}
+
+/** Whether a run has put one expectation to the test. */
+export interface Judgement {
+  /** `always`, `sometimes`, `eventually`, `breaks`, or `call` for the `expect` of a call. */
+  readonly kind: string;
+  readonly name: string;
+  /** False for an invariant that the scenario does not state. */
+  readonly isRequired: boolean;
+  /** For a `sometimes`: whether it held. */
+  readonly isJudged: boolean;
+  /** Why it was not judged; empty if it was, or gave no reason. */
+  readonly because: string;
 }
 
 type SlotState = {
@@ -77,8 +92,11 @@ export class Evaluation {
   readonly #faultHits = new Map<string, number>();
   readonly #files: ReadonlyMap<string, string>;
   readonly #thrownWords: (thrown: unknown) => string;
+  readonly #hasWorkload: boolean;
 
-  constructor({ invariants, expectations, faults, files = new Map(), thrownWords = String }: EvaluationOptions) {
+  constructor(options: EvaluationOptions) {
+    const { invariants, expectations, faults, files = new Map(), thrownWords = String } = options;
+    this.#hasWorkload = options.hasWorkload === true;
     this.#files = files;
     this.#thrownWords = thrownWords;
     const stated = new Set(expectations.map(({ property }) => property.name));
@@ -131,8 +149,10 @@ export class Evaluation {
       return;
     }
     if (!outcome.applies) {
-      const { because } = outcome;
-      if (property.kind === 'always' && because !== undefined) slot.standing = { because, facts: [] };
+      const { because, isInconclusive = false } = outcome;
+      if (property.kind !== 'always' || because === undefined) return;
+      slot.standing = { because, facts: [], isInconclusive };
+      if (isInconclusive && !this.#hasWorkload) slot.held += 1;
       return;
     }
     slot.applied += 1;
@@ -196,6 +216,25 @@ export class Evaluation {
   /** How many observations each property has judged. */
   timesApplied(): Map<string, number> {
     return new Map(this.#slots.map(({ property, applied }) => [property.name, applied]));
+  }
+
+  /** The names of the `eventually` properties that have yet to hold. */
+  listPending(): string[] {
+    return this.#slots
+      .filter(
+        ({ property, breaks, held, expired }) => property.kind === 'eventually' && !breaks && held === 0 && !expired,
+      )
+      .map(({ property }) => property.name);
+  }
+
+  /** Whether each property was judged, once the run has ended. Only a complete run can miss something. */
+  listJudgements(isComplete: boolean): Judgement[] {
+    return this.#slots.map(({ property: { kind, name }, stated, breaks, applied, held, finding, standing }) => {
+      const isDecided = finding !== null || (kind === 'always' ? applied : held) > 0;
+      const isJudged = isDecided || (isComplete && (breaks || kind === 'eventually'));
+      const because = isJudged || kind !== 'always' ? '' : (standing?.because ?? '');
+      return { kind: breaks ? 'breaks' : kind, name, isRequired: stated, isJudged, because };
+    });
   }
 
   /** Ends the run and returns its findings; the caller merges them with findings from other sources. */
@@ -325,7 +364,7 @@ function tallyFinding(tally: PropertyTally, end: RunEnd): Finding | undefined {
   if (kind === 'sometimes') return absence('vacuous', name, 'this never happened', end);
   // An invariant applies to every run, so one that was never exercised in this run is reported without a
   // finding.
-  if (!tally.stated) return undefined;
+  if (!tally.stated && tally.standing?.isInconclusive !== true) return undefined;
   return absence('vacuous', name, tally.standing?.because ?? 'no observation ever exercised this property', end);
 }
 

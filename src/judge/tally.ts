@@ -28,7 +28,7 @@ export interface PropertyTally {
 }
 
 /** Progress towards a property, in words and with its facts. */
-export type Standing = { readonly because: string; readonly facts: readonly Fact[] };
+export type Standing = { readonly because: string; readonly facts: readonly Fact[]; readonly isInconclusive?: boolean };
 
 /** The end of a run; `complete` is false when it was interrupted, so that a missing observation proves nothing. */
 export interface RunEnd {

@@ -50,6 +50,11 @@ export interface Outcome {
   readonly failedAt?: Fact;
   /** Whether the property could not tell if it holds. The verdict is then `bounded`. */
   readonly isUndecided?: boolean;
+  /**
+   * Of an `always` that does not apply: calls were answered, but could not have violated it. A run with a workload is
+   * then `vacuous`. One with only written calls passes with a remark, as the file of a mended bug must.
+   */
+  readonly isInconclusive?: boolean;
   /** The calls of operations that conflict. */
   readonly timeline?: CallTimeline;
 }

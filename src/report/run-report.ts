@@ -1,9 +1,3 @@
-/**
- * Makes the report of a run: a run folder becomes one HTML page.
- *
- * The page contains no data about the machine or the current time besides those in verdict.json, so the same
- * folder gives the same page. Throws `FolderRefused` for a folder that has no readable run.
- */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { TraceRefused } from '../judge/trace-format.ts';
@@ -12,6 +6,13 @@ import { toSecondsText } from '../kernel/time.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { ArtifactWords } from '../protocols/define.ts';
+/**
+ * Makes the report of a run: a run folder becomes one HTML page.
+ *
+ * The page contains no data about the machine or the current time besides those in verdict.json, so the same
+ * folder gives the same page. Throws `FolderRefused` for a folder that has no readable run.
+ */
+import { tabulateOperations } from '../run/call-outcomes.ts';
 import { openRunFolder, type OpenOptions, type OpenRun } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Registry } from '../scenario/registry.ts';
@@ -94,6 +95,7 @@ function sectionsOf(
   charts: RunCharts,
 ): PageSection[] {
   const { traceReadUntilUs } = tables;
+  const calls = tabulateOperations(verdict.operations ?? {});
   const bounded =
     traceReadUntilUs === undefined
       ? undefined
@@ -103,6 +105,7 @@ function sectionsOf(
     ...(artifact === undefined ? [] : [artifactSection(artifact)]),
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
+    ...(calls.rows.length === 0 ? [] : [{ title: 'Outcomes of calls', body: listingOf(calls) }]),
     ...(tables.scores.rows.length === 0
       ? []
       : [{ title: 'Measures of the whole run', body: listingOf(tables.scores) }]),

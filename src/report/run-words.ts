@@ -158,6 +158,7 @@ function promiseName(expectation: Expectation): string {
 function outcomeOf({ kind }: Expectation, name: string, verdict: VerdictFile): [words: string, tone: string] {
   const finding = verdict.findings.find(({ property }) => property === name);
   if (finding !== undefined) return [finding.class === 'fail' ? 'broken' : finding.class, toneOf(finding.class)];
+  if (Object.hasOwn(verdict.unjudged ?? {}, name)) return ['not put to the test', 'alert'];
   if (kind === 'breaks') return ['broken, as expected', 'good'];
   if (kind !== 'sometimes') return verdict.verdict === 'interrupted' ? ['open', 'alert'] : ['held', 'good'];
   const times = verdict.sometimes[name] ?? 0;

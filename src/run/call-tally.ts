@@ -1,4 +1,3 @@
-/** Counts the calls of a run in any world, and judges what the scenario expects of them. */
 import {
   calledKind,
   clientOf,
@@ -11,6 +10,8 @@ import {
   type ExpectedEnd,
   type WrittenCall,
 } from '../faults/calls/plan.ts';
+/** Counts the calls of a run in any world, and judges what the scenario expects of them. */
+import type { Judgement } from '../judge/evaluate.ts';
 import { valueText } from '../judge/first-difference.ts';
 import type { Finding } from '../judge/verdict.ts';
 import { abridged, printable } from '../kernel/plain-words.ts';
@@ -46,6 +47,8 @@ export class CallTally {
   /** The groups without an answer, with the end of their latest call. */
   readonly #unanswered = new Map<string, CallEnd | undefined>();
   readonly #unmade: Set<string>;
+  /** The written calls that have ended. */
+  readonly #endedLines = new Set<string>();
   readonly #answeredNames = new Set<string>();
   /** By operation, a call that a program did not seem to know. */
   readonly #unrouted = new Map<string, CallEnd>();
@@ -93,6 +96,7 @@ export class CallTally {
     if (end.outcome === 'declined') this.#declined += 1;
     if (this.#unanswered.has(group)) this.#unanswered.set(group, end);
     this.#openSince.delete(end.call);
+    if (this.#written.has(line)) this.#endedLines.add(line);
     const expected = this.#written.get(line)?.expect;
     if (expected === undefined && end.reason?.endsWith(unroutedWords) === true) this.#unrouted.set(end.name, end);
     if (end.isUnexpected !== true || expected === undefined) return;
@@ -108,6 +112,23 @@ export class CallTally {
     const quantileMs = (share: number): number => sorted[Math.ceil(share * answered) - 1]! / microsPerMs;
     const counts = { answered, declined: this.#declined, open: this.#calls - answered - this.#declined };
     return answered === 0 ? counts : { ...counts, medianMs: quantileMs(0.5), p99Ms: quantileMs(0.99) };
+  }
+
+  /** The expectations of the calls that have yet to be answered. */
+  listPending(): string[] {
+    const needsAnswer = ({ expect }: WrittenCall): boolean =>
+      expect === 'answered' || (typeof expect === 'object' && 'result' in expect);
+    const pending = [...this.#written.values()].filter((call) => needsAnswer(call) && !this.#endedLines.has(call.id));
+    return pending.map(({ id }) => expectationOfCall(id));
+  }
+
+  /** Whether the `expect` of each call was judged. A complete run also judges the calls that are still open. */
+  listJudgements(isComplete: boolean): Judgement[] {
+    const expecting = [...this.#written.values()].filter(({ expect }) => expect !== undefined);
+    return expecting.map(({ id }) => {
+      const isJudged = this.#endedLines.has(id) || (isComplete && !this.#unmade.has(id));
+      return { kind: 'call', name: expectationOfCall(id), isRequired: true, isJudged, because: '' };
+    });
   }
 
   #whyUnmade({ id, who, trigger }: WrittenCall): [property: string, message: string] {

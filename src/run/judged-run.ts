@@ -1,10 +1,4 @@
-/**
- * Judges a run in progress: trace, properties, causes and outcome, fed by one watcher.
- *
- * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes
- * are fed to it in order when the run is over.
- */
-import { withoutSecrets } from '../faults/calls/plan.ts';
+import { isAwaited, withoutSecrets } from '../faults/calls/plan.ts';
 import type { Acceleration } from '../judge/acceleration.ts';
 import { CauseRing, type Cause } from '../judge/causes.ts';
 import { Evaluation, type EvaluationSummary } from '../judge/evaluate.ts';
@@ -18,7 +12,8 @@ import { happeningOf } from '../kernel/program-chart.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { CheckpointWatch } from '../protocols/checkpoints.ts';
-import { evaluationOptions } from '../scenario/evaluation-options.ts';
+import { evaluationOptions, programInvariantsOf } from '../scenario/evaluation-options.ts';
+import { linearizablePhrase } from '../scenario/linearizable.ts';
 import { RecordedKinds } from '../scenario/observation-kinds.ts';
 import type { Prepared } from '../scenario/prepare.ts';
 import { programNodesOf } from '../scenario/program-roles.ts';
@@ -27,7 +22,15 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Recreation } from '../simulator/playback.ts';
 import type { Watcher, Witness } from '../simulator/recorder.ts';
 import { bothWitnesses } from './both-witnesses.ts';
+/**
+ * Judges a run in progress: trace, properties, causes and outcome, fed by one watcher.
+ *
+ * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes
+ * are fed to it in order when the run is over.
+ */
+import { CallOutcomeCounter } from './call-outcomes.ts';
 import { CallTally, type CallCounts } from './call-tally.ts';
+import type { RunEvidence } from './evidence.ts';
 import { OutcomeWatch, type Outcome } from './outcome.ts';
 import type { RunRecorder } from './recorder.ts';
 import type { RunProgress } from './result.ts';
@@ -69,6 +72,7 @@ export interface Judged {
   readonly lastEvent?: number;
   /** How the calls of the run ended, if its scenario has any. */
   readonly calls?: CallCounts;
+  readonly evidence: RunEvidence;
   /** Why the rounds ended before the last one, if they did. */
   readonly stopReason?: string | undefined;
   /** In a run with programs, how many observations each property has judged. */
@@ -107,7 +111,14 @@ export class JudgedRun {
   readonly #checkpoints: CheckpointWatch | undefined;
   readonly #kinds: RecordedKinds;
   readonly #calls: CallTally | undefined;
+  readonly #callOutcomes: CallOutcomeCounter | undefined;
   readonly #programs: ReadonlySet<string>;
+  readonly #programInvariants: readonly string[];
+  /** The property that the key `linearizable` asks for, even without a line under `expect`. */
+  readonly #modelled: string | undefined;
+  readonly #faultIds: ReadonlySet<unknown>;
+  readonly #awaitsNodes: boolean;
+  #dueAfterFault: RunEvidence['dueAfterFault'] = null;
 
   constructor(scenario: ResolvedScenario, registry: Registry, prepared: Prepared, ports: JudgedRunPorts) {
     const { recorder, sha256, blobs } = ports;
@@ -125,9 +136,15 @@ export class JudgedRun {
     if (blobs !== undefined && recorder?.writeCheckpoint !== undefined) {
       this.#checkpoints = this.#outcome.watchCheckpoints(blobs);
     }
-    this.#kinds = new RecordedKinds(vocabularyOf(registry, Object.keys(scenario.nodes)), scenario.roles);
+    const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
+    this.#kinds = new RecordedKinds(vocabulary, scenario.roles);
     this.#calls = scenario.calls && new CallTally(scenario.calls, scenario.expect);
+    this.#callOutcomes = scenario.calls && new CallOutcomeCounter(scenario.faults);
     this.#programs = programNodesOf(scenario);
+    this.#programInvariants = programInvariantsOf(scenario, registry);
+    this.#modelled = scenario.linearizable && linearizablePhrase(vocabulary);
+    this.#faultIds = new Set(scenario.faults.map(({ id }) => id));
+    this.#awaitsNodes = prepared.specifications.some((node) => isAwaited(node, scenario.calls !== undefined));
     this.watcher = this.#makeWatcher();
   }
 
@@ -168,6 +185,10 @@ export class JudgedRun {
   #observe(observation: Observation): void {
     this.#kinds.observe(observation);
     this.#calls?.observe(observation);
+    this.#callOutcomes?.observe(observation);
+    if (observation.kind === 'world-fault-hit' && this.#faultIds.has(observation.data['fault'])) {
+      this.#dueAfterFault ??= this.#listPending();
+    }
     this.#evaluation.observe(observation);
     this.#outcome.observe(observation);
     this.#ports.recorder?.observe(observation);
@@ -237,9 +258,33 @@ export class JudgedRun {
       outcome: this.#outcome.end(blobs),
       lastEvent: this.lastEvent,
       ...(calls && { calls }),
+      evidence: this.#collectEvidence(end, missing),
       stopReason: stopped?.words,
       ancestors: (event, count) => this.#causes.ancestors(event, count).map((cause) => this.#told(cause)),
       ...(this.#programs.size > 0 && { timesApplied: this.#evaluation.timesApplied() }),
+    };
+  }
+
+  #listPending(): string[] {
+    return [
+      ...this.#evaluation.listPending(),
+      ...(this.#calls?.listPending() ?? []),
+      ...(this.#awaitsNodes ? [''] : []),
+    ];
+  }
+
+  /** `missing` are the findings on what the calls did not show. */
+  #collectEvidence({ complete }: JudgedEnd, missing: readonly Finding[]): RunEvidence {
+    const ofProperties = this.#evaluation
+      .listJudgements(complete)
+      .map((judgement) => (judgement.name === this.#modelled ? { ...judgement, isRequired: true } : judgement))
+      .filter(({ name, isRequired }) => isRequired || this.#programInvariants.includes(name));
+    const shortfalls = missing.filter((finding) => finding.class === 'vacuous');
+    return {
+      expectations: [...ofProperties, ...(this.#calls?.listJudgements(complete) ?? [])],
+      shortfalls: shortfalls.map(({ property, message }) => ({ name: property, because: message })),
+      dueAfterFault: this.#dueAfterFault,
+      operations: this.#callOutcomes?.count() ?? {},
     };
   }
 

@@ -25,9 +25,10 @@ export function verdictFileOf(
   naming: Naming,
   further: readonly Finding[] = [],
 ): VerdictFile {
-  const { summary, outcome, hashes, recreation } = execution;
+  const { summary, outcome, hashes, recreation, evidence } = execution;
   // An interrupted or crashed run never reached its end, so what it did not show means nothing.
   const findings = inOrderOfWeight([...execution.findings, ...further, ...summary.findings]);
+  const unjudged = evidence.expectations.flatMap(({ name, because }) => (because === '' ? [] : [[name, because]]));
   return {
     format: verdictFormat,
     ...(naming.orrery !== undefined && { orrery: naming.orrery }),
@@ -47,6 +48,8 @@ export function verdictFileOf(
     faultHits: summary.faultHits,
     sometimes: summary.sometimes,
     rejected: execution.rejected,
+    ...(execution.calls && { operations: evidence.operations }),
+    ...(unjudged.length > 0 && { unjudged: Object.fromEntries(unjudged) }),
     findings,
     replay: naming.replayLine,
     ...(recreation === undefined ? {} : { recreation }),

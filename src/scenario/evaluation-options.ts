@@ -47,6 +47,7 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
     invariants,
     expectations,
     faults: declaredFaults(scenario),
+    hasWorkload: (scenario.calls?.workloads.length ?? 0) > 0,
     files: filesOfProperties(scenario, vocabulary),
     thrownWords,
   };

@@ -1,10 +1,3 @@
-/**
- * Runs a scenario inside a test: in this process, without threads, and without writing files.
- *
- * A scenario is the path of a file, the text of one, or the parsed object. Role definitions can be passed in
- * and replace role files and built-in roles, so that a test can run a role that it has just changed. The
- * result is that of `orrery run`.
- */
 import { join } from 'node:path';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { FailureShape } from '../judge/failure-shape.ts';
@@ -15,6 +8,14 @@ import { richAs } from '../kernel/rich-values.ts';
 import { warnOnce } from '../kernel/user-calls.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
 import { SectionRefused } from '../protocols/define.ts';
+/**
+ * Runs a scenario inside a test: in this process, without threads, and without writing files.
+ *
+ * A scenario is the path of a file, the text of one, or the parsed object. Role definitions can be passed in
+ * and replace role files and built-in roles, so that a test can run a role that it has just changed. The
+ * result is that of `orrery run`.
+ */
+import type { OperationCounts } from '../run/call-outcomes.ts';
 import type { Execution } from '../run/execute.ts';
 import { trialEnd, TrialRunner } from '../run/trial.ts';
 import { readDataFiles } from '../scenario/data/data-files.ts';
@@ -72,6 +73,8 @@ export interface ScenarioRun extends Pick<LoadedScenario, 'scenario' | 'registry
   readonly observations: readonly Observation[];
   /** The calls of `operate` and `workload` with their outcomes, in the order in which they were made. */
   readonly calls: readonly RunCall[];
+  /** How these calls ended before, during and after the faults, as in `operations['put'].after.answered`. */
+  readonly operations: OperationCounts;
   /** SHA-256 of the trace; equal runs have equal hashes. */
   readonly trace: string;
   /** How often each fault hit, and each `sometimes` held. */
@@ -160,6 +163,7 @@ export async function runLoaded(
     files,
     observations: observations.map(richAs),
     calls: [...calls.values()],
+    operations: execution.evidence.operations,
     trace,
     faultHits,
     sometimes,

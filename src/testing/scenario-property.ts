@@ -1,3 +1,4 @@
+import type * as FastCheck from 'fast-check';
 /**
  * Tests a scenario as a property: it must pass for every drawn seed, setting and list of faults.
  *
@@ -5,8 +6,16 @@
  * test's own requirements. A failure is written as a scenario file with an explanation, which runs from the
  * command line (kept-failure.ts).
  */
-import type * as FastCheck from 'fast-check';
+import {
+  countEvidence,
+  explainUnjudged,
+  findUnjudged,
+  noEvidence,
+  sumEvidence,
+  type Evidence,
+} from '../analysis/results/evidence.ts';
 import type { VerdictClass } from '../judge/verdict.ts';
+import { counted } from '../kernel/plain-words.ts';
 import { fc } from './fast-check.ts';
 import { faultsOf, type FaultChoice, type FaultInWords } from './fault-arbitrary.ts';
 import { keepDefaults, keepFailure } from './kept-failure.ts';
@@ -119,7 +128,8 @@ export async function scenarioProperty(
 
 /**
  * Runs a scenario for drawn cases, 100 where `parameters` does not say how many. Throws with the smallest failing case
- * found, the file with its scenario and the parameters that draw it again.
+ * found, the file with its scenario and the parameters that draw it again. Unless `accepted` is given, it also throws
+ * if none of the runs judged an expectation, other than a `sometimes`.
  *
  * @example
  * ```ts
@@ -132,8 +142,18 @@ export async function assertScenario(
   options: ScenarioPropertyOptions,
   parameters: FastCheck.Parameters<[ScenarioCase]> = {},
 ): Promise<void> {
-  const details = await fc.check(await scenarioProperty(options), parameters);
-  if (!details.failed) return;
+  let evidence = noEvidence;
+  const property = fc.asyncProperty(await casesOf(options), async (drawn) => {
+    const { execution } = await runCase(options, drawn);
+    evidence = sumEvidence([evidence, countEvidence(execution)]);
+  });
+  const details = await fc.check(property, parameters);
+  if (!details.failed) {
+    // A `path` repeats a single case, which need not show everything.
+    if (options.accepted === undefined && parameters.path === undefined) refuseVacuousRuns(evidence);
+    return;
+  }
+
   const [smallest] = details.counterexample ?? [];
   if (smallest === undefined) {
     throw new Error(fc.defaultReportMessage(details) ?? 'the property failed before its first run');
@@ -153,6 +173,15 @@ export async function assertScenario(
   throw new Error([failure.message, ...kept.words, again].join('\n'), { cause: failure });
 }
 
+function refuseVacuousRuns(evidence: Evidence): void {
+  const lacks = findUnjudged(evidence).map((name) => explainUnjudged(evidence, name));
+  if (lacks.length === 0) return;
+  throw new Error(
+    `the test is vacuous: none of ${counted(evidence.completeRuns, 'run')} judged ${lacks.join(', ')}\n` +
+      "Change the scenario so that what it expects can happen, or give `accepted: ['pass', 'vacuous']`.",
+  );
+}
+
 async function failureOf(options: ScenarioPropertyOptions, drawn: ScenarioCase): Promise<unknown> {
   try {
     await runCase(options, drawn);
@@ -163,7 +192,7 @@ async function failureOf(options: ScenarioPropertyOptions, drawn: ScenarioCase):
 }
 
 /** Runs one case. Throws `ScenarioFailed`. */
-async function runCase(options: ScenarioPropertyOptions, drawn: ScenarioCase): Promise<void> {
+async function runCase(options: ScenarioPropertyOptions, drawn: ScenarioCase): Promise<ScenarioRun> {
   const { scenario, accepted = acceptedByDefault, require } = options;
   const run = await runScenario(scenario, { ...options, ...drawn });
   const [first] = run.findings;
@@ -177,6 +206,7 @@ async function runCase(options: ScenarioPropertyOptions, drawn: ScenarioCase): P
   try {
     const answer: unknown = await require?.(run);
     if (answer === false) throw new Error('`require` returned false');
+    return run;
   } catch (error) {
     const words = error instanceof Error ? error.message : String(error);
     throw new ScenarioFailed(`${run.scenario.name} ends in ${run.verdict}, and is not as required: ${words}`, run, {

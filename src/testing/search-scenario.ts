@@ -1,8 +1,10 @@
-/** A guided search inside a test: in this process, and with a budget in runs, so that it repeats on every machine. */
 import { neverMet, searchClass, unconfirmedWords } from '../analysis/hunt/guided/outcome.ts';
+/** A guided search inside a test: in this process, and with a budget in runs, so that it repeats on every machine. */
+import { explainUnjudged, type Evidence } from '../analysis/results/evidence.ts';
 import type { Find, SearchTally } from '../analysis/search/types.ts';
 import { tell } from '../analysis/shrink/tell.ts';
 import { counted } from '../kernel/plain-words.ts';
+import { warnOnce } from '../kernel/user-calls.ts';
 import { SectionRefused } from '../protocols/define.ts';
 import { problemText } from '../scenario/problems.ts';
 import { keepDefaults, keepFailure } from './kept-failure.ts';
@@ -32,8 +34,10 @@ export interface ScenarioSearch {
   readonly hunt: 'found' | 'clean' | 'vacuous';
   readonly runs: number;
   readonly situations: number;
-  /** Each `sometimes` that held in no run, and each written fault that hit in none. */
+  /** Each `sometimes` that held in no run, each written fault that hit in none, and each expectation that none judged. */
   readonly never: readonly string[];
+  /** In how many runs each expectation and liveness were judged, and how the calls ended, as in hunt.json. */
+  readonly evidence: Evidence;
   /** The first failure, run from a cold start. `text` is its scenario, to be saved beside the searched one. */
   readonly failure: (ScenarioRun & { readonly message: string; readonly text: string }) | undefined;
 }
@@ -70,7 +74,7 @@ export async function searchScenario(
         'Look for state outside of `state` and `memory`, with orrery run --pure and --twice.',
     );
   }
-  const counts = { runs: tally.runs, situations: tally.situations, never: neverMet(tally) };
+  const counts = { runs: tally.runs, situations: tally.situations, never: neverMet(tally), evidence: tally.evidence };
   if (find === undefined) return { ...counts, hunt: searchClass([{ finds: [], lost: [], tally }]), failure: undefined };
   const { scenario, verdict, finding } = find;
   const run = await runLoaded({ ...loaded, scenario }, files, ofRun);
@@ -94,16 +98,30 @@ export async function assertSearch(
   source: ScenarioSource,
   options: ScenarioSearchOptions & Pick<ScenarioPropertyOptions, 'keepIn' | 'shrinkMsMax'> = {},
 ): Promise<void> {
-  const { hunt, runs, never, failure } = await searchScenario(source, options);
+  const { hunt, runs, never, evidence, failure } = await searchScenario(source, options);
   if (hunt === 'vacuous') {
-    throw new Error(`the search is vacuous: in ${counted(runs, 'run')} these never held or hit: ${never.join(', ')}`);
+    const lacks = never.map((name) => explainUnjudged(evidence, name)).join(', ');
+    throw new Error(`the search is vacuous: in ${counted(runs, 'run')} these never held or hit: ${lacks}`);
   }
-  if (failure === undefined) return;
+  if (failure === undefined) return warnOfDoubts(evidence);
   const { keepIn = keepDefaults.keepIn, shrinkMsMax = keepDefaults.shrinkMsMax, roles = [] } = options;
   const again = `again: { seed: ${options.seed ?? seedDefault}, runs: ${runs} }`;
   const cause = new ScenarioFailed(failure.message, failure);
   const kept = await keepFailure(cause, { folder: keepIn, shrinkMsMax, again, givenRoles: roles });
   throw new Error([failure.message, ...kept.words, again].join('\n'), { cause });
+}
+
+/** Tells what a clean search has seen go wrong without counting it as a failure. */
+function warnOfDoubts({ expectations, livenessRuns, unrecoveredRuns }: Evidence): void {
+  for (const { name, excusedRuns } of expectations) {
+    if (excusedRuns === 0) continue;
+    warnOnce(`"${name}" was missed in ${counted(excusedRuns, 'run')}, under faults that it was not written for`);
+  }
+  if (livenessRuns > 0 || unrecoveredRuns === 0) return;
+  warnOnce(
+    `no call succeeded after the faults in ${counted(unrecoveredRuns, 'run')}, and nothing checked liveness: ` +
+      'add `eventually: recovers` under `expect`',
+  );
 }
 
 async function firstFind(

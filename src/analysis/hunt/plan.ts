@@ -13,7 +13,6 @@ import { limits } from '../../kernel/limits.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
-import { programInvariantsOf } from '../../scenario/evaluation-options.ts';
 import { faultKind } from '../../scenario/fault-kinds.ts';
 import { foreignCommand } from '../../scenario/foreign-command.ts';
 import { codeId } from '../../scenario/identity.ts';
@@ -129,7 +128,6 @@ export async function planScenario(
   if (opened.kind === 'refused') return opened;
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
-  const invariants = programInvariantsOf(scenario, registry);
   return {
     kind: 'planned',
     scenario: {
@@ -141,7 +139,6 @@ export async function planScenario(
       digest: digestOf(opened.root, registry, roleFiles, digests),
       data: digests,
       faultKinds: kindsOf(loaded),
-      ...(invariants.length > 0 && { invariants }),
       namesSeed: nodeAt(opened.root, ['seed']) !== undefined,
     },
     subject: { root: opened.root, registry, files: data.files, scenario },

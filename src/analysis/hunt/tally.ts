@@ -1,11 +1,12 @@
+import { compareText } from '../../kernel/ids.ts';
+import type { LedgerEntry } from '../results/entry.ts';
 /**
  * Aggregates the runs of one scenario: verdict classes, failures by shape, and what was never exercised.
  *
  * A single run of a hunt need not satisfy every `sometimes`, trigger every fault or fire every antecedent, but all runs
  * together must. Entries may be added in any order; one example is kept per failure.
  */
-import { compareText } from '../../kernel/ids.ts';
-import type { LedgerEntry } from '../results/entry.ts';
+import { findUnjudged, noEvidence, sumEvidence, type Evidence } from '../results/evidence.ts';
 import { estimateOfCount, type Estimate } from '../study/statistics.ts';
 
 export type RunVerdict = LedgerEntry['verdict'];
@@ -45,12 +46,11 @@ export interface HuntTally {
   /** By name. */
   readonly sometimes: readonly SometimesRate[];
   readonly kinds: readonly KindUse[];
-  /** What every completed run lacked: a `sometimes` that never held, or a fault that never hit. */
+  /** What every completed run lacked: a `sometimes` that never held, a fault that never hit, or a judgement. */
   readonly never: readonly string[];
   /** Invariants whose antecedent fired in no run. */
   readonly unexercised: readonly string[];
-  /** For each `always` of programs, the completed runs in which it judged an observation. */
-  readonly checked?: readonly { readonly name: string; readonly runs: number }[];
+  readonly evidence: Evidence;
   readonly virtualUs: number;
   readonly events: number;
 }
@@ -90,7 +90,6 @@ const tracesMax = 1_024;
 
 export class HuntTallier {
   readonly #kinds: readonly string[];
-  readonly #invariants: readonly string[];
   readonly #verdicts = new Map<RunVerdict, number>();
   readonly #failures = new Map<string, DistinctFailure>();
   readonly #held = new Counter();
@@ -99,15 +98,15 @@ export class HuntTallier {
   readonly #kindsThere = new Counter();
   readonly #kindsHit = new Counter();
   readonly #firstTraces = new Set<string>();
+  #evidence = noEvidence;
   #copies = 0;
   #runs = 0;
   #whole = 0;
   #virtualUs = 0;
   #events = 0;
 
-  /** `kinds` are the kinds of faults that the scenario may have, and `invariants` those of its programs. */
-  constructor(kinds: readonly string[], invariants: readonly string[] = []) {
-    this.#invariants = invariants;
+  /** `kinds` are the kinds of faults that the scenario may have. */
+  constructor(kinds: readonly string[]) {
     this.#kinds = kinds;
   }
 
@@ -121,6 +120,7 @@ export class HuntTallier {
       this.#kindsThere.add(kind, there > 0 ? 1 : 0);
       this.#kindsHit.add(kind, hit > 0 ? 1 : 0);
     }
+    this.#evidence = sumEvidence([this.#evidence, entry.evidence ?? noEvidence]);
     if (!isWhole(entry)) return;
     this.#whole += 1;
     if (entry.traceWithoutHeader !== null) this.#addTrace(entry.traceWithoutHeader);
@@ -158,10 +158,11 @@ export class HuntTallier {
     const names = this.#held.names;
     const failures = [...this.#failures.values()];
     const kinds = [...new Set([...this.#kinds, ...this.#kindsThere.names])].sort(compareText);
-    const checked = this.#invariants.map((name) => ({
-      name,
-      runs: whole - this.#unexercised.of(name) - this.#lacked.of(name),
-    }));
+    const never = new Set([
+      ...names.filter((name) => this.#held.of(name) === 0),
+      ...this.#lacked.names.filter((name) => this.#lacked.of(name) === whole),
+      ...(whole === 0 ? [] : findUnjudged(this.#evidence)),
+    ]);
     return {
       runs: this.#runs,
       copies: this.#copies,
@@ -170,12 +171,9 @@ export class HuntTallier {
       failures: failures.sort((a, b) => b.runs - a.runs || a.firstSeed - b.firstSeed || compareText(a.shape, b.shape)),
       sometimes: names.map((name) => ({ name, rate: estimateOfCount(this.#held.of(name), whole) })),
       kinds: kinds.map((kind) => ({ kind, runsWith: this.#kindsThere.of(kind), runsHit: this.#kindsHit.of(kind) })),
-      never: [
-        ...names.filter((name) => this.#held.of(name) === 0),
-        ...this.#lacked.names.filter((name) => this.#lacked.of(name) === whole),
-      ],
+      never: [...never],
       unexercised: this.#unexercised.names.filter((name) => this.#unexercised.of(name) === whole),
-      ...(checked.length > 0 && { checked }),
+      evidence: this.#evidence,
       virtualUs: this.#virtualUs,
       events: this.#events,
     };

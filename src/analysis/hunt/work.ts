@@ -36,8 +36,6 @@ export interface HuntScenario {
   readonly data: Readonly<Record<string, string>>;
   /** Fault kinds that the scenario lists or that chaos may draw, named as `faultKind` names them. */
   readonly faultKinds: readonly string[];
-  /** The `always` properties of its programs, if they have any. */
-  readonly invariants?: readonly string[];
   /** Whether the file or a flag names a seed of its own, which `--seed` would not replace. */
   readonly namesSeed: boolean;
 }

@@ -1,9 +1,3 @@
-/**
- * Executes one run of a study or hunt in this process: no folder, no threads, figures instead of files.
- *
- * Tasks are computed on this process's own thread, because there is a process for each processor already. An exception
- * in a run becomes a verdict, so that it never affects other runs.
- */
 import { IntentWatch } from '../../host/intent.ts';
 import { shapeText } from '../../judge/failure-shape.ts';
 import { present } from '../../kernel/assert.ts';
@@ -14,6 +8,13 @@ import { trialEnd, TrialRunner } from '../../run/trial.ts';
 import { faultKindCounts } from '../../scenario/fault-kinds.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+/**
+ * Executes one run of a study or hunt in this process: no folder, no threads, figures instead of files.
+ *
+ * Tasks are computed on this process's own thread, because there is a process for each processor already. An exception
+ * in a run becomes a verdict, so that it never affects other runs.
+ */
+import { countEvidence } from '../results/evidence.ts';
 import { figureName, type ChosenMeasure, type MeasureWatch } from '../study/measures/define.ts';
 import { studyMeasures } from '../study/measures/registry.ts';
 import { refusedFigures } from './lost.ts';
@@ -107,5 +108,6 @@ function figuresOf(
     unexercised,
     faultKinds: faultKindCounts(faults, faultHits),
     measures: Object.fromEntries(figures),
+    evidence: countEvidence(execution),
   };
 }

@@ -1,13 +1,14 @@
-/**
- * The news of a lane as it travels through a queue's database. A find travels as the text of its scenario.
- *
- * Everything that is read back passes the schema: any program with the queue's password may have written it.
- */
 import * as Schema from 'effect/Schema';
 import { limits } from '../../kernel/limits.ts';
 import { truncated } from '../../kernel/plain-words.ts';
 import type { LaneNews } from '../hunt/guided/lane-messages.ts';
 import { VerdictClassSchema } from '../results/entry.ts';
+/**
+ * The news of a lane as it travels through a queue's database. A find travels as the text of its scenario.
+ *
+ * Everything that is read back passes the schema: any program with the queue's password may have written it.
+ */
+import { Evidence } from '../results/evidence.ts';
 
 /** Maximum characters of one row. Quoting can double the size of a corpus. */
 export const newsLettersMax = 3 * limits.corpusBytesMax;
@@ -31,6 +32,7 @@ const Tally = Schema.Struct({
   sometimes: Counts,
   idleFaults: Names,
   unexercised: Names,
+  evidence: Evidence,
   inputs: Schema.Record(Schema.String, Counts),
   failures: Counts,
   bounds: Schema.String,

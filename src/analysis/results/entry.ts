@@ -1,3 +1,5 @@
+import * as Schema from 'effect/Schema';
+import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
 /**
  * What a ledger knows of one run: its key, how it ended, and its figures.
  *
@@ -5,8 +7,7 @@
  * whether it was already executed. Parameters are part of the scenario's digest. What is read back from a file is
  * validated against the schema here, since a ledger may come from elsewhere or be damaged.
  */
-import * as Schema from 'effect/Schema';
-import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
+import { Evidence } from './evidence.ts';
 
 const Digest = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));
 /** A SHA-256, or the fingerprint of 128 bits that a hunt keeps of a run that did not fail. */
@@ -83,6 +84,8 @@ export const LedgerEntry = Schema.Struct({
   /** Coverage of the charts by role; empty where it was not recorded. */
   intent: Schema.Record(Schema.String, RoleSeen),
   measures: Figures,
+  /** Missing for a run without a result, and for those of ledgers before version 4. */
+  evidence: Schema.optionalKey(Evidence),
 });
 export type LedgerEntry = typeof LedgerEntry.Type;
 
@@ -116,6 +119,7 @@ const LedgerRow = Schema.Struct({
   faultKinds: Schema.String,
   intent: Schema.String,
   measures: Schema.String,
+  evidence: Schema.NullOr(Schema.String),
 });
 
 export type LedgerRow = typeof LedgerRow.Type;
@@ -125,15 +129,16 @@ const decodeEntry = Schema.decodeUnknownSync(LedgerEntry, { onExcessProperty: 'e
 
 /** The entry of a row. Throws when the row is not what a ledger of this version holds. */
 export function entryOfRow(row: unknown): LedgerEntry {
-  const plain = decodeRow(row);
+  const { evidence, ...plain } = decodeRow(row);
   const fromJson = Object.fromEntries(jsonFields.map((field) => [field, JSON.parse(plain[field]) as unknown]));
-  return decodeEntry({ ...plain, ...fromJson });
+  return decodeEntry({ ...plain, ...fromJson, ...(evidence !== null && { evidence: JSON.parse(evidence) }) });
 }
 
 /** The row of an entry. */
 export function rowOfEntry(entry: LedgerEntry): LedgerRow {
   const toJson = Object.fromEntries(jsonFields.map((field) => [field, JSON.stringify(entry[field])]));
-  return { ...entry, ...(toJson as Record<(typeof jsonFields)[number], string>) };
+  const evidence = entry.evidence === undefined ? null : JSON.stringify(entry.evidence);
+  return { ...entry, evidence, ...(toJson as Record<(typeof jsonFields)[number], string>) };
 }
 
 /** The entry of a JSON text, as it comes from elsewhere. Throws for anything else. */

@@ -29,6 +29,7 @@ const columns = [
   'faultKinds',
   'intent',
   'measures',
+  'evidence',
 ] as const;
 
 export class Ledger {

@@ -1,4 +1,3 @@
-/** What the runs of a search have exercised. */
 import type { Fault } from '../../faults/faults.ts';
 import type { EvaluationSummary } from '../../judge/evaluate.ts';
 import type { Finding } from '../../judge/verdict.ts';
@@ -6,7 +5,10 @@ import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import { faultKind } from '../../scenario/fault-kinds.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+/** What the runs of a search have exercised. */
+import { countEvidence, noEvidence, sumEvidence, type Evidence } from '../results/evidence.ts';
 import type { SearchTally } from './types.ts';
+import type { WholeRun } from './whole-runs.ts';
 
 const curvePointsMax = 200;
 
@@ -18,9 +20,14 @@ export class Counts {
   faultsMax = 0;
   readonly failures = new Map<string, number>();
   readonly #faultKinds = new Map<string, { there: number; hit: number }>();
-  readonly #sometimes = new Map<string, number>();
+  readonly #sometimes: readonly string[];
+  readonly #always: readonly string[];
   readonly #idleFaults: Set<string>;
-  readonly #unexercised: Set<string>;
+  /** By property, the runs that judged it; for a `sometimes`, those in which it held. */
+  readonly #judgedRuns = new Map<string, number>();
+  /** What the run under way has judged. A branch that is then taken to its end counts once. */
+  readonly #judgedNow = new Set<string>();
+  #ofWholeRuns: Evidence;
   #curve: { runs: number; situations: number }[] = [];
   #runsPerPoint = 1;
   #firstUnconfirmed = '';
@@ -29,9 +36,17 @@ export class Counts {
     const { invariants, expectations, faults } = evaluationOptions(scenario, registry);
     const properties = [...invariants, ...expectations.flatMap(({ property, breaks }) => (breaks ? [] : [property]))];
     for (const kind of kinds) this.#faultKinds.set(kind, { there: 0, hit: 0 });
-    for (const { name, kind } of properties) if (kind === 'sometimes') this.#sometimes.set(name, 0);
+    this.#sometimes = properties.filter(({ kind }) => kind === 'sometimes').map(({ name }) => name);
+    this.#always = [...new Set(properties.filter(({ kind }) => kind === 'always').map(({ name }) => name))];
     this.#idleFaults = new Set(faults.filter(({ drawn }) => !drawn).map(({ id }) => id));
-    this.#unexercised = new Set(properties.filter(({ kind }) => kind === 'always').map(({ name }) => name));
+
+    // A search that ends before its first whole run must still name what it did not judge.
+    const unjudged = { isRequired: true, runs: 0, excusedRuns: 0, because: '' };
+    const stated = expectations.map(({ property: { kind, name }, breaks }) => ({
+      kind: breaks ? 'breaks' : kind,
+      name,
+    }));
+    this.#ofWholeRuns = { ...noEvidence, expectations: stated.map((one) => ({ ...one, ...unjudged })) };
   }
 
   /** Begins the curve at the situations of a corpus. */
@@ -42,6 +57,9 @@ export class Counts {
   /** Counts a run, after which so many situations are known. */
   addRun(situations: number): void {
     this.runs += 1;
+    for (const name of this.#judgedNow) this.#judgedRuns.set(name, this.#countJudged(name) + 1);
+    this.#judgedNow.clear();
+
     if (this.runs % this.#runsPerPoint === 0) this.#curve.push({ runs: this.runs, situations });
     if (this.#curve.length < curvePointsMax) return;
     this.#runsPerPoint *= 2;
@@ -64,20 +82,38 @@ export class Counts {
     }
   }
 
-  /** `judged` names the properties of a run that was not judged by all. */
-  addProperties({ sometimes, unexercised, findings }: EvaluationSummary, judged?: ReadonlySet<string>): void {
-    for (const [name, runs] of this.#sometimes) if ((sometimes[name] ?? 0) > 0) this.#sometimes.set(name, runs + 1);
-    for (const name of this.#unexercised) {
-      const isIdle =
-        unexercised.includes(name) || findings.some((one) => one.class === 'vacuous' && one.property === name);
-      if (!isIdle && judged?.has(name) !== false) this.#unexercised.delete(name);
+  /** Counts what the invariants and each `sometimes` of a run have seen. `judged` names the invariants that it had. */
+  addProperties({ sometimes, unexercised }: EvaluationSummary, judged: ReadonlySet<string>): void {
+    for (const name of this.#sometimes) if ((sometimes[name] ?? 0) > 0) this.#judgedNow.add(name);
+    for (const name of this.#always) if (judged.has(name) && !unexercised.includes(name)) this.#judgedNow.add(name);
+  }
+
+  /** Counts a run from a cold start. A finding that is not among its failures is reported as excused. */
+  addWholeRun({ execution, failures, isHeldTo }: WholeRun): void {
+    const isExcused = (name: string): boolean =>
+      execution.summary.findings.some((finding) => finding.property === name && finding.class !== 'vacuous') &&
+      failures.every(({ property }) => property !== name);
+    const evidence = countEvidence(execution, (name) => isHeldTo(name) && !isExcused(name));
+    this.wholeRuns += 1;
+    this.#ofWholeRuns = sumEvidence([this.#ofWholeRuns, evidence]);
+
+    const invariants = new Set(this.#always);
+    for (const { name, runs } of evidence.expectations) {
+      invariants.delete(name);
+      if (runs > 0) this.#judgedNow.add(name);
     }
+    this.addProperties(execution.summary, invariants);
+  }
+
+  #countJudged(name: string): number {
+    return this.#judgedRuns.get(name) ?? 0;
   }
 
   tally(
     situations: number,
   ): Omit<SearchTally, 'events' | 'situationsMetOnce' | 'inputs' | 'bounds' | 'areBoundsAssumed'> {
     const { runs, wholeRuns, resumedRuns, unconfirmed, faultsMax } = this;
+    const expectations = this.#ofWholeRuns.expectations.map((one) => ({ ...one, runs: this.#countJudged(one.name) }));
     return {
       runs,
       wholeRuns,
@@ -88,9 +124,10 @@ export class Counts {
       situations,
       curve: [...this.#curve.filter((point) => point.runs < runs), { runs, situations }],
       faultKinds: structuredClone(Object.fromEntries(this.#faultKinds)),
-      sometimes: Object.fromEntries(this.#sometimes),
+      sometimes: Object.fromEntries(this.#sometimes.map((name) => [name, this.#countJudged(name)])),
       idleFaults: [...this.#idleFaults],
-      unexercised: [...this.#unexercised],
+      unexercised: this.#always.filter((name) => this.#countJudged(name) === 0),
+      evidence: { ...this.#ofWholeRuns, expectations },
       failures: Object.fromEntries(this.failures),
     };
   }

@@ -254,7 +254,6 @@ export class GuidedSearch {
     const scenario = isBare ? this.#written : this.#bounds.drawnOf(seed);
     const { execution } = await this.#runWhole(scenario, 'onSeeds', isBare || !this.#areBoundsAssumed);
     this.#counts.addFaults(scenario.faults, (id) => (execution.summary.faultHits[id] ?? 0) > 0);
-    if (execution.complete) this.#counts.addProperties(execution.summary);
   }
 
   async #runToEnd(point: Point, death?: Fault): Promise<WholeRun> {
@@ -272,7 +271,7 @@ export class GuidedSearch {
     const before = this.#whole.events;
     const run = await this.#whole.judge(scenario, { isAsWritten });
     this.#spent[account] += this.#whole.events - before + 4 * eventsPerRun;
-    this.#counts.wholeRuns += 1;
+    this.#counts.addWholeRun(run);
     // A known failure must not hide a new one of the same class. The stalls of one run count as one failure.
     const causes = run.failures.filter((one) => one.class === run.failures[0]!.class).map(causeOf);
     const cause = causes.find((one) => !this.#shapes.has(one) && !one.startsWith('stalled')) ?? causes[0];

@@ -1,8 +1,9 @@
-/** What a guided search is given, and what it reports. All results are plain enough to be sent between processes. */
 import type { Finding, VerdictClass } from '../../judge/verdict.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { SourceNode } from '../../scenario/source.ts';
+/** What a guided search is given, and what it reports. All results are plain enough to be sent between processes. */
+import type { Evidence } from '../results/evidence.ts';
 
 /** The scenario to search. */
 export interface SearchSubject {
@@ -63,6 +64,8 @@ export interface SearchTally {
   readonly idleFaults: readonly string[];
   /** Invariants that applied in no run. */
   readonly unexercised: readonly string[];
+  /** In how many runs each expectation was judged, and how the calls of whole runs ended. */
+  readonly evidence: Evidence;
   /** For each role, how often it was given each kind of message, timer or other event. */
   readonly inputs: Readonly<Record<string, Readonly<Record<string, number>>>>;
   /** Failed runs by the shape of their find. */

@@ -18,6 +18,8 @@ export interface WholeRun {
   readonly execution: Execution;
   /** The most severe first. As in a hunt of seeds, a property that stays undecided (`bounded`) is among them. */
   readonly failures: readonly Finding[];
+  /** Whether missing the expectation of this name counts in this run. The hunt reports only these as judged. */
+  readonly isHeldTo: (property: string) => boolean;
 }
 
 export interface Strictness {
@@ -67,11 +69,12 @@ export class WholeRuns {
   async #run(scenario: ResolvedScenario, { isAsWritten }: Strictness, quick: boolean): Promise<WholeRun> {
     const execution = await this.#trials.execute(scenario, { ...this.#options, quick });
     this.events += execution.events;
+    const isHeldTo = (property: string): boolean => isAsWritten || property === '' || this.#kinds.has(property);
     const counts = (finding: Finding): boolean => {
       const { class: verdict, property, at } = finding;
       if (verdict === 'crash' || verdict === 'invalid') return true;
       if (verdict !== 'fail' && verdict !== 'stalled' && verdict !== 'bounded') return false;
-      if (!isAsWritten && property !== '' && !this.#kinds.has(property)) return false;
+      if (!isHeldTo(property)) return false;
       // A deadline that passed while faults were in force says nothing.
       return (
         verdict === 'stalled' ||
@@ -79,7 +82,7 @@ export class WholeRuns {
         !scenario.faults.some((fault) => fault.drawn && earliestUs(fault) <= at && at < overUs(fault))
       );
     };
-    return { scenario, execution, failures: trialEnd(execution).findings.filter(counts) };
+    return { scenario, execution, isHeldTo, failures: trialEnd(execution).findings.filter(counts) };
   }
 
   /** Repeats a failure with the full trace hash, if possible without the faults that hit nothing. */
@@ -97,7 +100,7 @@ export class WholeRuns {
   }
 }
 
-function found({ scenario, execution }: Omit<WholeRun, 'failures'>, finding: Finding, run: number): Find {
+function found({ scenario, execution }: Pick<WholeRun, 'scenario' | 'execution'>, finding: Finding, run: number): Find {
   const shape = shapeText(failureShape(finding, execution.ancestors(finding.event, shapeDepth)));
   return { scenario, verdict: finding.class, finding, shape, trace: execution.hashes.trace, run };
 }

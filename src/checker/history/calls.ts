@@ -53,6 +53,8 @@ export interface Machine {
 export interface HistoryModel {
   /** The operations that it judges. */
   readonly names: readonly string[];
+  /** Of a user's model: none of its operations can change the state, so every answer is evidence. */
+  readonly isReadOnly?: boolean;
   keptInput(name: string, input: ValueMap): ValueMap;
   /** As `CallEnd.result`; undefined if the answer leaves open whether the call took effect. */
   keptResult(name: string, result: Value): string | null | undefined;

@@ -1,4 +1,3 @@
-/** Collects the history of calls from the observations of a world, and judges it. */
 import type { Value } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -14,6 +13,8 @@ import {
 import { isPrivateRef } from '../../kernel/vault.ts';
 import { callsUpTo, HistoryRefused, type Call, type HistoryModel } from './calls.ts';
 import { firstPatience } from './decide.ts';
+/** Collects the history of calls from the observations of a world, and judges it. */
+import { describeMissingEvidence } from './evidence.ts';
 import { endWords, outcomeOfViolation, type JudgedPart } from './explain.ts';
 import { judgePart } from './judge-part.ts';
 import { doubtsAbout } from './model-doubts.ts';
@@ -48,7 +49,7 @@ export function historyProperty(name: string, model: HistoryModel, judged: 'at t
     watches: judged === 'at the end' ? [...callKinds, 'world-run-ended'] : callKinds,
     start: () => ({ ended: [], open: {}, count: 0, spareBytes, cut: '' }),
     observe(history, observation) {
-      if (observation.kind === 'world-run-ended') return judge(model, history);
+      if (observation.kind === 'world-run-ended') return judgeRun(model, history);
       try {
         if (history.cut === '') note(model, history, observation);
       } catch (error) {
@@ -113,6 +114,16 @@ const undecided = (why: string): Outcome => ({
   because: `undecided: ${why}`,
   facts: [],
 });
+
+/** A whole run must also have had the chance to fail. */
+function judgeRun(model: HistoryModel, history: History): Outcome {
+  const outcome = judge(model, history);
+  if (!outcome.holds) return outcome;
+  if (!outcome.applies) return { ...irrelevant, because: 'no call was answered' };
+
+  const because = describeMissingEvidence(model, history.ended);
+  return because === undefined ? outcome : { ...irrelevant, isInconclusive: true, because };
+}
 
 function judge(model: HistoryModel, { ended, open, cut }: History): Outcome {
   const unended = Object.keys(open)

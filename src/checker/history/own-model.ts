@@ -22,6 +22,7 @@ export function ownModel(model: SequentialModel, offered: Offered): HistoryModel
   const { partition, unchecked = [] } = model;
   return {
     names: Object.keys(model.apply).filter((name) => offered.has(name)),
+    isReadOnly: Object.keys(model.apply).every((name) => offered.get(name)?.changes !== true),
     keptInput: (_name, input) => input,
     keptResult: (name, result) => (unchecked.includes(name) ? null : tokenOf(fromPlain(result))),
     partOf(call) {

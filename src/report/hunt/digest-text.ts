@@ -1,11 +1,12 @@
-/** The digest of a hunt on a terminal. A scenario without a failure takes at most nine lines. */
+/** The digest of a hunt on a terminal. */
 import { abridged, printable, printableJson } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
-import { failureTitle, type DigestFailure, type ScenarioDigest } from './digest.ts';
+import { failureTitle, type DigestFact, type DigestFailure, type ScenarioDigest } from './digest.ts';
 
 /** The page has all failures, and all parts of each line. */
 const shownFailuresMax = 3;
 const factLengthMax = 180;
+const listLinesMax = 8;
 const shownPartsMin = 4;
 const messageLengthMax = 200;
 
@@ -19,7 +20,7 @@ function scenarioLines({ name, headline, failures, facts, next, page }: Scenario
   const lines = [`${name}: ${headline}`, ...failures.slice(0, shownFailuresMax).flatMap(failureLines)];
   if (hidden > 0) lines.push(`  … and ${hidden} more`);
   if (failures.length === 0) {
-    lines.push(...facts.map(({ label, parts }) => labelled(label, factText(parts))), labelled('next', next));
+    lines.push(...facts.flatMap(factLines), labelled('next', next));
   } else {
     const assumed = facts.filter(({ isAssumed }) => isAssumed);
     lines.push(...assumed.map(({ label, parts }) => labelled(label, parts.join('; '))));
@@ -28,6 +29,13 @@ function scenarioLines({ name, headline, failures, facts, next, page }: Scenario
 }
 
 const labelled = (label: string, text: string): string => `  ${label.padEnd(10)}  ${text}`;
+
+function factLines({ label, parts, isList }: DigestFact): string[] {
+  if (isList !== true) return [labelled(label, factText(parts))];
+  const shown = parts.length <= listLinesMax ? [...parts] : parts.slice(0, listLinesMax - 1);
+  if (shown.length < parts.length) shown.push(`… and ${parts.length - shown.length} more`);
+  return shown.map((part, index) => labelled(index === 0 ? label : '', abridged(part, factLengthMax)));
+}
 
 /** In a line that is too long, no part crowds out the others. */
 function factText(parts: readonly string[]): string {

@@ -12,9 +12,9 @@ export interface ScenarioDigest {
   /** One sentence on the result and the effort. */
   readonly headline: string;
   readonly failures: readonly DigestFailure[];
-  /** What makes the hunt vacuous: each `sometimes` that never held, and each written fault that never hit. */
+  /** What makes the hunt vacuous: what never held, never hit, or was never judged. */
   readonly unmet: readonly string[];
-  /** At most six, so that a hunt without a failure ends in ten lines. */
+  /** Few, so that the text of a hunt without a failure fits on one screen. */
   readonly facts: readonly DigestFact[];
   /** What to do after a hunt without a failure. */
   readonly next: string;
@@ -47,6 +47,8 @@ export interface DigestFailure {
 export interface DigestFact {
   readonly label: string;
   readonly parts: readonly string[];
+  /** Whether each part takes a line of its own. */
+  readonly isList?: boolean;
   /** Whether the hunt chose this itself. A failure may rest on it, so it is printed whole beside failures. */
   readonly isAssumed?: boolean;
 }
@@ -75,16 +77,6 @@ export function commandLine(words: readonly string[], overrides: readonly string
 /** The built-in invariants check the simulator, so it is no gap of a protocol's test if they never applied. */
 export function withoutBuiltIn(properties: readonly string[]): string[] {
   return properties.filter((property) => !builtInInvariants.some(({ name }) => name === property));
-}
-
-/** The line on what never happened. Each group is a verb, such as `applied`, with the names that it concerns. */
-export function neverFact(groups: Readonly<Record<string, readonly string[]>>): DigestFact {
-  const filled = Object.entries(groups).filter(([, names]) => names.length > 0);
-  const parts = filled.map(([verb, names]) => `${verb}: ${names.join(', ')}`);
-  return {
-    label: 'never',
-    parts: parts.length > 0 ? parts : ['(no gaps: each property applied, and each kind of fault that was tried hit)'],
-  };
 }
 
 export const vacuousAdvice = 'hunt longer, or change the scenario so that what it expects can happen';

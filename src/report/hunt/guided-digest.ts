@@ -1,4 +1,3 @@
-/** What a guided hunt has explored and found, in words and tables. */
 import { join } from 'node:path';
 import { situationsMax } from '../../analysis/hunt/guided/merged-tally.ts';
 import {
@@ -13,12 +12,10 @@ import {
 } from '../../analysis/hunt/guided/outcome.ts';
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { grouped } from '../../kernel/plain-words.ts';
-import { programInvariantsOf } from '../../scenario/evaluation-options.ts';
 import { roleFilesOf } from '../../scenario/role-files.ts';
 import {
   amount,
   commandLine,
-  neverFact,
   vacuousAdvice,
   withoutBuiltIn,
   type DigestFact,
@@ -26,6 +23,8 @@ import {
   type DigestTable,
   type ScenarioDigest,
 } from './digest.ts';
+/** What a guided hunt has explored and found, in words and tables. */
+import { listEvidenceFacts, listEvidenceTables, listGapFacts } from './evidence.ts';
 
 /** Fewer runs say nothing about whether the search is running out of situations. */
 const tellingRunsMin = 200;
@@ -124,13 +123,10 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
     `up to ${amount(tally.faultsMax, 'fault')} deep`,
     nodes.join(', '),
   ];
-  const checked = programInvariantsOf(subject.scenario, subject.registry).filter(
-    (name) => !tally.unexercised.includes(name),
-  );
-  const liveness =
-    tally.wholeRuns === 0
-      ? 'liveness in none, because no run went on to the end'
-      : `liveness in the ${grouped(tally.wholeRuns)} that went on to the end after their faults had healed`;
+  const unmet = neverMet(tally);
+  const sometimes = Object.entries(tally.sometimes)
+    .sort(([, a], [, b]) => a - b)
+    .map(([name, runs]) => `${name} in ${amount(runs, 'run')}`);
   return [
     { label: 'explored', parts: explored },
     {
@@ -139,21 +135,14 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
       isAssumed: tally.areBoundsAssumed,
     },
     { label: 'faults hit', parts: hits.length === 0 ? ['none'] : hits },
-    { label: 'judged', parts: ['safety in every run', liveness, ...boundsJudged(outcome)] },
-    ...(checked.length === 0 ? [] : [{ label: 'always', parts: checked }]),
-    neverFact({
-      happened: neverMet(tally),
-      applied: withoutBuiltIn(tally.unexercised),
+    ...listEvidenceFacts(tally.evidence),
+    ...(sometimes.length === 0 ? [] : [{ label: 'sometimes', parts: sometimes }]),
+    ...listGapFacts(tally.evidence, unmet, {
+      applied: withoutBuiltIn(tally.unexercised).filter((name) => !unmet.includes(name)),
       hit: kinds.filter(([, { hit }]) => hit === 0).map(([kind]) => kind),
       'received in a branch': neverReceived(outcome),
     }),
   ];
-}
-
-/** Bounds on measures are written for the faults of the file and its `chaos`, and not for those of a search. */
-function boundsJudged({ subject, tally }: SearchOutcome): string[] {
-  if (subject.scenario.expect.every((expectation) => 'phrase' in expectation)) return [];
-  return [`measures ${tally.areBoundsAssumed ? 'in none' : 'only in a few seeds'}: use --search seeds`];
 }
 
 /** The kinds of messages that some role handles, and that no node was given in a branch. Whole runs count none. */
@@ -228,6 +217,7 @@ function tablesOf(tally: SearchTally): DigestTable[] {
   return [
     { title: 'Search', columns: ['what', 'count'], rows: Object.entries(counts) },
     { title: 'Failed runs', columns: ['failure', 'runs'], rows: Object.entries(tally.failures) },
+    ...listEvidenceTables(tally.evidence),
     { title: 'Sometimes', columns: ['property', 'runs in which it held'], rows: Object.entries(tally.sometimes) },
     {
       title: 'Faults',

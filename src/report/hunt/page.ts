@@ -6,7 +6,7 @@ import { withTimerNames } from '../../kernel/timer-names.ts';
 import { behaviourScript } from '../page-behaviour.ts';
 import { documentOf } from '../page-document.ts';
 import { curveFigure } from './curve.ts';
-import { failureTitle, type DigestFailure, type DigestTable, type ScenarioDigest } from './digest.ts';
+import { failureTitle, type DigestFact, type DigestFailure, type DigestTable, type ScenarioDigest } from './digest.ts';
 
 const tones = { found: 'bad', clean: 'good', vacuous: 'alert', unfinished: 'alert' } as const;
 
@@ -19,10 +19,11 @@ export function huntPage(digests: readonly ScenarioDigest[]): string {
 
 function scenarioPart(digest: ScenarioDigest, number: number): ComponentChildren {
   const { name, source, verdict, headline, failures, facts, next, curve, tables } = digest;
-  const lines = failures.length === 0 ? [...facts, { label: 'next', parts: [next] }] : facts;
-  const rows = lines.map(
-    ({ label, parts }) => html`<tr><th>${label}</th><td class="wide">${parts.join('; ')}</td></tr>`,
-  );
+  const lines: readonly DigestFact[] = failures.length === 0 ? [...facts, { label: 'next', parts: [next] }] : facts;
+  const rows = lines.map(({ label, parts, isList }) => {
+    const content = isList === true ? parts.map((part) => html`<div>${part}</div>`) : parts.join('; ');
+    return html`<tr><th>${label}</th><td class="wide">${content}</td></tr>`;
+  });
   const findings = failures.map((failure, index) => failurePart(failure, `command-${number}-${index}`));
   return html`
     <header class="head">

@@ -10,7 +10,7 @@ import type { RoleTally } from '../../host/intent.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { coverageJson } from './coverage.ts';
 
-/** The class of a hunt: there was a failure, there was none, or a required `sometimes` never held. */
+/** The class of a hunt: there was a failure, there was none, or something expected was never shown. */
 export type HuntClass = 'found' | 'clean' | 'vacuous';
 
 /** The commands to paste for one run of a scenario. */
@@ -90,5 +90,6 @@ function scenarioJson(scenario: HuntScenario, tally: HuntTally, pasteLines: Past
     faultKinds: tally.kinds,
     never: tally.never,
     unexercised: tally.unexercised,
+    evidence: tally.evidence,
   };
 }

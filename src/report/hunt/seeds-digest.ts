@@ -1,4 +1,3 @@
-/** What a hunt by seeds has explored and found, in words and tables. */
 import { join } from 'node:path';
 import { huntSeedsText } from '../../analysis/hunt/seeds.ts';
 import type { HuntTally } from '../../analysis/hunt/tally.ts';
@@ -12,13 +11,14 @@ import { coverageShares, neverTaken } from './coverage.ts';
 import {
   amount,
   commandLine,
-  neverFact,
   vacuousAdvice,
   withoutBuiltIn,
   type DigestFact,
   type DigestTable,
   type ScenarioDigest,
 } from './digest.ts';
+/** What a hunt by seeds has explored and found, in words and tables. */
+import { listEvidenceFacts, listEvidenceTables, listGapFacts } from './evidence.ts';
 import { huntClass, huntCounts, type HuntResults } from './results.ts';
 
 /** `folder` is that of `--out`. */
@@ -71,7 +71,7 @@ function headlineOf({ plan: { seeds }, interrupted }: HuntResults, { runs, failu
 }
 
 function factsOf(root: SourceNode, tally: HuntTally, coverage: readonly RoleTally[]): DigestFact[] {
-  const { copies, events, virtualUs, kinds, sometimes, checked = [] } = tally;
+  const { copies, events, virtualUs, kinds, sometimes, evidence } = tally;
   const chaos = nodeAt(root, ['chaos']);
   const explored = [
     `${amount(events, 'event')} in ${grouped(Math.round(virtualUs / microsPerSecond))} s of virtual time`,
@@ -87,12 +87,11 @@ function factsOf(root: SourceNode, tally: HuntTally, coverage: readonly RoleTall
     { label: 'explored', parts: explored },
     { label: 'bounds', parts: [chaos === undefined ? 'no chaos, so no fault was drawn' : `chaos: ${flowText(chaos)}`] },
     { label: 'faults hit', parts: hits.length === 0 ? ['none'] : hits },
-    { label: 'always', parts: checked.map(({ name, runs }) => `${name}, checked in ${amount(runs, 'run')}`) },
+    ...listEvidenceFacts(evidence),
     { label: 'sometimes', parts: rarestFirst.map(({ name, rate }) => `${name} in ${percentText(rate.mean)}`) },
     { label: 'coverage', parts: coverage.map(transitionWords) },
-    neverFact({
-      happened: tally.never,
-      applied: withoutBuiltIn(tally.unexercised),
+    ...listGapFacts(evidence, tally.never, {
+      applied: withoutBuiltIn(tally.unexercised).filter((name) => !tally.never.includes(name)),
       hit: kinds.filter(({ runsHit }) => runsHit === 0).map(({ kind }) => kind),
       taken: coverage.flatMap((role) => neverTaken(role).map((part) => `${role.role} ${part}`)),
     }),
@@ -115,9 +114,10 @@ function flowText(node: SourceNode): string {
   return `{ ${Array.from(node.entries, ([key, entry]) => `${key}: ${flowText(entry.node)}`).join(', ')} }`;
 }
 
-function tablesOf({ verdicts, sometimes, kinds }: HuntTally, coverage: readonly RoleTally[]): DigestTable[] {
+function tablesOf({ verdicts, sometimes, kinds, evidence }: HuntTally, coverage: readonly RoleTally[]): DigestTable[] {
   return [
     { title: 'Verdicts', columns: ['verdict', 'runs'], rows: [...verdicts] },
+    ...listEvidenceTables(evidence),
     {
       title: 'Sometimes',
       columns: ['property', 'held in', '95 % interval from', 'to'],

@@ -1,10 +1,12 @@
-/** A hunt on a terminal: its table, and the last line in its fixed form. */
 import type { HuntTally, KindUse, SometimesRate } from '../../analysis/hunt/tally.ts';
 import type { HuntScenario } from '../../analysis/hunt/work.ts';
+import { explainUnjudged } from '../../analysis/results/evidence.ts';
 import { counted, printable, truncated } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
 import { coverageLines } from './coverage.ts';
 import { inertLine } from './digest-text.ts';
+/** A hunt on a terminal: its table, and the last line in its fixed form. */
+import { listEvidenceFacts } from './evidence.ts';
 import { huntClass, huntCounts, runsOfClass, type HuntResults, type PasteLines } from './results.ts';
 
 /** Maximum number of distinct failures that are shown; hunt.json has all of them. */
@@ -29,10 +31,7 @@ function scenarioLines(scenario: HuntScenario, tally: HuntTally, pasteLines: Pas
       ? []
       : [`  ${counted(tally.copies, 'run')} only repeated another seed: set warm.until before the end of runs`]),
     ...failureLines(scenario, tally, pasteLines),
-    ...section(
-      'always',
-      (tally.checked ?? []).map(({ name, runs }) => `${name}: checked in ${counted(runs, 'run')}`),
-    ),
+    ...listEvidenceFacts(tally.evidence).flatMap(({ label, parts }) => section(label, parts)),
     ...section('sometimes', tally.sometimes.map(rateLine)),
     ...section('kinds of faults', tally.kinds.map(kindLine)),
     ...section(
@@ -43,7 +42,10 @@ function scenarioLines(scenario: HuntScenario, tally: HuntTally, pasteLines: Pas
       'kinds of faults drawn, and never a hit',
       tally.kinds.filter(({ runsWith, runsHit }) => runsWith > 0 && runsHit === 0).map(({ kind }) => kind),
     ),
-    ...section('never happened in any run', tally.never),
+    ...section(
+      'never happened in any run',
+      tally.never.map((name) => explainUnjudged(tally.evidence, name)),
+    ),
     ...section('properties never applied in any run', tally.unexercised),
   ];
 }

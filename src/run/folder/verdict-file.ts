@@ -32,6 +32,14 @@ export const TimelineEntry = Schema.Struct({
   omitted: Count,
 });
 
+const Outcomes = Schema.Struct({ answered: Count, declined: Count, open: Count });
+
+/** By operation, how its calls ended before, during and after the faults (run/call-outcomes.ts). */
+export const OperationsEntry = Schema.Record(
+  Schema.String,
+  Schema.Struct({ before: Outcomes, during: Outcomes, after: Outcomes }),
+);
+
 export const FindingEntry = Schema.Struct({
   class: VerdictName,
   property: Schema.String,
@@ -73,6 +81,10 @@ export const VerdictFile = Schema.Struct({
   faultHits: Schema.Record(Schema.String, Count),
   sometimes: Schema.Record(Schema.String, Count),
   rejected: Schema.Record(Schema.String, Count),
+  /** Present when the scenario has calls. */
+  operations: Schema.optionalKey(OperationsEntry),
+  /** Present when the run could not have violated some expectations, and these say why: the reason for each. */
+  unjudged: Schema.optionalKey(Schema.Record(Schema.String, Schema.String)),
   findings: Schema.Array(FindingEntry),
   /** The command that repeats the run. */
   replay: Schema.String,

@@ -122,7 +122,7 @@ test('a run and a hunt that pass say that an exported property was checked', asy
   const folder = project('v2');
   expect(await outputOf(folder, 'run', 's.yaml', '--no-report')).toContain('✓ always: logs agree (checked 5 times)');
   const hunt = await outputOf(folder, 'hunt', 's.yaml', '--seeds', '1..2', '--jobs', '1');
-  expect(hunt).toContain('always logs agree, checked in 2 runs');
+  expect(hunt).toContain('judged in 2 runs: always logs agree');
   const short = await outputOf(folder, 'run', 's.yaml', '--no-report', '--set', 'limits.virtualTime=50ms');
   expect(short).toContain('- always: logs agree (not exercised in this run)');
 });

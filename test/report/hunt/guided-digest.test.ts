@@ -42,13 +42,6 @@ async function outcomeWith(counts: Partial<SearchOutcome['tally']>): Promise<Sea
   };
 }
 
-it.each([
-  [{ areBoundsAssumed: true }, /no failure in 9 .*measures in none/su],
-  [{}, /measures only in a few seeds/u],
-])('says what a search with %j leaves open', async (counts, words) => {
-  expect(digestLines(guidedDigest([await outcomeWith(counts)])).join('\n')).toMatch(words);
-});
-
 it('fails as nondeterministic if a failure of any lane did not repeat', async () => {
   const merged = new MergedTally();
   for (const [lane, counts] of [{}, { unconfirmed: 2, firstUnconfirmed: 'two leaders' }].entries()) {

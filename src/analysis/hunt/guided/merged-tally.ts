@@ -1,4 +1,5 @@
 /** Joins the reports of the lanes of one search. Pure. A report that comes twice changes nothing. */
+import { sumEvidence } from '../../results/evidence.ts';
 import type { SearchTally } from '../../search/types.ts';
 import type { LaneReport } from './lane-messages.ts';
 
@@ -76,6 +77,7 @@ export class MergedTally {
       sometimes: joined(this.#all('sometimes'), sum),
       idleFaults: commonTo(this.#all('idleFaults')),
       unexercised: commonTo(this.#all('unexercised')),
+      evidence: sumEvidence(this.#all('evidence')),
       inputs: joined(this.#all('inputs'), (counts) => joined(counts, sum)),
       failures: joined(this.#all('failures'), sum),
       bounds: first?.tally.bounds ?? '',

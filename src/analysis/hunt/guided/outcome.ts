@@ -1,8 +1,9 @@
-/** The outcome of the guided search of one scenario, over all of its lanes. A *lane* is the search of one process. */
 import type { Finding, VerdictClass } from '../../../judge/verdict.ts';
 import { counted } from '../../../kernel/plain-words.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+/** The outcome of the guided search of one scenario, over all of its lanes. A *lane* is the search of one process. */
+import { findUnjudged } from '../../results/evidence.ts';
 import type { SearchSubject, SearchTally } from '../../search/types.ts';
 
 /** Time since the hunt began. Processor time is that of all processes, with their start-up. */
@@ -68,9 +69,9 @@ export interface SearchOutcome {
   readonly ended: SearchEnd;
 }
 
-/** Each `sometimes` that held in no run, and each written fault that hit in none. */
-export function neverMet({ sometimes, idleFaults }: SearchTally): string[] {
-  return [...Object.keys(sometimes).filter((name) => sometimes[name] === 0), ...idleFaults];
+/** Each `sometimes` that held in no run, each written fault that hit in none, and each expectation that none judged. */
+export function neverMet({ sometimes, idleFaults, evidence }: SearchTally): string[] {
+  return [...Object.keys(sometimes).filter((name) => sometimes[name] === 0), ...idleFaults, ...findUnjudged(evidence)];
 }
 
 type Findings = Pick<SearchOutcome, 'finds' | 'lost' | 'tally'>;

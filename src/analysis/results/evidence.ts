@@ -1,0 +1,146 @@
+/** Adds up the evidence of runs, for hunts of both kinds and for tests. The order of the runs does not matter. */
+import * as Schema from 'effect/Schema';
+import type { Judgement } from '../../judge/evaluate.ts';
+import { compareText } from '../../kernel/ids.ts';
+import { callOutcomes, countCalls, createPhaseCounts, faultPhases, type PhaseCounts } from '../../run/call-outcomes.ts';
+import { OperationsEntry } from '../../run/folder/verdict-file.ts';
+import type { FinishedRun } from '../../run/judged-run.ts';
+
+const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
+
+/** The evidence of any number of runs, as ledgers, queues and hunt.json have it. */
+export const Evidence = Schema.Struct({
+  expectations: Schema.Array(
+    Schema.Struct({
+      kind: Schema.String,
+      name: Schema.String,
+      /** Whether a hunt that never judges it is vacuous. */
+      isRequired: Schema.Boolean,
+      /** The runs that judged it; for a `sometimes`, those in which it held. */
+      runs: Count,
+      /** The runs that missed it, but under faults that a search does not hold against it. */
+      excusedRuns: Count,
+      /** Why one of the other runs could not judge it; empty if none gave a reason. */
+      because: Schema.String,
+    }),
+  ),
+  /** What the calls had to show, with the complete runs in which they did not. */
+  shortfalls: Schema.Array(Schema.Struct({ name: Schema.String, runs: Count, because: Schema.String })),
+  /** The runs that reached the end of their scenario. The counts below are of these. */
+  completeRuns: Count,
+  /** The runs in which a fault hit. */
+  faultedRuns: Count,
+  /** The runs that had to make progress after a fault. */
+  livenessRuns: Count,
+  /** The runs that made calls after their last fault, and got no answer to any. */
+  unrecoveredRuns: Count,
+  operations: OperationsEntry,
+});
+export type Evidence = typeof Evidence.Type;
+
+/** The evidence of no run. */
+export const noEvidence: Evidence = {
+  expectations: [],
+  shortfalls: [],
+  completeRuns: 0,
+  faultedRuns: 0,
+  livenessRuns: 0,
+  unrecoveredRuns: 0,
+  operations: {},
+};
+
+/** The counts of one expectation in one run. */
+function countJudgement({ isJudged, ...expectation }: Judgement): Evidence['expectations'][number] {
+  return { ...expectation, runs: Number(isJudged), excusedRuns: 0 };
+}
+
+/** The evidence of one run. `isHeldTo` says whether missing an expectation would have been a failure of this run. */
+export function countEvidence(
+  { evidence, complete, summary }: Pick<FinishedRun, 'evidence' | 'complete' | 'summary'>,
+  isHeldTo: (name: string) => boolean = () => true,
+): Evidence {
+  const missed = new Set(summary.findings.filter((one) => one.class !== 'vacuous').map(({ property }) => property));
+  const expectations = evidence.expectations.map(countJudgement).map((counts) => {
+    if (counts.kind === 'sometimes' || isHeldTo(counts.name)) return counts;
+    return { ...counts, runs: 0, excusedRuns: Number(missed.has(counts.name)) };
+  });
+  if (!complete) return { ...noEvidence, expectations };
+
+  const { shortfalls, dueAfterFault, operations } = evidence;
+  const afterFaults = Object.values(operations).flatMap(({ after }) => (countCalls(after) > 0 ? [after] : []));
+  return {
+    expectations,
+    shortfalls: shortfalls.map((shortfall) => ({ ...shortfall, runs: 1 })),
+    completeRuns: 1,
+    faultedRuns: Number(dueAfterFault !== null),
+    livenessRuns: Number(dueAfterFault?.some(isHeldTo) === true),
+    unrecoveredRuns: Number(afterFaults.length > 0 && afterFaults.every(({ answered }) => answered === 0)),
+    operations,
+  };
+}
+
+/** The evidence of all these runs together. */
+export function sumEvidence(parts: readonly Evidence[]): Evidence {
+  const expectations = groupByName(parts.flatMap((part) => part.expectations)).map((group) => ({
+    ...group[0]!,
+    runs: sum(group, 'runs'),
+    excusedRuns: sum(group, 'excusedRuns'),
+    because: chooseReason(group),
+  }));
+  const shortfalls = groupByName(parts.flatMap((part) => part.shortfalls)).map((group) => ({
+    name: group[0]!.name,
+    runs: sum(group, 'runs'),
+    because: chooseReason(group),
+  }));
+  return {
+    expectations,
+    shortfalls: shortfalls.sort((a, b) => compareText(a.name, b.name)),
+    completeRuns: sum(parts, 'completeRuns'),
+    faultedRuns: sum(parts, 'faultedRuns'),
+    livenessRuns: sum(parts, 'livenessRuns'),
+    unrecoveredRuns: sum(parts, 'unrecoveredRuns'),
+    operations: sumOperations(parts),
+  };
+}
+
+function sum<Key extends string>(items: readonly Readonly<Record<Key, number>>[], key: Key): number {
+  return items.reduce((total, item) => total + item[key], 0);
+}
+
+function groupByName<Item extends { readonly name: string }>(items: readonly Item[]): Item[][] {
+  return [...Map.groupBy(items, ({ name }) => name).values()];
+}
+
+/** Takes the last in the alphabet, which does not depend on the order of runs. */
+function chooseReason(items: readonly { readonly because: string }[]): string {
+  return items.reduce((chosen, { because }) => (because > chosen ? because : chosen), '');
+}
+
+function sumOperations(parts: readonly Evidence[]): Evidence['operations'] {
+  const totals = new Map<string, PhaseCounts>();
+  for (const [name, counts] of parts.flatMap(({ operations }) => Object.entries(operations))) {
+    const total = totals.get(name) ?? createPhaseCounts();
+    for (const phase of faultPhases) {
+      for (const outcome of callOutcomes) total[phase][outcome] += counts[phase][outcome];
+    }
+    totals.set(name, total);
+  }
+  return Object.fromEntries([...totals].sort(([a], [b]) => compareText(a, b)));
+}
+
+/**
+ * The names of what makes these runs vacuous together: expectations that none judged, and what the calls of all
+ * lacked. Each `sometimes` is left to the caller.
+ */
+export function findUnjudged({ expectations, shortfalls, completeRuns }: Evidence): string[] {
+  return [
+    ...shortfalls.filter(({ runs }) => runs === completeRuns),
+    ...expectations.filter(({ kind, isRequired, runs }) => isRequired && runs === 0 && kind !== 'sometimes'),
+  ].map(({ name }) => name);
+}
+
+/** The name of something that no run showed, with the reason if a run gave one. */
+export function explainUnjudged({ expectations, shortfalls }: Evidence, name: string): string {
+  const because = [...shortfalls, ...expectations].find((one) => one.name === name)?.because ?? '';
+  return because === '' ? name : `${name} (${because})`;
+}

@@ -1,0 +1,92 @@
+/** What the verdict of a hunt of either kind rests on, and what it leaves open, in words and tables. */
+import { explainUnjudged, type Evidence } from '../../analysis/results/evidence.ts';
+import { grouped } from '../../kernel/plain-words.ts';
+import { describeOperations, findUnanswered, tabulateOperations } from '../../run/call-outcomes.ts';
+import { amount, type DigestFact, type DigestTable } from './digest.ts';
+
+type ExpectationCounts = Evidence['expectations'][number];
+
+/** The lines on expectations, calls and liveness. Each kind of hunt has its own line on `sometimes`. */
+export function listEvidenceFacts(evidence: Evidence): DigestFact[] {
+  const rarestFirst = evidence.expectations.filter(({ kind }) => kind !== 'sometimes').sort((a, b) => a.runs - b.runs);
+  const facts = [
+    { label: 'judged', parts: rarestFirst.map(describeJudged), isList: true },
+    { label: 'calls', parts: describeOperations(evidence.operations), isList: true },
+    { label: 'liveness', parts: describeLiveness(evidence), isList: true },
+  ];
+  return facts.filter(({ parts }) => parts.length > 0);
+}
+
+/** The names of calls and of bounds on measures include their kind. */
+function formatTitle({ kind, name }: ExpectationCounts): string {
+  return kind === 'call' || name.startsWith(`${kind} `) ? name : `${kind} ${name}`;
+}
+
+function describeJudged(expectation: ExpectationCounts): string {
+  const { runs, excusedRuns } = expectation;
+  const excused =
+    excusedRuns === 0 ? '' : ` (missed in ${grouped(excusedRuns)} more, under faults that it was not written for)`;
+  return `in ${runs === 0 ? 'no run' : amount(runs, 'run')}: ${formatTitle(expectation)}${excused}`;
+}
+
+function describeLiveness({
+  completeRuns,
+  faultedRuns,
+  livenessRuns,
+  unrecoveredRuns,
+  expectations,
+}: Evidence): string[] {
+  const advice = 'add `eventually: recovers` under `expect`';
+  if (completeRuns === 0) return ['not checked, because no run reached its end'];
+  if (faultedRuns === 0) {
+    const hasGoal = expectations.some(({ kind }) => kind === 'eventually');
+    return [`not checked after a fault, because no run that reached its end had one${hasGoal ? '' : `; ${advice}`}`];
+  }
+
+  const checked =
+    livenessRuns === 0
+      ? `not checked: nothing had to succeed after a fault; ${advice}`
+      : `checked after a fault in ${amount(livenessRuns, 'run')}`;
+  if (unrecoveredRuns === 0) return [checked];
+  const share = `${grouped(unrecoveredRuns)} of ${amount(faultedRuns, 'run')}`;
+  return [checked, `no call succeeded after the faults in ${share} that had faults and reached their end`];
+}
+
+/**
+ * The lines on what never happened. `unmet` is what makes the hunt vacuous. Each of the `groups` is a verb, such as
+ * `applied`, with the names that it concerns.
+ */
+export function listGapFacts(
+  evidence: Evidence,
+  unmet: readonly string[],
+  groups: Readonly<Record<string, readonly string[]>>,
+): DigestFact[] {
+  const { ever, afterFaults } = findUnanswered(evidence.operations);
+  const gaps = Object.entries({ answered: ever, 'answered after the faults': afterFaults, ...groups })
+    .filter(([, names]) => names.length > 0)
+    .map(([verb, names]) => `${verb}: ${names.join(', ')}`);
+
+  const isFullyJudged = evidence.expectations.every(({ runs, excusedRuns }) => runs > 0 && excusedRuns === 0);
+  const isLive = evidence.livenessRuns > 0 && evidence.unrecoveredRuns === 0;
+  if (gaps.length + unmet.length === 0 && isFullyJudged && isLive) {
+    gaps.push('(no gaps: each property applied, and each kind of fault that was tried hit)');
+  }
+
+  const facts = [
+    { label: 'not shown', parts: unmet.map((name) => explainUnjudged(evidence, name)), isList: true },
+    { label: 'never', parts: gaps },
+  ];
+  return facts.filter(({ parts }) => parts.length > 0);
+}
+
+/** The tables of the page. */
+export function listEvidenceTables({ expectations, operations }: Evidence): DigestTable[] {
+  return [
+    {
+      title: 'Expectations',
+      columns: ['expectation', 'runs that judged it', 'excused misses', 'why another run could not'],
+      rows: expectations.map((one) => [formatTitle(one), one.runs, one.excusedRuns, one.because]),
+    },
+    { title: 'Calls of the runs that reached their end', ...tabulateOperations(operations) },
+  ];
+}

@@ -1,0 +1,17 @@
+/** What a verdict rests on: the expectations that were judged, and how the calls ended. Types only. */
+import type { Judgement } from '../judge/evaluate.ts';
+import type { OperationCounts } from './call-outcomes.ts';
+
+/** The evidence of one run. */
+export interface RunEvidence {
+  /** The lines under `expect`, the `expect` of calls, and the `always` properties of programs. */
+  readonly expectations: readonly Judgement[];
+  /** What the calls had to show and did not, such as an answer to a workload. */
+  readonly shortfalls: readonly { readonly name: string; readonly because: string }[];
+  /**
+   * The expectations that still asked for progress when the first fault hit; null if none hit. The empty name stands
+   * for the nodes that must finish.
+   */
+  readonly dueAfterFault: readonly string[] | null;
+  readonly operations: OperationCounts;
+}
