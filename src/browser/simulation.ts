@@ -63,6 +63,9 @@ export class Simulation {
     if (opened.kind === 'opened' && namesRoleFiles(opened.root)) {
       return { kind: 'refused', messages: ['it takes roles from files, which a browser does not have'] };
     }
+    if (opened.kind === 'opened' && nodeAt(opened.root, ['properties']) !== undefined) {
+      return { kind: 'refused', messages: ['it takes properties from files, which a browser does not have'] };
+    }
     const resolution = opened.kind === 'refused' ? opened : resolveScenario(opened.root, this.registry, {});
     if (resolution.kind === 'refused') return { kind: 'refused', messages: resolution.problems.map(problemText) };
     const { scenario } = resolution;

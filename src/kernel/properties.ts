@@ -87,6 +87,23 @@ export interface Property<State extends Value = Value> {
   observe(state: State, observation: Observation): Outcome;
   /** The state as the paths of the checker show it; JSON by default. */
   stateText?(state: State): string;
+  /** Present if the property reads the states of nodes. */
+  readonly overStates?: OverStates;
+}
+
+/** An honest node of a run. A late one starts only when a fault lets it join. */
+export interface JudgedNode {
+  readonly id: NodeId;
+  readonly role: string;
+  readonly isLate?: boolean;
+}
+
+/** What worlds need of a property over the states of nodes. */
+export interface OverStates {
+  /** The property for a run of these nodes. */
+  among(nodes: readonly JudgedNode[]): Property;
+  /** Whether its outcome also depends on observations, or on earlier states. */
+  readonly needsHistory: boolean;
 }
 
 /** The kinds that `Data` declares, and those of the world. `Data` maps each kind to the type of its data. */

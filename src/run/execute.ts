@@ -219,6 +219,7 @@ class RunningScenario {
       blobs: this.#blobs,
       ...(recorder === undefined ? {} : { recorder }),
       ...(witness === undefined ? {} : { witness }),
+      onState: (one) => this.#saving?.observations.push(one),
       onObservation: (one) => {
         this.#saving?.observations.push(one);
         watch?.observe(one, this.#world.counters);

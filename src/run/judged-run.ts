@@ -8,6 +8,7 @@ import type { Finding } from '../judge/verdict.ts';
 import type { BlobStore, Sha256 } from '../kernel/blobs.ts';
 import type { Value } from '../kernel/codec.ts';
 import { inIdOrder } from '../kernel/ids.ts';
+import { isStateKind } from '../kernel/node-states.ts';
 import { happeningOf } from '../kernel/program-chart.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -44,6 +45,8 @@ export interface JudgedRunPorts {
   readonly blobs?: BlobStore;
   readonly witness?: Witness;
   readonly onObservation?: (observation: Observation) => void;
+  /** Gets the observations that carry states, which only properties read. */
+  readonly onState?: (observation: Observation) => void;
 }
 
 /** The judge's state after a warm start. Properties may keep any state, so they are given its observations again. */
@@ -183,6 +186,12 @@ export class JudgedRun {
   }
 
   #observe(observation: Observation): void {
+    if (isStateKind(observation.kind)) {
+      this.#evaluation.observe(observation);
+      this.#ports.onState?.(observation);
+      return;
+    }
+
     this.#kinds.observe(observation);
     this.#calls?.observe(observation);
     this.#callOutcomes?.observe(observation);

@@ -2,6 +2,7 @@
  * What a scenario's run is judged by: built-in invariants, those of its protocols and roles, and the scenario's own
  * expectations.
  */
+import { lateNodes } from '../faults/members.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { placeOfThrown, wordsOfThrown } from '../host/thrown-words.ts';
 import { nothingAroundCarrier } from '../judge/around-carrier.ts';
@@ -10,7 +11,8 @@ import type { EvaluationOptions, Expectation as JudgedExpectation } from '../jud
 import { measuredProperty, measureProperty, scoredProperty } from '../judge/measures.ts';
 import type { DeclaredFault } from '../judge/tally.ts';
 import { present } from '../kernel/assert.ts';
-import type { Property } from '../kernel/properties.ts';
+import { makeNodeId } from '../kernel/ids.ts';
+import type { JudgedNode, Property } from '../kernel/properties.ts';
 import { findMeasure } from '../protocols/named-measures.ts';
 import { propertyOfPhrase } from './expectations.ts';
 import { linearizablePropertyOf } from './linearizable.ts';
@@ -24,7 +26,10 @@ export function evaluationOptions(scenario: ResolvedScenario, registry: Registry
   const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
   const invariants: Property[] = [...builtInInvariants];
   const own = ownPropertiesOf(vocabulary);
-  const guarded = (property: Property): Property => (own.has(property) ? ownProperty(property) : property);
+  const guarded = (property: Property): Property => {
+    const bound = property.overStates?.among(honestNodesOf(scenario)) ?? property;
+    return own.has(property) ? ownProperty(bound) : bound;
+  };
   const unspoken = [...vocabulary.protocols.values()].filter(({ isUsed }) => isUsed?.(scenario.sections) === false);
   const unused = new Set(unspoken.flatMap((protocol) => protocol.invariants));
   for (const { property, standing } of vocabulary.properties.values()) {
@@ -59,16 +64,30 @@ export function programInvariantsOf({ nodes }: ResolvedScenario, { roles }: Regi
   return [...new Set(programs.flatMap(({ invariants = [] }) => invariants.map(({ name }) => name)))];
 }
 
-function ownPropertiesOf({ roles, versions, own }: Registry): ReadonlySet<Property> {
+/** The nodes that no adversary wraps. */
+export function honestNodesOf({ nodes, wrap, faults }: ResolvedScenario): JudgedNode[] {
+  const wrapped = new Set(wrap.flatMap((one) => one.nodes));
+  const late = new Set(lateNodes(faults));
+  return Object.entries(nodes).flatMap(([role, indices]) =>
+    indices
+      .map((index) => makeNodeId(role, index))
+      .filter((id) => !wrapped.has(id))
+      .map((id) => ({ id, role, isLate: late.has(id) })),
+  );
+}
+
+function ownPropertiesOf({ roles, versions, own, propertyFiles = [] }: Registry): ReadonlySet<Property> {
   const ownRoles = [...roles.values()].filter(({ name, immutable }) => own.has(name) && immutable !== true);
   const parts = [...ownRoles, ...(versions?.values() ?? [])].flatMap((role) => [role, ...role.protocols]);
-  return new Set(parts.flatMap(({ invariants = [], phrases = [] }) => [...invariants, ...phrases]));
+  return new Set(
+    [...parts, ...propertyFiles].flatMap(({ invariants = [], phrases = [] }) => [...invariants, ...phrases]),
+  );
 }
 
 /** Which role file brings a property, as the scenario names it. */
 function filesOfProperties(
   { roles: files }: ResolvedScenario,
-  { roles, versions }: Registry,
+  { roles, versions, propertyFiles = [] }: Registry,
 ): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   for (const [name, path] of Object.entries(files)) {
@@ -77,6 +96,9 @@ function filesOfProperties(
     for (const { invariants = [], phrases = [] } of role === undefined ? [] : [role, ...role.protocols]) {
       for (const property of [...invariants, ...phrases]) found.set(property.name, file);
     }
+  }
+  for (const { path, invariants, phrases } of propertyFiles) {
+    for (const { name } of [...invariants, ...phrases]) found.set(name, path);
   }
   return found;
 }

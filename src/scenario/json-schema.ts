@@ -27,7 +27,12 @@ export function scenarioJsonSchema(registry: Registry): Json {
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
     title: 'Orrery scenario',
-    if: { required: ['roles'], properties: { roles: { type: 'object', minProperties: 1 } } },
+    if: {
+      anyOf: [
+        { required: ['roles'], properties: { roles: { type: 'object', minProperties: 1 } } },
+        { required: ['properties'], properties: { properties: true } },
+      ],
+    },
     [branches.own]: { $ref: '#/$defs/ScenarioWithOwnRoles' },
     [branches.others]: { $ref: '#/$defs/Scenario' },
     $defs: { Scenario: schema, ScenarioWithOwnRoles: own.scenario(schema), ...shared, ...Object.fromEntries(opened) },

@@ -25,12 +25,13 @@ import { withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import { fileOfRole, pathOfRole, programAt, isProgramPath } from './program-roles.ts';
 import { problemsOfPrograms, replacedPrograms, type ProgramWords } from './program-words.ts';
+import { importProperties, loadPropertyFiles, problemsOfProperties } from './property-files.ts';
 import { findMisfit } from './ready-properties.ts';
 import { RegistryClash, createRegistry, printedKindsIn, vocabularyOf, type Registry } from './registry.ts';
 import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { importModules, importRole, ownRolesOf, propertiesIn, textsOfRoles } from './role-files.ts';
+import { importModules, importRole, ownRolesOf, textsOfRoles } from './role-files.ts';
 import { notesOnVersions, versionFilesIn } from './role-versions.ts';
 import { nodeAt, parseSource, placeOf, plainValue, positionOf, type SourceNode } from './source.ts';
 import { currentProgram, notesOnStoredPrograms } from './stored-programs.ts';
@@ -124,7 +125,9 @@ async function loadAmong(
   const { file } = request;
   const joined = registryOf(systems, roles, written.root);
   if (joined.kind === 'refused') return joined;
-  const available = joined.registry;
+  const extended = await loadPropertyFiles(joined.registry, written.root, request);
+  if (extended.kind === 'refused') return extended;
+  const available = extended.registry;
   const { keys, problems } = switchedIn(written.root, available, isStored ? {} : (request.variables ?? {}));
   if (problems.length > 0) return { kind: 'refused', problems };
   const opened = withChanges(
@@ -147,7 +150,8 @@ async function loadAmong(
   // Built-in systems that the scenario does not use have no part in its run.
   const registry = vocabularyOf(available, [...available.own, ...Object.keys(scenario.nodes)]);
   const unknown = unknownKinds(scenario, registry, file, opened.root);
-  if (unknown.problems.length > 0) return { kind: 'refused', problems: unknown.problems };
+  const mistakes = [...unknown.problems, ...problemsOfProperties(scenario, available, opened.root)];
+  if (mistakes.length > 0) return { kind: 'refused', problems: mistakes };
   const misfit = await findMisfit(scenario, registry);
   if (misfit !== undefined) {
     return { kind: 'refused', problems: [{ ...placeOf(opened.root, misfit.path), message: misfit.message }] };
@@ -287,7 +291,8 @@ async function loadRoles(root: SourceNode, request: LoadRequest, given: Readonly
       return refused(place.at, place.path, 'expected the path of a role file, or { program: PATH }');
     }
     if (given.has(name) || isModulePath(name)) continue;
-    const wrong = await loadProperties(root, name, request, modules);
+    const named = nodeAt(root, ['roles', name, 'properties']);
+    const wrong = named && (await importProperties(String(plainValue(named)), root, request, modules));
     if (wrong !== undefined) {
       return { kind: 'refused', problems: [{ ...placeOf(root, ['roles', name, 'properties']), message: wrong }] };
     }
@@ -299,25 +304,6 @@ async function loadRoles(root: SourceNode, request: LoadRequest, given: Readonly
     roles.push(imported);
   }
   return { kind: 'loaded', roles };
-}
-
-/** Imports the module under a program's `properties`, if it has one. Gives what is wrong with it. */
-async function loadProperties(
-  root: SourceNode,
-  role: string,
-  { file, refuseModule }: LoadRequest,
-  modules: Map<string, OwnModule>,
-): Promise<string | undefined> {
-  const named = nodeAt(root, ['roles', role, 'properties']);
-  if (named === undefined) return undefined;
-  const name = plainValue(named) as string;
-  const written = String(plainValue(nodeAt(root, ['roles', name]) ?? named));
-  const refusal = refuseModule?.(written);
-  if (refusal !== undefined) return refusal;
-  const failed = await importModules([{ name, path: resolve(dirname(file), written) }], modules);
-  if (failed !== undefined) return `${written} ${failed.wrong}`;
-  if (propertiesIn(modules.get(name)).length > 0) return undefined;
-  return `${written} exports no property: write \`export const NAME = always('…', { on: { KIND: (data) => … } })\``;
 }
 
 /** Imports the roles that upgrades name. */

@@ -15,6 +15,7 @@ import type { RoleDefinition } from '../actors/define.ts';
 import type { PrintedKinds } from '../actors/role-definition.ts';
 import type { Finding } from '../judge/verdict.ts';
 import { looksLike, mayMean } from '../kernel/misspelt.ts';
+import { isStateKind } from '../kernel/node-states.ts';
 import type { Observation, Property } from '../kernel/properties.ts';
 import { isWorldKind, worldKinds } from '../kernel/world-kinds.ts';
 import { nearestWord } from './nearest-word.ts';
@@ -35,11 +36,14 @@ const readerOf = ({ name, watches, watchesUndeclared = [] }: Property, isInvaria
   what: 'property',
   name,
   isInvariant,
-  kinds: watches,
+  kinds: watches.filter((kind) => !isStateKind(kind)),
   undeclared: watchesUndeclared,
 });
 
-function readersOf(role: RoleDefinition): Reader[] {
+/** A role, or a file of properties in the form of one. */
+type ReaderOwner = Pick<RoleDefinition, 'protocols' | 'invariants' | 'phrases' | 'measures' | 'isProgram'>;
+
+function readersOf(role: ReaderOwner): Reader[] {
   return [role, ...role.protocols].flatMap(({ invariants = [], phrases = [], measures = [] }): Reader[] => [
     ...invariants.map((property) => readerOf(property, true)),
     ...phrases.map((property) => readerOf(property, false)),
@@ -68,7 +72,7 @@ export interface KindsKnown {
 
 /** The kinds that something of a role is judged by and that cannot come. */
 export function* unknownKindsOf(
-  role: RoleDefinition,
+  role: ReaderOwner,
   { declared, asked, texts, printed }: KindsKnown,
 ): Generator<UnknownKind, void, undefined> {
   for (const { what, name, isInvariant, kinds, undeclared = [] } of readersOf(role)) {

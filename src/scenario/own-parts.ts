@@ -2,6 +2,7 @@
  * Guards the functions that a user's role brings into a scenario. Each part is wrapped once, and keeps one identity.
  */
 import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
+import { isStateKind } from '../kernel/node-states.ts';
 import { copyOf, unencodableIn } from '../kernel/plain-values.ts';
 import type { Property, Scorer } from '../kernel/properties.ts';
 import { richAs, toPlain } from '../kernel/rich-values.ts';
@@ -46,11 +47,15 @@ export const ownAdversary = once((adversary: AdversaryDefinition): AdversaryDefi
   return withCheckedCalls(`the adversary ${adversary.name}`, adversary, answers);
 });
 
-/** Other properties, and the role that made it, share the data of an observation. */
+/** Other properties, and the role that made it, share the data of an observation. States are read-only. */
 export const ownProperty = once((property: Property): Property => ({
   ...property,
   start: () => copyOf(property.start()),
-  observe: (state, observation) => property.observe(state, { ...observation, data: copyOf(observation.data) }),
+  observe: (state, observation) =>
+    property.observe(
+      state,
+      isStateKind(observation.kind) ? observation : { ...observation, data: copyOf(observation.data) },
+    ),
 }));
 
 const ownScorer = once((scorer: Scorer): Scorer => withCheckedCalls('a scorer', scorer, { score: anObject }, copyOf));

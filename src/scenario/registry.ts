@@ -31,6 +31,14 @@ export interface RegisteredProperty {
   readonly owner: string;
 }
 
+/** What a file under a scenario's key `properties` exports. */
+export interface PropertyFile {
+  /** As the scenario writes it. */
+  readonly path: string;
+  readonly invariants: readonly Property[];
+  readonly phrases: readonly Property[];
+}
+
 /** Between which values a counting field of an observation lies, once the sections are known. */
 export interface RecordBound {
   readonly field: string;
@@ -49,6 +57,8 @@ export interface Registry {
   readonly protocols: ReadonlyMap<string, ProtocolDefinition>;
   readonly sections: ReadonlyMap<string, SectionDefinition>;
   readonly properties: ReadonlyMap<string, RegisteredProperty>;
+  /** The files that brought some of `properties`; left out where the scenario names none. */
+  readonly propertyFiles?: readonly PropertyFile[];
   readonly measures: ReadonlyMap<string, Measure>;
   /** Observation kinds, each with what it says. */
   readonly records: ReadonlyMap<string, string>;
@@ -110,6 +120,7 @@ export type YoungerKey =
   | 'machines'
   | 'carry'
   | 'linearizable'
+  | 'properties'
   | 'operate'
   | 'workload'
   | 'finally';
@@ -352,12 +363,25 @@ const vocabulariesMax = 64;
 
 /** A registry with other roles in place of its own, each as built in or as a scenario's as it was. */
 export function withRoles(
-  { systems, roles, versions, own, modules }: Registry,
+  { systems, roles, versions, own, modules, propertyFiles = [] }: Registry,
   change: (roles: readonly RoleDefinition[]) => readonly RoleDefinition[],
 ): Registry {
   const changed = change([...roles.values(), ...(versions?.values() ?? [])]);
   const first = changed.filter((role) => !isVersion(role));
   const builtIn = first.filter(({ name }) => !own.has(name));
   const supplied = first.filter(({ name }) => own.has(name));
-  return { ...withVersions(registryOf(systems, builtIn, supplied), changed.filter(isVersion)), modules };
+  const registry = withVersions(registryOf(systems, builtIn, supplied), changed.filter(isVersion));
+  return withPropertyFiles({ ...registry, modules }, propertyFiles);
+}
+
+/** A registry with the properties of these files too. */
+export function withPropertyFiles(registry: Registry, propertyFiles: readonly PropertyFile[]): Registry {
+  if (propertyFiles.length === 0) return registry;
+
+  const properties = new Map(registry.properties);
+  for (const { path: owner, invariants, phrases } of propertyFiles) {
+    for (const property of invariants) properties.set(property.name, { property, standing: 'invariant', owner });
+    for (const property of phrases) properties.set(property.name, { property, standing: 'phrase', owner });
+  }
+  return { ...registry, properties, propertyFiles };
 }

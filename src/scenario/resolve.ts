@@ -170,7 +170,8 @@ class Resolver {
     const judged = resolveLinearizable(words, this.#registry);
     const faults = this.#faults(words, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
     const calls = resolveCalls(words, this.#registry, { faults, expect, virtualTimeMaxUs }, context);
-    const modules = [...modelFilesOf(judged), ...generatorsOf(calls)];
+    const properties = (this.#registry.propertyFiles ?? []).map(({ path }) => path);
+    const modules = [...modelFilesOf(judged), ...generatorsOf(calls), ...properties];
     const scenario: ResolvedScenario = {
       name: words.name,
       about: words.about ?? '',
@@ -193,6 +194,7 @@ class Resolver {
       ...this.#recording(words),
       ...this.#folders(words),
       ...judged,
+      ...(properties.length > 0 && { properties }),
       expect,
       virtualTimeMaxUs,
       eventsMax: words.limits?.events ?? eventsDefault,

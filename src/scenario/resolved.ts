@@ -106,6 +106,8 @@ export interface ResolvedScenario {
   readonly programFolder?: string;
   /** The model that the calls of operations are judged by; left out where the file names none. */
   readonly linearizable?: LinearizableWords;
+  /** The files of properties, by their names under `roles`; left out where there are none. */
+  readonly properties?: readonly string[];
   readonly expect: readonly Expectation[];
   /** The run ends here even when its nodes have more to do. */
   readonly virtualTimeMaxUs: Micros;

@@ -139,6 +139,12 @@ const dataFolderWord = optional(
   }),
 );
 
+const propertiesWord = optional(
+  Schema.Union([Schema.String, Schema.Array(Schema.String)]).annotate({
+    description: 'Files that export properties, such as ./invariants.ts. Each `always` among them is checked.',
+  }),
+);
+
 const cryptographyWord = optional(
   Schema.Literals(['stand-in', 'real']).annotate({
     description:
@@ -183,6 +189,7 @@ function makeSchema(registry: Registry): LooseSchema {
     [youngerKey('cryptography', registry)]: cryptographyWord,
     ...callKeys(registry, selectorSchemas([...registry.roles.keys()])),
     [youngerKey('linearizable', registry)]: optional(linearizableWords),
+    [youngerKey('properties', registry)]: propertiesWord,
     [youngerKey('warm', registry)]: optional(warmWords),
     [youngerKey('radio', registry)]: optional(radioWords),
     [youngerKey('devices', registry)]: optional(devicesWords(selectorSchemas([...registry.roles.keys()]).who)),

@@ -102,6 +102,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
       ? {}
       : { [youngerKey('programFolder', registry)]: scenario.programFolder }),
     ...(scenario.linearizable && { [youngerKey('linearizable', registry)]: scenario.linearizable }),
+    ...(scenario.properties && { [youngerKey('properties', registry)]: scenario.properties }),
     expect: scenario.expect.map(expectationWordsOf),
     limits: {
       virtualTime: scenario.virtualTimeMaxUs,

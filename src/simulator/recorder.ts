@@ -16,6 +16,7 @@ import type { Input, InputEvent, Stamp } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { NameTable } from '../kernel/name-table.ts';
+import { stateKindOf, type StateData } from '../kernel/node-states.ts';
 import { withoutNotes } from '../kernel/notes.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { savesConstants } from '../kernel/saves.ts';
@@ -393,6 +394,11 @@ export class Recorder {
     const observation = { sequence: this.#lastInput, at, node: id, role, honest, kind, data };
     this.#witness?.observed(observation);
     this.#watcher.observe(observation);
+  }
+
+  /** Shows properties the state of an honest node after the step `sequence`. The trace does not hold it. */
+  showState({ id, role }: RecordedNode, data: StateData, sequence = this.#lastInput, at = this.#clock.now): void {
+    this.#watcher.observe({ sequence, at, node: id, role, honest: true, kind: stateKindOf(role), data });
   }
 
   save(): Value {

@@ -21,7 +21,6 @@ import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, RecordCommand, RejectCommand, Stamp } from '../kernel/contract.ts';
 import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
-import { labelsOf } from '../kernel/labels.ts';
 import { limits } from '../kernel/limits.ts';
 import { NameTable } from '../kernel/name-table.ts';
 import { ShortHash } from '../kernel/short-hash.ts';
@@ -29,6 +28,7 @@ import type { Micros } from '../kernel/time.ts';
 import { firingOf } from '../kernel/timer-names.ts';
 import type { SealedMessage } from '../kernel/vault.ts';
 import type { Chance } from './chance.ts';
+import { isChartIn, StateFeed } from './chart-states.ts';
 import type { RecordedNode, Recorder } from './recorder.ts';
 import { SimVault, type VaultSurroundings } from './sim-vault.ts';
 import type { Standstill } from './standstill.ts';
@@ -123,6 +123,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
   /** Whether a step is under way, whose commands come before everything that they cause. */
   stepping = false;
   readonly #world: NodeSurroundings;
+  readonly #stateFeed: StateFeed | undefined;
   #wakeKey: DrawKey | undefined;
   #mailbox: (Pending | HostileLoad)[] = [];
   #mailboxSize = 0;
@@ -144,6 +145,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.hosted = this.#host(specification);
     this.vocabulary = versions === undefined ? this.hosted.vocabulary : new Vocabulary({ ...role, protocols: [] });
     this.isPlain = this.hosted.plain;
+    this.#stateFeed = StateFeed.of(this, world.recorder);
   }
 
   /** Gives a node that is down a version of its role, for its next incarnations. */
@@ -195,12 +197,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
 
   /** Whether a chart of it is in a state, or has a tag or label, of this name. */
   isIn(state: string): boolean {
-    return this.hosted.charts.some(
-      (chart) =>
-        chart.hasTag(state) ||
-        labelsOf(chart).includes(state) ||
-        chart._nodes.some((stateNode) => stateNode.key === state),
-    );
+    return this.hosted.charts.some((chart) => isChartIn(chart, state));
   }
 
   get paused(): boolean {
@@ -324,6 +321,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     standstill?.inputOfType(this.index, type);
     this.hosted.step(event, type, mono, recorder.arrival(this, frame, event, signed));
     this.stepping = false;
+    this.#stateFeed?.showStep();
   }
 
   #handleSealed(frame: Frame, sealed: SealedMessage, now: Micros, serviceUs: Micros): void {
@@ -354,6 +352,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.#beginStep(now, serviceUs);
     this.hosted.handle({ at: this.clock.wall(now), mono: this.clock.mono(now), dice, event }, bytes);
     this.stepping = false;
+    this.#stateFeed?.showStep();
     if (this.secrets !== undefined) this.#latest = { key, step: recorder.lastInput };
   }
 
@@ -412,6 +411,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
 
   /** Ends the incarnation and empties what was in memory. */
   stop(status: 'dark' | 'closed' | 'left'): void {
+    this.#stateFeed?.showStop();
     this.status = status;
     this.isLeaving = false;
     this.#mailbox = [];
@@ -481,6 +481,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     this.secrets?.load(state.secrets!);
     this.#latest = state.latest ?? null;
     this.hosted.load(state.hosted);
+    this.#stateFeed?.forget();
     this.clock.load(state.clock);
     this.disk.load(state.disk);
     this.status = state.status;

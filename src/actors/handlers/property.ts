@@ -22,6 +22,7 @@ import { checkCall, checkHandlers, checkKeys, frozen } from './mistakes.ts';
 import { type DataOf, type Kinds, type None, type Protocol } from './protocol.ts';
 import type { FieldsIn } from './role-types.ts';
 import { checkDisjoint, joined, listOfProtocols } from './spoken.ts';
+import { withStateCheck, type StateCheck, type StateSources } from './state-check.ts';
 
 export interface Seen<Memory> {
   /** What the property remembers of this run. Handlers change it in place. */
@@ -67,16 +68,18 @@ type PropertyMaker = <
   Memory extends object = None,
   Listed extends Protocol = never,
   Operations extends object = None,
+  Roles extends StateSources = None,
 >(
   name: string,
-  parts: CallChecks<Operations, Seen<Memory>> & {
-    /** A property that watches only calls, or what programs print, needs none. */
-    readonly protocol?: Protocol<Kinds, Observations> | readonly Listed[];
-    readonly memory?: Memory;
-    readonly on?: NoInfer<
-      Handlers<[Listed] extends [never] ? Observations : FieldsIn<readonly Listed[], 'observations'>, Memory>
-    >;
-  },
+  parts: CallChecks<Operations, Seen<Memory>> &
+    StateCheck<Roles, Memory> & {
+      /** A property that watches only calls, or what programs print, needs none. */
+      readonly protocol?: Protocol<Kinds, Observations> | readonly Listed[];
+      readonly memory?: Memory;
+      readonly on?: NoInfer<
+        Handlers<[Listed] extends [never] ? Observations : FieldsIn<readonly Listed[], 'observations'>, Memory>
+      >;
+    },
 ) => Property;
 
 /** The fields of a logger come last, where a line is cut. */
@@ -100,11 +103,12 @@ function ask(handler: Function, memory: Value, observation: Observation): Outcom
 const makerOf =
   (kind: PropertyKind): PropertyMaker =>
   (name, parts) => {
-    checkCall(kind, name, parts, ['protocol', 'memory', 'on', 'operations', 'called', 'answered']);
+    checkCall(kind, name, parts, ['protocol', 'memory', 'on', 'operations', 'called', 'answered', 'roles', 'states']);
     const { memory: first = {} } = parts;
     const on = (parts.on ?? {}) as Readonly<Record<string, Check<unknown, Value>>>;
     const owner = `the property "${name}"`;
     const watchesCalls = Object.keys({ ...parts.called, ...parts.answered }).length > 0;
+    const watchesStates = 'states' in parts || 'roles' in parts;
     // An undefined `protocol` beside `on` is usually an import that failed.
     const hasNone = parts.protocol === undefined && (watchesCalls || !('protocol' in parts));
     const protocols = hasNone ? [] : listOfProtocols(owner, parts.protocol ?? []);
@@ -121,7 +125,7 @@ const makerOf =
       ...Object.keys(worldKinds),
     ]);
     checkHandlers(owner, on);
-    if (Object.keys(on).length === 0 && !watchesCalls) {
+    if (Object.keys(on).length === 0 && !watchesCalls && !watchesStates) {
       throw new Error(`${owner} watches nothing: give \`on\` a handler for a kind of observation`);
     }
     if (typeof first !== 'object') throw new Error(`the memory of ${owner} has to be an object, such as { count: 0 }`);
@@ -134,11 +138,13 @@ const makerOf =
       start: () => structuredClone(first) as Value,
       observe: (memory, observation) => ask(on[observation.kind]!.bind(on), memory, observation),
     };
-    return watchesCalls ? withCallChecks(property, parts, ask) : property;
+    const observing = watchesCalls ? withCallChecks(property, parts, ask) : property;
+    return watchesStates ? withStateCheck(observing, parts, watchesCalls) : observing;
   };
 
 /**
- * Safety: no observation may violate it. It is checked in every run of a role that lists it.
+ * Safety: no observation may violate it. It is checked in every run of a role that lists it. With `roles` and
+ * `states`, it is an invariant over the states of all nodes.
  *
  * @example
  * ```ts

@@ -16,6 +16,7 @@ import { digestOfFile } from '../../scenario/prepare.ts';
 import { problemText } from '../../scenario/problems.ts';
 import { isProgramPath, programAt } from '../../scenario/program-roles.ts';
 import { programKey } from '../../scenario/programs.ts';
+import { loadPropertyFiles, withImportedProperties } from '../../scenario/property-files.ts';
 import { createRegistry, withRoles, type Registry } from '../../scenario/registry.ts';
 import { openScenario, resolverOfSeeds, type Resolution } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -32,7 +33,7 @@ export type ResolvedRun =
   | { readonly kind: 'refused'; readonly figures: RunFigures };
 
 export class PreparedSource {
-  readonly registry: Registry;
+  registry: Registry;
   readonly #root: SourceNode | null;
   readonly #dataFolder: string | undefined;
   readonly #file: string;
@@ -65,7 +66,7 @@ export class PreparedSource {
     const prepared = new PreparedSource(
       source,
       root,
-      await registryFor(root, await importKnownFiles([...properties, ...files])),
+      await registryFor(source, root, await importKnownFiles([...properties, ...files])),
       dataFolder,
     );
     for (const { name, path } of files) prepared.#digests.set(name, roleFileDigest(path));
@@ -96,6 +97,7 @@ export class PreparedSource {
   async importModules(scenario: ResolvedScenario): Promise<void> {
     const files = ownRolesOf(scenario, this.#file).filter(({ name }) => !this.#digests.has(name));
     await importKnownFiles(files, this.registry.modules);
+    this.registry = withImportedProperties(this.registry, scenario.properties ?? []);
     for (const { name, path } of files) this.#digests.set(name, roleFileDigest(path));
   }
 
@@ -123,13 +125,25 @@ export class PreparedSource {
 }
 
 /** Runs that come resolved, as those of a study do, may have the roles and measures of any system. */
-async function registryFor(root: SourceNode | null, own: readonly RoleDefinition[]): Promise<Registry> {
+async function registryFor(
+  source: ScenarioSource,
+  root: SourceNode | null,
+  own: readonly RoleDefinition[],
+): Promise<Registry> {
+  const loadRegistry = async (roleNames?: readonly string[]): Promise<Registry> => {
+    const registry = createRegistry(await loadSystems(systemsOnDemand, roleNames), own);
+    if (root === null) return registry;
+    const extended = await loadPropertyFiles(registry, root, source);
+    if (extended.kind === 'refused') throw new Error(extended.problems.map(problemText).join('; '));
+    return extended.registry;
+  };
+
   if (root !== null) {
-    const registry = createRegistry(await loadSystems(systemsOnDemand, roleNamesIn(root)), own);
+    const registry = await loadRegistry(roleNamesIn(root));
     // This fails for a text that names an adversary or a role of a system that it has no nodes of.
     if (resolverOfSeeds(root, registry)(1).kind === 'resolved') return registry;
   }
-  return createRegistry(await loadSystems(systemsOnDemand), own);
+  return loadRegistry();
 }
 
 /** Names under `roles`, in the order of the file, which is that of the role files. */

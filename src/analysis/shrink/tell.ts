@@ -82,10 +82,12 @@ function meaningOf(text: string, registry: Registry): string | undefined {
  * modules of sections keep their names, which are part of the nodes' options.
  */
 export function withModulesInPlace(scenario: ResolvedScenario): ResolvedScenario {
-  const { roles, linearizable, calls } = scenario;
+  const { roles, linearizable, calls, properties } = scenario;
   const options = JSON.stringify(scenario.sections);
   const movable = new Set(
-    [...modelFilesOf(scenario), ...generatorsOf(calls)].filter((name) => !options.includes(name)),
+    [...modelFilesOf(scenario), ...generatorsOf(calls), ...(properties ?? [])].filter(
+      (name) => !options.includes(name),
+    ),
   );
   const renamed = (name: string): string => (movable.has(name) ? (roles[name] ?? name) : name);
   const workloads = (calls?.workloads ?? []).map((workload) =>
@@ -96,6 +98,7 @@ export function withModulesInPlace(scenario: ResolvedScenario): ResolvedScenario
     roles: Object.fromEntries(Object.entries(roles).map(([name, path]) => [renamed(name), path])),
     ...(linearizable?.model !== undefined && { linearizable: { ...linearizable, model: renamed(linearizable.model) } }),
     ...(calls && { calls: { ...calls, workloads } }),
+    ...(properties && { properties: properties.map(renamed) }),
   };
 }
 

@@ -25,6 +25,7 @@ import { symmetryOf } from './renamed-states.ts';
 import type { ClientMoves, RunRules } from './run-rules.ts';
 import { scenarioOfPath } from './scenario.ts';
 import { StateLayout, type CheckedState } from './state-layout.ts';
+import { statePredicatesOf } from './state-predicates.ts';
 import { SystemViews } from './system-view.ts';
 import type { CheckedSystem, SystemView } from './system.ts';
 
@@ -48,6 +49,7 @@ export class ActorSystem {
   readonly frames: FrameTable;
   readonly inboxes: Inboxes;
   readonly promises: Promises;
+  readonly predicates: NonNullable<CheckedSystem['predicates']>;
   readonly nodes: readonly NodeMoves[];
   readonly layout: StateLayout;
   readonly primitives: SymbolicPrimitives = new SymbolicPrimitives();
@@ -61,7 +63,10 @@ export class ActorSystem {
     this.system = system;
     this.frames = frames;
     this.inboxes = new Inboxes(system.network, this.frames);
-    this.promises = new Promises(withHistory(system, system.properties ?? promisedBy(system)), system.nodes);
+    const properties = system.properties ?? promisedBy(system);
+    const folds = properties.filter(({ overStates }) => overStates === undefined);
+    this.predicates = [...(system.predicates ?? []), ...statePredicatesOf(properties, system.nodes)];
+    this.promises = new Promises(withHistory(system, folds), system.nodes);
     const shared = { system, frames: this.frames, promises: this.promises, primitives: this.primitives, rules };
     this.nodes = system.nodes.map((node, place) => new NodeMoves(place, node, shared));
     this.layout = new StateLayout(system, this.promises.properties.length);
@@ -311,7 +316,7 @@ export function propertiesOf(
       because: (state) => promises.because(index, state[layout.propertyAt(index)]!),
     };
   });
-  const predicates = (system.system.predicates ?? []).map((predicate): ModelProperty<CheckedState> => ({
+  const predicates = system.predicates.map((predicate): ModelProperty<CheckedState> => ({
     name: predicate.name,
     kind: predicate.kind,
     holds: ofStates(views, (view) => predicate.holds(view)),

@@ -40,6 +40,16 @@ export class FoldedLife {
     this.#hosted.livedBefore(life.incarnation);
   }
 
+  /** The folded node after its latest input. */
+  get node(): Pick<HostedNode, 'charts' | 'finished'> {
+    return this.#hosted;
+  }
+
+  /** Whether the latest step has entries that `compare` has not been given yet. */
+  get isInStep(): boolean {
+    return this.#asked.length > 0;
+  }
+
   /** Whether an entry comes from the actor, rather than from its host or the fault injector. */
   #isAskedFor(entry: JournalEntry): boolean {
     if (entry.entry === 'observed') return !entry.kind.startsWith('world-');

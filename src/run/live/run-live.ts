@@ -144,6 +144,8 @@ class LiveRun {
   readonly #began = performance.now();
   /** What was done to nodes, in order of time. */
   readonly #events: InjectorEvent[] = [];
+  /** When the run began to stop its nodes. */
+  #overAtUs = Infinity;
   #haveAllStarted = false;
 
   constructor(
@@ -198,6 +200,7 @@ class LiveRun {
       // first.
       if (this.#options.signal.aborted) end = { kind: 'interrupted' };
     } finally {
+      this.#overAtUs = this.#network.now();
       injector.close();
       await launcher.close();
     }
@@ -281,7 +284,7 @@ class LiveRun {
       blobs: shared,
     });
     const told = new ToldRun(judged.watcher, cast);
-    told.tell(journalsWithCalls(place), this.#events);
+    told.tellWhole(journalsWithCalls(place), this.#events, this.#overAtUs);
     const { now, counters } = told;
     // A crash is attributed to the crashed node's last step; other nodes may have gone on for a moment.
     const event = (end.kind === 'crashed' ? told.lastInputOf(end.node) : undefined) ?? judged.lastEvent;

@@ -16,6 +16,7 @@ import type { FrameSent, InputTaken, JournalEntry, StepName } from '../../live/n
 import type { PlacedEntry } from '../../live/node/storage/merged-journals.ts';
 import { Recorder, type Counters, type Watcher } from '../../simulator/recorder.ts';
 import type { InjectorEvent } from './fault-injection/fault-injector.ts';
+import { FoldedStates } from './folded-states.ts';
 
 /** What the report needs of a frame's identity; its draws were made while it was sent. */
 type Named = Pick<Frame, 'from' | 'incarnation' | 'to' | 'kind' | 'key' | 'occurrence'>;
@@ -59,14 +60,22 @@ export class ToldRun {
     return this.#latest.get(node);
   }
 
+  /** Reports a run that was over at `overAt`, with the states of its nodes if a property reads them. */
+  tellWhole(entries: Iterable<PlacedEntry>, events: readonly InjectorEvent[], overAt: Micros): void {
+    const isTold = (step: StepName): boolean => this.#numberOf(step) !== null;
+    this.tell(entries, events, FoldedStates.of({ recorder: this.#recorder, cast: this.#cast, events, overAt, isTold }));
+  }
+
   /** Reports the nodes' journal entries and the injector's events, in order of time. */
-  tell(entries: Iterable<PlacedEntry>, events: readonly InjectorEvent[]): void {
+  tell(entries: Iterable<PlacedEntry>, events: readonly InjectorEvent[], states?: FoldedStates): void {
     let next = 0;
     for (const placed of entries) {
       while (next < events.length && events[next]!.at <= placed.entry.at) this.#tellEvent(events[next++]!);
       this.#tellEntry(placed);
+      states?.takeEntry(placed, this.#now);
     }
     while (next < events.length) this.#tellEvent(events[next++]!);
+    states?.flush();
   }
 
   #tellEvent(event: InjectorEvent): void {

@@ -84,6 +84,7 @@ function keptWords({ loaded: { words, scenario, registry } }: OpenScenario): Val
     ...Object.keys(scenario.sections),
     dataFolderKey(registry),
     youngerKey('linearizable', registry),
+    youngerKey('properties', registry),
     'expect',
   ]);
   const kept = Object.entries(words).filter(([key]) => keys.has(key));

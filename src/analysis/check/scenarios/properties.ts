@@ -51,7 +51,9 @@ export function propertiesOfScenario(scenario: ResolvedScenario, registry: Regis
     const missed = watches.length === 0 ? runEndedKind : watches.find(isUnobserved);
     if (property.kind === 'eventually') {
       leftOut.push({ property, reason: 'a message may wait for ever' });
-    } else if (missed === undefined) {
+    } else if (property.overStates?.needsHistory === true) {
+      leftOut.push({ property, reason: 'it reads states together with a memory or with observations' });
+    } else if (missed === undefined || property.overStates !== undefined) {
       observed.push({ ...property, watches });
       if (watches.length < property.watches.length) {
         leftOut.push({ property, reason: 'what it says at the end of a run' });

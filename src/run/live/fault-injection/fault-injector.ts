@@ -45,7 +45,8 @@ export interface InjectorOptions {
 export type InjectorEvent = { readonly at: Micros; readonly node: NodeId } & (
   | { readonly kind: 'hit'; readonly fault: string; readonly what: string }
   | { readonly kind: 'left'; readonly incarnation: number }
-  | { readonly kind: 'killed'; readonly incarnation: number; readonly how: 'kill' | 'powerOff' }
+  /** The node died between `sentAt` and `at`. */
+  | { readonly kind: 'killed'; readonly incarnation: number; readonly how: 'kill' | 'powerOff'; sentAt?: Micros }
 );
 
 /** How a run of live nodes ended. */
@@ -374,12 +375,13 @@ export class FaultInjector {
     node.states = [];
     const { incarnation } = node;
     node.restarting = restartAfterUs !== undefined;
+    const sentAt = now();
     node.death = launcher
       .kill(id, how)
       .then(() => {
         if (node.status !== 'down') return;
         // Note the kill only now: until it was dead, the node could still write to its journal.
-        note({ kind: 'killed', at: now(), node: id, incarnation, how });
+        note({ kind: 'killed', at: now(), node: id, incarnation, how, sentAt });
         this.#members.stopped(id);
         if (restartAfterUs !== undefined) this.#restartAfter(id, restartAfterUs);
       })
