@@ -1,4 +1,3 @@
-/** The tables of the scenario reference, from the schema and the registry. */
 import * as Schema from 'effect/Schema';
 import { optionSchemas, type OptionName } from '../../src/actors/adversaries/options.ts';
 import { faultKinds } from '../../src/faults/registry.ts';
@@ -6,6 +5,8 @@ import { builtInInvariants } from '../../src/judge/built-in-invariants.ts';
 import { dimensions, percentageForm } from '../../src/kernel/units.ts';
 import { worldKinds } from '../../src/kernel/world-kinds.ts';
 import { environmentWords, environmentWordsOf, resolveEnvironment } from '../../src/scenario/environment.ts';
+/** The tables of the scenario reference, from the schema and the registry. */
+import { readyProperties } from '../../src/scenario/ready-properties.ts';
 import type { Registry } from '../../src/scenario/registry.ts';
 import type { LooseSchema } from '../../src/scenario/words.ts';
 import { blocks, code, table } from './markdown.ts';
@@ -91,6 +92,7 @@ export const listings: readonly Listing[] = [
         owner,
         standing === 'invariant' ? 'automatically' : 'on request',
       ]),
+      ...readyProperties.map(({ kind, phrase }) => [code(`${kind}: ${phrase}`), 'all', 'on request']),
       ...builtInInvariants.map(({ name }) => [name, 'all', 'automatically']),
     ],
   },

@@ -1,14 +1,15 @@
+import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
+import { worldKinds } from '../../kernel/world-kinds.ts';
+import { writeResults, type OnKept } from '../../platform/own-files.ts';
+import { scenarioJsonSchemaText } from '../../scenario/json-schema.ts';
+import { loadSystems } from '../../scenario/needed-systems.ts';
 /**
  * `orrery doctor`: checks whether this machine can run scenarios, and lists the vocabulary of scenarios.
  *
  * The findings are results and go to standard output. The exit code is 2 when a required part is missing; a
  * data folder is needed only for scenarios that name its data sets.
  */
-import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
-import { worldKinds } from '../../kernel/world-kinds.ts';
-import { writeResults, type OnKept } from '../../platform/own-files.ts';
-import { scenarioJsonSchemaText } from '../../scenario/json-schema.ts';
-import { loadSystems } from '../../scenario/needed-systems.ts';
+import { readyProperties } from '../../scenario/ready-properties.ts';
 import { createRegistry, type Registry } from '../../scenario/registry.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { DoctorFlags, Surroundings } from '../../terminal/surroundings.ts';
@@ -44,7 +45,8 @@ function vocabularyLines(registry: Registry): string[] {
     properties
       .filter((entry) => entry.standing === wanted)
       .map(({ property, owner }) => `${property.kind}: ${property.name} (${owner})`);
-  block('Phrases for expect', [...standing('phrase'), 'always: linearizable (any role with operations)']);
+  const ready = readyProperties.map(({ kind, phrase, about }) => `${kind}: ${phrase} (any role). ${about}`);
+  block('Phrases for expect', [...standing('phrase'), 'always: linearizable (any role with operations)', ...ready]);
   block('Invariants, which are always checked', standing('invariant'));
   block(
     'Measures for expect',

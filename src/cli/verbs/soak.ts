@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
-import { endedKind, type CallPlan } from '../../faults/calls/plan.ts';
+import { endedKind, hasOrdinaryCalls, type CallPlan } from '../../faults/calls/plan.ts';
 import { counted, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import { JournalRefused } from '../../live/node/storage/refused.ts';
@@ -19,9 +19,11 @@ import { soakFiles, type SoakLine } from '../../run/soak/soak-files.ts';
 import { soakExitCodes } from '../../run/soak/soak-verdict.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { dataFoldersOf, shippedFolder } from '../../scenario/data/data-folders.ts';
+import { needsEnding } from '../../scenario/ending.ts';
 import { loadScenario } from '../../scenario/load.ts';
 import { problemText, type Problem } from '../../scenario/problems.ts';
-import { youngerKey } from '../../scenario/registry.ts';
+import { youngerKey, type Registry } from '../../scenario/registry.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { scenarioFile, shownPath } from '../../terminal/scenario-names.ts';
 import type { LoadedScenario, Surroundings } from '../../terminal/surroundings.ts';
@@ -156,7 +158,33 @@ async function networkOf(
     ...(scenario.calls && { calls: lasting(scenario.calls, loaded, durationUs) }),
     virtualTimeMaxUs: Math.max(scenario.virtualTimeMaxUs, durationUs),
   };
-  return { file, registry, work, files: data.files, scenario: soaked };
+  return {
+    file,
+    registry,
+    work,
+    files: data.files,
+    scenario: withoutEnding(soaked, registry, work[0]!, terminal.words),
+  };
+}
+
+/** A soak never settles, so it leaves out `finally` and the properties that need it. It expects its `work` instead. */
+function withoutEnding(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  work: string,
+  tell: (words: string) => void,
+): ResolvedScenario {
+  const { calls, ...rest } = scenario;
+  if (calls?.ending === undefined) return scenario;
+  const expect = scenario.expect.filter((line) => !needsEnding([line], registry));
+  for (const line of scenario.expect) {
+    if ('phrase' in line && !expect.includes(line)) tell(`"${line.phrase}" is not judged: a soak never settles.`);
+  }
+
+  const { ending: _, ...plan } = calls;
+  if (hasOrdinaryCalls(plan)) return { ...rest, expect, calls: plan };
+  const expectsWork = expect.some(({ kind }) => kind === 'sometimes' || kind === 'eventually');
+  return { ...rest, expect: expectsWork ? expect : [...expect, { kind: 'sometimes', phrase: work }] };
 }
 
 /** A workload that states no end lasts for the whole soak. */

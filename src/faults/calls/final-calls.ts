@@ -7,6 +7,7 @@ import type { CallWorld } from './call-world.ts';
 import { isAsExpected } from './expected-ends.ts';
 import {
   finalCallId,
+  hasOrdinaryCalls,
   operationOf,
   operationsOf,
   writtenTimeoutDefaultUs,
@@ -51,10 +52,10 @@ export class FinalCalls {
   #knownReads = new Set<string>();
   #position: Position = { living: [], line: -1, nodes: [], callsOfLine: 0, callsAtNode: 0, failures: 0 };
 
-  constructor({ ending, written, workloads }: CallPlan, world: CallWorld) {
+  constructor(plan: CallPlan, world: CallWorld) {
     this.#world = world;
-    this.#lines = ending?.verify;
-    this.#hasOrdinaryCalls = written.length + workloads.length > 0;
+    this.#lines = plan.ending?.verify;
+    this.#hasOrdinaryCalls = hasOrdinaryCalls(plan);
   }
 
   /** Collects each read whose input is a part of this call's input: `get({ key })` for `put({ key, value })`. */

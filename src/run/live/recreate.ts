@@ -94,10 +94,18 @@ export function recreate(scenario: ResolvedScenario, source: RecordedSource): Re
   const restUs = endAt - (last?.kind === 'time' ? last.atUs : 0);
   const calls = { ...plan, endsAfterUs: plan.endsAfterUs === null ? null : Math.max(plan.endsAfterUs, restUs) };
   const note = 'The calls that reached an actor are made again at their recorded times; the others are left out.';
+  const notes = [...recreated.notes, note];
+  if (plan.ending === undefined) {
+    return { ...recreated, scenario: { ...recreated.scenario, calls, virtualTimeMaxUs }, notes };
+  }
+
+  // The recorded kills and restarts lie later than the scenario says, and `heal` must not cut them.
+  const lastChanges = source.deaths.map(({ at, restartAt = at }) => restartAt);
+  const ending = { ...plan.ending, healAtUs: Math.max(plan.ending.healAtUs, ...lastChanges) };
   return {
     ...recreated,
-    scenario: { ...recreated.scenario, calls, virtualTimeMaxUs },
-    notes: [...recreated.notes, note],
+    scenario: { ...recreated.scenario, calls: { ...calls, ending }, virtualTimeMaxUs },
+    notes: [...notes, 'The final calls and probes are made anew, so from there on the run may leave its recording.'],
   };
 }
 

@@ -21,7 +21,7 @@ import {
   type Property,
 } from '../../kernel/properties.ts';
 import { UserMistake } from '../../kernel/user-calls.ts';
-import type { WorldData } from '../../kernel/world-kinds.ts';
+import { isWorldKind, type WorldData } from '../../kernel/world-kinds.ts';
 import { RecoversOptions, type ReadyRequest } from '../ready-properties.ts';
 import { isObservable } from '../registry.ts';
 import { versionsOf } from '../role-versions.ts';
@@ -37,14 +37,19 @@ type State = {
   lastFailure: { readonly name: string; readonly isDeclined: boolean; readonly fact: Readonly<Fact> } | null;
   /** Whether a probe was answered, or an awaited observation was made. */
   hasWorked: boolean;
-  /** Whether a node of a role that `concludes` has finished. */
-  hasFinished: boolean;
+  /** The kinds under `progress` that no node has observed in the whole run. */
+  unseenKinds: string[];
+  /** The nodes that a fault has told to leave. Their end is no finished work. */
+  leaving: NodeId[];
+  /** When the last node of a role that `concludes` finished. */
+  finished: 'never' | 'before the checks' | 'later';
   isProbed: boolean;
 };
 
 const { isKind } = observing<WorldData>();
 
-const failure = (because: string): Outcome => ({ applies: true, holds: false, expired: true, because, facts: [] });
+const stall = (because: string): Outcome => ({ applies: true, holds: false, because });
+const failure = (because: string): Outcome => ({ ...stall(because), expired: true, facts: [] });
 
 const kindsOf = ({ progress = {} }: Options): string[] =>
   typeof progress === 'string' ? [progress] : Object.values(progress);
@@ -63,20 +68,29 @@ export function makeProperty(request: ReadyRequest): Property<State> {
     watches: [
       'world-settled',
       'world-operation-ended',
+      'world-fault-hit',
       'world-left',
       'world-probed',
       'world-run-ended',
       ...kindsOf(options),
     ],
-    start: () => ({ awaited: [], lastFailure: null, hasWorked: false, hasFinished: false, isProbed: false }),
+    start: () => ({
+      awaited: [],
+      lastFailure: null,
+      hasWorked: false,
+      unseenKinds: kindsOf(options),
+      leaving: [],
+      finished: 'never',
+      isProbed: false,
+    }),
     observe(state, observation) {
       if (isKind(observation, 'world-probed')) return judgeProbes(state, observation.data);
       if (isKind(observation, 'world-run-ended')) return judgeEnd(state, observation.data);
 
       if (isKind(observation, 'world-settled')) state.awaited = listAwaited(options, observation.data.living);
       else if (isKind(observation, 'world-operation-ended')) noteCallEnd(state, observation, observation.data);
-      else if (observation.kind !== 'world-left') noteProgress(state, observation);
-      else if (concluding.has(observation.role)) state.hasFinished = true;
+      else if (!isWorldKind(observation.kind)) noteProgress(state, observation);
+      else if (concluding.has(observation.role)) noteDeparture(state, observation);
       return irrelevant;
     },
   };
@@ -117,7 +131,18 @@ function listAwaited({ progress = {} }: Options, living: readonly NodeId[]): Awa
   );
 }
 
+function noteDeparture(state: State, { node, kind, data }: Observation): void {
+  if (kind === 'world-fault-hit') {
+    if (data['what'] === 'leave') state.leaving.push(node);
+  } else if (state.leaving.includes(node)) {
+    state.leaving = state.leaving.filter((other) => other !== node);
+  } else {
+    state.finished = state.isProbed ? 'later' : 'before the checks';
+  }
+}
+
 function noteProgress(state: State, { node, kind }: Observation): void {
+  state.unseenKinds = state.unseenKinds.filter((other) => other !== kind);
   const index = state.awaited.findIndex((one) => one.kind === kind && (one.node === '' || one.node === node));
   if (index < 0) return;
   state.awaited.splice(index, 1);
@@ -149,13 +174,15 @@ function judgeEnd(state: State, { complete, finished, unfinished = [] }: WorldDa
   if (!state.isProbed) {
     return { ...failure('the run ended before its recovery was checked: raise its `limits`'), isUndecided: true };
   }
-  if (unfinished.length > 0) return { applies: true, holds: false, because: `${unfinished[0]} has not finished` };
+  if (unfinished.length > 0) return stall(`${unfinished[0]} has not finished`);
+  if (state.unseenKinds.length > 0) return failure(`no node ever observed ${state.unseenKinds[0]}`);
 
   // Work that is done needs no more progress.
-  if (finished === true && state.hasFinished) return satisfied;
+  const isDone = finished === true && state.finished !== 'never';
+  if (isDone && state.finished === 'before the checks') return satisfied;
 
   const [first, ...others] = state.awaited;
-  if (first === undefined) return state.hasWorked ? satisfied : failure('no node did any work after the faults');
+  if (first === undefined) return isDone || state.hasWorked ? satisfied : stall('no work succeeded after the faults');
   if (first.node === '') return failure(`no node observed ${first.kind} after the system had settled`);
   const rest = others.length === 0 ? '' : `, and ${others.length} more made no progress`;
   return failure(`${first.node} did not observe ${first.kind} after the system had settled${rest}`);

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { command } from '../../support/live-run.ts';
 import { callsOf, expectRecreated, expectSameCalls, runShelf, script } from '../../support/shelf-calls.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -35,4 +36,27 @@ test.for([
   writeFileSync(file, text);
   const ended = await runShelf(`workload: { from: 1ms, generator: ${JSON.stringify(file)} }`, ...live);
   expect(ended).toMatchObject({ verdict: { verdict }, words: expect.stringContaining(words) });
+});
+
+test.for([
+  ['x', 'pass'],
+  ['y', 'fail'],
+] as const)('a live run heals, settles and verifies as a simulated one does (%s: %s)', async ([result, wanted]) => {
+  const keys = `
+faults: [{ id: dies, at: 100ms, kill: { shelf: 1 }, restart: 30m }]
+operate: [{ at: 110ms, name: get, input: { key: a }, timeout: 5m }]
+finally:
+  heal: 150ms
+  settle: 100ms
+  verify:
+    - { name: put, input: { key: a, value: x }, timeout: 5m }
+    - { name: get, input: { key: a }, timeout: 5m, expect: { result: ${result} } }
+expect: [{ eventually: recovers }]`;
+  const [simulated, ended] = [await runShelf(keys), await runShelf(keys, ...live)];
+  expect(callsOf(ended.run)).toEqual(callsOf(simulated.run));
+  expect(callsOf(ended.run).at(-1)).toMatchObject({ call: 'probe:1', outcome: 'answered' });
+
+  const replayed = await command('replay', ended.run);
+  const recreated = await runShelf(keys, '--from-journal', ended.run);
+  for (const { verdict, words } of [simulated, ended, replayed, recreated]) expect(verdict.verdict, words).toBe(wanted);
 });

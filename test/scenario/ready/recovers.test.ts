@@ -69,9 +69,12 @@ test('a run that its limits cut short is undecided', async () => {
 });
 
 test.for([
-  [true, 'pass'],
-  [false, 'stalled'],
-] as const)('a job that resumes after a restart (%s): %s', async ([resumes, verdict]) => {
+  [true, { kill: { job: 1 }, restart: '1s' }, 'pass'],
+  [false, { kill: { job: 1 }, restart: '1s' }, 'stalled'],
+  [true, { leave: 'all', restart: '1s' }, 'pass'],
+  [true, { leave: 'all' }, 'stalled'],
+  [true, { kill: 'all' }, 'stalled'],
+] as const)('jobs that can resume (%s), after %j: %s', async ([resumes, fault, verdict]) => {
   const job = role('job', {
     protocol: protocol('working', { messages: {} }),
     options: { resumes: Schema.Boolean },
@@ -83,11 +86,11 @@ test.for([
     },
     timers: { done: (node) => node.finish() },
   });
-  const words = { ...recovers(), faults: [{ ...crash, kill: { job: 1 } }], job: { resumes } };
+  const words = { ...recovers(), faults: [{ id: 'stop', at: '2s', ...fault }], job: { resumes } };
   const run = await runScenario({ name: 'jobs', nodes: { job: 2 }, ...words }, { roles: [job] });
 
   expect(run.verdict).toBe(verdict);
-  expect(run.findings.some(({ property }) => property === 'recovers')).toBe(!resumes);
+  expect(run.findings.some(({ property }) => property === 'recovers')).toBe(verdict !== 'pass');
 });
 
 test.for([

@@ -12,6 +12,9 @@ chaos:
   lasting: 100ms..800ms
   recovery: 100ms
   kinds: [kill, pause]
+finally: { settle: 1s }
 expect:
   - always: a round averages only its own updates
   - sometimes: averaged
+  - eventually: recovers # After the faults, every learner trains again, and the server finishes.
+    with: { progress: { learner: trained, server: averaged } }

@@ -16,6 +16,7 @@ export const averaging = protocol('averaging', {
   messages: { Train: { round: Count, model: Model }, Update: { round: Count, model: Model, samples: Count } },
   keys: { Train: ['round'], Update: ['round'] }, // `orrery why` follows these fields.
   observations: {
+    trained: { round: Count },
     counted: { learner: NodeId, round: Count, into: Count },
     averaged: { round: Count, ...Model.fields },
   },
@@ -49,7 +50,7 @@ export function average(updates: readonly Update[]): Model {
   return { slope: mean('slope'), bias: mean('bias') };
 }
 
-const rounds = 8;
+const rounds = 12;
 
 export const server = role('server', {
   protocol: averaging,
@@ -89,6 +90,7 @@ export const learner = role('learner', {
     Train({ round, model }, node) {
       const { points } = node.state;
       node.send(node.from, 'Update', { round, model: train(model, points), samples: points.length });
+      node.observe('trained', { round });
     },
   },
 });

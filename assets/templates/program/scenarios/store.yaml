@@ -24,3 +24,4 @@ chaos:
 expect:
   - always: linearizable
   - sometimes: listening
+  - eventually: recovers # After the faults, every key is read, and both operations succeed again.

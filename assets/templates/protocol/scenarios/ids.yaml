@@ -16,3 +16,4 @@ chaos:
 expect:
   - always: no id is granted twice
   - sometimes: granted
+  - eventually: recovers # After the faults, every client finishes.

@@ -12,6 +12,8 @@ chaos:
   lasting: 100ms..1s
   recovery: 100ms
   kinds: [kill, pause, partition]
+finally: { settle: 3s }
 expect:
   - always: a deposit is credited once
   - sometimes: confirmed
+  - eventually: recovers # After the faults, every customer finishes.

@@ -1,0 +1,54 @@
+/** The scenario of each template passes with its roles, and not with roles that have stopped working. */
+import { cpSync, readFileSync, symlinkSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { runScenario } from 'orrery/testing';
+import { describe, expect, test } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
+
+const roleFlaws = (handler: string, stopping = 'node.incarnation > 0') => ({
+  'does nothing': [handler, `${handler} return;`],
+  'only errs': [handler, `${handler} return node.reject('broken');`],
+  'stops after its first fault': [handler, `${handler} if (${stopping}) return;`],
+});
+
+const serve = 'response: ServerResponse): Promise<void> {';
+
+describe.for([
+  { template: 'protocol', name: 'ids', victims: 'server', flaws: roleFlaws('Request(_, node) {') },
+  { template: 'learning', name: 'averaging', victims: 'learner', flaws: roleFlaws('Train({ round, model }, node) {') },
+  { template: 'raft', name: 'bank', victims: 'customer', flaws: roleFlaws('Receipt({ request }, node) {') },
+  {
+    template: 'program',
+    name: 'store',
+    victims: 'store',
+    flaws: {
+      'does nothing': [serve, `${serve} return;`],
+      'only errs': [serve, `${serve} return void response.writeHead(500).end();`],
+      'stops after its first fault': [
+        'await recover();',
+        'await recover(); if (data.size > 0) flushing = new Promise(() => {});',
+      ],
+    },
+  },
+])('the template $template', ({ template, name, victims, flaws }) => {
+  function run([before = '', after = '']: string[]) {
+    const folder = temporaryFolder();
+    cpSync(join(repositoryRoot, 'assets/templates', template), folder, { recursive: true });
+    mkdirSync(join(folder, 'node_modules'));
+    symlinkSync(repositoryRoot, join(folder, 'node_modules/orrery'), 'junction');
+    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+    const source = join(folder, `src/${name}.ts`);
+    writeFileSync(source, readFileSync(source, 'utf8').replace(before, after));
+
+    const faults = [{ id: 'early', at: '300ms', restart: { [victims]: 1 } }];
+    return runScenario(join(folder, `scenarios/${name}.yaml`), { set: { faults, 'limits.stalledAfter': '15s' } });
+  }
+
+  test('passes', async () => expect((await run([])).findings).toEqual([]));
+
+  test.for(Object.entries(flaws))('does not recover if it %s', async ([, flaw]) => {
+    const { findings } = await run(flaw);
+    expect(findings.find(({ property }) => property === 'recovers')?.class).toMatch(/^(?:fail|stalled)$/u);
+  });
+});
