@@ -85,6 +85,8 @@ const joining = {
     on: {
       saved: [
         { guard: 'isSiteRefused', ...leavingRefused },
+        // Its heartbeats say that it knows the round, so no aggregator would ask for this update again.
+        { guard: 'rejoinsWithUpdate', target: 'submitting', actions: 'confirm' },
         { guard: 'isShard', target: 'resting', actions: ['confirm', raiseHeld] },
       ],
       saveFailed: { guard: 'isShard', target: 'storingDelayed' },

@@ -120,6 +120,13 @@ const isTrainingOfRound = ({ context, event }: WorkerArguments): boolean =>
 const reopensSavedRound = (given: WorkerArguments): boolean =>
   given.context.round === 0 && roundOpenedBy(given) === given.context.trained?.round;
 
+const isShard = ({ event }: WorkerArguments): boolean =>
+  (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey;
+
+/** Whether the worker has joined again, by an invitation that came while its update waited for a receipt. */
+const rejoinsWithUpdate = ({ context, event }: WorkerArguments): boolean =>
+  isShard({ context, event }) && context.update !== null && context.answered < context.round;
+
 const privacyGuards = {
   isSealing,
   isWithdrawal,
@@ -162,8 +169,8 @@ const guards = {
     event.type === 'JoinAccepted' && isAggregator(event.from) && event.message.samples === 0,
   // Every fourth try asks the bootstraps again, in case the aggregator has changed.
   shouldLookElsewhere: ({ context }: WorkerArguments) => context.attempt % 4 === 0,
-  isShard: ({ event }: WorkerArguments) =>
-    (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey,
+  isShard,
+  rejoinsWithUpdate,
   // After a restart only its disk knows which rounds it has trained in.
   opensNewRound: (given: WorkerArguments) =>
     roundOpenedBy(given) > Math.max(given.context.round, given.context.trained?.round ?? 0),
