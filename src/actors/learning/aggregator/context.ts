@@ -151,6 +151,8 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly dividedBy: { readonly term: number; readonly version: number };
   /** The round that this member collects for; 0 while none is open. */
   readonly openRound: number;
+  /** The last round that this member opened without observing `round-opened`, since it neither served nor led. */
+  readonly unobservedRound?: number | null;
   /** The part that was offered last; null before the first. */
   readonly offered: OfferedPart | null;
   /** Every part that was offered for the open round: a leader may have added up an earlier one than the last. */

@@ -177,6 +177,11 @@ export function openNextRound(draft: Draft): void {
     );
     patch(draft, { openRound: round, workers: opened, offered: null });
     if (opened.rows.length > 0 || leads(context)) draft.commands.push(record('round-opened', { round }));
+    else patch(draft, { unobservedRound: round });
+  } else if (context.unobservedRound === round && leads(context)) {
+    // The leader before may have died without opening this round, so that no member has observed it.
+    patch(draft, { unobservedRound: null });
+    draft.commands.push(record('round-opened', { round }));
   }
   if (!awaitsAny(draft.context.workers)) return;
   const { rows, place } = draft.context.workers;
