@@ -133,7 +133,7 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
         ? 'nothing else happened'
         : `${counted(unmatched, 'other event')} followed the scenario's own model`;
     lines.push(
-      `Of the ${counted(recorded, 'event')} of the live run ${recreated} happened again at the same moment; ${own}.`,
+      `Of the ${counted(recorded, 'event')} of the recording ${recreated} happened again at the same moment; ${own}.`,
     );
   }
   return ['happened:', ...lines.map((line) => `  ${line}`)];

@@ -104,7 +104,7 @@ function builtInWords(registry: Registry) {
     ),
     recording: optional(
       Schema.String.annotate({
-        description: 'The recording of a live run that is re-created: a path, as --from-journal writes it.',
+        description: 'The path of a recording that the run follows, as --from-journal or `check --out` writes it.',
       }),
     ),
     expect: described(

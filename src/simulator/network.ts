@@ -308,19 +308,21 @@ export function takeRecorded(parts: NetworkParts, frame: Frame): boolean {
   const arrival = world.recordedArrival(frame);
   if (arrival === undefined || isTouched(parts, frame)) return false;
   if (arrival === 'lost') return true;
-  const { at, isHeard, altered } = arrival;
-  if (isHeard && !keepsOrder(parts, frame, at)) return false;
+  const { at, isHeard, altered, duplicatesAt = [] } = arrival;
+  if (isHeard && frame.transport === 'stream' && !keepsOrder(parts, frame, at)) return false;
   const brought =
     altered === undefined ? frame : { ...frame, message: altered, bytes: encode(altered), isChecked: false };
-  world.push(at, frame.drawKey, {
-    kind: 'frame',
-    frame: brought,
-    connection: byRecording,
-    order: 0,
-    blobBytes: 0,
-    left: world.now,
-    admitted: true,
-  });
+  for (const arrivesAt of [at, ...duplicatesAt]) {
+    world.push(arrivesAt, frame.drawKey, {
+      kind: 'frame',
+      frame: brought,
+      connection: byRecording,
+      order: 0,
+      blobBytes: 0,
+      left: world.now,
+      admitted: true,
+    });
+  }
   return true;
 }
 

@@ -44,7 +44,14 @@ export interface PlayedNode {
 /**
  * When a frame arrives by the recording; a lost one never does. One that no node received there comes after its end.
  */
-export type Arrival = { readonly at: Micros; readonly isHeard: boolean; readonly altered?: Message } | 'lost';
+export type Arrival =
+  | {
+      readonly at: Micros;
+      readonly isHeard: boolean;
+      readonly altered?: Message;
+      readonly duplicatesAt?: readonly Micros[];
+    }
+  | 'lost';
 
 interface KnownLife extends RecordedLife {
   readonly start: Micros;
@@ -59,6 +66,8 @@ export class Playback {
   readonly #livesOf = new Map<NodeId, KnownLife[]>();
   /** Where each frame arrived, or was under way to. */
   readonly #frames = new Map<string, RecordedInput | UnheardInput | 'lost'>();
+  /** When a duplicated frame arrived again. */
+  readonly #duplicates = new Map<string, Micros[]>();
   readonly #recorded: number;
   /** The moment of the last input of all. */
   readonly lastInputAt: Micros;
@@ -79,12 +88,18 @@ export class Playback {
       };
       this.#lives.set(`${life.node}#${life.incarnation}`, known);
       this.#livesOf.set(life.node, [...(this.#livesOf.get(life.node) ?? []), known]);
-      for (const one of [...life.unheard, ...life.inputs]) if (isFrame(one)) this.#frames.set(one.source, one);
+      for (const one of [...life.unheard, ...life.inputs]) if (isFrame(one)) this.#addFrame(one);
       recorded += life.inputs.length;
       lastInputAt = Math.max(lastInputAt, life.inputs.at(-1)?.at ?? 0);
     }
     this.#recorded = recorded;
     this.lastInputAt = lastInputAt;
+  }
+
+  #addFrame(frame: RecordedInput | UnheardInput): void {
+    const { source, occurrence } = frame;
+    if (occurrence === 0 || !('at' in frame)) this.#frames.set(source, frame);
+    else this.#duplicates.set(source, [...(this.#duplicates.get(source) ?? []), frame.at]);
   }
 
   /** How much was replayed, given the total number of inputs. */
@@ -187,7 +202,10 @@ export class Playback {
     if (known === 'lost') return to.up ? undefined : known;
     if ('until' in known) return to.up ? { at: Math.max(now, known.until) + 1, isHeard: false } : 'lost';
     const { at, altered } = known;
-    return at > now ? { at, isHeard: true, ...(altered === undefined ? {} : { altered }) } : undefined;
+    const duplicatesAt = this.#duplicates.get(known.source);
+    return at > now
+      ? { at, isHeard: true, ...(duplicatesAt && { duplicatesAt }), ...(altered === undefined ? {} : { altered }) }
+      : undefined;
   }
 
   /** Takes the recorded stamp of an input that is there now; undefined where none was recorded for this moment. */

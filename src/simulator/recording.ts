@@ -4,7 +4,7 @@
  *
  * Inputs are known by what causes them: a frame by its identity, a timer by id and generation, the answer of a save or
  * a task by its names and how often this incarnation had asked for it. What no actor asks for (links, refusals) is kept
- * as it was. Everything is plain data.
+ * as it was. Everything is plain data. `orrery check` records its paths in the same form.
  */
 import { frameIdentityText } from '../host/frames.ts';
 import { decode } from '../kernel/codec.ts';
@@ -40,6 +40,7 @@ export interface RecordedInput {
   readonly stamp: Stamp;
   /** What causes it, without its occurrence. */
   readonly source: string;
+  /** Above 0 for a frame, it marks the arrival of a duplicate. */
   readonly occurrence: number;
   /** The host event, if no request of the actor caused the input. */
   readonly told?: InputEvent;
@@ -69,8 +70,10 @@ export function decodeRecording(bytes: Uint8Array): Recording | undefined {
 
 const framePrefix = 'frame ';
 
+/** The source of a frame whose identity is given as text. */
+export const sourceOfIdentity = (identity: string): string => `${framePrefix}${identity}`;
 export const sourceOfFrame = (frame: Parameters<typeof frameIdentityText>[0]): string =>
-  `${framePrefix}${frameIdentityText(frame)}`;
+  sourceOfIdentity(frameIdentityText(frame));
 export const isFrame = ({ source }: { readonly source: string }): boolean => source.startsWith(framePrefix);
 export const sourceOfTimer = (id: string, generation: number): string => `timer ${id} ${generation}`;
 export const sourceOfSave = (key: string, ticket: string): string => `save ${key} ${ticket}`;

@@ -10,10 +10,15 @@ import { pathLines } from './check-text.ts';
 
 export interface CheckFiles {
   /** Names relative to the folder, with their contents. */
-  readonly files: ReadonlyMap<string, string>;
+  readonly files: ReadonlyMap<string, string | Uint8Array>;
   /** Notes about the files for the user, one sentence each. */
   readonly notes: readonly string[];
 }
+
+/** The files of a counterexample's scenario, with what its user should know, or why there are none. */
+export type ScenarioFiles =
+  | { readonly files: CheckFiles['files']; readonly note?: string }
+  | { readonly refused: string };
 
 /** A path that violates a property, and the folder for its files. */
 export interface Counterexample {
@@ -37,9 +42,9 @@ export function scenarioOfModel(
 export async function filesOfCheck(
   summary: CheckSummary,
   folder: string,
-  scenarioOf: (counterexample: Counterexample) => Promise<ScenarioText | undefined>,
+  scenarioOf: (counterexample: Counterexample) => Promise<ScenarioFiles | undefined>,
 ): Promise<CheckFiles> {
-  const files = new Map([['check.json', `${JSON.stringify(summary, undefined, 2)}\n`]]);
+  const files = new Map<string, string | Uint8Array>([['check.json', `${JSON.stringify(summary, undefined, 2)}\n`]]);
   const notes: string[] = [];
   // A model that threw may throw again when the path is reconstructed; the summary has what is known.
   if (summary.check === 'crash') return { files, notes };
@@ -57,6 +62,7 @@ export async function filesOfCheck(
     }
     for (const [name, text] of scenario.files) files.set(`${place}/${name}`, text);
     notes.push(`How "${property}" fails, as a scenario: npx orrery run ${join(folder, place, 'scenario.yaml')}`);
+    if (scenario.note !== undefined) notes.push(scenario.note);
   }
   return { files, notes };
 }

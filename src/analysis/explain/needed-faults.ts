@@ -66,8 +66,7 @@ export async function needsOf(request: NeedsRequest, failure: Failure, suspects:
     ...scenario.faults.map((fault) => [fault.id, withWholeRoles(faultWords(fault), scenario)] as const),
     ...scenario.wrap.map((wrap) => [wrap.id, wrapWords(wrap)] as const),
   ]);
-  const refusal =
-    scenario.recording === undefined ? refusalOfVariants(files) : 'a re-created live run follows its recording';
+  const refusal = scenario.recording === undefined ? refusalOfVariants(files) : 'the run follows a recording';
   const rerun: Rerun =
     reruns === undefined || refusal !== undefined ? () => Promise.resolve(null) : rerunOf(request, reruns, failure);
   const ids = [...new Set([...suspects, ...words.keys()])].filter((id) => words.has(id));

@@ -39,6 +39,8 @@ export interface NodeStep {
 
 export interface ArmedTimer {
   readonly id: string;
+  /** The type of the event that its firing gives. */
+  readonly event: string;
   readonly delayUs: Micros;
   /** Whether its delay may depend on a value that stood for others. */
   readonly isDrawn: boolean;
@@ -187,7 +189,14 @@ export class NodeSteps {
     const after = afterCommands(vault === undefined ? kept : { ...kept, vault }, snapshot, commands);
     const armed = commands.flatMap((command) =>
       command.type === 'arm'
-        ? [{ id: command.id, delayUs: command.delayUs, isDrawn: jittered?.has(command.id) ?? stoodFor }]
+        ? [
+            {
+              id: command.id,
+              event: command.event,
+              delayUs: command.delayUs,
+              isDrawn: jittered?.has(command.id) ?? stoodFor,
+            },
+          ]
         : [],
     );
     return {

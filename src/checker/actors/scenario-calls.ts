@@ -28,8 +28,12 @@ export function callWordsOf(
   const duration = (us: Micros): string => writeQuantity(us, dimensions.duration);
   const operate = steps.flatMap(({ index, move }) => {
     if (move?.asked === undefined) return [];
-    // No client gives up before the path has ended.
-    const [at, timeout] = [duration(times[index]!), duration(times.at(-1)! + stepGapUs)];
+    // A client gives up where the path says so, and otherwise not before the path has ended.
+    const timedOut = steps.find(
+      (step) => step.index > index && step.move?.kind === 'call' && step.move.about === move.about,
+    );
+    const timeoutUs = timedOut === undefined ? times.at(-1)! + stepGapUs : times[timedOut.index]! - times[index]!;
+    const [at, timeout] = [duration(times[index]!), duration(timeoutUs)];
     const { name, input } = move.asked;
     return [{ id: move.about, at, node: system.nodes[move.node]!.id, name, input: writtenInput(input), timeout }];
   });

@@ -39,11 +39,16 @@ export interface PathStep {
 const latencyUs: Micros = 1_000;
 
 /** A frame of the path: which it is, when it was sent and when it arrives. */
-interface NamedFrame {
+export interface NamedFrame {
   readonly frame: number;
   readonly identity: string;
   readonly sentAt: number;
-  arrivesAt: number | undefined;
+  /** The steps in which it arrives: several if it is duplicated. */
+  readonly arrivals: number[];
+  /** Whether it is lost: by itself, or with its stream. */
+  isLost: boolean;
+  /** Whether a step of the path loses this very frame. */
+  isStruck: boolean;
 }
 
 /** A path of a system's model. */
@@ -150,21 +155,42 @@ export function refuseUnrepeatable(system: ActorSystem, { choices }: NodeStep, m
 }
 
 /** The frames of a path under the names that a run gives them, in the order of sending. */
-function namedFrames(system: ActorSystem, steps: readonly PathStep[]): NamedFrame[] {
+export function namedFrames(system: ActorSystem, steps: readonly PathStep[]): NamedFrame[] {
   const counter = new OccurrenceCounter();
   const named: NamedFrame[] = [];
+  let inFlight: NamedFrame[] = [];
+
   for (const { index, move, step } of steps) {
-    const arrived =
-      move === undefined || move.frame < 0
-        ? undefined
-        : named.find(({ frame, arrivesAt }) => frame === move.frame && arrivesAt === undefined);
-    // A frame that is lost never arrives.
-    if (arrived !== undefined) arrived.arrivesAt = move!.kind === 'lose' ? Number.POSITIVE_INFINITY : index;
+    if (move !== undefined) inFlight = applyMove(system, inFlight, move, index);
     for (const { frame } of step.sends) {
-      named.push({ frame, identity: identityOf(system, frame, counter), sentAt: index, arrivesAt: undefined });
+      const identity = identityOf(system, frame, counter);
+      const sent = { frame, identity, sentAt: index, arrivals: [], isLost: false, isStruck: false };
+      named.push(sent);
+      inFlight.push(sent);
     }
   }
   return named;
+}
+
+/** Notes what the move of step `index` does to the frames in flight, and returns those that remain. */
+function applyMove(
+  { frames }: ActorSystem,
+  inFlight: readonly NamedFrame[],
+  move: NodeMove,
+  index: number,
+): NamedFrame[] {
+  const moved = inFlight.find(({ frame }) => frame === move.frame);
+  if (moved !== undefined && move.kind === 'lose') moved.isStruck = true;
+  else moved?.arrivals.push(index);
+
+  // A crash breaks all streams to its node, and a loss on a stream breaks those from one sender.
+  const isBroken = (sender: number): boolean =>
+    move.kind === 'crash' || (move.kind === 'lose' && frames.isOnStream(move.frame) && sender === move.from);
+  for (const one of inFlight) {
+    const { from, to } = frames.frameOf(one.frame);
+    one.isLost = one.isStruck || (to === move.node && frames.isOnStream(one.frame) && isBroken(from));
+  }
+  return inFlight.filter((one) => !one.isLost && (one !== moved || move.kind === 'duplicate'));
 }
 
 function identityOf({ frames, system }: ActorSystem, number: number, counter: OccurrenceCounter): string {
@@ -180,10 +206,10 @@ function identityOf({ frames, system }: ActorSystem, number: number, counter: Oc
 /** A stream of a checked scenario drops no single frame: it breaks, or the frame arrives after the path. */
 function faultsOfFrames({ frames }: ActorSystem, named: readonly NamedFrame[], times: readonly Micros[]): Value[] {
   const afterPathUs = Math.max(0, ...times) + stepGapUs;
-  return named.map(({ frame, identity, sentAt, arrivesAt }, index) => {
+  return named.map(({ frame, identity, sentAt, arrivals: [arrivesAt], isStruck }, index) => {
     const id = `frame-${index + 1}`;
     const isOnStream = frames.isOnStream(frame);
-    const isLost = arrivesAt === Number.POSITIVE_INFINITY || (arrivesAt === undefined && !isOnStream);
+    const isLost = arrivesAt === undefined && (isStruck || !isOnStream);
     if (isLost) return { id, frame: { identity, verdict: isOnStream ? 'break' : 'drop' } };
     const sentUs = sentAt < 0 ? 0 : times[sentAt]!;
     const arrivalUs = arrivesAt === undefined ? afterPathUs : times[arrivesAt]!;
@@ -214,7 +240,8 @@ function seedOfCrashes(system: ActorSystem, steps: readonly PathStep[]): number 
   throw new CheckRefused(`${id} crashes with ${saves} unanswered saves, and a run draws which of them its disk keeps`);
 }
 
-function faultsOfCrashes(system: ActorSystem, steps: readonly PathStep[], times: readonly Micros[]): Value[] {
+/** A `powerOff` for each crash of a path, with its restart. */
+export function faultsOfCrashes(system: ActorSystem, steps: readonly PathStep[], times: readonly Micros[]): Value[] {
   const crashes = steps.filter(({ move }) => move?.kind === 'crash');
   return crashes.map(({ index, node }, number) => {
     const { id } = system.system.nodes[node]!;

@@ -39,6 +39,7 @@ const checkResults: ResultsKind = {
     [/^check\.json$/u, jsonKind('summary', 'model', 'order', 'unique')],
     [/^counterexamples\/[^/]+\/path\.txt$/u, { name: 'path', head: /^How "/u }],
     [/^counterexamples\/[^/]+\/scenario\.yaml$/u, { name: 'scenario', head: /^/u }], // A model chooses the text.
+    [/^counterexamples\/[^/]+\/recording$/u, { name: 'recording', head: /^/u }],
   ],
 };
 
@@ -76,6 +77,8 @@ export async function checkModel(named: string, flags: CheckFlags, surroundings:
     writeFolder(flags.out, files, checkResults, terminal.words);
     for (const note of notes) terminal.words(note);
     if (flags.quiet !== true) terminal.words(`The results are in ${flags.out}.`);
+  } else if (loaded.kind === 'opened' && summary.check === 'fail' && flags.quiet !== true) {
+    terminal.words('With --out DIR, the counterexample is written as a scenario for `orrery run` and `orrery why`.');
   }
   return endCheck(summary, flags, terminal);
 }

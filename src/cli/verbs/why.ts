@@ -204,7 +204,7 @@ export async function findCertainty(
 ): Promise<Inevitability | 'interrupted'> {
   if (scenario.recording !== undefined) {
     throw new CommandRefused(
-      '--inevitable reseeds the run, but a re-created live run must use its recorded random numbers',
+      '--inevitable reseeds the run, but a run that follows a recording must use its random numbers',
     );
   }
   const refusal = refusalOfVariants(files);

@@ -20,7 +20,7 @@ import { replaceFolder } from '../../platform/whole-file.ts';
 import { chartKind, pageKind, tableKind } from '../file-kinds.ts';
 
 /** File names relative to the folder, with their contents. */
-export type Files = ReadonlyMap<string, string>;
+export type Files<Content = string> = ReadonlyMap<string, Content>;
 
 /** The kind of results in a folder. Names are relative to it, with `/` as separator. */
 export interface ResultsKind {
@@ -46,7 +46,7 @@ export const studyResults: ResultsKind = {
 };
 
 /** Whether anything below `root` is neither a result of this kind, nor about to be written again as it is. */
-function hasForeignContent(root: string, kind: ResultsKind, files: Files, prefix = ''): boolean {
+function hasForeignContent(root: string, kind: ResultsKind, files: Files<string | Uint8Array>, prefix = ''): boolean {
   return readdirSync(join(root, prefix), { withFileTypes: true }).some((entry) => {
     const name = `${prefix}${entry.name}`;
     if (entry.isDirectory()) {
@@ -72,7 +72,12 @@ export function refuseForeignFolder(path: string, kind: ResultsKind = studyResul
 }
 
 /** Writes a folder completely, or not at all. Throws `FolderRefused`. */
-export function writeFolder(path: string, files: Files, kind: ResultsKind = studyResults, onKept?: OnKept): void {
+export function writeFolder(
+  path: string,
+  files: Files<string | Uint8Array>,
+  kind: ResultsKind = studyResults,
+  onKept?: OnKept,
+): void {
   refuseForeignFolder(path, kind);
   const keepForeign = (): void => {
     if (existsSync(path) && hasForeignContent(path, kind, files)) keepFolder(path, onKept);

@@ -2,23 +2,27 @@
  * Turns the counterexample of a checked scenario into a scenario that fails under `orrery run`.
  *
  * Faults put each frame, crash and call of the path at its time. A run times its own timers and draws its own numbers,
- * so several paces and seeds are tried, and only a scenario that was seen to fail is given.
+ * so several paces and seeds are tried. If none fails, the run follows a recording of the path. That is exact, but
+ * cannot be read or edited. Only a scenario that was seen to fail is given.
  */
 import { modelOfSystem, stepErrorProperty, type ActorSystem } from '../../../checker/actors/actor-model.ts';
 import { timesAtPace, timesOfPath, type PathTimes } from '../../../checker/actors/path-clocks.ts';
 import { CheckRefused } from '../../../checker/actors/refused.ts';
-import { stepsOf, textOf, wordsOfSteps, type PathStep } from '../../../checker/actors/scenario.ts';
-import type { ScenarioText } from '../../../checker/model.ts';
+import { faultsOfCrashes, stepsOf, textOf, wordsOfSteps, type PathStep } from '../../../checker/actors/scenario.ts';
 import { followPath, pathNumbers } from '../../../checker/path.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { shellWord } from '../../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../../kernel/units.ts';
+import { runFiles } from '../../../run/folder/place.ts';
 import { trialEnd, TrialRunner } from '../../../run/trial.ts';
 import { loadScenario, withRolesSeenFrom } from '../../../scenario/load.ts';
 import { dataFolderKey, youngerKey } from '../../../scenario/registry.ts';
+import type { Witness } from '../../../simulator/recorder.ts';
+import { recordingName } from '../../../simulator/recording.ts';
 import type { CheckSummary } from '../check-summary.ts';
-import type { Counterexample } from '../counterexample-files.ts';
+import type { Counterexample, ScenarioFiles } from '../counterexample-files.ts';
 import { budgetsOf, systemOf, type OpenScenario } from './open-scenario.ts';
+import { hasInput, recordPath } from './path-recording.ts';
 
 const paces = [
   { gapUs: 10_000, saveUs: 100 },
@@ -26,54 +30,129 @@ const paces = [
   { gapUs: 2_000, saveUs: 100 },
   { gapUs: 10_000, saveUs: 1_000_000 },
 ];
-const seedsMax = 16;
+const triedSeeds = Array.from({ length: 16 }, (_, place) => place + 1);
 /** The run goes on so long after the last step, so that a retry can replace a frame which met a closed connection. */
 const afterPathUs = 3_000_000;
 
+const recordingNote =
+  'No schedule of faults gave the order of the path. So the run takes the times of timers, saves and messages, and ' +
+  `its random numbers, from the file "${runFiles.recording}" beside the scenario.`;
+
+/** A counterexample with its steps, and what runs its scenarios. */
+interface FailingPath extends Counterexample {
+  readonly open: OpenScenario;
+  readonly system: ActorSystem;
+  readonly steps: readonly PathStep[];
+  readonly runner: TrialRunner;
+}
+
+/** One scenario to try, with each of its seeds. */
+interface Attempt {
+  readonly words: ValueMap;
+  readonly seeds: readonly number[];
+  readonly files: OpenScenario['files'];
+  readonly witness?: Witness;
+}
+
+type Outcome =
+  | { readonly kind: 'reproduced'; readonly text: string }
+  | { readonly kind: 'invalid'; readonly problem: string }
+  | { readonly kind: 'unreproduced' };
+
+/** The files of a scenario that was seen to fail as the counterexample does, or why there is none. */
 export async function failingScenario(
   open: OpenScenario,
   { parameters }: CheckSummary,
-  { property, numbers, folder }: Counterexample,
-): Promise<ScenarioText> {
-  const {
-    request: { file, sets, systems },
-    files,
-  } = open;
+  counterexample: Counterexample,
+): Promise<ScenarioFiles> {
   const system = systemOf(open, { ...budgetsOf(open, false), ...parameters });
-  const path = followPath({ ...modelOfSystem(system), name: file, about: '' }, pathNumbers(numbers)!);
-  if ('refused' in path) return path;
-  const steps = stepsOf(system, path);
-  const runner = new TrialRunner();
-  for (const timing of timingsOf(system, steps, path.steps.length)) {
-    const words = {
-      ...keptWords(open),
-      name: `${open.loaded.scenario.name}-counterexample`,
-      about: `A path on which "${property}" does not hold, found by orrery check.`,
-      ...wordsOfSteps(system, steps, timing, file),
-      limits: { virtualTime: writeQuantity(Math.max(0, ...timing.times) + afterPathUs, dimensions.duration) },
-    };
-    const loaded = await loadScenario({ file, text: textOf(words), overrides: [], systems });
-    if (loaded.kind === 'refused') continue;
-    const { scenario, registry } = loaded;
-    for (let seed = 1; seed <= seedsMax; seed += 1) {
-      const { verdict, findings } = trialEnd(await runner.execute({ ...scenario, seed }, { registry, files }));
-      const isViolated = findings.some((finding) => finding.class === 'fail' && finding.property === property);
-      if (property === stepErrorProperty ? verdict !== 'crash' : !isViolated) continue;
-      const { roles, dataFolder } = withRolesSeenFrom(scenario, file, folder, files);
-      const moved = {
-        ...words,
-        seed,
-        roles,
-        ...(dataFolder !== undefined && { [dataFolderKey(registry)]: dataFolder }),
-      };
-      return { files: new Map([['scenario.yaml', textOf(moved)]]) };
-    }
+  const model = { ...modelOfSystem(system), name: open.request.file, about: '' };
+  const followed = followPath(model, pathNumbers(counterexample.numbers)!);
+  if ('refused' in followed) return followed;
+
+  const path = { ...counterexample, open, system, steps: stepsOf(system, followed), runner: new TrialRunner() };
+  for (const timing of timingsOf(system, path.steps, followed.steps.length)) {
+    const outcome = await tryScenario(path, { words: writeWords(path, timing), seeds: triedSeeds, files: open.files });
+    if (outcome.kind === 'reproduced') return { files: new Map([['scenario.yaml', outcome.text]]) };
   }
-  return {
-    refused:
-      'no run that was tried keeps its order, because a run has punctual timers and draws its own numbers. ' +
-      `Look for one with: npx orrery hunt ${[file, ...sets.flatMap((set) => ['--set', set])].map(shellWord).join(' ')} --search guided`,
+  return tryRecording(path);
+}
+
+async function tryRecording(path: FailingPath): Promise<ScenarioFiles> {
+  const { open, system, steps } = path;
+  const { recording, times } = recordPath(system, steps);
+  const bytes = encode(recording as unknown as Value);
+  const words = {
+    ...writeWords(path, { times, saveUs: paces[0]!.saveUs }),
+    faults: faultsOfCrashes(system, steps, times),
+    recording: `./${runFiles.recording}`,
   };
+
+  const inputTimes = new Set<number>();
+  const witness: Witness = {
+    input: (_, at) => void inputTimes.add(at),
+    command() {},
+    observed() {},
+    fate() {},
+    hit() {},
+  };
+  const files = new Map([...open.files, [recordingName, bytes]]);
+  const outcome = await tryScenario(path, { words, seeds: [open.loaded.scenario.seed], files, witness });
+  if (outcome.kind === 'invalid') return { refused: `no scenario can state it: ${outcome.problem}` };
+  if (outcome.kind === 'reproduced') {
+    const written = new Map<string, string | Uint8Array>([
+      ['scenario.yaml', outcome.text],
+      [runFiles.recording, bytes],
+    ]);
+    return { files: written, note: recordingNote };
+  }
+
+  const missed = steps.find((step) => step.index >= 0 && hasInput(step) && !inputTimes.has(times[step.index]!));
+  return { refused: explainMiss(path, missed) };
+}
+
+/** `missed` is the first step that the run of the recording did not take. */
+function explainMiss({ open, system }: FailingPath, missed: PathStep | undefined): string {
+  const { file, sets } = open.request;
+  const scenario = [file, ...sets.flatMap((set) => ['--set', set])].map(shellWord).join(' ');
+  const seen =
+    missed === undefined
+      ? 'a run took all its steps, and did not fail in this way'
+      : `a run did not take its step ${missed.index + 1}, at ${system.system.nodes[missed.node]!.id}`;
+
+  return (
+    `${seen}. In a run, steps take time, vaults are real, and random numbers only come near those of the path. ` +
+    `Look for a failing run with: npx orrery hunt ${scenario} --search guided`
+  );
+}
+
+function writeWords({ open, system, steps, property }: FailingPath, timing: PathTimes): ValueMap {
+  return {
+    ...keptWords(open),
+    name: `${open.loaded.scenario.name}-counterexample`,
+    about: `A path on which "${property}" does not hold, found by orrery check.`,
+    ...wordsOfSteps(system, steps, timing, open.request.file),
+    limits: { virtualTime: writeQuantity(Math.max(0, ...timing.times) + afterPathUs, dimensions.duration) },
+  };
+}
+
+async function tryScenario(path: FailingPath, { words, seeds, ...ports }: Attempt): Promise<Outcome> {
+  const { open, runner, property, folder } = path;
+  const { file, systems } = open.request;
+  const loaded = await loadScenario({ file, text: textOf(words), overrides: [], systems });
+  if (loaded.kind === 'refused') return { kind: 'invalid', problem: loaded.problems[0]!.message };
+
+  const { scenario, registry } = loaded;
+  for (const seed of seeds) {
+    const { verdict, findings } = trialEnd(await runner.execute({ ...scenario, seed }, { registry, ...ports }));
+    const isViolated = findings.some((finding) => finding.class === 'fail' && finding.property === property);
+    if (property === stepErrorProperty ? verdict !== 'crash' : !isViolated) continue;
+
+    const { roles, dataFolder } = withRolesSeenFrom(scenario, file, folder, open.files);
+    const moved = { ...words, seed, roles, ...(dataFolder !== undefined && { [dataFolderKey(registry)]: dataFolder }) };
+    return { kind: 'reproduced', text: textOf(moved) };
+  }
+  return { kind: 'unreproduced' };
 }
 
 /** The keys that say what the nodes are and how they are judged. */
