@@ -1,3 +1,4 @@
+import { editDistance } from '../kernel/misspelt.ts';
 /**
  * Guards a user's model: checks its parts once, and the answer of every call.
  *
@@ -5,8 +6,7 @@
  * are found by the explorers, which take a state's fingerprint again when they leave it. A function that only
  * reorders arrays is accepted: from then on every call is compared, and the order is put back.
  */
-import { editDistance } from '../kernel/misspelt.ts';
-import { checkKind } from '../kernel/properties.ts';
+import { checkKind, forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
 import {
   aBoolean,
   aNumber,
@@ -236,11 +236,17 @@ function condition<State>(
 
 function checkedProperty<State>(property: ModelProperty<State>, watch: Watch<State>): ModelProperty<State> {
   const { name, kind, because, awaits } = property;
-  const holds = property.holds.bind(property);
   const of = `of the property "${name}"`;
+  const what = `\`holds\` ${of}`;
+  const holds = (state: State): boolean => {
+    forgetStrayViolation();
+    const answer = property.holds(state);
+    if (answer === true) refuseStrayViolation(what, 'return false');
+    return answer;
+  };
   return {
     ...property,
-    holds: kind === 'always' ? watch(`\`holds\` ${of}`, holds, aBoolean) : condition(`\`holds\` ${of}`, holds, watch),
+    holds: kind === 'always' ? watch(what, holds, aBoolean) : condition(what, holds, watch),
     ...(because && { because: watch(`\`because\` ${of}`, because.bind(property), aString) }),
     ...(awaits && { awaits: watch(`\`awaits\` ${of}`, awaits.bind(property)) }),
   };

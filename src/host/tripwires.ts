@@ -1,3 +1,4 @@
+import { InvariantViolation } from '../kernel/assert.ts';
 /**
  * Tripwires: while a step runs, ambient time, randomness and facts about the machine are forbidden.
  *
@@ -6,7 +7,7 @@
  * role, the event and the API. Between steps they work normally. Tripwires see calls but not operators:
  * `2 ** 0.5` and `await` pass, which tidy and `--pure` look for.
  */
-import { InvariantViolation } from '../kernel/assert.ts';
+import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
 import { ambientWires, placeAdvice, timeAdvice, type Wire } from './ambient.ts';
 
 /** The node being stepped. */
@@ -176,10 +177,12 @@ export function guarded<T>(who: StepSubject, step: () => T): T {
 export function armTripwires(who: StepSubject): void {
   subject = who;
   tripped = undefined;
+  forgetStrayViolation();
 }
 
 /** Throws the trip of the step that has ended, if there was one. */
 export function disarmTripwires(): void {
   subject = undefined;
   if (tripped !== undefined) throw tripped;
+  refuseStrayViolation('a step', 'throw an error, or make an observation for a property to judge');
 }

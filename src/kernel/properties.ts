@@ -211,6 +211,8 @@ export function factOf(observation: Observation, words: string): Fact {
 let isObserving = false;
 /** The violations that this code has made, and whose `holds` no code has read. */
 let unreadViolations: Set<Outcome> | undefined;
+/** The first violation that other code has made since `forgetStrayViolation`, unless its `holds` was read. */
+let strayViolation: Outcome | undefined;
 
 /**
  * A violated `always`, with the facts that conflict. Return it: a property that makes one and drops it is wrong.
@@ -233,13 +235,28 @@ export function violated(because: string, ...facts: readonly Fact[]): Outcome {
     // A property that wraps another may look at its violation, and excuse it on purpose.
     get holds() {
       unread?.delete(violation);
+      if (strayViolation === violation) strayViolation = undefined;
       return false;
     },
     because,
     facts,
   };
   unread?.add(violation);
+  if (!isObserving) strayViolation ??= violation;
   return violation;
+}
+
+/** Call this before a user's function that is no property, and `refuseStrayViolation` after it. */
+export function forgetStrayViolation(): void {
+  strayViolation = undefined;
+}
+
+/** Throws `UserMistake` if the function `what` has called `violated`, whose result nothing would judge. */
+export function refuseStrayViolation(what: string, remedy: string): void {
+  if (strayViolation === undefined) return;
+  const { because } = strayViolation;
+  strayViolation = undefined;
+  throw new UserMistake(`${what} called violated(${valueWords(because)}), which has no effect there: ${remedy}`);
 }
 
 /** A property that threw, or gave no outcome: a mistake in its code. `cause` is what it threw. */

@@ -60,7 +60,8 @@ export class CallOutcomeCounter {
     } else if (isKind(observation, endedKind)) {
       const call = this.#calls.get(observation.data.call);
       if (call === undefined) return;
-      call.endedAtUs = at;
+      // A live run reports the calls that a kill ends a moment earlier than the kill, but they are not before it.
+      if (observation.data.reason !== 'nodeStopped') call.endedAtUs = at;
       call.outcome = observation.data.outcome === 'unknown' ? 'open' : observation.data.outcome;
     }
   }

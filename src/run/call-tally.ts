@@ -3,6 +3,7 @@ import {
   clientOf,
   clientsOf,
   endedKind,
+  expectsAnswer,
   isFinalCall,
   lineOf,
   type CallEnd,
@@ -116,8 +117,7 @@ export class CallTally {
 
   /** The expectations of the calls that have yet to be answered. */
   listPending(): string[] {
-    const needsAnswer = ({ expect }: WrittenCall): boolean =>
-      expect === 'answered' || (typeof expect === 'object' && 'result' in expect);
+    const needsAnswer = (call: WrittenCall): boolean => call.expect !== undefined && expectsAnswer(call);
     const pending = [...this.#written.values()].filter((call) => needsAnswer(call) && !this.#endedLines.has(call.id));
     return pending.map(({ id }) => expectationOfCall(id));
   }

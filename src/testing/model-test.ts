@@ -1,3 +1,4 @@
+import type * as FastCheck from 'fast-check';
 /**
  * Tests an actor against a simple model of it: both take the same steps and must agree after each
  * (model-based testing; Claessen & Hughes, "Testing monadic code with QuickCheck", 2002).
@@ -5,7 +6,7 @@
  * fast-check draws and shrinks the sequence. A failure reports the shortest sequence found, its inputs as
  * lines to paste, and the parameters that repeat the draw.
  */
-import type * as FastCheck from 'fast-check';
+import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
 import { anObject, callUser, checkedAnswer, warnOnce } from '../kernel/user-calls.ts';
 import type { ActorHarness } from './actor-harness.ts';
 import { fc } from './fast-check.ts';
@@ -37,6 +38,7 @@ export interface ModelTestOptions<Model extends object> {
 
 function checkAgreement(answer: unknown): void {
   if (checkedAnswer('`agree`', answer) === false) throw new Error('`agree` returned false');
+  refuseStrayViolation('`agree`', 'throw an error, or return false');
 }
 
 class StepCommand<Model extends object> implements FastCheck.Command<Model, ActorHarness> {
@@ -59,7 +61,9 @@ class StepCommand<Model extends object> implements FastCheck.Command<Model, Acto
   }
 
   run(model: Model, actor: ActorHarness): void {
-    checkedAnswer(`\`take\` of the step "${this.#step.words}"`, this.#step.take(model, actor));
+    const what = `\`take\` of the step "${this.#step.words}"`;
+    checkedAnswer(what, this.#step.take(model, actor));
+    refuseStrayViolation(what, 'throw an error');
     checkAgreement(this.#agree?.(model, actor));
   }
 
@@ -142,6 +146,7 @@ function runOf<Model extends object>(
     fc.modelRun(() => {
       real = callUser('`actor`', actor, anObject);
       const first = { model: callUser('`model`', model, anObject), real };
+      forgetStrayViolation();
       checkAgreement(agree?.(first.model, first.real));
       return first;
     }, sequence);

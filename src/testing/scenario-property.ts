@@ -16,6 +16,7 @@ import {
 } from '../analysis/results/evidence.ts';
 import type { VerdictClass } from '../judge/verdict.ts';
 import { counted } from '../kernel/plain-words.ts';
+import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
 import { fc } from './fast-check.ts';
 import { faultsOf, type FaultChoice, type FaultInWords } from './fault-arbitrary.ts';
 import { keepDefaults, keepFailure } from './kept-failure.ts';
@@ -204,7 +205,9 @@ async function runCase(options: ScenarioPropertyOptions, drawn: ScenarioCase): P
     );
   }
   try {
+    forgetStrayViolation();
     const answer: unknown = await require?.(run);
+    refuseStrayViolation('`require`', 'throw an error, or return false');
     if (answer === false) throw new Error('`require` returned false');
     return run;
   } catch (error) {

@@ -194,3 +194,23 @@ it('a ledger of an earlier version is converted: its runs stay, without what was
     expect(ledger.record(entry)).toMatchObject({ attempts: 2, faultHits: { massacre: 2 } });
   });
 });
+
+/** The column `evidence` as version 4 writes it. */
+const storedEvidence = `{
+  "expectations": [{"kind":"always","name":"linearizable","isRequired":true,"runs":1,"excusedRuns":0,"because":""}],
+  "shortfalls": [{"name":"the call late is made","runs":1,"because":"it was never made"}],
+  "completeRuns": 1, "faultedRuns": 1, "livenessRuns": 0, "unrecoveredRuns": 1,
+  "operations": {"get": {
+    "before": {"answered":2,"declined":0,"open":0},
+    "during": {"answered":0,"declined":1,"open":0},
+    "after": {"answered":0,"declined":0,"open":3}
+  }}
+}`;
+
+it('the evidence of version 4 is read, and comes back from a ledger', async () => {
+  const stored = entryOfRow({ ...rowOfEntry(entry), evidence: storedEvidence });
+  await withLedger(join(temporaryFolder(), 'ledger.sqlite'), (ledger) => {
+    ledger.record(stored);
+    expect(ledger.find(entry)?.evidence).toEqual(JSON.parse(storedEvidence));
+  });
+});

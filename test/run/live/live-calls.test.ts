@@ -25,6 +25,9 @@ expect: [{ always: linearizable }]`;
   const ends = callsOf(ended.run).filter(({ outcome }) => outcome !== undefined);
   expect(ends).toHaveLength(80);
   expect(ends).toContainEqual(expect.objectContaining({ call: 'c1-5', outcome: 'unknown' }));
+  const counts = Object.values(ended.verdict.operations!);
+  expect(counts.some(({ before }) => before.answered > 0) && counts.some(({ during }) => during.open > 0)).toBe(true);
+  expect(counts.flatMap(({ before, after }) => [before.open, after.open])).toEqual([0, 0, 0, 0]);
   await expectRecreated(ended);
 });
 

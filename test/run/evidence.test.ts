@@ -1,0 +1,62 @@
+/** What a run says about its calls and about the expectations that it could not judge. */
+import type { ScenarioRun } from 'orrery/testing';
+import { expect, test } from 'vitest';
+import { summaryLines } from '../../src/cli/run-summary.ts';
+import { expectationResults } from '../../src/run/expectation-results.ts';
+import { parseVerdictFile } from '../../src/run/folder/verdict-file.ts';
+import { verdictFileOf } from '../../src/run/verdict-of.ts';
+import type { RunFlags } from '../../src/terminal/surroundings.ts';
+import { crash, runRegisters } from '../faults/calls/flawed-register.ts';
+
+const node = { id: 'register-01' };
+const reads = ['1s', '2200ms', '4s'].map((at) => ({ at, node, name: 'get', input: { key: 'a' }, timeout: '100ms' }));
+
+function summarize({ scenario, registry, execution }: ScenarioRun): string {
+  const verdict = verdictFileOf(scenario, execution, { id: '-', replayLine: '' });
+  expect(parseVerdictFile(JSON.stringify(verdict))).toEqual({ verdict });
+  const expectations = expectationResults(scenario, registry, execution);
+  const result = { verdict, expectations, report: null, folder: null, calls: execution.calls! };
+  return summaryLines(result, '', {} as RunFlags)
+    .map(({ text }) => text)
+    .join('\n');
+}
+
+test.for([
+  [{ kill: node, restart: '500ms' }, 'during: 1 declined; after: 1 answered'],
+  [{ pause: node, for: '500ms' }, 'during: 1 open; after: 1 answered'],
+  [{ partition: [node, 'rest'], for: '500ms' }, 'during: 1 answered; after: 1 answered'],
+  [{ partition: [node, 'rest'] }, 'during: 2 answered; after: no call'],
+  [{ kill: node }, 'during: no call; after: 2 declined\n  No call of get succeeded after the faults.'],
+] as const)('calls are counted before, during and after %j', async ([fault, counts]) => {
+  const run = await runRegisters({
+    operate: reads,
+    faults: [{ id: 'one', at: '2s', ...fault }],
+    limits: { virtualTime: '5s' },
+  });
+  expect(summarize(run)).toContain(`get  before faults: 1 answered; ${counts}`);
+});
+
+test('calls after `heal` are after a fault that would have lasted', async () => {
+  const run = await runRegisters({ operate: reads, faults: [{ ...crash, restart: '30m' }], finally: { heal: '3s' } });
+  // The read at 4 s, and a final read at each node.
+  expect(run.operations['get']).toMatchObject({ during: { declined: 1, answered: 0 }, after: { answered: 3 } });
+});
+
+const unwritable = { nodes: { register: 1 }, register: { flaw: 'full', isInborn: true }, workload: { calls: 20 } };
+
+test('a run without a model tells of an operation that never succeeded', async () => {
+  expect(summarize(await runRegisters(unwritable))).toMatch(/PASS.*No call of put succeeded\./su);
+});
+
+test.for([{ expect: [{ always: 'linearizable' }] }, { linearizable: 'key-value' }])(
+  'under %j, a workload without a write is vacuous, and written calls pass with a remark',
+  async (asked) => {
+    const remark = /- \w+: linearizable \(no call that changes the state succeeded/u;
+    const drawn = await runRegisters({ ...unwritable, ...asked });
+    const written = await runRegisters({ operate: reads, ...asked });
+    const sound = await runRegisters({ ...unwritable, register: {}, ...asked });
+
+    expect([drawn.verdict, written.verdict, sound.verdict]).toEqual(['vacuous', 'pass', 'pass']);
+    expect([drawn, written, sound].map((run) => remark.test(summarize(run)))).toEqual([true, true, false]);
+  },
+);

@@ -1,0 +1,65 @@
+/** A violation that is made outside of a property, where nothing would judge it, is no pass. */
+import * as fc from 'fast-check';
+import { protocol, role, violated } from 'orrery';
+import { actorHarness, assertScenario, modelTest, runScenario } from 'orrery/testing';
+import { expect, test } from 'vitest';
+import { checkedModel } from '../../src/checker/checked-model.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+
+type Check = () => boolean;
+
+const clerkWith = (check?: Check) =>
+  role('clerk', {
+    protocol: protocol('books', { messages: {}, observations: { closed: {} } }),
+    start: (node) => node.after('1ms', 'close'),
+    timers: {
+      close(node) {
+        check?.();
+        node.observe('closed', {});
+      },
+    },
+  });
+const scenario = { name: 'books', nodes: { clerk: 1 }, expect: [{ sometimes: 'closed' }] };
+
+async function runRole(clerk: ReturnType<typeof clerkWith>): Promise<void> {
+  const { findings } = await runScenario(scenario, { roles: [clerk] });
+  if (findings.length > 0) throw new Error(findings[0]!.message);
+}
+
+const testModel = (take: Check, agree: Check): void =>
+  modelTest(
+    { model: () => ({}), actor: () => actorHarness(clerkWith()), steps: [fc.constant({ words: 'look', take })], agree },
+    { numRuns: 10, seed: 1 },
+  );
+
+const sites: Readonly<Record<string, (check: Check) => unknown>> = {
+  'a handler': (check) => runRole(clerkWith(check)),
+  'a handler in a harness': (check) => actorHarness(clerkWith(check)).pass(5),
+  'an agreement': (holds) => runRole({ ...clerkWith(), agreements: [{ name: 'solvent', holds }] }),
+  '`take`': (check) => testModel(check, () => true),
+  '`agree`': (check) => testModel(() => true, check),
+  '`require`': (check) =>
+    assertScenario(
+      { scenario, roles: [clerkWith()], require: () => void check(), keepIn: temporaryFolder(), shrinkMsMax: 0 },
+      { numRuns: 1 },
+    ),
+  '`holds` of a model': (holds) =>
+    checkedModel<number, string>({
+      name: 'books',
+      about: '',
+      init: () => [0],
+      actions: () => [],
+      next: () => null,
+      actionText: String,
+      properties: [{ name: 'solvent', kind: 'always', holds }],
+    }).properties[0]!.holds(0),
+};
+
+test.for(Object.entries(sites))('a violation in %s is reported', async ([, runWith]) => {
+  const runBalances = async (...balances: number[]): Promise<unknown> =>
+    runWith(() => balances.every((balance) => balance >= 0 || violated(`a balance is ${balance}`)));
+  await expect(runBalances(3, -5)).rejects.toThrow(/called violated\(.*a balance is -5/u);
+
+  violated('a constant of some module, for its properties to return');
+  await runBalances(3, 5);
+});
