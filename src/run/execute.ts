@@ -27,7 +27,7 @@ import { microsPerSecond } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
 import { figuresOf } from '../scenario/carry.ts';
 import { prepare, type Prepared, type Supplies } from '../scenario/prepare.ts';
-import { loadJudges } from '../scenario/ready-properties.ts';
+import { listFinalReads, loadJudges } from '../scenario/ready-properties.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { startSeedOf, type ResolvedScenario } from '../scenario/resolved.ts';
 import { hasAttacker } from '../simulator/attackers.ts';
@@ -109,12 +109,15 @@ export async function execute(scenario: ResolvedScenario, registry: Registry, po
 /** What makes the calls of a scenario in its world. */
 export async function ownerFor(
   plan: CallPlan,
-  { stalledAfterUs, virtualTimeMaxUs }: ResolvedScenario,
-  { modules }: Registry,
+  scenario: ResolvedScenario,
+  registry: Registry,
   { pure, witness }: Pick<ExecutePorts, 'pure' | 'witness'>,
 ): Promise<SimWorldOptions['calls']> {
   const { SimCalls } = await import('../simulator/calls.ts');
-  const options = { plan, modules, pure, stalledAfterUs, virtualTimeMaxUs };
+  await loadJudges(scenario, registry);
+  const { stalledAfterUs, virtualTimeMaxUs } = scenario;
+  const finalReads = listFinalReads(scenario, registry);
+  const options = { plan, finalReads, modules: registry.modules, pure, stalledAfterUs, virtualTimeMaxUs };
   return (parts) => new SimCalls(parts, { ...options, onMade: (call) => witness?.called?.(call) });
 }
 

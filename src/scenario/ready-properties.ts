@@ -4,6 +4,7 @@
  * Each is a row of `readyProperties` and a module in ready/, which is loaded only for a scenario that expects it.
  */
 import * as Schema from 'effect/Schema';
+import type { FinalRead } from '../faults/calls/call-world.ts';
 import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Property, PropertyKind } from '../kernel/properties.ts';
@@ -25,9 +26,12 @@ export interface ReadyRequest {
   readonly vocabulary: Registry;
 }
 
-interface ReadyModule {
+/** The code of a ready property. */
+export interface ReadyModule {
   /** Throws `UserMistake` if the scenario cannot be judged in this way. It is then refused before it runs. */
   makeProperty(request: ReadyRequest): Property;
+  /** What it needs among the final calls of a scenario without `finally.verify`. */
+  listFinalReads?(request: ReadyRequest): FinalRead[];
 }
 
 export interface ReadyProperty {
@@ -64,7 +68,106 @@ export const recovers: ReadyProperty = {
   load: () => import('./ready/recovers.ts'),
 };
 
-export const readyProperties: readonly ReadyProperty[] = [recovers];
+const option = <Type extends Schema.Top>(schema: Type, about: string) => described(Schema.optionalKey(schema), about);
+const operations = (what: string) => option(Schema.Union([Schema.String, Texts]), `The operations that ${what}.`);
+
+const mappingOptions = {
+  ignore: operations('change nothing that this property judges'),
+  key: option(Schema.NullOr(Schema.String), 'The input field with the key; null if there are no keys.'),
+  value: option(Schema.String, 'The input field with the item or value.'),
+  result: option(Schema.String, 'The field of a result that holds what was read.'),
+};
+const setOperations = {
+  add: operations('add an item to a set'),
+  remove: operations('remove an item from a set'),
+  read: operations('return the whole content'),
+  contains: operations('tell whether a set has an item'),
+};
+const staleReads = option(Schema.Boolean, 'Whether reads before the final ones may be out of date; true by default.');
+const order = option(
+  Schema.Literals(['per-node', 'real-time']),
+  'Whether a later write must win only over those that its node knew, or over all that were acknowledged.',
+);
+
+/** `with` of `always: set`. */
+export const SetOptions = Schema.Struct({ ...setOperations, ...mappingOptions, staleReads, order });
+
+/** `with` of `always: counter`. */
+export const CounterOptions = Schema.Struct({
+  add: operations('add an amount'),
+  subtract: operations('subtract an amount'),
+  read: operations('return the total'),
+  ...mappingOptions,
+  value: option(Schema.NullOr(Schema.String), 'The input field with the amount; null if each call counts 1.'),
+  initial: option(Schema.Finite, 'The total before any call; 0 by default.'),
+  staleReads,
+});
+
+/** `with` of `always: queue`. */
+export const QueueOptions = Schema.Struct({
+  enqueue: operations('add an item'),
+  dequeue: operations('take an item, or a list of items'),
+  ack: operations('confirm a delivery'),
+  ...mappingOptions,
+  delivery: option(
+    Schema.Literals(['exactly-once', 'at-least-once']),
+    'By default exactly-once, unless there is an ack.',
+  ),
+  empty: option(Schema.Json, 'What a dequeue returns for an empty queue, besides null.'),
+});
+
+/** `with` of `always: read-your-writes`. */
+export const SessionOptions = Schema.Struct({
+  write: operations('write a value'),
+  delete: operations('delete a value'),
+  cas: operations('compare and swap'),
+  ...setOperations,
+  ...mappingOptions,
+  from: option(Schema.String, 'The field of a swap that holds the expected value.'),
+  to: option(Schema.String, 'The field of a swap that holds the new value.'),
+  initial: option(Schema.Json, 'What a read returns before any write, and after a deletion.'),
+  sticky: option(Schema.Boolean, 'Whether a client is promised its writes only at the node that took them.'),
+  order,
+});
+
+const loadDataTypes = () => import('./ready/data-types.ts');
+
+const dataTypes: readonly ReadyProperty[] = [
+  {
+    phrase: 'set',
+    kind: 'always',
+    about: 'No item of a set is lost, unexpected, duplicated or back after its removal.',
+    options: SetOptions,
+    needsEnding: true,
+    load: async () => (await loadDataTypes()).set,
+  },
+  {
+    phrase: 'counter',
+    kind: 'always',
+    about: 'Each acknowledged change of a counter counts once, and no declined one counts.',
+    options: CounterOptions,
+    needsEnding: true,
+    load: async () => (await loadDataTypes()).counter,
+  },
+  {
+    phrase: 'queue',
+    kind: 'always',
+    about: 'No item of a queue is lost, unexpected or duplicated.',
+    options: QueueOptions,
+    needsEnding: true,
+    load: async () => (await loadDataTypes()).queue,
+  },
+  {
+    phrase: 'read-your-writes',
+    kind: 'always',
+    about: "A client's reads reflect its own acknowledged writes.",
+    options: SessionOptions,
+    needsEnding: false,
+    load: async () => (await loadDataTypes()).readYourWrites,
+  },
+];
+
+export const readyProperties: readonly ReadyProperty[] = [recovers, ...dataTypes];
 
 /**
  * The ready property that a line under `expect` asks for. A property or an observation of the user's with the same name
@@ -100,6 +203,18 @@ export function makeReadyProperty(
   if (ready === undefined || !('phrase' in line)) return undefined;
   const request = { name: line.phrase, options: line.with ?? {}, scenario, vocabulary };
   return present(modules.get(ready), `the code of "${ready.phrase}"`).makeProperty(request);
+}
+
+/** The final reads that a scenario's ready properties need. `loadJudges` must have ended. */
+export function listFinalReads(scenario: ResolvedScenario, registry: Registry): FinalRead[] {
+  if (scenario.calls?.ending === undefined) return [];
+  const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
+  return scenario.expect.flatMap((line) => {
+    const ready = findReadyProperty(line, vocabulary);
+    if (ready === undefined || !('phrase' in line)) return [];
+    const request = { name: line.phrase, options: line.with ?? {}, scenario, vocabulary };
+    return present(modules.get(ready), `the code of "${ready.phrase}"`).listFinalReads?.(request) ?? [];
+  });
 }
 
 /** Why a scenario cannot be judged as it asks, and where it asks; undefined if it can. */

@@ -139,10 +139,11 @@ function mappedFields(
   });
 }
 
-const membersOf = (ast: AST): readonly AST[] => (ast._tag === 'Union' ? ast.types.flatMap(membersOf) : [ast]);
+/** The alternatives of a schema. */
+export const membersOf = (ast: AST): readonly AST[] => (ast._tag === 'Union' ? ast.types.flatMap(membersOf) : [ast]);
 
 /** The fields of the objects that a schema allows. */
-const fieldsIn = (ast: AST): Map<string, AST> =>
+export const fieldsIn = (ast: AST): Map<string, AST> =>
   new Map(
     membersOf(ast)
       .flatMap((member) => (member._tag === 'Objects' ? member.propertySignatures : []))

@@ -6,7 +6,7 @@ import type { DrawKey } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { OwnModule } from '../../kernel/modules.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { CallPlan, MadeCall } from './plan.ts';
+import type { CallEnd, CallPlan, MadeCall } from './plan.ts';
 
 /** What the driver asks of a world. */
 export interface CallWorld {
@@ -31,8 +31,16 @@ export interface CallWorld {
   made?(call: MadeCall): void;
 }
 
+/** An operation that is among the default final calls even if it changes something, as a dequeue does. */
+export interface FinalRead {
+  readonly name: string;
+  /** If it is given, the call is repeated at each node until this accepts its end. */
+  readonly until?: (end: CallEnd) => boolean;
+}
+
 export interface CallOptions {
   readonly plan: CallPlan;
+  readonly finalReads?: readonly FinalRead[];
   /** All nodes, in id order. */
   readonly nodes: readonly NodeId[];
   readonly modules: ReadonlyMap<string, OwnModule>;

@@ -49,7 +49,7 @@ export class Ending {
     this.#world = world;
     this.#nodes = options.nodes;
     this.#driver = driver;
-    this.#finalCalls = new FinalCalls(options.plan, world);
+    this.#finalCalls = new FinalCalls(options.plan, world, options.finalReads);
     this.#probes = new Probes(options.plan, world, driver.clients);
   }
 

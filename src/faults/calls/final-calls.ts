@@ -3,7 +3,7 @@ import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
-import type { CallWorld } from './call-world.ts';
+import type { CallWorld, FinalRead } from './call-world.ts';
 import { isAsExpected } from './expected-ends.ts';
 import {
   finalCallId,
@@ -48,11 +48,13 @@ export class FinalCalls {
   /** Undefined if the default reads are made. */
   readonly #lines: readonly FinalCall[] | undefined;
   readonly #hasOrdinaryCalls: boolean;
+  readonly #finalReads: ReadonlyMap<string, FinalRead>;
   #reads: Read[] = [];
   #knownReads = new Set<string>();
   #position: Position = { living: [], line: -1, nodes: [], callsOfLine: 0, callsAtNode: 0, failures: 0 };
 
-  constructor(plan: CallPlan, world: CallWorld) {
+  constructor(plan: CallPlan, world: CallWorld, finalReads: readonly FinalRead[] = []) {
+    this.#finalReads = new Map(finalReads.map((read) => [read.name, read]));
     this.#world = world;
     this.#lines = plan.ending?.verify;
     this.#hasOrdinaryCalls = hasOrdinaryCalls(plan);
@@ -63,7 +65,8 @@ export class FinalCalls {
     if (this.#lines !== undefined) return;
     const role = this.#world.roleOf(node);
     for (const [name, operation] of Object.entries(operationsOf(role))) {
-      if (operation.changes || operation.privateFields?.length || this.#reads.length >= readsMax) continue;
+      const isRead = !operation.changes || this.#finalReads.has(name);
+      if (!isRead || operation.privateFields?.length || this.#reads.length >= readsMax) continue;
       const fields = Object.keys(operation.input.fields).filter((field) => Object.hasOwn(given, field));
       const input = Object.fromEntries(fields.map((field) => [field, given[field]!]));
       const read = { role: role.name, name, input, timeoutUs };
@@ -129,7 +132,8 @@ export class FinalCalls {
   }
 
   #needsRepeat(end: CallEnd, node: NodeId): boolean {
-    if (this.#lines === undefined) return end.outcome === 'unknown';
+    if (this.#lines === undefined)
+      return end.outcome === 'unknown' || this.#finalReads.get(end.name)?.until?.(end) === false;
     const { until } = this.#lines[this.#position.line]!;
     return until !== undefined && !isAsExpected(end, until, operationOf(this.#world.roleOf(node), end.name));
   }

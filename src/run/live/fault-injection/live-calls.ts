@@ -1,4 +1,3 @@
-/** A live run as the owner of its nodes: the world of the driver of calls, like simulator/calls.ts. */
 import { mkdirSync } from 'node:fs';
 import { CallDriver, type CallWorld } from '../../../faults/calls/driver.ts';
 import type { CallPlan } from '../../../faults/calls/plan.ts';
@@ -12,6 +11,8 @@ import type { NodeReport, Standing } from '../../../live/node/host/orders.ts';
 import { FileJournalWriter } from '../../../live/node/storage/journal-writer.ts';
 import { WorkingTimeline } from '../../../live/node/working-time.ts';
 import { castOf, type LiveNetwork } from '../../../live/service/live-network.ts';
+/** A live run as the owner of its nodes: the world of the driver of calls, like simulator/calls.ts. */
+import { listFinalReads } from '../../../scenario/ready-properties.ts';
 import { callJournalIn, type CallEntry } from '../call-journal.ts';
 
 /** What the calls need of the fault injector. */
@@ -69,7 +70,8 @@ export class LiveCalls {
       lastChangeAt: () => (nodes.isChanging() ? timeline.now : this.#changeAt),
       observe: (node, kind, data) => this.#observe(node, kind, data),
     };
-    this.#driver = new CallDriver(world, { plan, nodes: [...cast.keys()], modules: registry.modules });
+    const finalReads = listFinalReads(scenario, registry);
+    this.#driver = new CallDriver(world, { plan, finalReads, nodes: [...cast.keys()], modules: registry.modules });
   }
 
   get isBusy(): boolean {

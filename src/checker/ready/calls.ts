@@ -1,0 +1,83 @@
+/** The calls that the ready checkers judge, and the order in which their writes are known to take effect. */
+import type { NodeId } from '../../kernel/ids.ts';
+import type { Fact } from '../../kernel/properties.ts';
+import type { Verb } from './mapping.ts';
+
+/** A call's place in `History.calls`. States hold these, because a checkpoint would copy a shared object. */
+export type CallIndex = number;
+/** Counts the observations of a history from 1, and so orders the beginnings and ends of its calls. */
+export type Tick = number;
+
+/** One call of a mapped operation. */
+export interface Call {
+  readonly index: CallIndex;
+  readonly client: string;
+  readonly node: NodeId;
+  readonly verb: Verb;
+  /** The tokens of its key and of its item, value or amount; empty where it has none. */
+  readonly key: string;
+  readonly value: string;
+  /** Its `words` are the operation with its arguments. */
+  readonly called: Fact;
+  readonly beginTick: Tick;
+  /** An `open` call has ended without telling whether it takes effect. */
+  status: 'pending' | 'acknowledged' | 'declined' | 'open';
+  /** 0 while it is pending. */
+  endTick: Tick;
+  /** Its `words` are the result, where that matters. */
+  ended: Fact | null;
+  /** Of a write: when a read at each node first showed it. */
+  seenTicks?: Map<NodeId, Tick>;
+}
+
+/** What all keys share. */
+export interface History {
+  readonly calls: Call[];
+  /** The tick of `world-settled`; 0 before it. */
+  settledTick: Tick;
+}
+
+/** A violation: the call whose answer is wrong, and the calls that show it, the most important first. */
+export interface Anomaly {
+  readonly because: string;
+  readonly wrong: Call;
+  readonly related: readonly Call[];
+}
+
+/** Whether a call began after the system had settled. */
+export const isFinal = (call: Call, { settledTick }: History): boolean =>
+  settledTick > 0 && call.beginTick > settledTick;
+
+/** Whether a call was acknowledged before a tick. */
+export const isAcknowledgedBy = (call: Call, tick: Tick): boolean =>
+  call.status === 'acknowledged' && call.endTick < tick;
+
+/** Whether a read may show a write. */
+export const mayShow = (read: Call, write: Call): boolean =>
+  write.status !== 'declined' && write.beginTick < read.endTick;
+
+/** Which of two writes that do not overlap must win: see `supersedes`. */
+export type WriteOrder = 'per-node' | 'real-time';
+
+/**
+ * Whether a later write must win over an earlier one. Replicas without a common order may let either win, as an
+ * observed-remove set or Lamport clocks do, unless the node of the later write had taken or shown the earlier one.
+ */
+export function supersedes(later: Call, earlier: Call, order: WriteOrder): boolean {
+  if (!isAcknowledgedBy(earlier, later.beginTick)) return false;
+  if (order === 'real-time' || earlier.node === later.node) return true;
+  return (earlier.seenTicks?.get(later.node) ?? Infinity) < later.beginTick;
+}
+
+/** Notes that the node of a read has a write, if only one of `writes` can have made what the read showed. */
+export function noteSeen(read: Call, writes: readonly CallIndex[], { calls }: History): void {
+  if (writes.length !== 1) return;
+  const seenTicks = (calls[writes[0]!]!.seenTicks ??= new Map());
+  if (!seenTicks.has(read.node)) seenTicks.set(read.node, read.endTick);
+}
+
+/** The entry of a map, which is made if it is missing. */
+export function ensureEntry<Key, Entry>(map: Map<Key, Entry>, key: Key, create: () => NoInfer<Entry>): Entry {
+  if (!map.has(key)) map.set(key, create());
+  return map.get(key)!;
+}

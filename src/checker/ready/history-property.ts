@@ -1,0 +1,205 @@
+/**
+ * Makes a property of a checker: follows the calls of a run, and hands those of each key to the checker.
+ *
+ * A read is judged as soon as it ends, because a branch of a guided search has no end. A pending write may explain it,
+ * so it is judged again if that write is declined. That costs at most one more look for each client.
+ */
+import { assert } from '../../kernel/assert.ts';
+import { limits } from '../../kernel/limits.ts';
+import { grouped } from '../../kernel/plain-words.ts';
+import { factOf, irrelevant, satisfied } from '../../kernel/properties.ts';
+import type { ObservationOf, Outcome, Property } from '../../kernel/properties.ts';
+import { fromPlain } from '../../kernel/rich-values.ts';
+import { HistoryRefused } from '../history/calls.ts';
+import { tokenOf, tokenWords } from '../history/tokens.ts';
+import { reportAnomaly } from './anomalies.ts';
+import { ensureEntry, type Anomaly, type Call, type CallIndex, type History, type Tick } from './calls.ts';
+import { isReading, type Mapping } from './mapping.ts';
+import { isError, isNegative, type ResultReader } from './results.ts';
+
+/** What the calls of one key prove. An `idle` key has nothing to lose; an `unread` one may have lost something. */
+export type Evidence = 'checked' | 'idle' | 'unread';
+
+/** The rules of a data type. `Data` is its state for one key, and `Reading` what it keeps of one read. */
+export interface Checker<Data, Reading> {
+  /** Why a history is vacuous. A checker with `unread` is only satisfied after the final calls. */
+  readonly vacuous: { readonly idle: string; readonly unread?: string };
+  start(): Data;
+  /** Notes that a call begins. `value` is its item, value or amount. */
+  begin(data: Data, call: Call, history: History, value: unknown): void;
+  /** Notes that a call has ended, with the reason if it was not answered. */
+  end?(data: Data, call: Call, history: History, reason: string): void;
+  /** Notes the result of an answered read. The reading must never change. */
+  read(data: Data, call: Call, history: History, result: unknown): Reading;
+  judge(data: Data, call: Call, history: History, reading: Reading): Anomaly | undefined;
+  conclude(data: Data, history: History): Evidence | Anomaly;
+}
+
+interface KeyState<Data, Reading> {
+  readonly data: Data;
+  /** Each pending write, with the reads that have ended since it began. */
+  readonly pendingWrites: Map<CallIndex, [CallIndex, Reading][]>;
+}
+
+interface State<Data, Reading> extends History {
+  readonly keys: Map<string, KeyState<Data, Reading>>;
+  /** The pending calls by their ids. */
+  readonly pending: Map<string, CallIndex>;
+  tick: Tick;
+  /** Set at the first violation, and after the final calls. */
+  isOver: boolean;
+}
+
+const callKinds = ['world-operation-called', 'world-operation-ended'] as const;
+const endingKinds = ['world-settled', 'world-verified'] as const;
+type Watched = ObservationOf<unknown, (typeof callKinds | typeof endingKinds)[number]>;
+
+/** The lines of `operate` follow each other, so they count as one client. */
+const scriptClient = 'script';
+
+const vacuous = (because: string): Outcome => ({ applies: false, holds: true, because });
+
+/** The `always` that a checker finds no anomaly in the calls of the mapped operations. */
+export function checkerProperty<Data, Reading>(
+  name: string,
+  checker: Checker<Data, Reading>,
+  mapping: Mapping,
+  reader: ResultReader,
+): Property {
+  const judge = new HistoryJudge(checker, mapping, reader);
+  const property = {
+    name,
+    kind: 'always',
+    watches: checker.vacuous.unread === undefined ? callKinds : [...callKinds, ...endingKinds],
+    start: (): State<Data, Reading> => ({
+      calls: [],
+      settledTick: 0,
+      keys: new Map(),
+      pending: new Map(),
+      tick: 0,
+      isOver: false,
+    }),
+    observe: (state: State<Data, Reading>, observation: Watched) => judge.observe(state, observation),
+    stateText: ({ calls }: History) => calls.map(({ called, status }) => `${called.words} ${status}`).join(', '),
+  };
+  // The state holds Maps, which checkpoints convert but the type `Value` lacks.
+  return property as unknown as Property;
+}
+
+class HistoryJudge<Data, Reading> {
+  readonly #checker: Checker<Data, Reading>;
+  readonly #mapping: Mapping;
+  readonly #reader: ResultReader;
+
+  constructor(checker: Checker<Data, Reading>, mapping: Mapping, reader: ResultReader) {
+    this.#checker = checker;
+    this.#mapping = mapping;
+    this.#reader = reader;
+  }
+
+  observe(state: State<Data, Reading>, observation: Watched): Outcome {
+    if (state.isOver) return irrelevant;
+    state.tick += 1;
+
+    let outcome = irrelevant;
+    try {
+      if (observation.kind === 'world-operation-called') this.#begin(state, observation);
+      else if (observation.kind === 'world-operation-ended') outcome = this.#end(state, observation);
+      else if (observation.kind === 'world-settled') state.settledTick = state.tick;
+      else outcome = this.#conclude(state);
+    } catch (error) {
+      if (!(error instanceof HistoryRefused)) throw error;
+      outcome = { applies: true, holds: false, isUndecided: true, because: `undecided: ${error.message}`, facts: [] };
+    }
+
+    state.isOver = !outcome.holds || observation.kind === 'world-verified';
+    return outcome;
+  }
+
+  #begin(state: State<Data, Reading>, observation: ObservationOf<unknown, 'world-operation-called'>): void {
+    const { call: id, client, name, input, isMalformed } = observation.data;
+    const { operations, keyField } = this.#mapping;
+    const operation = operations.get(name);
+    if (operation === undefined || isMalformed === true) return;
+    if (state.calls.length >= limits.historyCallsMax) {
+      throw new HistoryRefused(`only the first ${grouped(limits.historyCallsMax)} calls were judged: make fewer`);
+    }
+
+    const { verb, valueField } = operation;
+    const written = valueField === undefined ? undefined : fromPlain(input[valueField]);
+    const key = keyField === undefined ? '' : tokenOf(fromPlain(input[keyField]));
+    const value = valueField === undefined ? '' : this.#reader.tokenOf(written);
+    const call: Call = {
+      index: state.calls.length,
+      client: client === id ? scriptClient : client,
+      node: observation.node,
+      verb,
+      key,
+      value,
+      called: factOf(observation, tokenWords(`${name}(${[key, value].filter((part) => part !== '').join(', ')})`)),
+      beginTick: state.tick,
+      status: 'pending',
+      endTick: 0,
+      ended: null,
+    };
+    state.calls.push(call);
+    state.pending.set(id, call.index);
+
+    const ofKey = ensureEntry(state.keys, key, () => ({ data: this.#checker.start(), pendingWrites: new Map() }));
+    if (!isReading(verb)) ofKey.pendingWrites.set(call.index, []);
+    this.#checker.begin(ofKey.data, call, state, written);
+  }
+
+  #end(state: State<Data, Reading>, observation: ObservationOf<unknown, 'world-operation-ended'>): Outcome {
+    const { call: id, outcome, reason = '' } = observation.data;
+    const call = state.calls[state.pending.get(id) ?? -1];
+    if (call === undefined) return irrelevant;
+    assert(call.status === 'pending', 'a call ends once');
+    state.pending.delete(id);
+
+    const checker = this.#checker;
+    const { data, pendingWrites } = state.keys.get(call.key)!;
+    const result = fromPlain(observation.data.result ?? null);
+    if (outcome === 'answered') call.status = isInconclusive(call, result) ? 'open' : 'acknowledged';
+    else call.status = outcome === 'declined' ? 'declined' : 'open';
+    const hasRead = call.status === 'acknowledged' && isReading(call.verb);
+    call.endTick = state.tick;
+    call.ended = factOf(observation, hasRead ? tokenWords(tokenOf(result)) : '');
+    checker.end?.(data, call, state, reason);
+
+    const due = call.status === 'declined' ? (pendingWrites.get(call.index) ?? []) : [];
+    pendingWrites.delete(call.index);
+    if (hasRead) {
+      const reading = checker.read(data, call, state, result);
+      for (const reads of [due, ...pendingWrites.values()]) reads.push([call.index, reading]);
+    }
+    for (const [read, reading] of due) {
+      const anomaly = checker.judge(data, state.calls[read]!, state, reading);
+      if (anomaly !== undefined) return reportAnomaly({ ...anomaly, related: [call, ...anomaly.related] });
+    }
+
+    if (checker.vacuous.unread !== undefined) return vacuous('the run ended before its final calls did');
+    return hasRead && checker.conclude(data, state) === 'checked' ? satisfied : vacuous(checker.vacuous.idle);
+  }
+
+  #conclude(state: State<Data, Reading>): Outcome {
+    const { idle, unread } = this.#checker.vacuous;
+    let unreadKey: string | undefined;
+    let isChecked = false;
+    for (const [key, { data }] of state.keys) {
+      const conclusion = this.#checker.conclude(data, state);
+      if (typeof conclusion === 'object') return reportAnomaly(conclusion);
+      if (conclusion === 'unread') unreadKey ??= key;
+      if (conclusion === 'checked') isChecked = true;
+    }
+
+    if (unreadKey === undefined) return isChecked ? satisfied : vacuous(idle);
+    return vacuous(`${unreadKey === '' ? '' : `for the key ${tokenWords(unreadKey)}, `}${unread}`);
+  }
+}
+
+/** Whether an answer reports a failure in place of declining the call. That of a dequeue may mean `empty`. */
+function isInconclusive({ verb }: Call, result: unknown): boolean {
+  if (!isReading(verb)) return isNegative(verb, result);
+  return verb !== 'dequeue' && isError(result);
+}
