@@ -3,7 +3,8 @@ import { InvalidArgumentError, Option, type Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { ExportFlags, Surroundings } from '../terminal/surroundings.ts';
 
-const formats = ['perfetto', 'shiviz', 'otel', 'jsonl', 'csv', 'tensorboard'];
+const formats = ['perfetto', 'shiviz', 'otel', 'jsonl', 'csv', 'tensorboard', 'jepsen'];
+const jepsenModels = ['rw-register', 'list-append', 'cas-register', 'set', 'counter', 'queue', 'calls'];
 
 /** The latest date that all export formats can hold, in milliseconds since 1970: in the year 2262. */
 const dateMsMax = 9_223_372_036_854;
@@ -33,14 +34,25 @@ export function addExport(program: Command, surroundings: Surroundings, end: (ex
       'the file, or - for standard output (default: SCENARIO-SEED with the extension of the format)',
     )
     .addOption(beginOption())
+    .addOption(new Option('--model <name>', 'jepsen: the model to write for (default: inferred)').choices(jepsenModels))
+    .option(
+      '--with <name=value>',
+      'jepsen: name an operation or a field, as under `with`; may be repeated',
+      (pair: string, earlier: string[] = []) => [...earlier, pair],
+    )
+    .option('--key <key>', 'jepsen: export only the calls on this key')
     .addHelpText(
       'after',
       examples(
         ['export the latest run for Perfetto', 'orrery export'],
         ['print a run as JSON lines', 'orrery export runs/calm/1 --format jsonl --out -'],
+        ['write its calls as a history for Elle', 'orrery export --format jepsen --model rw-register'],
       ),
     )
-    .action(async (run: string, flags: ExportFlags) => {
+    .action(async (run: string, flags: ExportFlags, command: Command) => {
+      if (flags.format !== 'jepsen' && (flags.model ?? flags.with ?? flags.key) !== undefined) {
+        command.error('error: --model, --with and --key need --format jepsen');
+      }
       const { exportStoredRun } = await import('./verbs/export.ts');
       end(await exportStoredRun(run, flags, surroundings));
     });

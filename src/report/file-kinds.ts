@@ -32,6 +32,7 @@ const exportHeads = {
   shiviz: /^\(\?<seconds>\\S\+\) \(\?<host>/u,
   otel: /^\{"resourceSpans":.*"orrery\.scenario"/u,
   jsonl: /^\{"kind":"run","format":/u,
+  jepsen: /^\{:index 0, :time \d+, .*(?::node "[^"]*", :(?:call|fault) "|:f :heal, :value nil\})/u,
   csv: /^round,time_s,node,byzantine/u,
   tensorboard: /^[^]{23}brain\.Event:2(?![^]{4}tensor)/u,
 };

@@ -2,6 +2,7 @@
 import type { StepperName } from '../host/stepper/stepper.ts';
 import type { NodeFlags } from '../live/service/node-layers.ts';
 import type { ExportFormat } from '../report/export/export-run.ts';
+import type { JepsenFlags } from '../report/export/jepsen/choose-model.ts';
 import type { RunResult } from '../run/result.ts';
 import type { Loaded } from '../scenario/load.ts';
 import type { WireForm } from '../simulator/world-options.ts';
@@ -77,7 +78,7 @@ export interface ReportFlags {
 }
 
 /** Flags of `export`. */
-export interface ExportFlags {
+export interface ExportFlags extends JepsenFlags {
   readonly format: ExportFormat;
   /** `-` for standard output. */
   readonly out?: string;

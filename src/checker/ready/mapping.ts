@@ -96,6 +96,8 @@ export interface MappingRequest {
   readonly options: MappingOptions;
   readonly signatures: ReadonlyMap<string, Signature>;
   readonly spell: SpellOption;
+  /** Whether reads or writes may be missing, because transactions make them. */
+  readonly isPartial?: boolean;
 }
 
 /** Whether the result of a call with this verb shows the data. */
@@ -116,7 +118,7 @@ export function mapOperations(request: MappingRequest): Mapping {
 
   const found = new Set(verbs.values());
   const [lacking] = neededVerbs[type].find((choices) => !choices.some((verb) => found.has(verb))) ?? [];
-  if (lacking !== undefined) {
+  if (lacking !== undefined && request.isPartial !== true) {
     const names = [...signatures.keys()].join(', ');
     throw new ModelRefused(
       `cannot tell which of the operations ${names} is the ${type}'s ${lacking}: write ${spell(lacking, 'NAME')}`,
@@ -166,6 +168,7 @@ function findKeyField(request: MappingRequest, verbs: ReadonlyMap<string, Verb>)
   // A read has no input but its key, and `contains` has the item besides.
   const asked = [...verbs].flatMap(([name, verb]) => {
     const { fields } = signatures.get(name)!;
+    if (request.isPartial === true) return fields;
     return isReading(verb) && fields.length > (verb === 'contains' ? 1 : 0) ? fields : [];
   });
   const key = options.key ?? usualFields.key.find((field) => asked.includes(field) && field !== options.value);

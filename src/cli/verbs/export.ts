@@ -5,6 +5,7 @@
  * a damaged one, is refused with exit code 2, and then nothing is written.
  */
 import { basename, join } from 'node:path';
+import { printable } from '../../kernel/plain-words.ts';
 import { isReplaceable, keepFile, refuseFolder } from '../../platform/own-files.ts';
 import { eventFileName, exportRun } from '../../report/export/export-run.ts';
 import { writeWholePieces } from '../../report/export/write-pieces.ts';
@@ -23,13 +24,20 @@ export async function exportStoredRun(
   const { format, out, begin } = flags;
   const folder = namedRun(run);
   const { systems } = await engine();
-  const { verdict, ending, bytes } = await exportRun({
+  const {
+    verdict,
+    ending,
+    bytes,
+    notes = [],
+  } = await exportRun({
     folder,
     format,
     systems,
+    jepsen: flags,
     beginUnixUs: begin * 1_000,
     onRead: readingLines(terminal, ['checked', 'exported']),
   });
+  for (const note of notes) terminal.words(printable(note));
   if (verdict.partial === true) {
     terminal.words(`${folder} was cut short: its export ends at ${verdict.virtualSeconds.toFixed(1)} s.`);
   }

@@ -6,6 +6,7 @@
  */
 import type { SystemDefinition } from '../../actors/system.ts';
 import { keyFieldsOf } from '../../analysis/explain/step-words.ts';
+import { ModelRefused } from '../../checker/history/calls.ts';
 import { TraceRefused } from '../../judge/trace-format.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { FolderRefused } from '../../platform/refused.ts';
@@ -18,6 +19,7 @@ import { createRegistry, messagesByKind, vocabularyOfStored } from '../../scenar
 import { nodeMetricsReaders } from '../run-tables/node-metrics.ts';
 import { observationsIn } from '../run-tables/reading.ts';
 import { storedRunOf, type StoredRun } from '../stored-run.ts';
+import type { JepsenFlags } from './jepsen/choose-model.ts';
 import type { RunAbout, RunNumbers } from './run-about.ts';
 import { writeSteps, type FormatWriter } from './traced-steps.ts';
 
@@ -41,6 +43,7 @@ const formats = {
     ending: `tensorboard/${eventFileName}`,
     numbers: async (): Promise<NumbersWriter> => (await import('./tensorboard.ts')).tensorboardEvents,
   },
+  jepsen: { ending: 'edn' },
 } as const;
 
 export type ExportFormat = keyof typeof formats;
@@ -53,12 +56,15 @@ export interface ExportRequest {
   readonly beginUnixUs: Micros;
   /** Receives the progress of reading the trace: once for its hashes, and once for the export. */
   readonly onRead?: ReadingWatch;
+  readonly jepsen?: JepsenFlags;
 }
 
 export interface Export {
   readonly verdict: VerdictFile;
   /** The usual ending of a file of this format. */
   readonly ending: string;
+  /** What the user has to know about the export. */
+  readonly notes?: readonly string[];
   /**
    * The whole export, in pieces of some hundred kB. A caller that begins to read them must read to the end
    * or return the iterator.
@@ -70,7 +76,8 @@ export interface Export {
 const liveStepsMax = 1_024;
 
 /** Opens a run for export. Throws `FolderRefused` for a folder without a run, or with a damaged one. */
-export async function exportRun({ folder, format, systems, beginUnixUs, onRead }: ExportRequest): Promise<Export> {
+export async function exportRun(request: ExportRequest): Promise<Export> {
+  const { folder, format, systems, beginUnixUs, onRead, jepsen = {} } = request;
   const chosen = formats[format];
   const { ending } = chosen;
   const run = openRunFolder(folder, {
@@ -97,14 +104,29 @@ export async function exportRun({ folder, format, systems, beginUnixUs, onRead }
       const write = await chosen.numbers();
       return { verdict, ending, bytes: closing(run, write(numbersOf(stored, about, { folder, format, systems }))) };
     }
-    const Format = await chosen.writer();
+    const { writer, notes } =
+      'writer' in chosen
+        ? { writer: new (await chosen.writer())(about), notes: [] }
+        : await startHistory(stored, about, jepsen);
     const definitions = messagesByKind(vocabulary);
     const openMax = verdict.world === 'sim' ? 1 : liveStepsMax;
-    return { verdict, ending, bytes: closing(run, writeSteps({ ...stored, definitions, openMax }, new Format(about))) };
+    return { verdict, ending, notes, bytes: closing(run, writeSteps({ ...stored, definitions, openMax }, writer)) };
   } catch (error) {
     run.close();
     throw refusalOf(error, folder);
   }
+}
+
+/** Chooses the model of a Jepsen history, and makes its writer. Throws `ModelRefused`. */
+async function startHistory(
+  { scenario, observations }: StoredRun,
+  about: RunAbout,
+  flags: JepsenFlags,
+): Promise<{ writer: FormatWriter; notes: readonly string[] }> {
+  const { chooseModel } = await import('./jepsen/choose-model.ts');
+  const { JepsenWriter } = await import('./jepsen/history-writer.ts');
+  const { plan, notes } = chooseModel(scenario, () => observationsIn(observations), flags);
+  return { writer: new JepsenWriter(about, plan), notes };
 }
 
 /** Reads the observations a first time. Throws `FolderRefused` where the export would be empty. */
@@ -140,6 +162,6 @@ function* closing(run: OpenRun, pieces: Iterable<Uint8Array>): Generator<Uint8Ar
 }
 
 function refusalOf(error: unknown, folder: string): unknown {
-  if (!(error instanceof TraceRefused)) return error;
+  if (!(error instanceof TraceRefused || error instanceof ModelRefused)) return error;
   return new FolderRefused(`${folder} cannot be exported: ${error.message}`, folder, error);
 }
