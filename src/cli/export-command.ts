@@ -35,10 +35,11 @@ export function addExport(program: Command, surroundings: Surroundings, end: (ex
     )
     .addOption(beginOption())
     .addOption(new Option('--model <name>', 'jepsen: the model to write for (default: inferred)').choices(jepsenModels))
-    .option(
-      '--with <name=value>',
-      'jepsen: name an operation or a field, as under `with`; may be repeated',
-      (pair: string, earlier: string[] = []) => [...earlier, pair],
+    .addOption(
+      new Option(
+        '--with <name=value>',
+        'jepsen: name an operation or a field, as under `with`; may be repeated',
+      ).argParser((pair: string, earlier: string[] = []) => [...earlier, pair]),
     )
     .option('--key <key>', 'jepsen: export only the calls on this key')
     .addHelpText(

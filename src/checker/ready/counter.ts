@@ -1,8 +1,7 @@
 /** Judges the reads of a counter, after Jepsen's `counter`: each lies between what must and what may have counted. */
 import { HistoryRefused } from '../history/calls.ts';
 import { describeCall } from './anomalies.ts';
-import { isAcknowledgedBy, isFinal, mayShow } from './calls.ts';
-import type { Anomaly, Call, CallIndex, History } from './calls.ts';
+import { isAcknowledgedBy, isFinal, mayShow, type Anomaly, type Call, type CallIndex, type History } from './calls.ts';
 import type { Checker } from './history-property.ts';
 import { parseNumber, type ResultReader } from './results.ts';
 

@@ -7,8 +7,14 @@
 import { assert } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
 import { grouped } from '../../kernel/plain-words.ts';
-import { factOf, irrelevant, satisfied } from '../../kernel/properties.ts';
-import type { ObservationOf, Outcome, Property } from '../../kernel/properties.ts';
+import {
+  factOf,
+  irrelevant,
+  satisfied,
+  type ObservationOf,
+  type Outcome,
+  type Property,
+} from '../../kernel/properties.ts';
 import { fromPlain } from '../../kernel/rich-values.ts';
 import { HistoryRefused } from '../history/calls.ts';
 import { tokenOf, tokenWords } from '../history/tokens.ts';

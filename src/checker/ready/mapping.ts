@@ -125,9 +125,9 @@ export function mapOperations(request: MappingRequest): Mapping {
     );
   }
 
-  const ignored = [options.ignore ?? []].flat();
+  const ignored = new Set([options.ignore ?? []].flat());
   for (const [name, { changes }] of signatures) {
-    if (!changes || verbs.has(name) || ignored.includes(name)) continue;
+    if (!changes || verbs.has(name) || ignored.has(name)) continue;
     throw new ModelRefused(
       `cannot tell what ${name} does to the ${type}: name it as one of ${verbsOf(type).join(', ')}, ` +
         `or write ${spell('ignore', name)} if it changes nothing in it`,

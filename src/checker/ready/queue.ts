@@ -4,8 +4,15 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/plain-words.ts';
 import { fromPlain } from '../../kernel/rich-values.ts';
 import { describeCall, unexpectedItem } from './anomalies.ts';
-import { ensureEntry, isAcknowledgedBy, isFinal } from './calls.ts';
-import type { Anomaly, Call, CallIndex, History } from './calls.ts';
+import {
+  ensureEntry,
+  isAcknowledgedBy,
+  isFinal,
+  type Anomaly,
+  type Call,
+  type CallIndex,
+  type History,
+} from './calls.ts';
 import type { Checker, Evidence } from './history-property.ts';
 import type { MappedOperation, Mapping } from './mapping.ts';
 import type { ResultReader } from './results.ts';

@@ -1,8 +1,18 @@
 /** Judges that a client's reads reflect its own acknowledged writes, in a store or a set. */
 import type { NodeId } from '../../kernel/ids.ts';
 import { describeCall, unexpectedItem } from './anomalies.ts';
-import { ensureEntry, isAcknowledgedBy, mayShow, noteSeen, supersedes } from './calls.ts';
-import type { Anomaly, Call, CallIndex, History, WriteOrder } from './calls.ts';
+import {
+  ensureEntry,
+  isAcknowledgedBy,
+  mayShow,
+  noteSeen,
+  supersedes,
+  type Anomaly,
+  type Call,
+  type CallIndex,
+  type History,
+  type WriteOrder,
+} from './calls.ts';
 import type { Checker } from './history-property.ts';
 import { usualOperations, type MappingOptions } from './mapping.ts';
 import type { ResultReader } from './results.ts';

@@ -5,8 +5,18 @@ import { operationsOf } from '../../faults/calls/plan.ts';
 import { ModelRefused } from '../history/calls.ts';
 import { fieldsIn, membersOf, type Offered } from '../history/store-mapping.ts';
 import { tokenOf } from '../history/tokens.ts';
-import { chooseField, findVerbs, isReading, mapOperations, usualFields } from './mapping.ts';
-import type { DataType, Mapping, MappingOptions, MappingRequest, SpellOption } from './mapping.ts';
+import {
+  chooseField,
+  findVerbs,
+  isReading,
+  mapOperations,
+  usualFields,
+  type DataType,
+  type Mapping,
+  type MappingOptions,
+  type MappingRequest,
+  type SpellOption,
+} from './mapping.ts';
 import { ResultReader } from './results.ts';
 
 /** How to read the inputs and the results of the calls of some roles. */
@@ -26,8 +36,8 @@ export function mapRoles(type: DataType, options: MappingOptions, roles: readonl
   }
 
   const verbs = findVerbs(requestFor(type, options, offeredBy(roles)));
-  const ignored = [options.ignore ?? []].flat();
-  const isNamed = (name: string): boolean => verbs.size === 0 || verbs.has(name) || ignored.includes(name);
+  const ignored = new Set([options.ignore ?? []].flat());
+  const isNamed = (name: string): boolean => verbs.size === 0 || verbs.has(name) || ignored.has(name);
   const serving = roles.filter((role) => Object.keys(operationsOf(role)).some(isNamed));
 
   // All calls of one name are read alike, whichever role or version serves them.

@@ -1,8 +1,19 @@
 /** Judges the reads of a set, after Jepsen's `set-full`: no item is lost, unexpected, duplicated or back again. */
 import type { NodeId } from '../../kernel/ids.ts';
 import { describeCall, unexpectedItem } from './anomalies.ts';
-import { ensureEntry, isAcknowledgedBy, isFinal, mayShow, noteSeen, supersedes } from './calls.ts';
-import type { Anomaly, Call, CallIndex, History, WriteOrder } from './calls.ts';
+import {
+  ensureEntry,
+  isAcknowledgedBy,
+  isFinal,
+  mayShow,
+  noteSeen,
+  supersedes,
+  type Anomaly,
+  type Call,
+  type CallIndex,
+  type History,
+  type WriteOrder,
+} from './calls.ts';
 import type { Checker } from './history-property.ts';
 import type { ResultReader } from './results.ts';
 

@@ -132,8 +132,9 @@ export class FinalCalls {
   }
 
   #needsRepeat(end: CallEnd, node: NodeId): boolean {
-    if (this.#lines === undefined)
+    if (this.#lines === undefined) {
       return end.outcome === 'unknown' || this.#finalReads.get(end.name)?.until?.(end) === false;
+    }
     const { until } = this.#lines[this.#position.line]!;
     return until !== undefined && !isAsExpected(end, until, operationOf(this.#world.roleOf(node), end.name));
   }

@@ -12,8 +12,14 @@ import { setChecker } from '../../checker/ready/set.ts';
 import type { FinalRead } from '../../faults/calls/call-world.ts';
 import { operationsOf } from '../../faults/calls/plan.ts';
 import { UserMistake } from '../../kernel/user-calls.ts';
-import { CounterOptions, QueueOptions, SessionOptions, SetOptions } from '../ready-properties.ts';
-import type { ReadyModule, ReadyRequest } from '../ready-properties.ts';
+import {
+  CounterOptions,
+  QueueOptions,
+  SessionOptions,
+  SetOptions,
+  type ReadyModule,
+  type ReadyRequest,
+} from '../ready-properties.ts';
 import { versionsOf } from '../role-versions.ts';
 
 const rolesOf = ({ scenario, vocabulary }: ReadyRequest): RoleDefinition[] =>

@@ -1,5 +1,5 @@
 /** The ready checkers agree with a search through all subsets and orders of the writes of small, arbitrary histories. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Value } from '../../../src/kernel/codec.ts';
 import { inTurn, judge, settledAt, type Kind, type TestCall, type TimedCall } from './histories.ts';
@@ -146,8 +146,9 @@ test('three replicas with Lamport clocks raise no alarm, although an earlier wri
       const own = replicas[index]!;
       if (name === 'merge') replicas[index] = later(own, replicas[(index + 1) % 3]!);
       else calls.push({ name, node: `n-0${index}`, value: 1, result: own.isPresent ? [1] : [] });
-      if (name === 'add' || name === 'remove')
+      if (name === 'add' || name === 'remove') {
         replicas[index] = { time: Math.floor(own.time) + 1 + index / 4, isPresent: name === 'add' };
+      }
     }
 
     const history = inTurn(calls, [{ name: 'read', result: replicas.reduce(later).isPresent ? [1] : [] }]);

@@ -33,7 +33,21 @@ test('a history has every outcome and the faults, and a client gets a new proces
 
   const text = readFileSync(out, 'utf8');
   expect(text).toMatch(/^\{:index 0, :time 1000000000, /u);
-  expect(text.replaceAll(/:time \d+, |, :node "db-00"|, :call "c1-\d"/gu, '')).toMatchInlineSnapshot();
+  expect(text.replaceAll(/:time \d+, |, :node "db-00"|, :call "c1-\d"/gu, '')).toMatchInlineSnapshot(`
+    "{:index 0, :type :invoke, :process 0, :f :txn, :value [[:w "a" ":x \\"1\\""]]}
+    {:index 1, :type :ok, :process 0, :f :txn, :value [[:w "a" ":x \\"1\\""]]}
+    {:index 2, :type :invoke, :process 0, :f :txn, :value [[:w "a" "2"]]}
+    {:index 3, :type :info, :process 0, :f :txn, :value [[:w "a" "2"]], :error "nodeStopped"}
+    {:index 4, :type :info, :process :nemesis, :f :powerOff, :value nil, :fault "cut"}
+    {:index 5, :type :info, :process :nemesis, :f :powerOff, :value nil, :fault "cut"}
+    {:index 6, :type :invoke, :process 1, :f :txn, :value [[:w "a" "3"]]}
+    {:index 7, :type :fail, :process 1, :f :txn, :value [[:w "a" "3"]], :error "nodeDown"}
+    {:index 8, :type :info, :process :nemesis, :f :start, :value nil}
+    {:index 9, :type :info, :process :nemesis, :f :start, :value nil}
+    {:index 10, :type :invoke, :process 1, :f :txn, :value [[:r "a" nil]]}
+    {:index 11, :type :ok, :process 1, :f :txn, :value [[:r "a" ":x \\"1\\""]]}
+    "
+  `);
 
   for (const [flags, words] of [
     [['--model', 'queue'], '--with dequeue=NAME'],

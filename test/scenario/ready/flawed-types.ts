@@ -36,8 +36,9 @@ export const flawedType = (phrase: Phrase) =>
       const { flaw } = node.options;
       node.set({ isSilent: flaw === 'silent' || (flaw === 'stops' && data.size > 0) });
       if (flaw === 'forgets') return;
-      for (const [name, values] of data)
+      for (const [name, values] of data) {
         node.draft.data.set(name, flaw === 'repeats' ? [...values, ...values.toReversed()] : [...values]);
+      }
     },
     serve: {
       store(input, node) {

@@ -7,8 +7,15 @@ import { fromPlain, isRecord } from '../../../kernel/rich-values.ts';
 import { builtInName } from '../../../scenario/beside-own.ts';
 import type { StoredScenario } from '../../run-tables/stored-scenario.ts';
 import { parseTransaction, type Input } from './transactions.ts';
-import { isElleModel, spellFlag, Translation } from './translation.ts';
-import type { Invocation, JepsenModel, TranslationOptions, TranslationPlan } from './translation.ts';
+import {
+  isElleModel,
+  spellFlag,
+  Translation,
+  type Invocation,
+  type JepsenModel,
+  type TranslationOptions,
+  type TranslationPlan,
+} from './translation.ts';
 
 /** The flags of `orrery export` for the format `jepsen`. */
 export interface JepsenFlags {
@@ -188,8 +195,9 @@ function tryTranslation(plan: TranslationPlan, observations: Iterable<SeenObserv
     }
   }
 
-  if (!hasCalls)
+  if (!hasCalls) {
     throw new HistoryRefused(plan.key === undefined ? 'no call is left' : `no call has the key ${plan.key}`);
+  }
   return [...translation.doubts];
 }
 

@@ -72,8 +72,9 @@ export class Translation {
       field === undefined ? null : (input[field] ?? null),
     );
     if (valueField !== undefined) this.#values.add(tokenOf(value));
-    if (isElleModel(model))
+    if (isElleModel(model)) {
       return this.#invokeAsTransaction(verb, mapping.keyField === undefined ? 0 : key, value, from);
+    }
 
     const plain = this.#invokePlain(verb, value, from);
     if (mapping.keyField === undefined) return plain;
