@@ -1,10 +1,11 @@
 /** The section `chaos` that a search assumes for a scenario without one, from a run without drawn faults. */
 import { parseNodeId } from '../../kernel/ids.ts';
-import { microsPerMs, microsPerSecond } from '../../kernel/time.ts';
+import { microsPerMs, microsPerSecond, type Micros } from '../../kernel/time.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import type { TrialOptions, TrialRunner } from '../../run/trial.ts';
+import { youngerKey } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import type { SourceValue } from '../../scenario/source.ts';
+import { nodeAt, type SourceNode, type SourceValue } from '../../scenario/source.ts';
 import type { Witness } from '../../simulator/recorder.ts';
 import { SearchRefused } from './bounds.ts';
 
@@ -12,20 +13,28 @@ import { SearchRefused } from './bounds.ts';
 const untilUsMin = 10 * microsPerSecond;
 /** The first run, and with it the time of faults, ends after so many events. */
 const eventsMax = 10_000;
-const virtualTimeUsMin = 300 * microsPerMs;
+/** The first drawn fault and its shortest span need so long. */
+const roomUsMin = 200 * microsPerMs;
 
 /**
  * Crashes, pauses and network faults, for a minority of each role that saves or whose nodes talk to each other. Other
  * roles are usually a test's clients, which are not written to survive a restart.
  */
 export async function assumedChaos(
+  root: SourceNode,
   scenario: ResolvedScenario,
   trials: TrialRunner,
   options: TrialOptions,
 ): Promise<SourceValue> {
-  if (scenario.virtualTimeMaxUs < virtualTimeUsMin) {
-    throw new SearchRefused('limits.virtualTime leaves no time for faults: give the scenario at least 300ms');
+  // Unless the file states `heal`, it follows the end of the assumed chaos.
+  const statesHeal = nodeAt(root, [youngerKey('finally', options.registry), 'heal']) !== undefined;
+  const healAtUs = statesHeal ? scenario.calls?.ending?.healAtUs : undefined;
+  const roomUs = healAtUs ?? 0.8 * (scenario.virtualTimeMaxUs - quietUsOf(scenario));
+  if (roomUs < roomUsMin) {
+    const key = statesHeal ? 'finally.heal' : 'limits.virtualTime';
+    throw new SearchRefused(`${key} leaves no time for faults: give the scenario at least 300ms for them`);
   }
+
   const servers = new Set<string | undefined>();
   const ignore = (): void => {};
   const command: Witness['command'] = (_step, node, { type }, frame) => {
@@ -39,7 +48,7 @@ export async function assumedChaos(
   const serving = all.filter(([role]) => servers.has(role));
   const unending = all.filter(([role]) => options.registry.roles.get(role)?.concludes !== true);
   const struck = [serving, unending].find((roles) => roles.length > 0) ?? all;
-  const untilUs = Math.min(0.8 * scenario.virtualTimeMaxUs, Math.max(untilUsMin, 0.8 * virtualUs));
+  const untilUs = healAtUs ?? Math.min(roomUs, Math.max(untilUsMin, 0.8 * (virtualUs - quietUsOf(scenario))));
   const unitUs = untilUs < untilUsMin ? 100 * microsPerMs : microsPerSecond;
   return {
     until: writeQuantity(Math.floor(untilUs / unitUs) * unitUs, dimensions.duration),
@@ -49,6 +58,12 @@ export async function assumedChaos(
     ),
     kinds: ['kill', 'powerOff', 'pause', 'partition', 'gate', 'link'],
   };
+}
+
+/** The time for which `finally` lets the system settle, and `recovers` watches it. */
+function quietUsOf({ calls }: ResolvedScenario): Micros {
+  const { settleUs = 0, probes } = calls?.ending ?? {};
+  return probes?.watchesProgress === true ? 2 * settleUs : settleUs;
 }
 
 /** A minority of each role. If all nodes of a role share machines, the limits grow until each of these may be struck. */

@@ -20,6 +20,7 @@ import { families } from './families.ts';
 import { Frequencies, Timeouts } from './habits.ts';
 import type { Mover } from './moves.ts';
 import { healedAt, type Path, type Point } from './paths.ts';
+import { RestartTrap } from './restart-trap.ts';
 import { openMoves, Schedule, type Delayed } from './schedule.ts';
 import { settle } from './settling.ts';
 import { Situations, type SavedSituations, type Step } from './situations.ts';
@@ -62,6 +63,7 @@ export class Brancher {
   #stage: Stage | undefined;
   #schedule: Schedule | undefined;
   #mover: Mover | undefined;
+  #trap: RestartTrap | undefined;
   #step: Step | undefined;
   /** Whether the run's moves have ended early, at a rare hazard. */
   #isExposing = false;
@@ -108,6 +110,7 @@ export class Brancher {
     this.#archive.beginRun();
     // The first run has no moves and covers all the time of faults, so that late phases get points too.
     if (this.events === 0) return yield* this.#advance(bounds.untilUs + 4 * timeoutUs, false);
+    this.#trap = new RestartTrap(parts);
     const styles = this.#archive.isAtHazard(path.from) ? tuning.stylesAtHazard : tuning.styles;
     const style = path.from === undefined ? 'storm' : choices.pick(styles);
     if (style === 'settle') {
@@ -145,7 +148,7 @@ export class Brancher {
     const checkpoint = from && (yield* this.#checkpointAt(from));
     const open = from === undefined ? [] : openMoves(from.path, from.atUs, this.#bounds);
     const stage = (this.#stage = this.#stages.get(path.seed)!);
-    this.#mover = this.#step = this.#schedule = undefined;
+    this.#mover = this.#trap = this.#step = this.#schedule = undefined;
     for (const { fault } of open) stage.parts.faults.define(fault);
     stage.load(checkpoint?.stage);
     this.#schedule = new Schedule(path, stage, this.#bounds, checkpoint?.delayed ?? []);
@@ -217,6 +220,7 @@ export class Brancher {
     inputs.set(step.event.type, (inputs.get(step.event.type) ?? 0) + 1);
     const occasion = step.effects.reduce((sum, effect) => (sum + effect) | 0, hashOfName(step.event.type));
     const rarity = this.#steps.rarityOf(hash);
+    this.#trap?.stepped(step);
     const mover = this.#mover;
     if (mover === undefined) return;
     this.#isExposing = this.#exposes(step);

@@ -98,9 +98,10 @@ export class Schedule {
   strike(victim: NodeId, atUs: Micros, effect: FaultEffect, origin: Origin): boolean {
     const { roles, strikesMax } = this.#bounds;
     const machine = withMates([victim], this.#bounds.field);
+    // A disk may be in trouble while its node recovers.
     const isAlike = (move: Move): boolean =>
       machine.includes(move.victim ?? '') &&
-      overAt(move, this.#bounds) >= atUs &&
+      (effect.kind === 'disk' ? healedAt(move) : overAt(move, this.#bounds)) >= atUs &&
       (isCrash(move) || move.fault.effect.kind === effect.kind);
     if (!this.#stage.nodes.get(victim)!.up || this.path.moves.some(isAlike)) return false;
     if (strikesMax < Infinity && this.#strikes() >= strikesMax) return false;

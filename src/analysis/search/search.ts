@@ -75,7 +75,8 @@ export class GuidedSearch {
     }
     const trials = new TrialRunner();
     const given = { registry, files, ...(options.signal && { signal: options.signal }) };
-    const assumed = nodeAt(root, ['chaos']) === undefined ? await assumedChaos(scenario, trials, given) : undefined;
+    const assumed =
+      nodeAt(root, ['chaos']) === undefined ? await assumedChaos(root, scenario, trials, given) : undefined;
     await loadJudges(scenario, registry);
     return new GuidedSearch(scenario, boundsOf(root, registry, assumed), assumed !== undefined, trials, given, options);
   }
@@ -269,7 +270,8 @@ export class GuidedSearch {
     isAsWritten: boolean,
   ): Promise<WholeRun> {
     const before = this.#whole.events;
-    const run = await this.#whole.judge(scenario, { isAsWritten });
+    const calmFromUs = this.#areBoundsAssumed ? Infinity : this.#bounds.untilUs;
+    const run = await this.#whole.judge(scenario, { isAsWritten, calmFromUs });
     this.#spent[account] += this.#whole.events - before + 4 * eventsPerRun;
     this.#counts.addWholeRun(run);
     // A known failure must not hide a new one of the same class. The stalls of one run count as one failure.

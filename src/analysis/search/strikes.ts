@@ -34,6 +34,13 @@ export function strikingKinds({ kinds }: Bounds): ChaosKind[] {
     .flatMap((kind) => Array.from({ length: weights[kind.name] ?? 1 }, () => kind));
 }
 
+/** That a delayed disk is slow, and does not stall. */
+const slowDiskChance = 0.2;
+
+/** The nearest length of a strike that the bounds allow. It is below `strikeUsMin` if no time is left. */
+const spanWithin = ({ strikeUsMin, lastingUs, untilUs }: Bounds, atUs: Micros, wantedUs: Micros): Micros =>
+  Math.min(Math.max(wantedUs, strikeUsMin), lastingUs.max, untilUs - atUs);
+
 /** Returns whether the bounds had room for the strike. */
 export function strike(
   { bounds, schedule }: MoverParts,
@@ -41,7 +48,7 @@ export function strike(
   origin: Origin,
 ): boolean {
   const choices = new Choices(origin.salt, 2);
-  const spanUs = Math.min(Math.max(forUs, bounds.strikeUsMin), bounds.lastingUs.max, bounds.untilUs - atUs);
+  const spanUs = spanWithin(bounds, atUs, forUs);
   if (spanUs < bounds.strikeUsMin || !bounds.field.struck.includes(victim)) return false;
   const fields = kind.name === 'partition' ? sides(bounds, victim, choices) : drawn(bounds, victim, kind, choices);
   const lasting = stopsNodes(kind) ? { restartAfterUs: spanUs } : { forUs: spanUs };
@@ -89,6 +96,17 @@ export function interruptSave(parts: MoverParts, node: SimNode, kind: ChaosKind,
     );
   }
   strike(parts, { kind, victim: node.id, atUs, forUs }, origin);
+}
+
+/** Stalls the disk of a node, and with it the saves under way, or makes it as slow as the bounds allow. */
+export function delayDisk({ bounds, schedule }: MoverParts, victim: NodeId, wantedUs: Micros, origin: Origin): void {
+  const atUs = schedule.soonUs + 1;
+  const forUs = spanWithin(bounds, atUs, wantedUs);
+  if (forUs < bounds.strikeUsMin || !bounds.field.struck.includes(victim)) return;
+
+  const isSlow = new Choices(origin.salt, 5).chance(slowDiskChance);
+  const disk = isSlow ? { slowFactor: bounds.strength.slowDisk } : { stall: true };
+  schedule.strike(victim, atUs, { kind: 'disk', who: only([victim]), disk, forUs }, origin);
 }
 
 export const isSaving = ({ schedule }: MoverParts, { disk }: SimNode): boolean => disk.busyUntil > schedule.soonUs;

@@ -134,3 +134,11 @@ export const settlingTuning = {
   /** Settling ends when properties have had so many observations. */
   observations: 6,
 } as const;
+
+export const restartTuning = {
+  /** That a node which restarts is struck again, and how many of its steps that save come before that. */
+  chances: [0, 0, 0.3, 1],
+  sparedSaves: [0, 0, 1, 1, 2, 3],
+  /** That its disk is delayed, in place of a second crash. */
+  diskChance: 0.7,
+} as const;

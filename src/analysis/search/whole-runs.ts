@@ -1,8 +1,8 @@
 /** Runs scenarios from a cold start to their end, and decides which of their findings are failures of the protocol. */
-import type { BasicEffect } from '../../faults/define.ts';
-import type { Fault } from '../../faults/faults.ts';
+import { isFinalCall } from '../../faults/calls/plan.ts';
 import { failureShape, shapeDepth, shapeText } from '../../judge/failure-shape.ts';
 import type { Finding } from '../../judge/verdict.ts';
+import { present } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { PropertyKind } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -10,7 +10,8 @@ import type { Execution } from '../../run/execute.ts';
 import { trialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
 import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { delayOf } from '../../simulator/steering.ts';
+import { CallLog, controlsOf, hasExpectedCalls, withCallPostponed } from './expected-calls.ts';
+import { healedUs, isDisturbed } from './fault-spans.ts';
 import type { Find } from './types.ts';
 
 export interface WholeRun {
@@ -22,12 +23,16 @@ export interface WholeRun {
   readonly isHeldTo: (property: string) => boolean;
 }
 
+type LoggedRun = WholeRun & { readonly log: CallLog };
+
 export interface Strictness {
   /**
-   * Whether bounds on measures, `breaks` and the expected ends of calls count. They are written for the faults of the
-   * file and its `chaos`, and not for those of a search.
+   * Whether the run has only the faults of the file and its `chaos`. Bounds on measures and `breaks` count only then,
+   * and so does the `expect` of a call that a drawn fault has disturbed.
    */
   readonly isAsWritten: boolean;
+  /** The end of the file's own `chaos`. A later call has had the time to recover that its author chose. */
+  readonly calmFromUs?: Micros;
 }
 
 /** Equal for failures of one property, and for crashes with one message. */
@@ -40,8 +45,9 @@ export class WholeRuns {
   events = 0;
   readonly #trials: TrialRunner;
   readonly #options: TrialOptions;
-  /** The properties that hold under any faults. */
   readonly #kinds = new Map<string, PropertyKind>();
+  /** The bounds on measures, and the properties under `breaks`. */
+  readonly #onlyAsWritten = new Set<string>();
 
   constructor(scenario: ResolvedScenario, trials: TrialRunner, options: TrialOptions) {
     this.#trials = trials;
@@ -50,39 +56,70 @@ export class WholeRuns {
     for (const { name, kind } of invariants) this.#kinds.set(name, kind);
     for (const [index, { property, breaks }] of expectations.entries()) {
       if (breaks) this.#kinds.delete(property.name);
-      else if ('phrase' in scenario.expect[index]!) this.#kinds.set(property.name, property.kind);
+      if (breaks || 'measure' in scenario.expect[index]!) this.#onlyAsWritten.add(property.name);
+      else this.#kinds.set(property.name, property.kind);
     }
   }
 
   /** A run that fails only to make progress is repeated, with all of the scenario's time after its last fault. */
   async judge(scenario: ResolvedScenario, strictness: Strictness): Promise<WholeRun> {
-    const first = await this.#run(scenario, strictness, true);
+    const first = await this.#runWithControls(scenario, strictness);
     const decided = first.failures.filter((finding) => finding.class !== 'bounded');
     const isLate = decided.length > 0 && decided.every((finding) => this.#isOfLiveness(finding));
-    return isLate ? this.#run(withMoreTime(scenario), { isAsWritten: false }, true) : first;
+    return isLate ? this.#runWithControls(withMoreTime(first.scenario), { ...strictness, isAsWritten: false }) : first;
   }
 
   #isOfLiveness({ class: verdict, property }: Finding): boolean {
     return verdict === 'stalled' || (verdict === 'fail' && this.#kinds.get(property) === 'eventually');
   }
 
-  async #run(scenario: ResolvedScenario, { isAsWritten }: Strictness, quick: boolean): Promise<WholeRun> {
-    const execution = await this.#trials.execute(scenario, { ...this.#options, quick });
+  /** Of the calls that missed their `expect`, keeps the first that the faults of a search do not excuse. */
+  async #runWithControls(scenario: ResolvedScenario, strictness: Strictness): Promise<WholeRun> {
+    const run = await this.#run(scenario, strictness, true);
+    if (strictness.isAsWritten) return run;
+    const keepingCall = (one: LoggedRun, kept?: string): WholeRun => ({
+      ...one,
+      failures: one.failures.filter(({ property }) => property === kept || one.log.callOf(property) === undefined),
+    });
+
+    for (const property of new Set(run.failures.map((finding) => finding.property))) {
+      const call = run.log.callOf(property);
+      if (call === undefined || (await this.#isExcused(run, property))) continue;
+      if (isFinalCall(call.line) || call.fromUs >= (strictness.calmFromUs ?? Infinity))
+        return keepingCall(run, property);
+
+      const later = await this.#run(withCallPostponed(scenario, call), strictness, true);
+      if (hasFailed(later, property) && !(await this.#isExcused(later, property))) return keepingCall(later, property);
+    }
+    return keepingCall(run);
+  }
+
+  /** Whether a call that missed its `expect` was made during a drawn fault, or misses it in a control run too. */
+  async #isExcused({ scenario, log }: LoggedRun, property: string): Promise<boolean> {
+    const call = present(log.callOf(property), 'the call that has missed its expectation');
+    if (isDisturbed(scenario, call.fromUs, call.toUs)) return true;
+    for (const control of controlsOf(scenario, log, call)) {
+      if (hasFailed(await this.#run(control, { isAsWritten: false }, true), property)) return true;
+    }
+    return false;
+  }
+
+  async #run(scenario: ResolvedScenario, { isAsWritten }: Strictness, quick: boolean): Promise<LoggedRun> {
+    const log = new CallLog();
+    const watching = !isAsWritten && hasExpectedCalls(scenario) && { watch: log };
+    const execution = await this.#trials.execute(scenario, { ...this.#options, ...watching, quick });
     this.events += execution.events;
-    const isHeldTo = (property: string): boolean => isAsWritten || property === '' || this.#kinds.has(property);
+
+    const isHeldTo = (property: string): boolean => isAsWritten || !this.#onlyAsWritten.has(property);
     const counts = (finding: Finding): boolean => {
       const { class: verdict, property, at } = finding;
       if (verdict === 'crash' || verdict === 'invalid') return true;
       if (verdict !== 'fail' && verdict !== 'stalled' && verdict !== 'bounded') return false;
       if (!isHeldTo(property)) return false;
       // A deadline that passed while faults were in force says nothing.
-      return (
-        verdict === 'stalled' ||
-        !this.#isOfLiveness(finding) ||
-        !scenario.faults.some((fault) => fault.drawn && earliestUs(fault) <= at && at < overUs(fault))
-      );
+      return verdict === 'stalled' || !this.#isOfLiveness(finding) || !isDisturbed(scenario, at, at);
     };
-    return { scenario, execution, isHeldTo, failures: trialEnd(execution).findings.filter(counts) };
+    return { scenario, execution, log, isHeldTo, failures: trialEnd(execution).findings.filter(counts) };
   }
 
   /** Repeats a failure with the full trace hash, if possible without the faults that hit nothing. */
@@ -105,29 +142,24 @@ function found({ scenario, execution }: Pick<WholeRun, 'scenario' | 'execution'>
   return { scenario, verdict: finding.class, finding, shape, trace: execution.hashes.trace, run };
 }
 
-const earliestUs = ({ trigger }: Fault): Micros => (trigger.kind === 'time' ? trigger.atUs : 0);
+const hasFailed = ({ failures }: WholeRun, property: string): boolean =>
+  failures.some((finding) => finding.property === property);
 
-/** By when a fault is over. */
-function overUs(fault: Fault): Micros {
-  const { trigger } = fault;
-  const { forUs = 0, restartAfterUs = 0 }: BasicEffect = fault.effect;
-  const beginUs = trigger.kind === 'time' ? trigger.atUs : (trigger.beforeUs ?? 0) + trigger.offsetUs;
-  return beginUs + forUs + restartAfterUs + delayOf(fault);
-}
-
-const healedUs = ({ faults }: ResolvedScenario): Micros =>
-  Math.max(0, ...faults.filter(({ drawn }) => drawn).map(overUs));
-
+/** Adds the time that the drawn faults have taken: to `finally.settle` if there is one, and else to the workloads. */
 function withMoreTime(scenario: ResolvedScenario): ResolvedScenario {
   const later = (atUs: Micros): Micros => Math.min(limits.virtualTimeUsMax, atUs + healedUs(scenario));
-  const { calls } = scenario;
-  const workloads = calls?.workloads.map((load) =>
+  const { calls, virtualTimeMaxUs } = scenario;
+  const eventsMax = Math.min(limits.eventsPerRunMax, 2 * scenario.eventsMax);
+  const longer = { ...scenario, eventsMax, virtualTimeMaxUs: later(virtualTimeMaxUs) };
+  if (calls === undefined) return longer;
+
+  if (calls.ending !== undefined) {
+    const ending = { ...calls.ending, settleUs: later(calls.ending.settleUs) };
+    // `recovers` may watch for as long again.
+    return { ...longer, calls: { ...calls, ending }, virtualTimeMaxUs: later(longer.virtualTimeMaxUs) };
+  }
+  const workloads = calls.workloads.map((load) =>
     load.untilUs === undefined ? load : { ...load, untilUs: later(load.untilUs) },
   );
-  return {
-    ...scenario,
-    eventsMax: Math.min(limits.eventsPerRunMax, 2 * scenario.eventsMax),
-    virtualTimeMaxUs: later(scenario.virtualTimeMaxUs),
-    ...(calls && workloads && { calls: { ...calls, workloads } }),
-  };
+  return { ...longer, calls: { ...calls, workloads } };
 }

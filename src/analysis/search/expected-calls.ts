@@ -1,0 +1,112 @@
+/**
+ * Helps to tell whether a call has missed its `expect` through a bug, or only through the faults of a search.
+ *
+ * A sound store returns nothing for a key whose `put` met a crash. So the calls of a failed run are made again without
+ * those faults, in *control runs*. If the expectation fails there too, the faults have only changed what was asked.
+ */
+import { calledKind, endedKind, isFinalCall, lineOf, type CallEnd, type WrittenCall } from '../../faults/calls/plan.ts';
+import { present } from '../../kernel/assert.ts';
+import { limits } from '../../kernel/limits.ts';
+import { observing, type Observation } from '../../kernel/properties.ts';
+import { microsPerSecond, type Micros } from '../../kernel/time.ts';
+import type { WorldData } from '../../kernel/world-kinds.ts';
+import { expectationOfCall } from '../../run/call-tally.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { earliestUs, isPermanent } from './fault-spans.ts';
+
+/** A call of a run. If its line selects several nodes, it stands for all of those calls. */
+export interface LoggedCall {
+  readonly line: string;
+  readonly fromUs: Micros;
+  /** Infinity if it never ended. */
+  toUs: Micros;
+  outcome: CallEnd['outcome'];
+}
+
+/** The least time that a system gets to recover, before a call that its scenario has not put after the faults. */
+const recoveryUsMin = 10 * microsPerSecond;
+/** So many calls without an answer are also left out one at a time. */
+const singleOmissionsMax = 8;
+
+const { isKind } = observing<WorldData>();
+
+/** Notes when each call of a run began and ended. */
+export class CallLog {
+  /** By the id of the line. */
+  readonly calls = new Map<string, LoggedCall>();
+
+  observe(observation: Observation): void {
+    if (isKind(observation, calledKind)) {
+      const line = lineOf(observation.data.call);
+      if (this.calls.has(line)) return;
+      this.calls.set(line, { line, fromUs: observation.at, toUs: Infinity, outcome: 'unknown' });
+    } else if (isKind(observation, endedKind)) {
+      const call = present(this.calls.get(lineOf(observation.data.call)), 'the call that has ended');
+      if (call.toUs === Infinity || call.outcome === 'answered') call.outcome = observation.data.outcome;
+      call.toUs = observation.at;
+    }
+  }
+
+  /** The call whose `expect` has this name as a property, if any. */
+  callOf(property: string): LoggedCall | undefined {
+    return [...this.calls.values()].find(({ line }) => expectationOfCall(line) === property);
+  }
+}
+
+/** Whether some call of a scenario has an `expect`. */
+export function hasExpectedCalls({ calls }: ResolvedScenario): boolean {
+  return [...(calls?.written ?? []), ...(calls?.ending?.verify ?? [])].some(({ expect }) => expect !== undefined);
+}
+
+const movedTo = (call: WrittenCall, atUs: Micros): WrittenCall => ({ ...call, trigger: { kind: 'time', atUs } });
+
+/** The scenario in which a call and all later ones wait for the system to recover, and meet no further drawn fault. */
+export function withCallPostponed(scenario: ResolvedScenario, { line, fromUs }: LoggedCall): ResolvedScenario {
+  const calls = present(scenario.calls, 'the calls of the scenario');
+  const later = (atUs: Micros): Micros => Math.min(limits.virtualTimeUsMax, atUs + Math.max(recoveryUsMin, fromUs));
+  const written = calls.written.map((call) => {
+    const { id, trigger } = call;
+    if (id === line) return movedTo(call, later(fromUs));
+    return trigger.kind === 'time' && trigger.atUs >= fromUs ? movedTo(call, later(trigger.atUs)) : call;
+  });
+
+  return {
+    ...scenario,
+    calls: { ...calls, written },
+    faults: scenario.faults.filter((fault) => !fault.drawn || earliestUs(fault) < fromUs),
+    virtualTimeMaxUs: later(scenario.virtualTimeMaxUs),
+  };
+}
+
+/**
+ * The control runs for a call that has missed its `expect`. In them, an earlier call that was answered takes effect as
+ * late as it could have. One without an answer takes effect never, or after all others.
+ */
+export function* controlsOf(scenario: ResolvedScenario, log: CallLog, missed: LoggedCall): Generator<ResolvedScenario> {
+  const plan = present(scenario.calls, 'the calls of the scenario');
+  const faults = scenario.faults.filter((fault) => !fault.drawn || isPermanent(fault));
+  const earlier = [...log.calls.values()].filter(({ line, fromUs }) => fromUs < missed.fromUs && !isFinalCall(line));
+  const unanswered = earlier.filter(({ outcome }) => outcome !== 'answered');
+  const lastAnswerUs = earlier.reduce((last, call) => Math.max(last, call.outcome === 'answered' ? call.toUs : 0), 0);
+
+  const timeOf = (call: LoggedCall): Micros => {
+    if (call.fromUs >= missed.fromUs) return call.fromUs;
+    return call.outcome === 'answered' ? call.toUs : Math.max(call.fromUs, lastAnswerUs + 1);
+  };
+  const without = (omitted: readonly LoggedCall[], workloads = plan.workloads): ResolvedScenario => {
+    const written = plan.written.flatMap((line) => {
+      const call = log.calls.get(line.id);
+      const isOmitted =
+        call === undefined || omitted.includes(call) || (call !== missed && call.outcome === 'declined');
+      return isOmitted ? [] : [movedTo(line, timeOf(call))];
+    });
+    return { ...scenario, faults, calls: { ...plan, written, workloads } };
+  };
+
+  const ofLines = unanswered.filter(({ line }) => plan.written.some(({ id }) => id === line));
+  const open = ofLines.filter(({ outcome }) => outcome === 'unknown');
+  yield without(open);
+  if (plan.workloads.length > 0 && ofLines.length < unanswered.length) yield without(open, []);
+  if (open.length > 0) yield without([]);
+  if (open.length > 1) for (const call of open.slice(-singleOmissionsMax)) yield without([call]);
+}
