@@ -64,13 +64,13 @@ export class WholeRuns {
   /** A run that fails only to make progress is repeated, with all of the scenario's time after its last fault. */
   async judge(scenario: ResolvedScenario, strictness: Strictness): Promise<WholeRun> {
     const first = await this.#runWithControls(scenario, strictness);
-    const decided = first.failures.filter((finding) => finding.class !== 'bounded');
+    const decided = first.failures.filter((finding) => finding.class !== 'bounded' || this.#isOfLiveness(finding));
     const isLate = decided.length > 0 && decided.every((finding) => this.#isOfLiveness(finding));
     return isLate ? this.#runWithControls(withMoreTime(first.scenario), { ...strictness, isAsWritten: false }) : first;
   }
 
   #isOfLiveness({ class: verdict, property }: Finding): boolean {
-    return verdict === 'stalled' || (verdict === 'fail' && this.#kinds.get(property) === 'eventually');
+    return verdict === 'stalled' || (verdict !== 'crash' && this.#kinds.get(property) === 'eventually');
   }
 
   /** Of the calls that missed their `expect`, keeps the first that the faults of a search do not excuse. */
