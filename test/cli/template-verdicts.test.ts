@@ -6,10 +6,10 @@ import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
-const roleFlaws = (handler: string, stopping = 'node.incarnation > 0') => ({
+const roleFlaws = (handler: string) => ({
   'does nothing': [handler, `${handler} return;`],
   'only errs': [handler, `${handler} return node.reject('broken');`],
-  'stops after its first fault': [handler, `${handler} if (${stopping}) return;`],
+  'stops after its first fault': [handler, `${handler} if (node.incarnation > 0) return;`],
 });
 
 const serve = 'response: ServerResponse): Promise<void> {';
@@ -27,7 +27,7 @@ describe.for([
       'only errs': [serve, `${serve} return void response.writeHead(500).end();`],
       'stops after its first fault': [
         'await recover();',
-        'await recover(); if (data.size > 0) flushing = new Promise(() => {});',
+        `await recover(); await open('lock', 'wx').catch(() => (flushing = new Promise(() => {}))); await recover();`,
       ],
     },
   },
