@@ -9,6 +9,7 @@ import { grouped } from '../kernel/plain-words.ts';
 import { observing, type Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { WorldData } from '../kernel/world-kinds.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 /** A call is `during` the faults if it overlaps the time from the start of the first to the end of the last. */
 export const faultPhases = ['before', 'during', 'after'] as const;
@@ -37,14 +38,18 @@ export class CallOutcomeCounter {
   readonly #faults: ReadonlyMap<string, Fault>;
   readonly #calls = new Map<string, TimedCall>();
   readonly #hitFaults = new Set<string>();
-  readonly #stoppedNodes = new Set<NodeId>();
+  /** The nodes that faults have stopped, each with whether it is to restart. */
+  readonly #stoppedNodes = new Map<NodeId, boolean>();
+  /** False for a live run, whose clock also counts the time that its nodes took to start. */
+  readonly #hasScenarioClock: boolean;
   #faultsBeginUs: Micros = Infinity;
   #plannedEndUs: Micros = 0;
   /** The time of the latest hit or restart. */
   #lastEffectUs: Micros = 0;
   #healedAtUs: Micros = Infinity;
 
-  constructor(faults: readonly Fault[]) {
+  constructor({ faults, world, recording }: Pick<ResolvedScenario, 'faults' | 'world' | 'recording'>) {
+    this.#hasScenarioClock = world === 'sim' && recording === undefined;
     this.#faults = new Map(faults.map((fault) => [fault.id, fault]));
   }
 
@@ -69,24 +74,27 @@ export class CallOutcomeCounter {
   #noteHit(id: string, node: NodeId, atUs: Micros): void {
     const fault = this.#faults.get(id);
     if (fault === undefined) return; // Adversaries act throughout the run.
+    const { trigger, effect } = fault;
+    const { forUs = Infinity, restartAfterUs }: BasicEffect = effect;
+    const { endsLives = false, fromStart = false } = faultKindOf(effect);
     this.#lastEffectUs = atUs;
-    if (faultKindOf(fault.effect).endsLives === true) this.#stoppedNodes.add(node);
+    if (endsLives) this.#stoppedNodes.set(node, restartAfterUs !== undefined);
     if (this.#hitFaults.has(id)) return;
     this.#hitFaults.add(id);
 
-    // A fault that waits for an observation or a frame is taken to begin with its first hit.
-    const { trigger, effect } = fault;
-    const waitsForFrame = faultKindOf(effect).fromStart === true;
-    const beginUs = trigger.kind === 'time' && !waitsForFrame ? Math.min(trigger.atUs, atUs) : atUs;
-    const { forUs = Infinity, restartAfterUs = 0 }: BasicEffect = effect;
-    const lengthUs = waitsForFrame || isOverAtOnce(effect) ? restartAfterUs : forUs;
+    // A fault whose time is not known beforehand is taken to begin with its first hit.
+    const beginUs = trigger.kind === 'time' && this.#hasScenarioClock && !fromStart ? trigger.atUs : atUs;
+    const lengthUs = fromStart || isOverAtOnce(effect) ? 0 : forUs;
     this.#faultsBeginUs = Math.min(this.#faultsBeginUs, beginUs);
     this.#plannedEndUs = Math.max(this.#plannedEndUs, beginUs + lengthUs);
   }
 
   /** The counts so far, in the order of the operations' names. */
   count(): OperationCounts {
-    const faultsEndUs = Math.max(this.#lastEffectUs, Math.min(this.#plannedEndUs, this.#healedAtUs));
+    const isRestartDue = [...this.#stoppedNodes.values()].includes(true);
+    const plannedEndUs = Math.min(isRestartDue ? Infinity : this.#plannedEndUs, this.#healedAtUs);
+    const faultsEndUs = Math.max(this.#lastEffectUs, plannedEndUs);
+
     const operations = new Map<string, PhaseCounts>();
     for (const { name, calledAtUs, endedAtUs, outcome } of this.#calls.values()) {
       const isBefore = this.#hitFaults.size === 0 || endedAtUs < this.#faultsBeginUs;

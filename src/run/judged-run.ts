@@ -142,7 +142,7 @@ export class JudgedRun {
     const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
     this.#kinds = new RecordedKinds(vocabulary, scenario.roles);
     this.#calls = scenario.calls && new CallTally(scenario.calls, scenario.expect);
-    this.#callOutcomes = scenario.calls && new CallOutcomeCounter(scenario.faults);
+    this.#callOutcomes = scenario.calls && new CallOutcomeCounter(scenario);
     this.#programs = programNodesOf(scenario);
     this.#programInvariants = programInvariantsOf(scenario, registry);
     this.#modelled = scenario.linearizable && linearizablePhrase(vocabulary);

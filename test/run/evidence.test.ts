@@ -2,6 +2,7 @@
 import type { ScenarioRun } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { summaryLines } from '../../src/cli/run-summary.ts';
+import { CallOutcomeCounter } from '../../src/run/call-outcomes.ts';
 import { expectationResults } from '../../src/run/expectation-results.ts';
 import { parseVerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { verdictFileOf } from '../../src/run/verdict-of.ts';
@@ -26,6 +27,7 @@ test.for([
   [{ pause: node, for: '500ms' }, 'during: 1 open; after: 1 answered'],
   [{ partition: [node, 'rest'], for: '500ms' }, 'during: 1 answered; after: 1 answered'],
   [{ partition: [node, 'rest'] }, 'during: 2 answered; after: no call'],
+  [{ kill: node, restart: '1m' }, 'during: 2 declined; after: no call'],
   [{ kill: node }, 'during: no call; after: 2 declined\n  No call of get succeeded after the faults.'],
 ] as const)('calls are counted before, during and after %j', async ([fault, counts]) => {
   const run = await runRegisters({
@@ -40,6 +42,14 @@ test('calls after `heal` are after a fault that would have lasted', async () => 
   const run = await runRegisters({ operate: reads, faults: [{ ...crash, restart: '30m' }], finally: { heal: '3s' } });
   // The read at 4 s, and a final read at each node.
   expect(run.operations['get']).toMatchObject({ during: { declined: 1, answered: 0 }, after: { answered: 3 } });
+});
+
+test('the counts of a live run do not depend on how long its nodes took to start', async () => {
+  const faults = [{ id: 'one', at: '2s', pause: node, for: '500ms' }];
+  const { scenario, observations, operations } = await runRegisters({ operate: reads, faults });
+  const counter = new CallOutcomeCounter({ ...scenario, world: 'tcp' });
+  for (const observation of observations) counter.observe({ ...observation, at: observation.at + 9_000_000 });
+  expect(counter.count()).toEqual(operations);
 });
 
 const unwritable = { nodes: { register: 1 }, register: { flaw: 'full', isInborn: true }, workload: { calls: 20 } };

@@ -111,9 +111,10 @@ function groupByName<Item extends { readonly name: string }>(items: readonly Ite
   return [...Map.groupBy(items, ({ name }) => name).values()];
 }
 
-/** Takes the last in the alphabet, which does not depend on the order of runs. */
+/** Takes the longest reason, which is usually that of the run that came closest. */
 function chooseReason(items: readonly { readonly because: string }[]): string {
-  return items.reduce((chosen, { because }) => (because > chosen ? because : chosen), '');
+  const reasons = items.map(({ because }) => because);
+  return reasons.sort((a, b) => b.length - a.length || compareText(a, b))[0]!;
 }
 
 function sumOperations(parts: readonly Evidence[]): Evidence['operations'] {

@@ -125,8 +125,9 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
   ];
   const unmet = neverMet(tally);
   const sometimes = Object.entries(tally.sometimes)
+    .filter(([, runs]) => runs > 0)
     .sort(([, a], [, b]) => a - b)
-    .map(([name, runs]) => `${name} in ${amount(runs, 'run')}`);
+    .map(([name, runs]) => `in ${amount(runs, 'run')}: ${name}`);
   return [
     { label: 'explored', parts: explored },
     {
