@@ -15,6 +15,7 @@ import { endingWithin, isOverAtOnce, selectionsOf, victimsOf } from './effects.t
 import type { Fault, Selection } from './faults.ts';
 import { faultKindOf } from './registry.ts';
 import type { FrameRule, NamedFrame, NamedFrames } from './rules.ts';
+import { isObserver } from './selector-words.ts';
 import { StruckNodes, type StruckNode } from './struck-nodes.ts';
 import { TriggerMatches, type MatchCounts } from './trigger-matches.ts';
 
@@ -49,6 +50,8 @@ export class FaultEngine {
   /** Faults that wait for an observation, by its kind. */
   readonly #awaited = new Map<string, Fault[]>();
   readonly #begun = new Set<string>();
+  /** For each triggered fault that selects the `observer`, the node that made the observation. */
+  #observers = new Map<string, NodeId>();
   readonly #active = new Map<string, Active>();
   #rules: FrameRule[] = [];
   readonly #named = new Map<string, NamedFrame>();
@@ -103,7 +106,7 @@ export class FaultEngine {
   }
 
   /** Matches an honest node's observation against the triggers. Effects without an offset apply before this returns. */
-  recorded(kind: string, data: ValueMap): void {
+  recorded(kind: string, data: ValueMap, observer: NodeId): void {
     const waiting = this.#awaited.size === 0 ? undefined : this.#awaited.get(kind);
     if (waiting === undefined) return;
     for (const fault of waiting) {
@@ -112,12 +115,15 @@ export class FaultEngine {
       if (this.#world.now + trigger.offsetUs > this.#healAtUs) continue;
       if (!this.#matches.fires(fault.id, trigger, data, this.#world.now)) continue;
       this.#begun.add(fault.id);
+      if (selectionsOf(fault.effect).some(isObserver)) this.#observers.set(fault.id, observer);
       if (trigger.offsetUs > 0) this.#world.schedule(this.#world.now + trigger.offsetUs, fault.id, 'faultBegin');
       else this.begin(fault.id);
     }
   }
 
-  #select(selection: Selection): readonly NodeId[] {
+  #select(selection: Selection, fault: string): readonly NodeId[] {
+    // The shrinker may try such a fault at a fixed time, where it selects no node.
+    if (isObserver(selection)) return [this.#observers.get(fault) ?? []].flat();
     return selection.kind === 'nodes' ? selection.nodes : this.#world.nodesInState(selection.role, selection.state);
   }
 
@@ -140,12 +146,12 @@ export class FaultEngine {
   }
 
   /** Whether a fault strikes no more nodes than may be struck at one time; they count from now on. */
-  #isWithinLimit({ trigger, effect }: Fault): boolean {
+  #isWithinLimit({ id, trigger, effect }: Fault): boolean {
     const atOnce = trigger.kind === 'record' ? trigger.atOnce : undefined;
     if (atOnce === undefined) return true;
     return this.#struck.take(
       victimsOf(effect)
-        .flatMap((who) => this.#select(who))
+        .flatMap((who) => this.#select(who, id))
         .filter((node) => this.#world.members?.isAbsent(node) !== true),
       atOnce,
       this.#world.now,
@@ -157,7 +163,7 @@ export class FaultEngine {
     const frames = faultKindOf(effect).frames?.(effect);
     switch (frames?.on) {
       case undefined: {
-        const selected = selectionsOf(effect).flatMap((who) => this.#select(who));
+        const selected = selectionsOf(effect).flatMap((who) => this.#select(who, id));
         const isRecorded = selected.every((node) => this.#world.hasRecordedEnd?.(node) === true);
         return this.#strikeNodes(
           fault,
@@ -167,7 +173,7 @@ export class FaultEngine {
       case 'cut':
         return this.#beginPartition(id, frames.sides);
       case 'link':
-        return this.#beginRule(id, frames, this.#select(frames.from), this.#select(frames.to));
+        return this.#beginRule(id, frames, this.#select(frames.from, id), this.#select(frames.to, id));
       case 'frame':
         this.#named.set(frames.frame, { fault: id, verdict: frames.verdict, delayUs: frames.delayUs });
     }
@@ -189,7 +195,11 @@ export class FaultEngine {
 
   #beginPartition(id: string, sides: readonly Selection[]): void {
     const sideOf = new Map<NodeId, number>();
-    const selected = sides.map((who, side) => ({ side, nodes: this.#select(who), isByState: who.kind === 'state' }));
+    const selected = sides.map((who, side) => ({
+      side,
+      nodes: this.#select(who, id),
+      isByState: who.kind === 'state',
+    }));
     for (const { side, nodes } of selected) for (const node of nodes) sideOf.set(node, side);
     // A machine is on one side. A node that is selected by its state takes its machine along.
     for (const { side, nodes } of selected.toSorted((a, b) => Number(a.isByState) - Number(b.isByState))) {
@@ -276,6 +286,7 @@ export class FaultEngine {
       })),
       struck: this.#struck.save(),
       matches: this.#matches.save(),
+      ...(this.#observers.size > 0 && { observers: [...this.#observers] }),
     };
   }
 
@@ -288,7 +299,9 @@ export class FaultEngine {
       partitions: { id: string; sides: { node: NodeId; side: number }[] }[];
       struck: StruckNode[];
       matches?: MatchCounts;
+      observers?: [string, NodeId][];
     };
+    this.#observers = new Map(state.observers);
     this.#begun.clear();
     for (const id of state.begun) this.#begun.add(id);
     this.#active.clear();

@@ -41,7 +41,7 @@ export interface AtOnce {
 /**
  * Whom a fault concerns. Drawn and indexed selections are resolved to ids beforehand; a selection
  * by state is made at the instant of the fault: nodes of `role` whose chart is in a state, or has a
- * tag, of that name.
+ * tag, of that name. With an empty `role`, it is the node that made the observation of the trigger.
  */
 export type Selection =
   | { readonly kind: 'nodes'; readonly nodes: readonly NodeId[] }

@@ -3,9 +3,12 @@ import { parseNodeId } from '../kernel/ids.ts';
 import { selectionsOf } from './effects.ts';
 import type { Fault, FaultEffect, Selection } from './faults.ts';
 import { faultKindOf } from './registry.ts';
+import { isObserver } from './selector-words.ts';
 
-const selectionWords = (selection: Selection): string =>
-  selection.kind === 'state' ? `the ${selection.role} that is ${selection.state}` : selection.nodes.join(', ');
+function selectionWords(selection: Selection): string {
+  if (isObserver(selection)) return 'the observer';
+  return selection.kind === 'state' ? `the ${selection.role} that is ${selection.state}` : selection.nodes.join(', ');
+}
 
 /** What a fault does, shortly: its effect and whom it concerns. */
 export function faultWords({ effect }: Fault): string {

@@ -12,6 +12,7 @@ import {
   type WrittenCall,
 } from '../faults/calls/plan.ts';
 /** Counts the calls of a run in any world, and judges what the scenario expects of them. */
+import { isObserver } from '../faults/selector-words.ts';
 import type { Judgement } from '../judge/evaluate.ts';
 import { valueText } from '../judge/first-difference.ts';
 import type { Finding } from '../judge/verdict.ts';
@@ -138,7 +139,7 @@ export class CallTally {
     if (this.#unmade.has(previous) || this.#openSince.has(previous)) {
       return [property, `it was never made: it follows ${previous}, which did not end`];
     }
-    if (who.kind !== 'state') return [property, 'it was never made: its moment did not come'];
+    if (who.kind !== 'state' || isObserver(who)) return [property, 'it was never made: its moment did not come'];
     const selector = `{ ${who.role}: ${who.state} }`;
     const doubt = trigger.kind === 'time' || this.#written.has(previous) ? '' : ', or its moment did not come';
     return [

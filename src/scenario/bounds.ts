@@ -11,6 +11,7 @@ import { selectionsOf } from '../faults/effects.ts';
 import type { Environment } from '../faults/environment.ts';
 import type { Fault, Selection } from '../faults/faults.ts';
 import { faultKindOf } from '../faults/registry.ts';
+import { isObserver } from '../faults/selector-words.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
@@ -64,7 +65,8 @@ function heaviest(
   const ways = waysOf(context);
   for (const weight of weights) {
     const { who } = weight;
-    for (const node of ways.withMates(who.kind === 'nodes' ? who.nodes : (context.nodes.get(who.role) ?? []))) {
+    const named = who.kind === 'nodes' ? who.nodes : (context.nodes.get(who.role) ?? []);
+    for (const node of isObserver(who) ? [...context.nodes.values()].flat() : ways.withMates(named)) {
       ofNode.set(node, [...(ofNode.get(node) ?? []), weight]);
     }
   }

@@ -18,6 +18,7 @@ import {
 } from '../faults/calls/plan.ts';
 import { expanded, ValueRefused } from '../faults/calls/written-values.ts';
 import type { Fault, Selection, Trigger } from '../faults/faults.ts';
+import { isObserver } from '../faults/selector-words.ts';
 import { judgeInput } from '../host/operation-input.ts';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { encode, type Value } from '../kernel/codec.ts';
@@ -148,8 +149,10 @@ class CallReader {
     return nodes;
   }
 
-  #select(words: NonNullable<CallWords['node']>, path: KeyPath, drawName: string): Selection {
-    const place = { path, drawName, taken: new Set<NodeId>() };
+  #select(words: NonNullable<CallWords['node']>, path: KeyPath, drawName: string, hasObserver = false): Selection {
+    const place = { path, drawName, taken: new Set<NodeId>(), hasObserver };
+    // A role of this name goes first.
+    if (words === 'observer' && !this.#context.nodes.has(words)) return resolveSelector(words, place, this.#context);
     if (typeof words !== 'string' || words === 'all') return resolveSelector(words, place, this.#context);
     return resolveSelector(this.#context.nodes.has(words) ? { [words]: 'all' } : { id: words }, place, this.#context);
   }
@@ -221,16 +224,17 @@ class CallReader {
 
   #line(id: string, words: CallWords, previous: WrittenCall | undefined, path: KeyPath): WrittenCall {
     const { name, node, input = {}, timeout = writtenTimeoutDefaultUs } = words;
+    const trigger = this.#trigger(words, previous, [...path, 'at']);
     const who: Selection =
       node === undefined
         ? { kind: 'nodes', nodes: this.#nodesWith([name], path).slice(0, 1) }
-        : this.#select(node, [...path, 'node'], `call ${id}`);
+        : this.#select(node, [...path, 'node'], `call ${id}`, trigger.kind === 'record');
     const expect = this.#expectation(words.expect, [...path, 'expect']);
-    const trigger = this.#trigger(words, previous, [...path, 'at']);
     const call = { id, trigger, who, name, input, timeoutUs: this.#timeout(timeout, path), ...(expect && { expect }) };
     const given = this.#expanded(input, [...path, 'input']);
     if (given === undefined || isDecline(expect)) return call;
-    for (const role of rolesIn(who)) this.#checkCall(call, given, role, path);
+    const called: Selection = isObserver(who) ? { kind: 'nodes', nodes: this.#nodesWith([name], path) } : who;
+    for (const role of rolesIn(called)) this.#checkCall(call, given, role, path);
     return call;
   }
 

@@ -73,8 +73,8 @@ export function selectorSchemas(roleNames: readonly string[]): SelectorSchemas {
     description: 'Which nodes: {role: …}, {id: …}, {ids: […]} or {region: …}.',
   });
   return {
-    who: Schema.Union([Schema.Literal('all'), byKeys]),
-    side: Schema.Union([Schema.Literals(['all', 'rest']), byKeys]),
+    who: Schema.Union([Schema.Literals(['all', 'observer']), byKeys]),
+    side: Schema.Union([Schema.Literals(['all', 'rest', 'observer']), byKeys]),
   };
 }
 

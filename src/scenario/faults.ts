@@ -77,7 +77,12 @@ function resolveFault(
   const kind = kindOf(words, path, context);
   if (kind === undefined) return undefined;
   checkCompanions(words, kind, path, context);
-  const fields = kind.read(words[kind.name], new Reader(words.id, [...path, kind.name], context));
+  const trigger =
+    words.at === undefined
+      ? ({ kind: 'time', atUs: 0 } as const)
+      : resolveTrigger(words.at, [...path, 'at'], virtualTimeMaxUs, context);
+  const hasObserver = trigger.kind === 'record' && kind.fromStart !== true;
+  const fields = kind.read(words[kind.name], new Reader(words.id, [...path, kind.name], context, hasObserver));
   const lasting = {
     ...(words.for === undefined ? {} : { forUs: words.for }),
     ...(kind.lasts === 'restart' && typeof words.restart === 'number' ? { restartAfterUs: words.restart } : {}),
@@ -87,10 +92,6 @@ function resolveFault(
     context.report(path, 'has no "at": expected a moment such as 12s or round 5');
     return undefined;
   }
-  const trigger =
-    words.at === undefined
-      ? ({ kind: 'time', atUs: 0 } as const)
-      : resolveTrigger(words.at, [...path, 'at'], virtualTimeMaxUs, context);
   const effect = effectOf(kind, fields, lasting);
   if (words.drawn !== true) checkCrossesLink(effect, [...path, kind.name], context);
   return { id: words.id, trigger, effect, drawn: words.drawn ?? false };
@@ -155,8 +156,10 @@ class Reader implements FaultReader {
   readonly #id: string;
   readonly #path: KeyPath;
   readonly #context: ResolveContext;
+  readonly #hasObserver: boolean;
 
-  constructor(id: string, path: KeyPath, context: ResolveContext) {
+  constructor(id: string, path: KeyPath, context: ResolveContext, hasObserver: boolean) {
+    this.#hasObserver = hasObserver;
     this.#id = id;
     this.#path = path;
     this.#context = context;
@@ -166,7 +169,8 @@ class Reader implements FaultReader {
 
   select(words: SelectorWords, keys: KeyPath = [], name = '', taken: ReadonlySet<NodeId> = new Set()): Selection {
     const drawName = name === '' ? this.#id : `${this.#id} ${name}`;
-    return resolveSelector(words, { path: [...this.#path, ...keys], drawName, taken }, this.#context);
+    const place = { path: [...this.#path, ...keys], drawName, taken, hasObserver: this.#hasObserver };
+    return resolveSelector(words, place, this.#context);
   }
 
   withMates(nodes: readonly NodeId[]): readonly NodeId[] {

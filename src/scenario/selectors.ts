@@ -7,7 +7,12 @@
  * resolve.
  */
 import type { Selection } from '../faults/faults.ts';
-import type { OfRoleWords, SelectorKeys, SelectorWords } from '../faults/selector-words.ts';
+import {
+  observerSelection,
+  type OfRoleWords,
+  type SelectorKeys,
+  type SelectorWords,
+} from '../faults/selector-words.ts';
 import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
 import { compareNodeIds, inIdOrder, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { regionKey, regionOf } from '../simulator/links.ts';
@@ -22,6 +27,8 @@ export interface SelectorPlace {
   readonly drawName: string;
   /** Nodes that are taken already and not drawn again. */
   readonly taken: ReadonlySet<NodeId>;
+  /** Whether it belongs to a fault or a call that waits for an observation. */
+  readonly hasObserver?: boolean;
 }
 
 const rangePattern = /^(\d+)\.\.(\d+)$/u;
@@ -31,6 +38,12 @@ const noNodes: Selection = { kind: 'nodes', nodes: [] };
 export function resolveSelector(words: SelectorWords, place: SelectorPlace, context: ResolveContext): Selection {
   if (words === 'all') return { kind: 'nodes', nodes: allNodes(context) };
   if (words === 'rest') return { kind: 'nodes', nodes: allNodes(context).filter((node) => !place.taken.has(node)) };
+  if (words === 'observer') {
+    if (place.hasObserver === true) return observerSelection;
+    const remedy = context.nodes.has(words) ? 'for the role, write { observer: all }' : 'select by role or id instead';
+    context.report(place.path, `only a fault or a call with \`at: { observe: KIND }\` has an observer: ${remedy}`);
+    return noNodes;
+  }
   const state = stateSelection(words, place.path, context);
   if (state !== undefined) return state;
   const nodes = new Set<NodeId>();

@@ -23,7 +23,7 @@ export interface CallParts {
   readonly recorder: Recorder;
   readonly intake: Intake;
   readonly lifecycle: Pick<Lifecycle, 'isAbsent'>;
-  readonly world: { triggerFaults(kind: string, data: ValueMap): void };
+  readonly world: { triggerFaults(kind: string, data: ValueMap, node: NodeId): void };
 }
 
 export interface SimCallOptions extends Omit<CallOptions, 'nodes'> {
@@ -106,7 +106,7 @@ export class SimCalls implements CallWorld {
 
   observe(node: NodeId, kind: string, data: ValueMap): void {
     this.#parts.recorder.observe(node, kind, data, true);
-    this.#parts.world.triggerFaults(kind, data);
+    this.#parts.world.triggerFaults(kind, data, node);
   }
 
   made(call: MadeCall): void {

@@ -61,7 +61,7 @@ export interface NodeSurroundings {
   readonly timers: SimTimers;
   readonly standstill: Standstill | undefined;
   /** Is told what honest nodes observe, which may trigger faults. */
-  readonly triggers: { recorded(kind: string, data: ValueMap): void };
+  readonly triggers: { recorded(kind: string, data: ValueMap, node: NodeId): void };
 }
 
 /** Faults in force by their ids. Such a table is never changed, so that all nodes without a fault share one. */
@@ -377,7 +377,7 @@ export class SimNode implements ObserverPort, TimerPort, RecordedNode {
     standstill?.observed(observationHash.end());
     this.#world.attackers?.observed(this.id, kind, data);
     // A fault triggered by this observation applies here, before the step's next command.
-    if (honest) triggers.recorded(kind, data);
+    if (honest) triggers.recorded(kind, data, this.id);
     return this.up;
   }
 

@@ -251,14 +251,14 @@ export class SimWorld {
   // What the parts of the world ask of each other.
 
   /** An honest node has observed something. */
-  recorded(kind: string, data: ValueMap): void {
-    this.#calls?.driver.recorded(kind, data);
-    this.triggerFaults(kind, data);
+  recorded(kind: string, data: ValueMap, node: NodeId): void {
+    this.#calls?.driver.recorded(kind, data, node);
+    this.triggerFaults(kind, data, node);
   }
 
   /** Within a shared start an observation triggers no fault. */
-  triggerFaults(kind: string, data: ValueMap): void {
-    if (this.#branchAt === undefined) this.#faults.recorded(kind, data);
+  triggerFaults(kind: string, data: ValueMap, node: NodeId): void {
+    if (this.#branchAt === undefined) this.#faults.recorded(kind, data, node);
   }
 
   #answered(...[node, call, outcome, shown]: Parameters<SimCalls['answered']>): void {

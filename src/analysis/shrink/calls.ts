@@ -14,6 +14,7 @@ import {
   type WrittenCall,
 } from '../../faults/calls/plan.ts';
 import { expanded, writtenInput } from '../../faults/calls/written-values.ts';
+import { isObserver } from '../../faults/selector-words.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -102,7 +103,7 @@ export function writtenOut(scenario: ResolvedScenario, made: readonly MadeCall[]
       return {
         id,
         trigger: waits ? line.trigger : timed,
-        who: line?.who ?? { kind: 'nodes', nodes: [node] },
+        who: line !== undefined && (waits || !isObserver(line.who)) ? line.who : { kind: 'nodes', nodes: [node] },
         name,
         input: line?.input ?? writtenInput(input),
         timeoutUs,

@@ -7,6 +7,7 @@
 import { selectionsOf, withSelections } from '../../faults/effects.ts';
 import type { FaultEffect, Selection } from '../../faults/faults.ts';
 import { faultKindOf } from '../../faults/registry.ts';
+import { isObserver } from '../../faults/selector-words.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 
 /**
@@ -33,6 +34,7 @@ export function selectionWithout(
   removed: ReadonlySet<NodeId>,
   roles: ReadonlySet<string>,
 ): Selection {
+  if (isObserver(selection)) return selection;
   if (selection.kind === 'state') return roles.has(selection.role) ? selection : { kind: 'nodes', nodes: [] };
   return { kind: 'nodes', nodes: selection.nodes.filter((node) => !removed.has(node)) };
 }

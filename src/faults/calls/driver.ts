@@ -9,6 +9,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { isObserver } from '../selector-words.ts';
 import { TriggerMatches, type MatchCounts } from '../trigger-matches.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';
 import { Clients, type SavedClients } from './clients.ts';
@@ -35,6 +36,7 @@ export type SavedCalls = {
   readonly open: readonly (readonly [string, OpenCall])[];
   readonly waiting: readonly string[];
   readonly seeking?: readonly (readonly [string, Micros])[];
+  readonly observers?: readonly (readonly [string, NodeId])[];
   readonly matches: MatchCounts;
   readonly scheduled: number;
   readonly lastEndAt: Micros;
@@ -66,6 +68,8 @@ export class CallDriver {
   #waiting: Set<string>;
   /** Written calls whose selector has matched no node yet, with the time at which each gives up. */
   #seeking = new Map<string, Micros>();
+  /** For each triggered call of the `observer`, the node that made the observation. */
+  #observers = new Map<string, NodeId>();
   #matches = new TriggerMatches();
   #scheduled = 0;
   #lastEndAt: Micros = 0;
@@ -125,14 +129,15 @@ export class CallDriver {
   }
 
   /** Matches an honest node's observation against the triggers. The call comes after the step that observed. */
-  recorded(kind: string, data: ValueMap): void {
+  recorded(kind: string, data: ValueMap, observer: NodeId): void {
     if (!this.isWaiting) return;
     const { now } = this.#world;
     for (const name of new Set([kind, awaitedName(kind, data['call'])])) {
-      for (const { id, trigger } of this.#awaited.get(name) ?? []) {
+      for (const { id, trigger, who } of this.#awaited.get(name) ?? []) {
         if (trigger.kind !== 'record' || !this.#waiting.has(id)) continue;
         if (!this.#matches.fires(id, trigger, data, now)) continue;
         this.#waiting.delete(id);
+        if (isObserver(who)) this.#observers.set(id, observer);
         this.#schedule(now + trigger.offsetUs, id);
       }
     }
@@ -156,13 +161,18 @@ export class CallDriver {
   }
 
   #callWritten({ id, who, name, input, timeoutUs }: WrittenCall): void {
-    const nodes = who.kind === 'nodes' ? who.nodes : this.#world.nodesInState(who.role, who.state);
+    const nodes = this.#select(who, id);
     if (nodes.length === 0) return this.#seek(id, timeoutUs);
     this.#seeking.delete(id);
     for (const [place, node] of nodes.entries()) {
       const read = readInput(input, this.#definitionOf({ node, name }));
       this.#call({ id: place === 0 ? id : `${id}.${node}`, node, name, input: read, timeoutUs });
     }
+  }
+
+  #select(who: WrittenCall['who'], call: string): readonly NodeId[] {
+    if (isObserver(who)) return [this.#observers.get(call) ?? []].flat();
+    return who.kind === 'nodes' ? who.nodes : this.#world.nodesInState(who.role, who.state);
   }
 
   #seek(id: string, timeoutUs: Micros): void {
@@ -253,7 +263,7 @@ export class CallDriver {
   }
 
   #observe(node: NodeId, kind: string, data: ValueMap): void {
-    this.recorded(kind, data);
+    this.recorded(kind, data, node);
     this.#world.observe(node, kind, data);
   }
 
@@ -262,6 +272,7 @@ export class CallDriver {
       open: [...this.#open],
       waiting: [...this.#waiting],
       ...(this.#seeking.size > 0 && { seeking: [...this.#seeking] }),
+      ...(this.#observers.size > 0 && { observers: [...this.#observers] }),
       matches: this.#matches.save(),
       scheduled: this.#scheduled,
       lastEndAt: this.#lastEndAt,
@@ -276,6 +287,7 @@ export class CallDriver {
     for (const [id, call] of saved.open) this.#opened(id, call);
     this.#waiting = new Set(saved.waiting);
     this.#seeking = new Map(saved.seeking);
+    this.#observers = new Map(saved.observers);
     this.#matches = new TriggerMatches(saved.matches);
     this.#scheduled = saved.scheduled;
     this.#lastEndAt = saved.lastEndAt;

@@ -7,7 +7,7 @@ import { DurationUs, described } from '../../protocols/quantities.ts';
 import { checkSpan } from '../bounds.ts';
 import { defineFault, type BasicEffect, type FaultReader } from '../define.ts';
 import type { Selection } from '../faults.ts';
-import { selectorWordsOf, type SelectorWords } from '../selector-words.ts';
+import { isObserver, selectorWordsOf, type SelectorWords } from '../selector-words.ts';
 
 /** Machines join and leave as a whole. The effect names all their nodes, since it decides which run at the start. */
 function machinesOf(words: SelectorWords, reader: FaultReader): Selection {
@@ -27,7 +27,9 @@ export const join = defineFault({
     who.annotate({ description: 'Starts nodes that do not run before this fault, or brings back nodes that left.' }),
   read: (words, reader) => {
     const who = machinesOf(words, reader);
-    if (who.kind === 'state') reader.report([], 'an absent node has no state: select by id, range or number');
+    if (who.kind === 'state' && !isObserver(who)) {
+      reader.report([], 'an absent node has no state: select by id, range or number');
+    }
     return { who };
   },
   write: ({ who }: JoinEffect) => selectorWordsOf(who),

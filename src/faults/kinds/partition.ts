@@ -5,7 +5,7 @@ import type { Micros } from '../../kernel/time.ts';
 import { defineFault, type FaultReader } from '../define.ts';
 import { farSideOf, withMates, type ChaosField, type DrawnStrike } from '../drawn-kind.ts';
 import type { Selection } from '../faults.ts';
-import { selectorWordsOf, type SelectorWords } from '../selector-words.ts';
+import { isObserver, selectorWordsOf, type SelectorWords } from '../selector-words.ts';
 
 export interface PartitionEffect {
   readonly kind: 'partition';
@@ -16,7 +16,7 @@ export interface PartitionEffect {
 export const partition = defineFault({
   name: 'partition',
   schema: ({ side }) => Schema.Array(side).annotate({ description: 'Sides that cannot reach each other.' }),
-  read: (words, reader) => ({ sides: readSides(words, reader) }),
+  read: (words, reader) => ({ sides: withObserverLast(readSides(words, reader), reader) }),
   write: ({ sides }: PartitionEffect) => sides.map(selectorWordsOf),
   concerns: ['sides'],
   lasts: 'open',
@@ -46,6 +46,13 @@ function readSides(words: readonly SelectorWords[], reader: FaultReader): Select
   if (!words.includes('rest') || !sides.some(({ kind }) => kind === 'state')) return sides;
   // The last side that names a node is its side, so a side by state takes its nodes from the rest before it.
   return restLast.toSorted(([, left], [, right]) => isRest(right) - isRest(left)).map(([index]) => sides[index]!);
+}
+
+/** The last side that names a node is its side, so the observer leaves any other side that has it. */
+function withObserverLast(sides: readonly Selection[], reader: FaultReader): Selection[] {
+  const observers = sides.filter(isObserver);
+  if (observers.length > 1) reader.report([], 'the observer is on two sides');
+  return [...sides.filter((side) => !isObserver(side)), ...observers];
 }
 
 function whyNotOnTwoSides(node: NodeId, sides: readonly Selection[], reader: FaultReader): string {

@@ -7,10 +7,11 @@
  * adversaries.
  */
 import type { SeenObservation } from '../../actors/system.ts';
-import { isOverAtOnce } from '../../faults/effects.ts';
+import { isOverAtOnce, selectionsOf, withSelections } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { faultWords } from '../../faults/naming.ts';
 import { faultKindNamed, faultKindOf } from '../../faults/registry.ts';
+import { isObserver } from '../../faults/selector-words.ts';
 import { TriggerMatches } from '../../faults/trigger-matches.ts';
 import type { TraceRecord } from '../../judge/trace-reader.ts';
 import { compareText, inIdOrder, type NodeId } from '../../kernel/ids.ts';
@@ -51,7 +52,7 @@ export class FaultTimes implements RunReader {
   readonly #scenario: StoredScenario;
   readonly #endUs: Micros;
   readonly #byzantine: ReadonlySet<string>;
-  readonly #triggered = new Map<string, Micros>();
+  readonly #triggered = new Map<string, { readonly atUs: Micros; readonly observer: NodeId }>();
   readonly #matches = new TriggerMatches();
   readonly #hits = new Map<string, Hits>();
   /** Effects that charts show as a state of the node, such as pauses; effects on single frames are only counted. */
@@ -68,7 +69,9 @@ export class FaultTimes implements RunReader {
     if (this.#byzantine.has(node)) return;
     for (const { id, trigger } of this.#scenario.faults) {
       if (trigger.kind !== 'record' || trigger.record !== kind || this.#triggered.has(id)) continue;
-      if (this.#matches.fires(id, trigger, data, at)) this.#triggered.set(id, at + trigger.offsetUs);
+      if (this.#matches.fires(id, trigger, data, at)) {
+        this.#triggered.set(id, { atUs: at + trigger.offsetUs, observer: node });
+      }
     }
   }
 
@@ -98,7 +101,7 @@ export class FaultTimes implements RunReader {
    * watches to the end.
    */
   inOrder(isCurious: (adversary: string) => boolean = () => false): FaultTime[] {
-    const faults = this.#scenario.faults.flatMap((fault) => this.#timeOf(fault) ?? []);
+    const faults = this.#scenario.faults.flatMap((fault) => this.#timeOf(this.#withObserverNamed(fault)) ?? []);
     const wraps = this.#scenario.wrap.flatMap(({ id, as, nodes }): FaultTime[] => {
       const hits = this.#hits.get(id);
       if (nodes.length === 0) return [];
@@ -108,13 +111,22 @@ export class FaultTimes implements RunReader {
     return [...wraps, ...faults.sort((a, b) => a.beginUs - b.beginUs || compareText(a.id, b.id))];
   }
 
+  #withObserverNamed(fault: Fault): Fault {
+    const observer = this.#triggered.get(fault.id)?.observer;
+    if (observer === undefined || !selectionsOf(fault.effect).some(isObserver)) return fault;
+    const named = selectionsOf(fault.effect).map((who) =>
+      isObserver(who) ? ({ kind: 'nodes', nodes: [observer] } as const) : who,
+    );
+    return { ...fault, effect: withSelections(fault.effect, named) ?? fault.effect };
+  }
+
   #timeOf(fault: Fault): FaultTime | undefined {
     const { id, trigger, effect } = fault;
     const hits = this.#hits.get(id);
     // A fault with a limit on simultaneous ones may have been skipped; only its effects prove that it took
     // place.
     if (trigger.kind === 'record' && trigger.atOnce !== undefined && hits === undefined) return undefined;
-    const planned = trigger.kind === 'time' ? trigger.atUs : this.#triggered.get(id);
+    const planned = trigger.kind === 'time' ? trigger.atUs : this.#triggered.get(id)?.atUs;
     // A fault that is active from the start and waits for an opportunity took place when it had its first
     // effect.
     const beginUs = faultKindOf(effect).fromStart === true ? hits?.firstUs : (planned ?? hits?.firstUs);

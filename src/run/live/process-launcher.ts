@@ -6,6 +6,7 @@
 import { selectionsOf } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
 import { faultKindOf } from '../../faults/registry.ts';
+import { isObserver } from '../../faults/selector-words.ts';
 import { present } from '../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { Ways, type Machine } from '../../kernel/machines.ts';
@@ -161,7 +162,7 @@ export function placesOf(
     faults.some(({ effect }) => {
       if (faultKindOf(effect).needsOwnProcess !== true) return false;
       return selectionsOf(effect).some((who) =>
-        who.kind === 'nodes' ? who.nodes.includes(node) : who.role === parseNodeId(node)?.role,
+        who.kind === 'nodes' ? who.nodes.includes(node) : isObserver(who) || who.role === parseNodeId(node)?.role,
       );
     });
   const members = new Set(machines.flat());

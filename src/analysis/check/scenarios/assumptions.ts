@@ -1,5 +1,6 @@
 /** What the check of a scenario assumes and leaves out, in sentences for its output. */
 import type { Simplifications } from '../../../checker/actors/run-rules.ts';
+import { isObserver } from '../../../faults/selector-words.ts';
 import { youngerKey } from '../../../scenario/registry.ts';
 import { budgetsText, type ScenarioBudgets } from './bounds.ts';
 import { inputsMax } from './clients.ts';
@@ -45,7 +46,7 @@ function leftOutOf({ loaded: { words, scenario, registry }, faults, chaos, prope
     ...(chaos !== undefined && faults.otherKinds.length > 0 ? [`chaos.kinds [${faults.otherKinds.join(', ')}]`] : []),
     ...(scenario.calls === undefined ? [] : ['the times of calls']),
     ...(ofCalls.some(({ expect }) => expect !== undefined) ? ['operate.expect'] : []),
-    ...(ofCalls.some(({ who }) => who.kind === 'state') ? ['labels in operate.node'] : []),
+    ...(ofCalls.some(({ who }) => who.kind === 'state' && !isObserver(who)) ? ['labels in operate.node'] : []),
     ...(scenario.expect.some(({ kind }) => kind === 'breaks') ? ['expect.breaks (a violation fails the check)'] : []),
   ];
   return [

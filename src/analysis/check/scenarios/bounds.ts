@@ -1,6 +1,7 @@
 /** What may go wrong in the check of a scenario, and how often: from `chaos`, from defaults and from `--budget`. */
 import type { RoleDefinition } from '../../../actors/define.ts';
 import type { CheckedNode } from '../../../checker/actors/system.ts';
+import { isObserver } from '../../../faults/selector-words.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { chaosKindsDefault, type ChaosWords } from '../../../scenario/chaos/words.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
@@ -82,9 +83,10 @@ function serversOf(roles: readonly RoleDefinition[]): string[] {
   return (servers.length > 0 ? servers : roles).map(({ name }) => name);
 }
 
-function killedRoles({ faults }: ResolvedScenario): string[] {
+function killedRoles({ faults, nodes }: ResolvedScenario): string[] {
   return faults.flatMap(({ effect, drawn }) => {
     if (drawn || (effect.kind !== 'kill' && effect.kind !== 'powerOff')) return [];
+    if (isObserver(effect.who)) return Object.keys(nodes);
     return effect.who.kind === 'state' ? [effect.who.role] : effect.who.nodes.map((id) => parseNodeId(id)!.role);
   });
 }

@@ -23,6 +23,7 @@ import {
 } from '../../../faults/calls/plan.ts';
 import { admitted, readInput } from '../../../faults/calls/written-values.ts';
 import type { Selection } from '../../../faults/faults.ts';
+import { isObserver } from '../../../faults/selector-words.ts';
 import { isWritten } from '../../../faults/trigger-matches.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { childKey, drawUniform, purposes, seedKey } from '../../../kernel/draws.ts';
@@ -39,6 +40,8 @@ type Memory = {
   begun: string[];
   /** For each line of `operate`, the observations that its trigger has matched. */
   matches: number[];
+  /** For each triggered call of the `observer`, the node that made the observation. */
+  observers?: Record<string, NodeId>;
   clients: Record<string, ClientState>;
 };
 
@@ -91,7 +94,7 @@ export class ScenarioClients implements CheckedClients {
   #nodesOf(who: Selection): readonly NodeId[] {
     return who.kind === 'nodes'
       ? who.nodes
-      : [...this.#roles].filter(([, { name }]) => name === who.role).map(([id]) => id);
+      : [...this.#roles].filter(([, { name }]) => isObserver(who) || name === who.role).map(([id]) => id);
   }
 
   /** No call for an input that is declined before the role sees it. */
@@ -110,9 +113,11 @@ export class ScenarioClients implements CheckedClients {
   }
 
   #observe(memory: Memory, { kind, data, node }: Observation): void {
-    for (const [index, { trigger }] of this.#plan.written.entries()) {
+    for (const [index, { id, trigger, who }] of this.#plan.written.entries()) {
       if (trigger.kind !== 'record' || trigger.record !== kind) continue;
       const matches = Object.entries(trigger.where).every(([field, value]) => isWritten(data[field], value));
+      const fires = matches && memory.matches[index]! + 1 === (trigger.occurrence ?? 1);
+      if (fires && isObserver(who)) memory.observers = { ...memory.observers, [id]: node };
       if (matches) memory.matches[index] = Math.min(memory.matches[index]! + 1, trigger.occurrence ?? 1);
     }
     if (kind !== calledKind && kind !== endedKind) return;
@@ -137,7 +142,9 @@ export class ScenarioClients implements CheckedClients {
   }
 
   movesOf(memory: Memory): ClientMoves {
-    const waiting = this.#written.map((calls) => calls.filter(({ call }) => !memory.begun.includes(call)));
+    const waiting = this.#written.map((calls) =>
+      calls.filter(({ call, node }) => !memory.begun.includes(call) && (memory.observers?.[call] ?? node) === node),
+    );
     const mayDraw = callsMadeIn(memory) < this.#callsMax;
     const calls = [
       ...waiting.filter((ofLine, line) => ofLine.length > 0 && this.#isDue(line, memory, waiting)).flat(),

@@ -138,8 +138,8 @@ export class FaultInjector {
       incarnationOf: (id) => this.#node(id).incarnation,
       versionOf: (id) => this.#members.versionOf(id),
       deliver: (id, operation) => launcher.order(id, { kind: 'operate', operation }),
-      triggerFaults: (kind, data) => {
-        if (this.#standing.awaits(kind)) this.#triggerFaults(kind, data);
+      triggerFaults: (kind, data, node) => {
+        if (this.#standing.awaits(kind)) this.#triggerFaults(kind, data, node);
       },
       isChanging: () => this.#awaited.size > 0 || [...this.#nodes.values()].some(isStarting),
       idle: (isOver) => {
@@ -235,8 +235,8 @@ export class FaultInjector {
         return;
       case 'observed':
         if (report.awaits === null) return; // No fault or call waits for it.
-        this.#calls?.recorded(report.record, report.data);
-        this.#triggerFaults(report.record, report.data);
+        this.#calls?.recorded(report.record, report.data, id);
+        this.#triggerFaults(report.record, report.data, id);
         return this.#carryOn(id, report.awaits);
       case 'answered':
         this.#calls?.answered(id, report);
@@ -253,9 +253,9 @@ export class FaultInjector {
     }
   };
 
-  #triggerFaults(kind: string, data: ValueMap): void {
+  #triggerFaults(kind: string, data: ValueMap, node: NodeId): void {
     if (this.#isOver) return;
-    this.#engine.recorded(kind, data);
+    this.#engine.recorded(kind, data, node);
     this.#standing.spread();
   }
 

@@ -19,7 +19,7 @@ import { callJournalIn, type CallEntry } from '../call-journal.ts';
 export interface CalledNodes extends Pick<CallWorld, 'nodesInState' | 'isUp' | 'isAbsent' | 'deliver'> {
   incarnationOf(node: NodeId): number;
   versionOf(node: NodeId): string | undefined;
-  triggerFaults(kind: string, data: ValueMap): void;
+  triggerFaults(kind: string, data: ValueMap, node: NodeId): void;
   /** Whether a fault or the start of a node is scheduled or under way. */
   isChanging(): boolean;
   /** Called now and then while no call is open or scheduled. `isOver` says that `limits.afterCalls` has passed. */
@@ -108,11 +108,11 @@ export class LiveCalls {
     this.#journal?.append(placed);
     this.#journal?.flush();
     if (node !== '') this.#options.observed?.(placed);
-    this.#nodes.triggerFaults(kind, data);
+    this.#nodes.triggerFaults(kind, data, node);
   }
 
-  recorded(kind: string, data: ValueMap): void {
-    this.#drive((driver) => driver.recorded(kind, data));
+  recorded(kind: string, data: ValueMap, node: NodeId): void {
+    this.#drive((driver) => driver.recorded(kind, data, node));
   }
 
   /** An id may travel in messages, but only the called node has a client to answer. */
