@@ -68,6 +68,30 @@ export const recovers: ReadyProperty = {
   load: () => import('./ready/recovers.ts'),
 };
 
+const SomeTexts = Texts.check(Schema.isMinLength(1));
+
+export const ConvergesOptions = Schema.Struct({
+  reads: described(
+    Schema.optionalKey(SomeTexts),
+    'The operations to compare; by default all reads, or none with `state`.',
+  ),
+  state: described(
+    Schema.optionalKey(Schema.Record(Schema.String, SomeTexts)),
+    'The fields of states to compare, as `{ ROLE: [FIELD] }`. A field may be a path such as `store.items`.',
+  ),
+  unordered: described(Schema.optionalKey(Schema.Boolean), 'Whether the order of lists does not matter.'),
+  ignore: described(Schema.optionalKey(Texts), 'Fields within the compared values that may differ between nodes.'),
+});
+
+const converges: ReadyProperty = {
+  phrase: 'converges',
+  kind: 'eventually',
+  about: 'After the faults, all living nodes give the same final reads, or have the same fields in their states.',
+  options: ConvergesOptions,
+  needsEnding: true,
+  load: () => import('./ready/converges.ts'),
+};
+
 const option = <Type extends Schema.Top>(schema: Type, about: string) => described(Schema.optionalKey(schema), about);
 const operations = (what: string) => option(Schema.Union([Schema.String, Texts]), `The operations that ${what}.`);
 
@@ -167,7 +191,7 @@ const dataTypes: readonly ReadyProperty[] = [
   },
 ];
 
-export const readyProperties: readonly ReadyProperty[] = [recovers, ...dataTypes];
+export const readyProperties: readonly ReadyProperty[] = [recovers, converges, ...dataTypes];
 
 /**
  * The ready property that a line under `expect` asks for. A property or an observation of the user's with the same name
