@@ -150,9 +150,9 @@ export class Evaluation {
     }
     if (!outcome.applies) {
       const { because, isInconclusive = false } = outcome;
-      if (property.kind !== 'always' || because === undefined) return;
+      if ((property.kind !== 'always' && !isInconclusive) || because === undefined) return;
       slot.standing = { because, facts: [], isInconclusive };
-      if (isInconclusive && !this.#hasWorkload) slot.held += 1;
+      if (isInconclusive && property.kind === 'always' && !this.#hasWorkload) slot.held += 1;
       return;
     }
     slot.applied += 1;
@@ -360,7 +360,7 @@ function tallyFinding(tally: PropertyTally, end: RunEnd): Finding | undefined {
   if (tally.finding !== null) return tally.finding;
   if (!end.complete || tally.held > 0) return undefined;
   const { name, kind } = tally.property;
-  if (kind === 'eventually') return stalledFinding(tally, end);
+  if (kind === 'eventually' && tally.standing?.isInconclusive !== true) return stalledFinding(tally, end);
   if (kind === 'sometimes') return absence('vacuous', name, 'this never happened', end);
   // An invariant applies to every run, so one that was never exercised in this run is reported without a
   // finding.
@@ -376,6 +376,7 @@ function stalledFinding({ property, standing }: PropertyTally, end: RunEnd): Fin
 
 /** A property is broken when it is violated (`always`) or was never fulfilled (the other kinds). */
 function breakFinding(tally: PropertyTally, end: RunEnd): Finding | undefined {
+  if (tally.property.kind === 'eventually' && tally.standing?.isInconclusive === true) return tallyFinding(tally, end);
   const broken = tally.finding !== null || (tally.property.kind !== 'always' && tally.held === 0);
   if (broken || !end.complete) return undefined;
   const because = tally.applied === 0 ? 'its antecedent never fired' : `it held ${tally.held} times`;

@@ -53,6 +53,7 @@ export interface Outcome {
   /**
    * Of an `always` that does not apply: calls were answered, but could not have violated it. A run with a workload is
    * then `vacuous`. One with only written calls passes with a remark, as the file of a mended bug must.
+   * An `eventually` that ends so is always `vacuous`.
    */
   readonly isInconclusive?: boolean;
   /** The calls of operations that conflict. */

@@ -10,6 +10,7 @@ import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { WorldData } from '../../kernel/world-kinds.ts';
 import type { Selection } from '../faults.ts';
+import { isObserver } from '../selector-words.ts';
 import type { CallWorld } from './call-world.ts';
 import type { Clients } from './clients.ts';
 import {
@@ -104,6 +105,7 @@ export class Probes {
 
   /** If no node is in a selected state, such as `leader`, all nodes of the role are probed. */
   #select(who: Selection, living: readonly NodeId[]): NodeId[] {
+    if (isObserver(who)) return [...living];
     const selected = new Set(who.kind === 'nodes' ? who.nodes : this.#world.nodesInState(who.role, who.state));
     if (who.kind === 'state' && selected.size === 0) return living.filter((id) => parseNodeId(id)?.role === who.role);
     return living.filter((node) => selected.has(node));

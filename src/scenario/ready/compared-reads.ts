@@ -45,6 +45,8 @@ export type ReadLog = {
 export interface ReadRules extends Tolerance {
   readonly compared: ReadonlySet<string>;
   readonly writes: ReadonlySet<string>;
+  /** The roles whose living nodes must all be compared, besides those of the nodes that were read. */
+  readonly roles: readonly string[];
 }
 
 /** Beyond so many written words and numbers, no more serve as evidence. */

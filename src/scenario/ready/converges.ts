@@ -138,9 +138,14 @@ function chooseReads(options: Options, { name: phrase, scenario, vocabulary }: R
         'or fields to compare, as in `with: { state: { ROLE: [FIELD] } }`',
     );
   }
+
+  const serving = [...vocabulary.roles.values()].filter((role) =>
+    Object.keys(operationsOf(role)).some((name) => compared.has(name)),
+  );
   return {
     ...options,
     compared,
+    roles: verified === undefined ? serving.map(({ name }) => name) : [],
     writes: new Set(names.filter((name) => !reads.includes(name) && !compared.has(name))),
   };
 }
@@ -196,7 +201,9 @@ function judgeReads({ log, living }: State, rules: ReadRules & Options): Outcome
   const missed = rules.reads?.find((name) => !compared.some((read) => read.name === name));
   if (compared.length === 0 || missed !== undefined) {
     const when = log.isDisturbed ? ' before the first final write' : '';
-    return vacuous(`no final ${missed ?? 'read'} was made at two living nodes${when}, so nothing was compared`);
+    return vacuous(
+      `no final ${missed ?? 'read'} was made at two living nodes${when}: check \`nodes\` and \`finally.verify\``,
+    );
   }
 
   const answered = compared.filter(({ finals }) => Object.values(finals)[0]!.outcome === 'answered');
@@ -204,7 +211,7 @@ function judgeReads({ log, living }: State, rules: ReadRules & Options): Outcome
   if (declined !== undefined) return vacuous(`every node declined every final ${declined.name}`);
 
   const readNodes = new Set(answered.flatMap(({ finals }) => Object.keys(finals)));
-  const readRoles = new Set([...readNodes].map((node) => parseNodeId(node)?.role));
+  const readRoles = new Set([...rules.roles, ...Array.from(readNodes, (node) => parseNodeId(node)?.role)]);
   const unread = living?.find((node) => readRoles.has(parseNodeId(node)?.role) && !readNodes.has(node));
   if (unread !== undefined)
     return vacuous(`${unread} was not compared: read all nodes of its role in \`finally.verify\``);
