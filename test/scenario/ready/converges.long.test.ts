@@ -28,8 +28,8 @@ function project(words: object, files: Readonly<Record<string, string>> = { 'kep
   return { folder, orrery };
 }
 
-const crash = { id: 'crash', at: { observe: 'added', after: '300ms' }, kill: 'observer', restart: '10ms' };
-const lossy = { ...tagged, copy: { flaw: 'noRepair' }, faults: [crash], finally: { heal: '3s', settle: '3s' } };
+const crash = { id: 'crash', at: { observe: 'merged', after: '20ms' }, kill: 'observer', restart: '10ms' };
+const lossy = { ...tagged, copy: { flaw: 'noRepair' }, faults: [crash], finally: { heal: '10s', settle: '3s' } };
 const both = { eventually: 'converges', with: { reads: ['list'], state: { copy: ['tags'] } } };
 
 test('a shrunk file still strikes the observer, and `why` explains it', async () => {

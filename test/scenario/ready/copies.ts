@@ -5,7 +5,7 @@ const Tags = Schema.Array(Schema.String);
 const Flaw = Schema.Literals(['none', 'noRepair', 'idle', 'erring', 'silentAfterRestart', 'erringAfterRestart']);
 
 export const copy = role('copy', {
-  protocol: protocol('tagging', { messages: { Merge: { tags: Tags } }, observations: { added: {} } }),
+  protocol: protocol('tagging', { messages: { Merge: { tags: Tags } }, observations: { added: {}, merged: {} } }),
   options: { flaw: withDefault(Flaw, 'none') },
   knows: ['copy'],
   state: { tags: new Set<string>() },
@@ -20,7 +20,12 @@ export const copy = role('copy', {
     if (node.options.flaw !== 'noRepair') node.every('200ms', 'repair');
   },
   timers: { repair: (node) => node.send(node.known.copy, 'Merge', { tags: [...node.state.tags] }) },
-  on: { Merge: ({ tags }, node) => node.set({ tags: new Set([...node.state.tags, ...tags]) }) },
+  on: {
+    Merge({ tags }, node) {
+      node.set({ tags: new Set([...node.state.tags, ...tags]) });
+      if (node.from !== node.self) node.observe('merged', {});
+    },
+  },
   serve: {
     add({ tag }, node) {
       if (node.options.flaw === 'erring') return node.decline(node.call, 'broken');
