@@ -272,7 +272,8 @@ class NodeView implements NodeWithState<object> {
 /** A long value loses its middle, because a log differs at its end. */
 function fieldText(value: Value | undefined): string {
   const letters = [...jsonText(value, (bytes) => `<${bytes.length} bytes>`)];
-  if (letters.length > fieldCharactersMax)
+  if (letters.length > fieldCharactersMax) {
     letters.splice(fieldCharactersMax / 2, letters.length - fieldCharactersMax, '…');
+  }
   return letters.join('');
 }
