@@ -34,7 +34,7 @@ import { FaultWatch } from './story/fault-watch.ts';
 import { rankOf } from './story/moments.ts';
 import { followPrograms, type FollowedPrograms } from './story/program-watch.ts';
 import { StepWatch, windowRecords } from './story/step-watch.ts';
-import { storyOf, type Story } from './story/story.ts';
+import { buildStory, type Story } from './story/story.ts';
 
 export interface WhyRequest {
   readonly scenario: ResolvedScenario;
@@ -250,7 +250,7 @@ function tell(
   const endAt = endOf(log, finding, focus);
   const steps = seen.steps.stepsUpTo(endAt);
   const calls = seen.calls.before(finding);
-  const story = storyOf({
+  const story = buildStory({
     ...basis,
     finding,
     needs,
@@ -262,6 +262,7 @@ function tell(
     cut: causalSliceOf(log, details, options),
     faults: request.scenario.faults,
     isAbsence: focus === null,
+    programNodes: programNodesOf(request.scenario),
     programs: seen.programs,
     property: propertyNamed(request.scenario, request.registry, finding.property),
     carriers: new Set(request.scenario.carry?.flatMap(({ carriers }) => carriers)),

@@ -12,10 +12,10 @@ import type { Explanation } from './explain.ts';
 import type { FaultNeed, Needs } from './needed-faults.ts';
 import type { Standstill, Waiting } from './standstill.ts';
 import { rankOf, type Moment } from './story/moments.ts';
-import { usualCulpritsMax } from './story/story.ts';
+import { usualMainFaultsMax } from './story/fault-impacts.ts';
 
 const twoScreens = 100;
-/** The room that each fault beyond `usualCulpritsMax` adds. */
+/** The room that each fault beyond `usualMainFaultsMax` adds. */
 const linesPerFault = 6;
 
 const programLimits = {
@@ -85,7 +85,7 @@ function needLines({ faults, areEnough, cut }: Needs): string[] {
     lines.push(areEnough ? `not needed: ${which}` : `not needed, if the rest stay: ${which}`);
   }
   if (untested.length > 0) lines.push(`${untested.length} of ${all} not tested: ${cut}`);
-  if (needed.length + replaceable.length > usualCulpritsMax) {
+  if (needed.length + replaceable.length > usualMainFaultsMax) {
     lines.push('a fault may be needed only for its timing: `orrery shrink` gives a shorter story');
   }
   return lines;
@@ -102,7 +102,7 @@ function fittingMoments(
   ] as const;
   const shown = new Map<Moment, string[]>();
   const faults = moments.filter(({ reason }) => reason === 'fault').length;
-  const moreLines = linesPerFault * Math.max(0, faults - usualCulpritsMax);
+  const moreLines = linesPerFault * Math.max(0, faults - usualMainFaultsMax);
   const roomFor = ({ reason }: Moment): number => {
     if (rankOf(reason) <= rankOf('value')) return twoScreens + moreLines;
     if (rankOf(reason) <= rankOf('other fault')) return standstill === null || faults > 1 ? twoScreens : reportLinesMax;

@@ -57,7 +57,7 @@ export function recordPath(system: ActorSystem, steps: readonly PathStep[]): { r
         until: isLost ? limits.virtualTimeUsMax : endUs + place,
       }));
     const last = ofNode.at(-1)!;
-    return ofNode.with(-1, { ...last, unheard: [...last.unheard, ...unheard] });
+    return [...ofNode.slice(0, -1), { ...last, unheard: [...last.unheard, ...unheard] }];
   });
 
   const times = timed.filter(({ index }) => index >= 0).map(({ atUs }) => atUs);

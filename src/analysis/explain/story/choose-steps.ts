@@ -4,12 +4,12 @@ import type { Micros } from '../../../kernel/time.ts';
 import { causalPast, directCauses } from '../causal-past.ts';
 import type { CausalSlice } from '../causal-slice.ts';
 import type { Disputed, Evidence } from './disputed.ts';
-import type { Deeds } from './fault-moments.ts';
-import { rankOf, type Reason } from './moments.ts';
+import type { FaultImpact } from './fault-moments.ts';
+import { rankOf, type Reason, type StepRemark } from './moments.ts';
 import { isMajor, type Move } from './moves.ts';
 import type { Routine } from './routine.ts';
 import { leavesOf } from './sketches.ts';
-import type { FullStep } from './step-watch.ts';
+import { hasEffect, type FullStep } from './step-watch.ts';
 
 export interface Material extends Evidence {
   readonly cut: CausalSlice;
@@ -18,10 +18,11 @@ export interface Material extends Evidence {
   /** The moves of all values of the facts. */
   readonly moves: readonly Move[];
   readonly routine: Routine;
+  readonly remarks: readonly StepRemark[];
   /** See `counterpartOf`. */
   readonly counterpart: readonly number[];
   /** The faults that are told in full. */
-  readonly culprits: readonly Deeds[];
+  readonly mainFaults: readonly FaultImpact[];
 }
 
 /** Of a value that comes and goes, a node's latest moves before each fact are told. */
@@ -34,9 +35,6 @@ const alikeStepsMax = 3;
 
 type Choice = readonly [sequence: number, reason: Reason];
 
-const hasEffect = ({ changes, saves, observed }: FullStep): boolean =>
-  changes.length + saves.length + observed.length > 0;
-
 export function chooseSteps(material: Material): Map<number, Reason> {
   const chosen = new Map<number, Reason>();
   const take = (choices: Iterable<Choice>): void => {
@@ -48,10 +46,11 @@ export function chooseSteps(material: Material): Map<number, Reason> {
   take(material.counterpart.map((sequence) => [sequence, 'value']));
   take(effectsOfFaults(material));
   take(stepsOfValues(material));
+  take(material.remarks.map(({ sequence, reason }) => [sequence, reason]));
   const main = [...chosen].flatMap(([sequence, reason]) =>
     reason === 'related' ? [] : (material.steps.get(sequence) ?? []),
   );
-  const hits = material.culprits.flatMap(({ strikes, messages }) => strikes[0] ?? messages[0] ?? []);
+  const hits = material.mainFaults.flatMap(({ strikes, messages }) => strikes[0] ?? messages[0] ?? []);
   const begin = [...main, ...hits].reduce((first, { at }) => Math.min(first, at), Infinity);
   take(causesOf([...chosen], material));
   take(repeatedRequests(material));
@@ -60,11 +59,11 @@ export function chooseSteps(material: Material): Map<number, Reason> {
   return chosen;
 }
 
-function* effectsOfFaults({ culprits, steps, routine, disputed }: Material): Generator<Choice> {
+function* effectsOfFaults({ mainFaults, steps, routine, disputed }: Material): Generator<Choice> {
   const restarts = [...steps.values()].filter(({ isRestart }) => isRestart);
   const isNotable = (step: FullStep): boolean =>
     routine.hasRareChange(step) || (hasEffect(step) && disputed.areIn(step.input.fields));
-  for (const { strikes, messages } of culprits) {
+  for (const { strikes, messages } of mainFaults) {
     for (const { node, after, isDeath, lastStep } of strikes.slice(0, hitsFollowed)) {
       if (lastStep !== undefined && strikes.length === 1) yield [lastStep.sequence, 'effect'];
       const restart = isDeath ? restarts.find((step) => step.node === node && step.sequence > after) : undefined;
@@ -76,9 +75,9 @@ function* effectsOfFaults({ culprits, steps, routine, disputed }: Material): Gen
   }
 }
 
-function* stepsOfValues({ moves, disputed, facts, cut, culprits }: Material): Generator<Choice> {
+function* stepsOfValues({ moves, disputed, facts, cut, mainFaults }: Material): Generator<Choice> {
   const near = new Set(
-    [...cut.steps.map(({ step }) => step), ...culprits.flatMap(({ strikes }) => strikes)].map(({ node }) => node),
+    [...cut.steps.map(({ step }) => step), ...mainFaults.flatMap(({ strikes }) => strikes)].map(({ node }) => node),
   );
   const isCrowd = new Set(moves.map(({ step }) => step.node)).size > fewNodes;
   for (const alike of Map.groupBy(moves, (move) => `${move.step.node} ${move.value.words} ${isMajor(move)}`).values()) {

@@ -12,7 +12,7 @@ import { fewOf, saidWords } from './step-moments.ts';
 import type { FullStep } from './step-watch.ts';
 
 /** A fault with what it did up to the failure. */
-export interface Deeds extends FaultNeed {
+export interface FaultImpact extends FaultNeed {
   /** Undefined for an adversary. */
   readonly fault: Fault | undefined;
   /** The first one, if it stops or pauses a node, with that node's last step that was no routine. */
@@ -69,7 +69,7 @@ function carriedWords(group: readonly MetMessage[], disputed: Disputed): string 
 }
 
 export function faultMoment(
-  { id, words, need, fault, strikes, messages, held, hasMore }: Deeds,
+  { id, words, need, fault, strikes, messages, held, hasMore }: FaultImpact,
   reason: Reason,
   disputed: Disputed,
 ): Moment {
@@ -106,7 +106,7 @@ function lastingWords({ trigger, effect }: Fault): string {
     : ` for ${durationWords(forUs)}`;
 }
 
-function strikeWords(strikes: Deeds['strikes']): string[] {
+function strikeWords(strikes: FaultImpact['strikes']): string[] {
   return Array.from(
     Map.groupBy(strikes, ({ what }) => what),
     ([what, alike]) => {

@@ -9,7 +9,7 @@ export const reasons = [
   'call',
   /** A restart after a needed fault, the step after which it struck, or the arrival of what it delayed. For programs also the other side of a violation. */
   'effect',
-  /** A node gains or loses a disputed value. */
+  /** A node gains, loses or ignores a disputed value, or sends before a save. */
   'value',
   /** It led directly to one of the above. */
   'cause',
@@ -24,6 +24,13 @@ export const reasons = [
 export type Reason = (typeof reasons)[number];
 
 export const rankOf = (reason: Reason): number => reasons.indexOf(reason);
+
+/** A likely mistake of a step, such as `IGNORES "x"`. It is a reason to tell that step. */
+export interface StepRemark {
+  readonly sequence: number;
+  readonly reason: Reason;
+  readonly words: string;
+}
 
 export interface Moment {
   readonly at: Micros;

@@ -21,11 +21,14 @@ export interface Move {
 export const isMajor = ({ isWhole, verb, from }: Pick<Move, 'isWhole' | 'verb' | 'from'>): boolean =>
   isWhole || from !== undefined || verb === 'overwrites' || verb === 'loses';
 
+/** Whether a move gives its node the value. */
+export const isGain = ({ verb }: Move): boolean => verb === 'creates' || verb === 'stores' || verb === 'saves';
+
 /** No field has this name. */
 const disk = '';
 
 /** Several nodes may come to the same small number, each by itself. */
-const isCounter = ({ names, fields }: DisputedValue): boolean => names !== null && fields === undefined;
+export const isCounter = ({ names, fields }: DisputedValue): boolean => names !== null && fields === undefined;
 
 /** What a step did with a value, and its move if it has one. */
 type Handling = ValueStep &

@@ -5,7 +5,7 @@ import type { SliceStep } from '../causal-slice.ts';
 import { givenWords, observationWords } from '../step-words.ts';
 import { changesMax, type Change } from './changes.ts';
 import { leavesOfChange, type Disputed } from './disputed.ts';
-import type { Moment } from './moments.ts';
+import type { Moment, StepRemark } from './moments.ts';
 import { isMajor, type Move } from './moves.ts';
 import type { Routine } from './routine.ts';
 import { fieldWords, isFieldName, sketchWords } from './sketches.ts';
@@ -14,6 +14,7 @@ import type { FullStep, Said } from './step-watch.ts';
 export interface Telling {
   readonly disputed: Disputed;
   readonly routine: Routine;
+  readonly remarks: readonly StepRemark[];
   readonly facts: readonly number[];
   readonly watches: ReadonlySet<string>;
 }
@@ -55,6 +56,7 @@ export function toldOf(step: FullStep, moves: readonly Move[], telling: Telling)
   const keys = fewOf(saves.map(({ path }) => String(path[0])));
   const effects = [
     ...verbs,
+    ...telling.remarks.filter(({ sequence }) => sequence === step.sequence).map(({ words }) => words),
     ...observed.filter(isNews).map((one) => observedWords(one, disputed)),
     ...(isRestart && saves.length > 0 ? [`its disk lacks the last save of ${keys}`] : []),
     ...changesWords(step, telling),

@@ -34,9 +34,15 @@ export interface FullStep {
   readonly changes: Change[];
   /** Changes of records, whose keys begin the paths. Those of a restart are the saves that the disk has lost. */
   readonly saves: Change[];
+  /** How many of its saves the disk has not confirmed. */
+  unfinishedSaves: number;
   readonly sent: (Said & { readonly to: NodeId })[];
   readonly observed: Said[];
 }
+
+/** Whether a step changed, saved or observed anything. */
+export const hasEffect = ({ changes, saves, observed }: FullStep): boolean =>
+  changes.length + saves.length + observed.length > 0;
 
 /** The length of the window, in records of the trace. A step has about four. */
 export const windowRecords = 100_000;
@@ -49,6 +55,8 @@ interface WatchedNode {
   state?: ValueMap | undefined;
   /** Sketches of the records that it has saved. */
   readonly disk: Map<string, Value | undefined>;
+  /** The saves that its disk has yet to answer, oldest first. */
+  saving: { readonly key: string; readonly ticket: string; readonly step: FullStep }[];
   life: number;
   version: string;
 }
@@ -81,7 +89,7 @@ export class StepWatch {
   lifeChanging(memory: NodeMemory): void {
     if (this.#open?.node === memory.id) this.#close();
     const node = this.#nodes.get(memory.id);
-    if (node === undefined) this.#nodes.set(memory.id, { memory, disk: new Map(), life: 0, version: '' });
+    if (node === undefined) this.#nodes.set(memory.id, { memory, disk: new Map(), saving: [], life: 0, version: '' });
     else node.state = currentState(node) ?? node.state;
   }
 
@@ -90,9 +98,11 @@ export class StepWatch {
     const node = this.#nodes.get(id);
     if (node === undefined) return;
     if (event.type === 'start') {
+      node.saving = [];
       node.life = Number(event['incarnation']);
       node.version = 'version' in event ? ` as ${String(event['version'])}` : '';
     }
+    if (event.type === 'saved' || event.type === 'saveFailed') finishSave(node, event);
     const isRestart = event.type === 'restored' && node.life > 0;
     if (sequence < this.first || sequence > this.first + windowRecords) return;
     if (event.type !== 'start' && !isRestart) node.state = currentState(node);
@@ -111,6 +121,7 @@ export class StepWatch {
       isRestart,
       changes: [],
       saves,
+      unfinishedSaves: 0,
       sent: [],
       observed: [],
     };
@@ -124,7 +135,9 @@ export class StepWatch {
       step.sent.push({ ...messageOf(command.message), to: command.to });
     }
     if (command.type !== 'save') return;
-    const { disk } = this.#nodes.get(id)!;
+    const { disk, saving } = this.#nodes.get(id)!;
+    saving.push({ key: command.key, ticket: command.ticket, step });
+    step.unfinishedSaves += 1;
     for (const [key, value] of changesOf(command)) {
       const after = value === null ? undefined : sketchOf(value);
       if (!step.isRestart && step.saves.length < outputsMax) {
@@ -149,6 +162,15 @@ export class StepWatch {
     const state = currentState(node);
     if (state !== undefined && node.state !== undefined) step.changes.push(...changesBetween(node.state, state));
   }
+}
+
+/** Takes the disk's answer to a save. One that failed stays unfinished. */
+function finishSave({ saving }: WatchedNode, event: InputEvent): void {
+  const place = saving.findIndex(({ key, ticket }) => key === event['key'] && ticket === event['ticket']);
+  if (place < 0) return;
+
+  if (event.type === 'saved') saving[place]!.step.unfinishedSaves -= 1;
+  saving.splice(place, 1);
 }
 
 /** Undefined while the node is down. */

@@ -1,0 +1,104 @@
+/** Collects what each fault did before a failure, and selects the faults that the story tells in full. */
+import type { Fault } from '../../../faults/faults.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import type { Needs } from '../needed-faults.ts';
+import type { Disputed } from './disputed.ts';
+import { fateOf, type FaultImpact } from './fault-moments.ts';
+import type { FaultWatch, MetMessage, NodeStrike } from './fault-watch.ts';
+import type { Move } from './moves.ts';
+import type { Routine } from './routine.ts';
+import type { FullStep } from './step-watch.ts';
+
+/** What is known of the faults of a run. */
+export interface FaultSources {
+  readonly faults: readonly Fault[];
+  readonly needs: Needs;
+  readonly hits: FaultWatch;
+  readonly steps: ReadonlyMap<number, FullStep>;
+  /** When the failure was complete. */
+  readonly endAt: Micros;
+}
+
+/** So many faults are told even if they are untested. Where more are needed, most of them only shift the timing. */
+export const usualMainFaultsMax = 12;
+const mainFaultsMax = 50;
+
+/** The nodes and messages that each fault hit. `moves` are those of the disputed values. */
+export function collectFaultImpacts(
+  { needs, faults, hits, steps, endAt }: FaultSources,
+  messages: readonly MetMessage[],
+  moves: readonly Move[],
+  routine: Routine,
+): FaultImpact[] {
+  // A kill or a pause is told with the last step of its node that was no routine.
+  const movingSteps = new Set(moves.map(({ step }) => step));
+  const isNotable = (step: FullStep): boolean => {
+    if (step.input.kind === 'restored') return step.isRestart;
+    const hasSaved = step.saves.some(({ after }) => after !== undefined);
+    return hasSaved || step.observed.length > 0 || movingSteps.has(step) || routine.hasRareChange(step);
+  };
+  const notableSteps = Map.groupBy([...steps.values()].filter(isNotable), ({ node }) => node);
+  const findLastStep = ({ node, what, after, isDeath }: NodeStrike): FullStep | undefined =>
+    (isDeath || what === 'pause') && steps.has(after)
+      ? notableSteps.get(node)?.findLast(({ sequence }) => sequence <= after)
+      : undefined;
+
+  const faultsById = new Map(faults.map((fault) => [fault.id, fault]));
+  const strikesByFault = Map.groupBy(hits.strikes.filter(({ at }) => at <= endAt), ({ fault }) => fault);
+  const messagesByFault = Map.groupBy(
+    messages.flatMap((message) => Array.from(message.faults, (fault) => ({ fault, message }))),
+    ({ fault }) => fault,
+  );
+
+  return needs.faults.map((need) => {
+    const strikes = strikesByFault.get(need.id) ?? [];
+    return {
+      ...need,
+      fault: faultsById.get(need.id),
+      strikes: strikes.map((strike, place) => ({ ...strike, lastStep: place === 0 ? findLastStep(strike) : undefined })),
+      messages: (messagesByFault.get(need.id) ?? []).map(({ message }) => message),
+      held: strikes.flatMap((strike) => (strike.isDeath ? listHeldValues(strike, moves) : [])),
+      hasMore: hits.overflowing.has(need.id),
+    };
+  });
+}
+
+/** The disputed values that a node had in memory when a fault struck it. */
+function listHeldValues({ node, after }: NodeStrike, moves: readonly Move[]): string[] {
+  const earlier = moves.filter(
+    ({ step, isWhole, fields }) => isWhole && fields.length > 0 && step.node === node && step.sequence <= after,
+  );
+  const latestVerbs = new Map(earlier.map(({ value, verb }) => [value.words, verb]));
+  return [...latestVerbs].flatMap(([value, verb]) => (verb === 'creates' || verb === 'stores' ? value : []));
+}
+
+/** How directly a fault touched a disputed value: 2 for stopping a node that had one, plus 1 for hitting a message. */
+function scoreRelevance({ need, held, messages }: FaultImpact, disputed: Disputed): number {
+  const hasHitValue = messages.some((one) => disputed.areIn(one.fields) && (need !== 'spare' || fateOf(one) !== 'delayed'));
+  return (held.length > 0 ? 2 : 0) + (hasHitValue ? 1 : 0);
+}
+
+/** Whether the failure needs a fault, or may need it. */
+const mayBeNeeded = ({ need, strikes, messages }: FaultImpact): boolean =>
+  need === 'untested' ? strikes.length + messages.length > 0 : need !== 'spare';
+
+/** The faults to tell in full, the others that touched a disputed value, and the rest that may be needed. */
+export function rankFaults(
+  impacts: readonly FaultImpact[],
+  disputed: Disputed,
+): Record<'main' | 'relevant' | 'background', FaultImpact[]> {
+  const relevance = new Map(impacts.map((impact) => [impact, scoreRelevance(impact, disputed)]));
+  const candidates = impacts.filter(mayBeNeeded);
+  const testedCount = candidates.filter(({ need }) => need !== 'untested').length;
+
+  const main = candidates
+    .toSorted((a, b) => Number(b.need === 'needed') - Number(a.need === 'needed') || relevance.get(b)! - relevance.get(a)!)
+    .slice(0, Math.min(mainFaultsMax, Math.max(usualMainFaultsMax, testedCount)));
+
+  const others = impacts.filter((impact) => !main.includes(impact));
+  return {
+    main,
+    relevant: others.filter((impact) => relevance.get(impact)! > 0),
+    background: others.filter((impact) => relevance.get(impact) === 0 && mayBeNeeded(impact)),
+  };
+}
