@@ -11,8 +11,8 @@ import { microsPerSecond, toSecondsText } from '../../kernel/time.ts';
 import type { Explanation } from './explain.ts';
 import type { FaultNeed, Needs } from './needed-faults.ts';
 import type { Standstill, Waiting } from './standstill.ts';
-import { rankOf, type Moment } from './story/moments.ts';
 import { usualMainFaultsMax } from './story/fault-impacts.ts';
+import { rankOf, type Moment } from './story/moments.ts';
 
 const twoScreens = 100;
 /** The room that each fault beyond `usualMainFaultsMax` adds. */

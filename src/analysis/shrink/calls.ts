@@ -7,10 +7,12 @@ import {
   calledKind,
   clientOf,
   endedKind,
+  isFinalCall,
   writtenTimeoutDefaultUs,
   lineOf,
   type CallPlan,
   type MadeCall,
+  type Workload,
   type WrittenCall,
 } from '../../faults/calls/plan.ts';
 import { expanded, writtenInput } from '../../faults/calls/written-values.ts';
@@ -24,7 +26,7 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { expectationOfCall } from '../../run/call-tally.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { smallestFailingPart } from './delta-debugging.ts';
-import { rounderNumber } from './plain-numbers.ts';
+import { rounderNumber, smallestWhole } from './plain-numbers.ts';
 import type { RunNotes } from './run-notes.ts';
 import type { Smallest } from './smallest.ts';
 import { canBeSaid } from './trials.ts';
@@ -35,23 +37,29 @@ const writtenCallsMax = 2_000;
 /** A field with more values than this is no key. */
 const groupsMax = 16;
 
+/** The lines of `operate` and of `finally.verify`. */
+const listLines = ({ written, ending }: CallPlan): WrittenCall[] => [...written, ...(ending?.verify ?? [])];
+
 export const withWritten = (scenario: ResolvedScenario, written: readonly WrittenCall[]): ResolvedScenario =>
   withCalls(scenario, written, scenario.calls?.workloads ?? []);
 
 /**
  * Tells which scenarios still have the calls without which a failure would say nothing. A read that expects a value
- * also fails without the write before it, and work that no call asks for is never done.
+ * also fails without the write before it, and work that no call asks for is never done. For a final call, the run
+ * without faults tells which calls its `expect` needs, unless that run fails too.
  */
 export function keepsNeededCalls(
   { calls }: ResolvedScenario,
   finding: Finding,
   made: readonly MadeCall[],
+  needsFault: boolean,
 ): (scenario: ResolvedScenario) => boolean {
   if (calls === undefined) return () => true;
   const words = finding.property.split(' ');
   const isLack =
     finding.class === 'stalled' || words[0] === 'eventually' || callMeasures.some(({ name }) => name === words[1]);
-  if (!isLack && !calls.written.some(({ id }) => expectationOfCall(id) === finding.property)) return () => true;
+  const lines = needsFault ? calls.written : listLines(calls);
+  if (!isLack && !lines.some(({ id }) => expectationOfCall(id) === finding.property)) return () => true;
   const earlier = new Set(made.filter(({ atUs }) => atUs <= finding.at).map(({ id }) => id));
   const neededOf = ({ written, workloads }: CallPlan): string =>
     JSON.stringify([written.filter(({ id }) => earlier.has(id)), workloads.map(({ who: _who, ...rest }) => rest)]);
@@ -60,8 +68,9 @@ export function keepsNeededCalls(
 }
 
 /**
- * Tells which runs keep what a property or an `expect` may rely on: clients make one call at a time, and the written
- * calls before an expected end are still answered. Undefined for linearizability, which holds for any calls.
+ * Tells which runs keep what a property or an `expect` may rely on: clients make one call at a time, the written
+ * calls before an expected end are still answered, and a probe fails for the same reason. Undefined for a wrong
+ * history, whose rules hold for any calls.
  */
 export function likenessOfCalls(
   { calls }: ResolvedScenario,
@@ -69,14 +78,19 @@ export function likenessOfCalls(
   found: RunNotes,
 ): ((notes: RunNotes) => boolean) | undefined {
   if (calls === undefined || finding.timeline !== undefined) return undefined;
-  const lines = new Set(calls.written.map(({ id }) => id));
+  const lines = new Set(listLines(calls).map(({ id }) => id));
   const failed = [...lines].find((id) => expectationOfCall(id) === finding.property);
   const earlier =
     failed === undefined ? [] : [...found.ends].filter(([id, { at }]) => lines.has(lineOf(id)) && at <= finding.at);
-  const kept = earlier.filter(([id, { outcome }]) => outcome === 'answered' || lineOf(id) === failed);
+  // Final calls are numbered by the nodes that remain, so only the first of a line is known by its id.
+  const kept = earlier
+    .filter(([id]) => !isFinalCall(id) || lineOf(id) === id)
+    .filter(([id, { outcome }]) => outcome === 'answered' || lineOf(id) === failed);
   const wereInTurn = areInTurn(found);
   return (notes) =>
-    (!wereInTurn || areInTurn(notes)) && kept.every(([id, { outcome }]) => notes.ends.get(id)?.outcome === outcome);
+    (notes.probeFailure === undefined || notes.probeFailure === found.probeFailure) &&
+    (!wereInTurn || areInTurn(notes)) &&
+    kept.every(([id, { outcome }]) => notes.ends.get(id)?.outcome === outcome);
 }
 
 /** Whether each client made its calls in the order of their numbers, and each after the end of the one before. */
@@ -133,6 +147,22 @@ export async function writeOutCalls(smallest: Smallest, finding: Finding, made: 
 export const fewerCalls = (smallest: Smallest): Promise<void> =>
   fewerOf(smallest.scenario, (smaller) => smallest.offer(smaller));
 
+/** Gives each workload that could not be written out fewer calls and clients. */
+export async function shortenWorkloads(smallest: Smallest): Promise<void> {
+  for (const [place, { clients, calls = Infinity }] of smallest.scenario.calls?.workloads.entries() ?? []) {
+    const offer = (change: Partial<Workload>): Promise<boolean> => {
+      const { written, workloads } = smallest.scenario.calls!;
+      return smallest.offer(
+        withCalls(smallest.scenario, written, workloads.with(place, { ...workloads[place]!, ...change })),
+      );
+    };
+
+    const fewestClients = await smallestWhole(clients, (fewer) => offer({ clients: fewer }));
+    const madeCalls = (await smallest.observed()).notes.calls.length;
+    await smallestWhole(Math.min(calls, madeCalls), async (fewer) => fewer >= fewestClients && offer({ calls: fewer }));
+  }
+}
+
 /** Removes the calls of whole keys and operations first, which are spread over the list, and then any others. */
 async function fewerOf(whole: ResolvedScenario, fails: (smaller: ResolvedScenario) => Promise<boolean>): Promise<void> {
   let calls = whole.calls?.written ?? [];
@@ -166,7 +196,10 @@ export async function simplifyCalls(smallest: Smallest): Promise<void> {
       return fails;
     };
     const { timeoutUs, trigger, who } = call;
-    if (timeoutUs !== writtenTimeoutDefaultUs) await offer({ timeoutUs: writtenTimeoutDefaultUs });
+    // A longer time-out could delay the final checks beyond the time limit.
+    const { ending, endsAfterUs } = smallest.scenario.calls!;
+    const mayWaitLonger = ending === undefined || endsAfterUs !== null;
+    if (mayWaitLonger && timeoutUs !== writtenTimeoutDefaultUs) await offer({ timeoutUs: writtenTimeoutDefaultUs });
     if (who.kind === 'nodes') {
       await smallestFailingPart(
         who.nodes,

@@ -1,8 +1,10 @@
 /** What a shrunk scenario expects: the property that fails, and nothing that a fix of the bug could make vacuous. */
+import { hasOrdinaryCalls } from '../../faults/calls/plan.ts';
 import { faultKindOf } from '../../faults/registry.ts';
 import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import { vocabularyOf } from '../../scenario/registry.ts';
 import type { Expectation } from '../../scenario/resolved.ts';
+import { withExpectations } from './ending.ts';
 import { calmed } from './fairness.ts';
 import { RunNotes } from './run-notes.ts';
 import type { Smallest } from './smallest.ts';
@@ -22,7 +24,7 @@ export async function fewerExpectations(smallest: Smallest): Promise<void> {
   const failing = await failingLines(smallest);
   const isEnough = failing.some(({ kind }) => kind === 'sometimes' || kind === 'eventually');
   const happening = isEnough ? [] : await somethingThatHappens(smallest);
-  await smallest.offer({ ...smallest.scenario, expect: [...failing, ...happening] });
+  await smallest.offer(withExpectations(smallest.scenario, [...failing, ...happening], smallest.registry));
 }
 
 /** The line of the failing property. An invariant is judged without one, and a line demands that it is exercised. */
@@ -58,6 +60,6 @@ async function somethingThatHappens({ scenario, registry, trials }: Smallest): P
   if (first !== undefined) return [{ kind: 'sometimes', phrase: first }];
   if (held !== undefined) return [held];
   // Calls have to happen too, so a scenario that has some needs no such line.
-  if (scenario.calls !== undefined) return [];
+  if (hasOrdinaryCalls(scenario.calls) || scenario.calls?.ending?.verify?.length) return [];
   return [...stated, ...scenario.expect.filter(({ kind }) => kind === 'eventually')].slice(0, 1);
 }

@@ -20,7 +20,7 @@ import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import { linearizablePhrase } from '../../scenario/linearizable.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { QuietTimes } from './quiet-times.ts';
+import { listFaultSpans, QuietTimes } from './quiet-times.ts';
 import type { RunNotes } from './run-notes.ts';
 import { earliestOf, familyOf, leastSpanUs, lengthOf, momentsOf, startOf } from './spans.ts';
 
@@ -114,6 +114,12 @@ function downAtOnce({ faults }: ResolvedScenario, { firstHits }: RunNotes): numb
   return recoveriesUs.map((recoveryUs) => Math.max(0, ...outages.map(({ fromUs }) => downAt(fromUs, recoveryUs))));
 }
 
+/** How far a fault on a single frame reaches into the time for settling. `heal` ends all other faults. */
+function measureOverrunUs({ faults, calls }: ResolvedScenario, notes: RunNotes): Micros {
+  const spans = listFaultSpans(faults, notes).filter(({ family }) => family === 'frame');
+  return Math.max(0, ...spans.map(({ toUs }) => toUs - (calls?.ending?.healAtUs ?? Infinity)));
+}
+
 /** Whether one of the other findings has the same class and property. */
 export const isAmong = (finding: Finding, others: readonly Finding[]): boolean =>
   others.some((other) => other.class === finding.class && other.property === finding.property);
@@ -170,6 +176,7 @@ export class Fairness {
   /** Whether no more nodes were down at once than in the failing run, and the system had as much time. */
   isNoHarsher(scenario: ResolvedScenario, notes: RunNotes): boolean {
     if (this.isLack && momentsOf(scenario).at(-1)! > lastChangeOf(this.#found)) return false;
+    if (measureOverrunUs(scenario, notes) > measureOverrunUs(this.#found.scenario, this.#found.notes)) return false;
     if (!this.#quietTimes.areKept(scenario, notes)) return false;
     return downAtOnce(scenario, notes).every((nodes, place) => nodes <= this.#downAtOnce[place]!);
   }
@@ -181,6 +188,7 @@ export class Fairness {
     if (findings.some((one) => one.class === 'stalled' && !isAmong(one, before))) return false;
     // `Trials.controls` decide whether a violation may need no fault. A crash would hide what else the calm run lacks.
     const allowed = this.isLack || finding.class === 'crash' ? this.#calm : [...this.#calm, finding];
-    return calm.every((one) => one.class === 'vacuous' || isAmong(one, allowed));
+    // The failing property must still have something to judge once the bug is fixed.
+    return calm.every((one) => (one.class === 'vacuous' && one.property !== finding.property) || isAmong(one, allowed));
   }
 }

@@ -8,8 +8,9 @@
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { fewerCalls, simplifyCalls } from './calls.ts';
+import { fewerCalls, shortenWorkloads, simplifyCalls } from './calls.ts';
 import { smallestFailingPart } from './delta-debugging.ts';
+import { healEarlier } from './ending.ts';
 import type { FailingRun } from './fairness.ts';
 import { fitLinks } from './fitted-links.ts';
 import { mergeFaults } from './merged-faults.ts';
@@ -34,6 +35,7 @@ export function removingPasses({ scenario }: FailingRun): readonly Pass[] {
     { words: 'which faults hit something', run: dropIdleFaults },
     { words: 'which faults matter', run: fewerFaults },
     ...(scenario.calls ? [{ words: 'which calls matter', run: fewerCalls }] : []),
+    ...(scenario.calls?.ending ? [{ words: 'which workloads can be shorter', run: shortenWorkloads }] : []),
     { words: 'which Byzantine nodes matter', run: fewerAdversaries },
     ...(scenario.carry ? [{ words: 'which carriers matter', run: fewerCarriers }] : []),
     { words: 'which nodes matter', run: fewerNodes },
@@ -57,6 +59,7 @@ export function simplifyingPasses({ scenario, execution }: FailingRun): readonly
     { words: 'which affected frames matter', run: (smallest) => nameStruckFrames(smallest, scenario.faults.length) },
     { words: 'which time is idle', run: closeGaps },
     { words: 'which faults can be simplified', run: (smallest) => simplifyFaults(smallest, kinds) },
+    { words: 'when the faults can heal', run: healEarlier },
     { words: 'which reseeds can be simplified', run: rounderReseeds },
     ...(scenario.calls ? [{ words: 'which calls can be simplified', run: simplifyCalls }] : []),
   ];

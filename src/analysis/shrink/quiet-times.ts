@@ -12,7 +12,7 @@ import type { RunNotes } from './run-notes.ts';
 import { familyOf, lengthOf, startOf } from './spans.ts';
 
 /** When a fault began and ended in a run. For one without a duration, both are its start. */
-interface FaultSpan {
+export interface FaultSpan {
   readonly family: string;
   readonly fromUs: Micros;
   readonly toUs: Micros;
@@ -80,11 +80,12 @@ export class QuietTimes {
   }
 }
 
-/** A fault that waits for an observation or a frame counts from its first hit. */
-function listFaultSpans(faults: readonly Fault[], { firstHits }: RunNotes): FaultSpan[] {
+/** The spans of a run's faults. One that waits for an observation or a frame counts from its first hit. */
+export function listFaultSpans(faults: readonly Fault[], { firstHits }: RunNotes): FaultSpan[] {
   return faults.flatMap((fault) => {
     const fromUs = startOf(fault) ?? firstHits.get(fault.id);
-    return fromUs === undefined ? [] : [{ family: familyOf(fault), fromUs, toUs: fromUs + (lengthOf(fault) ?? 0) }];
+    const lengthUs = fault.effect.kind === 'frame' ? fault.effect.delayUs : lengthOf(fault);
+    return fromUs === undefined ? [] : [{ family: familyOf(fault), fromUs, toUs: fromUs + (lengthUs ?? 0) }];
   });
 }
 

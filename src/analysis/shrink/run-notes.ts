@@ -3,7 +3,7 @@
  *
  * A passive witness. The trace has the same events, but not the exact delays or the rule that caused each hit.
  */
-import { endedKind, type MadeCall } from '../../faults/calls/plan.ts';
+import { endedKind, isFinalCall, type MadeCall } from '../../faults/calls/plan.ts';
 import type { Strike } from '../../faults/faults.ts';
 import { frameIdentityText, type Frame } from '../../host/frames.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -25,12 +25,16 @@ export class RunNotes implements Witness {
   /** The kinds that honest nodes observed, in the order of their first observations. */
   readonly observedKinds = new Set<string>();
 
+  /** The calls of `operate` and of workloads, without final calls and probes. */
   readonly calls: MadeCall[] = [];
   /** When and how calls ended, by their ids. */
   readonly ends = new Map<string, { readonly at: Micros; readonly outcome: string }>();
+  /** The reason, without its numbers, for which a probe of `recovers` failed for good. */
+  probeFailure: string | undefined;
+  #lastReason = '';
 
   called(call: MadeCall): void {
-    this.calls.push(call);
+    if (!isFinalCall(call.id)) this.calls.push(call);
   }
 
   input(): void {}
@@ -39,7 +43,11 @@ export class RunNotes implements Witness {
 
   observed({ at, kind, data, honest }: Observation): void {
     if (honest && !isWorldKind(kind)) this.observedKinds.add(kind);
-    if (kind === endedKind) this.ends.set(String(data['call']), { at, outcome: String(data['outcome']) });
+    if (kind === 'world-probed' && 'failed' in data) this.probeFailure = this.#lastReason.replaceAll(/\d+/gu, '');
+    if (kind !== endedKind) return;
+
+    this.#lastReason = String(data['reason']);
+    this.ends.set(String(data['call']), { at, outcome: String(data['outcome']) });
   }
 
   fate(): void {}

@@ -110,8 +110,9 @@ export async function endEarlier(smallest: Smallest): Promise<void> {
   }
 }
 
-/** Whether a call has to end as expected, or has to wait for its moment or its node. */
+/** Whether a run has final checks, or a call has to end as expected or to wait for its moment or its node. */
 function awaitsCalls({ calls }: ResolvedScenario): boolean {
+  if (calls?.ending !== undefined) return true;
   return (calls?.written ?? []).some(
     ({ expect, trigger, who }) => expect !== undefined || trigger.kind !== 'time' || who.kind !== 'nodes',
   );

@@ -5,6 +5,7 @@
  * make the scenario smaller until none helps, and every single removal is tried once more, so that "1-minimal" is shown
  * and not assumed. Nothing is read or written here: tell.ts formats the result and the `shrink` command saves it.
  */
+import { hasOrdinaryCalls } from '../../faults/calls/plan.ts';
 import { isFoundAgain, shapeText, type FailureShape, type RecordedFinding } from '../../judge/failure-shape.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import { present } from '../../kernel/assert.ts';
@@ -13,8 +14,9 @@ import { trialEnd } from '../../run/trial.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { keepsNeededCalls, likenessOfCalls, writeOutCalls } from './calls.ts';
+import { keepsSoundProbes } from './ending.ts';
 import { fewerExpectations, letFaultsMiss } from './expectations.ts';
-import { calmed, controls, Fairness, type FailingRun } from './fairness.ts';
+import { calmed, controls, Fairness, isAmong, type FailingRun } from './fairness.ts';
 import { removingPasses, replacingPasses, simplifyingPasses, type Pass } from './passes.ts';
 import { renameFaults, sortFaults } from './readable-faults.ts';
 import { tryRemovals, type RemovalCounts } from './removals.ts';
@@ -53,7 +55,7 @@ export interface ScenarioSize {
   /** Faults, named frames among them. */
   readonly faults: number;
   readonly nodes: number;
-  /** Left out for a scenario without calls. */
+  /** Without final calls and probes. Left out for a scenario that has no others. */
   readonly calls?: number;
 }
 
@@ -94,11 +96,10 @@ const steadySecondsMax = 10;
 const longScheduleFaultsMin = 13;
 
 /** Only a run of the scenario tells how many calls its workloads make. */
-export function sizeOf(scenario: ResolvedScenario, run?: Pick<Execution, 'calls'>): ScenarioSize {
+export function sizeOf(scenario: ResolvedScenario, notes?: RunNotes): ScenarioSize {
   const size = { faults: scenario.faults.length, nodes: nodesOf(scenario).length };
-  if (scenario.calls === undefined) return size;
-  const { answered = 0, declined = 0, open = 0 } = run?.calls ?? {};
-  return { ...size, calls: Math.max(scenario.calls.written.length, answered + declined + open) };
+  if (!hasOrdinaryCalls(scenario.calls)) return size;
+  return { ...size, calls: Math.max(scenario.calls!.written.length, notes?.calls.length ?? 0) };
 }
 
 /**
@@ -154,7 +155,7 @@ class Shrinking {
 
   #progress(): void {
     const { scenario } = this.#smallest;
-    const size = sizeOf(scenario, scenario.calls?.workloads.length ? this.#found.execution : undefined);
+    const size = sizeOf(scenario, scenario.calls?.workloads.length ? this.#found.notes : undefined);
     this.#request.onProgress({ pass: this.#pass, size, tries: this.#trials.runs });
   }
 
@@ -189,11 +190,17 @@ class Shrinking {
     await cutLongEnd(smallest, this.#found);
     await letFaultsMiss(smallest);
     await fewerExpectations(smallest);
-    const calm = await trials.execute(calmed(smallest.scenario));
-    this.#calmUs = calm.virtualUs;
-    trials.fairness = new Fairness(await smallest.observed(), trialEnd(calm).findings, smallest.registry);
-    trials.isMeaningful = keepsNeededCalls(scenario, finding, notes.calls);
+
+    const calm = await trials.observe(calmed(smallest.scenario));
+    const calmFindings = trialEnd(calm.execution).findings;
+    this.#calmUs = calm.execution.virtualUs;
+    trials.fairness = new Fairness(await smallest.observed(), calmFindings, smallest.registry);
+
+    const hasNeededCalls = keepsNeededCalls(scenario, finding, notes.calls, !isAmong(finding, calmFindings));
+    const hasSoundProbes = keepsSoundProbes(smallest.scenario, calm.notes);
+    trials.isMeaningful = (smaller) => hasNeededCalls(smaller) && hasSoundProbes(smaller);
     trials.hasLikeCalls = likenessOfCalls(scenario, finding, notes);
+
     await writeOutCalls(smallest, finding, notes.calls);
     // Without faults a workload makes other calls. Only the same calls tell whether the failure needs a fault.
     trials.controls = await trials.selectPassedControls(smallest.scenario, controls);
@@ -230,7 +237,8 @@ class Shrinking {
   async #result(removals: RemovalCounts | null, cut: ShrinkingCut | null): Promise<Shrunk> {
     const { scenario } = this.#smallest;
     this.#trials.ignoreCut();
-    const execution = await this.#trials.execute(scenario);
+    const notes = new RunNotes();
+    const execution = await this.#trials.execute(scenario, notes);
     const { shape, findings } = trialEnd(execution);
     return {
       kind: 'shrunk',
@@ -239,8 +247,8 @@ class Shrinking {
       finding: present(findings[0], 'the finding of a scenario that failed before'),
       execution,
       droppedCarriers: [...carriersOf(this.#found.scenario)].filter((over) => !carriersOf(scenario).has(over)),
-      before: sizeOf(this.#found.scenario, this.#found.execution),
-      after: sizeOf(scenario, execution),
+      before: sizeOf(this.#found.scenario, this.#found.notes),
+      after: sizeOf(scenario, notes),
       tries: this.#trials.runs,
       removals,
       cut: cut?.why ?? null,

@@ -63,7 +63,8 @@ export function withoutSpan(scenario: ResolvedScenario, fromUs: Micros, toUs: Mi
   const { calls } = scenario;
   if (calls === undefined) return { ...scenario, faults, reseed };
   const written = calls.written.map((call) => ({ ...call, trigger: movedTrigger(call.trigger) }));
-  return { ...scenario, faults, reseed, calls: { ...calls, written } };
+  const ending = calls.ending && { ending: { ...calls.ending, healAtUs: moved(calls.ending.healAtUs) } };
+  return { ...scenario, faults, reseed, calls: { ...calls, written, ...ending } };
 }
 
 /** The scenario without the faults and reseeds that begin after a time. */

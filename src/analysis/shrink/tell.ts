@@ -6,7 +6,12 @@
  * the text means the same by loading it and comparing the runs.
  */
 import { Document, isMap, isSeq } from 'yaml';
-import { endsAfterDefaultUs, generatorsOf, writtenTimeoutDefaultUs } from '../../faults/calls/plan.ts';
+import {
+  endsAfterDefaultUs,
+  generatorsOf,
+  writtenTimeoutDefaultUs,
+  type WrittenCall,
+} from '../../faults/calls/plan.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { readTitle } from '../../kernel/modules.ts';
@@ -144,6 +149,7 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
     ...sections,
     ...calls,
     ...Object.fromEntries(Object.entries(others).filter(([key]) => !Object.hasOwn(calls, key))),
+    ...shortEnding(scenario, words, youngerKey('finally', registry)),
   } as PlainWords;
   return Object.fromEntries(
     Object.entries(inOrder).flatMap(([key, value]): [string, PlainValue][] => {
@@ -162,17 +168,34 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
   );
 }
 
-/** The lines of `operate`, under its key, without empty inputs and default time-outs. */
+/** The short lines of `operate`, under its key. */
 function shortCalls(scenario: ResolvedScenario, words: PlainWords, key: string): PlainWords {
   const lines = words[key];
-  if (!Array.isArray(lines)) return {};
-  const short = lines.map(({ id, at, node, name, input, timeout, ...rest }, place) => ({
-    ...shortFault({ id, at, node, name }, nodesOf(scenario)),
+  return Array.isArray(lines) ? { [key]: shortLines(lines, scenario.calls?.written ?? [], scenario) } : {};
+}
+
+/** `finally` under its key, if it has lines of `verify` to shorten. */
+function shortEnding(scenario: ResolvedScenario, words: PlainWords, key: string): PlainWords {
+  const ending = words[key];
+  if (!isWords(ending) || !Array.isArray(ending['verify'])) return {};
+  return { [key]: { ...ending, verify: shortLines(ending['verify'], scenario.calls?.ending?.verify ?? [], scenario) } };
+}
+
+/** The lines of some calls, without empty inputs and default time-outs. */
+function shortLines(
+  lines: readonly PlainWords[],
+  calls: readonly WrittenCall[],
+  scenario: ResolvedScenario,
+): PlainWords[] {
+  return lines.map(({ id, at, node, name, input = {}, timeout, ...rest }, place) => ({
+    ...shortFault(
+      { ...(id !== undefined && { id }), ...(at !== undefined && { at }), node: node!, name: name! },
+      nodesOf(scenario),
+    ),
     ...(!isNothing(input) && { input }),
-    ...(scenario.calls?.written[place]?.timeoutUs !== writtenTimeoutDefaultUs && { timeout }),
+    ...(calls[place]?.timeoutUs !== writtenTimeoutDefaultUs && { timeout: timeout! }),
     ...rest,
   }));
-  return { [key]: short };
 }
 
 /** Built-in keys that are left out where they have their default values. */
@@ -199,6 +222,7 @@ function withDefaults(scenario: ResolvedScenario, registry: Registry, network: P
     return decoded.kind === 'decoded' ? [[key, decoded.value as ValueMap]] : [];
   });
   const { calls, virtualTimeMaxUs } = scenario;
+  const restUs = calls?.ending === undefined ? endsAfterDefaultUs : 0;
   return {
     ...scenario,
     about: '',
@@ -212,7 +236,7 @@ function withDefaults(scenario: ResolvedScenario, registry: Registry, network: P
     })),
     virtualTimeMaxUs: virtualTimeDefaultUs,
     ...(calls && {
-      calls: { ...calls, endsAfterUs: virtualTimeMaxUs === virtualTimeDefaultUs ? endsAfterDefaultUs : null },
+      calls: { ...calls, endsAfterUs: virtualTimeMaxUs === virtualTimeDefaultUs ? restUs : null },
     }),
     eventsMax: eventsDefault,
     stalledAfterUs: stalledAfterDefaultUs,

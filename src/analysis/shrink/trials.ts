@@ -12,6 +12,7 @@ import { equalBytes, toHex } from '../../kernel/bytes.ts';
 import { encode, type Value } from '../../kernel/codec.ts';
 import { programFileName } from '../../kernel/programs.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { UserMistake } from '../../kernel/user-calls.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { SectionRefused } from '../../protocols/define.ts';
 import type { Execution } from '../../run/execute.ts';
@@ -222,7 +223,8 @@ export class Trials {
       }
       return verdict === 'pass' || verdict === 'vacuous' ? 'pass' : 'other';
     } catch (error) {
-      if (error instanceof SectionRefused) return 'refused';
+      // A ready property refuses a scenario that lacks the calls or roles that it judges.
+      if (error instanceof SectionRefused || error instanceof UserMistake) return 'refused';
       throw error;
     }
   }

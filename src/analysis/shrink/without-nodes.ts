@@ -6,7 +6,13 @@
  * scenario and writing it as a file show whether it is still valid.
  */
 import type { OptionValues } from '../../actors/adversaries/options.ts';
-import { generatorsOf, type CallPlan } from '../../faults/calls/plan.ts';
+import {
+  finalCallId,
+  generatorsOf,
+  hasOrdinaryCalls,
+  type CallPlan,
+  type EndingPlan,
+} from '../../faults/calls/plan.ts';
 import type { Selection } from '../../faults/faults.ts';
 import { aroundCarrierPhrase } from '../../judge/around-carrier.ts';
 import { compareNodeIds, makeNodeId, type NodeId } from '../../kernel/ids.ts';
@@ -52,7 +58,11 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
       .map((caller) => ({ ...caller, who: selectionWithout(caller.who, removed, roles) }))
       .filter(({ who }) => who.kind === 'state' || who.nodes.length > 0);
   const called = withCalls(scenario, stillCalling(scenario.calls?.written), stillCalling(scenario.calls?.workloads));
-  const placed = placedWithout(called, removed);
+  const verified = withEnding(called, ({ verify, ...rest }) => ({
+    ...rest,
+    ...(verify && { verify: stillCalling(verify).map((call, index) => ({ ...call, id: finalCallId(index) })) }),
+  }));
+  const placed = placedWithout(verified, removed);
   const isIdle = (expectation: Expectation): boolean =>
     placed.carry === undefined && 'phrase' in expectation && expectation.phrase === aroundCarrierPhrase;
   return {
@@ -98,7 +108,13 @@ export function withCalls(
   const roles = keysKept(scenario.roles, {
     has: (name) => used.has(name) || !generatorsOf(before).includes(name),
   });
-  return { ...rest, roles, ...(written.length + workloads.length > 0 && { calls }) };
+  return { ...rest, roles, ...((hasOrdinaryCalls(calls) || calls.ending !== undefined) && { calls }) };
+}
+
+/** The scenario with a change to its `finally`, if it has one. */
+export function withEnding(scenario: ResolvedScenario, change: (ending: EndingPlan) => EndingPlan): ResolvedScenario {
+  const { calls } = scenario;
+  return calls?.ending === undefined ? scenario : { ...scenario, calls: { ...calls, ending: change(calls.ending) } };
 }
 
 function keysKept<Item>(

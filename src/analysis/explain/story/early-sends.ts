@@ -34,19 +34,31 @@ function describeOutputs(outputs: readonly Said[]): string {
 /** Remarks on the early sends before each restart. `blamed` are the restarts after faults that the failure needs. */
 export function findEarlySends(history: ValueHistory, blamed: ReadonlySet<FullStep>): StepRemark[] {
   const { steps, moves } = history;
-  const losses = Map.groupBy(moves.filter(({ verb }) => verb === 'loses'), ({ step }) => step);
+  const losses = Map.groupBy(
+    moves.filter(({ verb }) => verb === 'loses'),
+    ({ step }) => step,
+  );
   const saved = steps.flatMap(({ saves }) => saves);
-  const savedNames = new Set(saved.flatMap((save) => [String(save.path[0]), ...leavesOfChange(save, 'after').map(({ name }) => name)]));
+  const savedNames = new Set(
+    saved.flatMap((save) => [String(save.path[0]), ...leavesOfChange(save, 'after').map(({ name }) => name)]),
+  );
 
-  return steps.filter((step) => blamed.has(step)).flatMap((restart) => {
-    const earlier = steps.filter(({ node, sequence }) => node === restart.node && sequence < restart.sequence);
-    const incarnation = earlier.slice(Math.max(0, earlier.findLastIndex(({ isRestart }) => isRestart)));
+  return steps
+    .filter((step) => blamed.has(step))
+    .flatMap((restart) => {
+      const earlier = steps.filter(({ node, sequence }) => node === restart.node && sequence < restart.sequence);
+      const incarnation = earlier.slice(
+        Math.max(
+          0,
+          earlier.findLastIndex(({ isRestart }) => isRestart),
+        ),
+      );
 
-    const ofValues = (losses.get(restart) ?? []).flatMap((loss) => remarkOnLostValue(loss, incarnation, history));
-    if (ofValues.length > 0) return ofValues;
-    const ofSaves = remarkOnLostSaves(restart, incarnation);
-    return ofSaves.length > 0 ? ofSaves : remarkOnLostFields(restart, incarnation, savedNames);
-  });
+      const ofValues = (losses.get(restart) ?? []).flatMap((loss) => remarkOnLostValue(loss, incarnation, history));
+      if (ofValues.length > 0) return ofValues;
+      const ofSaves = remarkOnLostSaves(restart, incarnation);
+      return ofSaves.length > 0 ? ofSaves : remarkOnLostFields(restart, incarnation, savedNames);
+    });
 }
 
 /** The outputs of the step that stored a lost value, and later ones that carry it or answer the call that brought it. */
@@ -63,7 +75,9 @@ function remarkOnLostValue({ value }: Move, incarnation: readonly FullStep[], hi
   if (history.disputed.among(finishedSaves.flatMap((save) => leavesOfChange(save, 'after'))).includes(value)) return [];
 
   const calls = new Set(
-    incarnation.filter(({ input }) => input.kind === 'operation' && hasValue(input)).map(({ input }) => readField(input, 'call')),
+    incarnation
+      .filter(({ input }) => input.kind === 'operation' && hasValue(input))
+      .map(({ input }) => readField(input, 'call')),
   );
   const reliesOnValue = (output: Said): boolean =>
     hasValue(output) || (output.kind === endedKind && calls.has(readField(output, 'call')));
@@ -71,7 +85,9 @@ function remarkOnLostValue({ value }: Move, incarnation: readonly FullStep[], hi
   const remarks = since.flatMap((step): StepRemark[] => {
     const outputs = listOutputs(step).filter((output) => step === gain.step || reliesOnValue(output));
     if (outputs.length === 0) return [];
-    return [{ sequence: step.sequence, reason: 'value', words: `${describeOutputs(outputs)} before ${value.words} is saved` }];
+    return [
+      { sequence: step.sequence, reason: 'value', words: `${describeOutputs(outputs)} before ${value.words} is saved` },
+    ];
   });
   return Array.from(Map.groupBy(remarks, ({ words }) => words).values(), (alike) => alike[0]!).slice(0, remarksMax);
 }
@@ -82,19 +98,33 @@ function remarkOnLostSaves(restart: FullStep, incarnation: readonly FullStep[]):
 
   return incarnation
     .filter(({ unfinishedSaves }) => unfinishedSaves > 0)
-    .flatMap((step) => remarkOnOutputs(step, step.saves.map(({ path }) => String(path[0])).filter((key) => lostKeys.has(key))))
+    .flatMap((step) =>
+      remarkOnOutputs(
+        step,
+        step.saves.map(({ path }) => String(path[0])).filter((key) => lostKeys.has(key)),
+      ),
+    )
     .slice(-remarksMax);
 }
 
 /** The outputs of the steps since the last save that changed a lost field, if nodes do save a field of that name. */
-function remarkOnLostFields(restart: FullStep, incarnation: readonly FullStep[], savedNames: ReadonlySet<string>): StepRemark[] {
+function remarkOnLostFields(
+  restart: FullStep,
+  incarnation: readonly FullStep[],
+  savedNames: ReadonlySet<string>,
+): StepRemark[] {
   const listFields = ({ changes }: FullStep): string[] => changes.map(({ path }) => String(path[0]));
   const lostFields = new Set(listFields(restart).filter((field) => savedNames.has(field)));
   const lastSave = incarnation.findLastIndex(({ saves, unfinishedSaves }) => saves.length > 0 && unfinishedSaves === 0);
 
   return incarnation
     .slice(lastSave + 1)
-    .flatMap((step) => remarkOnOutputs(step, listFields(step).filter((field) => lostFields.has(field))))
+    .flatMap((step) =>
+      remarkOnOutputs(
+        step,
+        listFields(step).filter((field) => lostFields.has(field)),
+      ),
+    )
     .slice(-remarksMax);
 }
 
@@ -104,5 +134,11 @@ function remarkOnOutputs(step: FullStep, unsaved: readonly string[]): StepRemark
   const hasWaited = step.input.kind === 'saved' || step.input.kind === 'restored';
   if (outputs.length === 0 || unsaved.length === 0 || hasWaited) return [];
 
-  return [{ sequence: step.sequence, reason: 'value', words: `${describeOutputs(outputs)} before its save of ${fewOf(unsaved)}` }];
+  return [
+    {
+      sequence: step.sequence,
+      reason: 'value',
+      words: `${describeOutputs(outputs)} before its save of ${fewOf(unsaved)}`,
+    },
+  ];
 }

@@ -44,7 +44,10 @@ export function collectFaultImpacts(
       : undefined;
 
   const faultsById = new Map(faults.map((fault) => [fault.id, fault]));
-  const strikesByFault = Map.groupBy(hits.strikes.filter(({ at }) => at <= endAt), ({ fault }) => fault);
+  const strikesByFault = Map.groupBy(
+    hits.strikes.filter(({ at }) => at <= endAt),
+    ({ fault }) => fault,
+  );
   const messagesByFault = Map.groupBy(
     messages.flatMap((message) => Array.from(message.faults, (fault) => ({ fault, message }))),
     ({ fault }) => fault,
@@ -55,7 +58,10 @@ export function collectFaultImpacts(
     return {
       ...need,
       fault: faultsById.get(need.id),
-      strikes: strikes.map((strike, place) => ({ ...strike, lastStep: place === 0 ? findLastStep(strike) : undefined })),
+      strikes: strikes.map((strike, place) => ({
+        ...strike,
+        lastStep: place === 0 ? findLastStep(strike) : undefined,
+      })),
       messages: (messagesByFault.get(need.id) ?? []).map(({ message }) => message),
       held: strikes.flatMap((strike) => (strike.isDeath ? listHeldValues(strike, moves) : [])),
       hasMore: hits.overflowing.has(need.id),
@@ -74,7 +80,9 @@ function listHeldValues({ node, after }: NodeStrike, moves: readonly Move[]): st
 
 /** How directly a fault touched a disputed value: 2 for stopping a node that had one, plus 1 for hitting a message. */
 function scoreRelevance({ need, held, messages }: FaultImpact, disputed: Disputed): number {
-  const hasHitValue = messages.some((one) => disputed.areIn(one.fields) && (need !== 'spare' || fateOf(one) !== 'delayed'));
+  const hasHitValue = messages.some(
+    (one) => disputed.areIn(one.fields) && (need !== 'spare' || fateOf(one) !== 'delayed'),
+  );
   return (held.length > 0 ? 2 : 0) + (hasHitValue ? 1 : 0);
 }
 
@@ -92,7 +100,9 @@ export function rankFaults(
   const testedCount = candidates.filter(({ need }) => need !== 'untested').length;
 
   const main = candidates
-    .toSorted((a, b) => Number(b.need === 'needed') - Number(a.need === 'needed') || relevance.get(b)! - relevance.get(a)!)
+    .toSorted(
+      (a, b) => Number(b.need === 'needed') - Number(a.need === 'needed') || relevance.get(b)! - relevance.get(a)!,
+    )
     .slice(0, Math.min(mainFaultsMax, Math.max(usualMainFaultsMax, testedCount)));
 
   const others = impacts.filter((impact) => !main.includes(impact));

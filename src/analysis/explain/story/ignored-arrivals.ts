@@ -24,7 +24,11 @@ export function findIgnoredArrivals(history: ValueHistory): StepRemark[] {
     .flatMap((step) => Array.from(new Set(disputed.within(step.input.fields)), (value) => ({ step, value })));
 
   return [...Map.groupBy(arrivals, ({ value }) => value)].flatMap(([value, ofValue]) =>
-    remarkOnValue(value, ofValue.map(({ step }) => step), history),
+    remarkOnValue(
+      value,
+      ofValue.map(({ step }) => step),
+      history,
+    ),
   );
 }
 

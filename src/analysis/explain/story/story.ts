@@ -102,7 +102,12 @@ function selectMainValues(moves: readonly Move[]): Disputed {
 }
 
 /** The ignored arrivals and the sends before a save, at the nodes that are no programs. */
-function collectRemarks(sources: Sources, disputed: Disputed, moves: readonly Move[], mainFaults: readonly FaultImpact[]): StepRemark[] {
+function collectRemarks(
+  sources: Sources,
+  disputed: Disputed,
+  moves: readonly Move[],
+  mainFaults: readonly FaultImpact[],
+): StepRemark[] {
   const { facts, log, programNodes } = sources;
   const steps = [...sources.steps.values()].filter(({ node }) => !programNodes.has(node));
   const history = { steps, disputed, moves, factNodes: new Set(facts.flatMap((fact) => log.step(fact)?.node ?? [])) };
@@ -132,7 +137,9 @@ function describeSteps(material: Material, mainMoves: readonly Move[], messages:
     const step = steps.get(event);
     const { at, node } = step ?? sliceSteps.get(event)!.step;
     const { words: input, effects } =
-      step === undefined ? toldOfSlice(sliceSteps.get(event)!, watches) : toldOf(step, movesByStep.get(step) ?? [], material);
+      step === undefined
+        ? toldOfSlice(sliceSteps.get(event)!, watches)
+        : toldOf(step, movesByStep.get(step) ?? [], material);
 
     const message = messagesByArrival.get(event);
     const fate = message === undefined ? '' : describeFate(message, mainFaults);
