@@ -1,27 +1,48 @@
 /** The calls of a run, for its explanation. Like faults, they come from outside and between the steps. */
-import { calledKind, endedKind } from '../../faults/calls/plan.ts';
+import { calledKind, endedKind, isFinalCall } from '../../faults/calls/plan.ts';
 import type { Finding } from '../../judge/verdict.ts';
+import type { Input } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
+import type { StepLog } from './step-log.ts';
 import { observationWords } from './step-words.ts';
 
 /** The beginning of a call, or its end without an answer. */
 export type CallMoment = { readonly at: Micros; readonly node: NodeId; readonly words: string };
 
-type WatchedCall = CallMoment & { end?: CallMoment & { readonly isAnswer: boolean } };
+type WatchedCall = CallMoment & {
+  readonly isFinal: boolean;
+  /** The step in which its node got it. */
+  step?: number;
+  end?: CallMoment & { readonly isAnswer: boolean };
+};
 
 /** Later calls are not kept. */
 const callsMax = 100_000;
 /** Where no more calls precede a failure, as after shrinking, all of them are shown. */
 const fewCalls = 8;
 
+const phaseWords: ReadonlyMap<string, string> = new Map([
+  ['world-healed', 'all faults have ended'],
+  ['world-settled', 'the time to settle is over'],
+]);
+
 export class CallWatch {
+  /** Where the phases of `finally` ended. */
+  readonly phases: CallMoment[] = [];
   readonly #calls = new Map<string, WatchedCall>();
 
+  input(step: number, { event }: Input): void {
+    const call = event.type === 'operation' ? this.#calls.get(String(event['id'])) : undefined;
+    if (call !== undefined) call.step = step;
+  }
+
   observed({ at, node, kind, data }: Observation): void {
+    if (phaseWords.has(kind)) this.phases.push({ at, node, words: phaseWords.get(kind)! });
     if (kind === calledKind && this.#calls.size < callsMax) {
-      this.#calls.set(String(data['call']), { at, node, words: observationWords(kind, data) });
+      const id = String(data['call']);
+      this.#calls.set(id, { at, node, isFinal: isFinalCall(id), words: observationWords(kind, data) });
     }
     const call = kind === endedKind ? this.#calls.get(String(data['call'])) : undefined;
     if (call === undefined) return;
@@ -29,13 +50,29 @@ export class CallWatch {
     call.end = { at, node, isAnswer, words: isAnswer ? '' : observationWords(kind, data) };
   }
 
-  /** The calls before a failure if they are few, and else those that its finding names. */
+  /** No step belongs to a time-out. So a fact about a failed call is moved to the step in which its node got it. */
+  anchorFailedCalls(finding: Finding, log: StepLog): Finding {
+    if (finding.timeline !== undefined) return finding;
+
+    const failed = [...this.#calls.values()].filter(({ end }) => end?.isAnswer === false);
+    const facts = finding.facts.map((fact) => {
+      const step = failed.find(({ node, end }) => node === fact.node && end?.at === fact.at)?.step;
+      const hasOwnStep = log.lastUpTo(fact.sequence, fact.node)?.at === fact.at;
+      return step === undefined || hasOwnStep ? fact : { ...fact, sequence: step };
+    });
+    return { ...finding, facts };
+  }
+
+  /** The calls that a finding names, and all ordinary calls before it if those are few. */
   before({ at: failedAt, facts, timeline }: Finding): CallMoment[] {
     const named = [...facts, ...(timeline?.calls ?? []).map(({ node, calledAt }) => ({ node, at: calledAt }))];
     const isNamed = (call: WatchedCall): boolean =>
       named.some(({ node, at }) => node === call.node && (at === call.at || at === call.end?.at));
     const earlier = [...this.#calls.values()].filter(({ at }) => at <= failedAt);
-    const shown = earlier.length <= fewCalls ? earlier : earlier.filter(isNamed).slice(-fewCalls);
+    const areFew = earlier.filter(({ isFinal }) => !isFinal).length <= fewCalls;
+    const shown = areFew
+      ? earlier.filter((call) => !call.isFinal || isNamed(call))
+      : earlier.filter(isNamed).slice(-fewCalls);
     return shown
       .flatMap((call): CallMoment[] =>
         call.end?.isAnswer === false && call.end.at <= failedAt ? [call, call.end] : [call],

@@ -12,6 +12,7 @@ import type { Finding, VerdictClass } from '../../judge/verdict.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Property } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
+import { isWorldKind } from '../../kernel/world-kinds.ts';
 import { bothWitnesses } from '../../run/both-witnesses.ts';
 import type { RunProgress } from '../../run/result.ts';
 import { trialEnd, type TrialOptions, type TrialRunner } from '../../run/trial.ts';
@@ -24,7 +25,7 @@ import type { Witness } from '../../simulator/recorder.ts';
 import { CallWatch, type CallMoment } from './call-watch.ts';
 import { causalPast } from './causal-past.ts';
 import { causalSliceOf, type CausalSlice, type SliceOptions } from './causal-slice.ts';
-import { focusOf, predictedFocus, type Focus } from './focus.ts';
+import { focusOf, isOfRecovery, predictedFocus, type Focus } from './focus.ts';
 import { needsOf, type Needs, type Reruns } from './needed-faults.ts';
 import { StandstillWatch, type Standstill } from './standstill.ts';
 import { StepDetails } from './step-details.ts';
@@ -112,7 +113,7 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   const { trace } = execution.hashes;
   const finding = chooseFinding(findings, property);
   if (typeof finding === 'string') return { kind: 'nothing', message: finding, trace };
-  const focus = focusOf(seen.log, finding);
+  const focus = focusOf(seen.log, seen.calls.anchorFailedCalls(finding, seen.log));
   const first = windowStart(focus?.facts.at(-1) ?? stallEnd(basisOf(request, seen, finding, focus), seen.hits));
   const isPredicted = isDeepStrictEqual(focus, predicted) && first === seen.steps.first;
   if (!isPredicted || programNodesOf(request.scenario).size > 0) await watchAgain(request, seen, focus, first);
@@ -201,6 +202,7 @@ function witnessOf({ log, details, watch, calls, hits }: Seen): Witness {
       log.note(step, at, node, input, cause);
       details.input(step, at, node, input);
       hits.input(step, at, node, input, cause);
+      calls.input(step, input);
       watch.input(step, at, node, input);
     },
     command: (step, node, command) => {
@@ -257,6 +259,7 @@ function tell(
     log,
     hits,
     calls,
+    phases: seen.calls.phases.filter(({ at }) => at <= endAt),
     endAt,
     steps: new Map(steps.map((step) => [step.sequence, step])),
     cut: causalSliceOf(log, details, options),
@@ -299,7 +302,9 @@ function basisOf(
     const { facts, past } = focus;
     return { ancestors: past.size, facts, watches, options: { facts, watches, keyFields, depth }, standstill: null };
   }
-  const standstill = watch.end(watches, waitersOf(finding, scenario, registry), details.troubles);
+  // `recovers` also watches faults and departures, which are no progress.
+  const progressKinds = isOfRecovery(finding) ? new Set([...watches].filter((kind) => !isWorldKind(kind))) : watches;
+  const standstill = watch.end(progressKinds, waitersOf(finding, scenario, registry), details.troubles);
   const facts = standingSteps(log, standstill);
   // The shared keys come from the last progress, whether or not the property watches its kind.
   const { lastProgress } = standstill;

@@ -12,6 +12,8 @@ import { FolderRefused } from '../../platform/refused.ts';
 import { EventReader } from '../../run/folder/event-reader.ts';
 import { runFiles } from '../../run/folder/place.ts';
 import { FileSource } from '../../run/folder/trace-files.ts';
+import { builtInName } from '../../scenario/beside-own.ts';
+import { recovers } from '../../scenario/ready-properties.ts';
 import { causalPast, directCauses, type CausalPast } from './causal-past.ts';
 import { chainMax } from './causal-slice.ts';
 import { StepLog } from './step-log.ts';
@@ -25,7 +27,13 @@ export type Focus = {
   readonly wanted: ReadonlySet<number>;
 } | null;
 
-const isAbsence = (finding: Finding): boolean => finding.class === 'stalled' || finding.class === 'vacuous';
+/** Whether something did not happen. A failure of `recovers` without a fact is a lack of progress. */
+const isAbsence = (finding: Finding): boolean =>
+  finding.class === 'stalled' || finding.class === 'vacuous' || (isOfRecovery(finding) && finding.facts.length === 0);
+
+/** Whether a finding is one of the ready property `recovers`. */
+export const isOfRecovery = ({ property }: Finding): boolean =>
+  property === recovers.phrase || property === builtInName(recovers.phrase);
 
 export function focusOf(log: StepLog, finding: Finding): Focus {
   const facts = isAbsence(finding) ? [] : factSteps(log, finding);

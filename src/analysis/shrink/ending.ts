@@ -22,7 +22,10 @@ export function withExpectations(
   registry: Registry,
 ): ResolvedScenario {
   const probes = planProbes(expect, vocabularyOf(registry, Object.keys(scenario.nodes)));
-  return withEnding({ ...scenario, expect }, ({ probes: _, ...rest }) => ({ ...rest, ...(probes && { probes }) }));
+  return withEnding({ ...scenario, expect }, (ending) => {
+    const { probes: _, ...rest } = ending;
+    return { ...rest, ...(probes && { probes }) };
+  });
 }
 
 /** Moves `heal` towards the end of the last fault. */

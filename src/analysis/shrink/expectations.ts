@@ -59,7 +59,11 @@ async function somethingThatHappens({ scenario, registry, trials }: Smallest): P
   );
   if (first !== undefined) return [{ kind: 'sometimes', phrase: first }];
   if (held !== undefined) return [held];
+  // Without such a line an ordinary call must be answered, and fixed code may rightly leave the only one open.
+  if (scenario.calls?.ending !== undefined && vocabulary.measures.has('calls-answered')) {
+    return [{ kind: 'sometimes', measure: 'calls-answered', comparison: '>=', bound: 1 }];
+  }
   // Calls have to happen too, so a scenario that has some needs no such line.
-  if (hasOrdinaryCalls(scenario.calls) || scenario.calls?.ending?.verify?.length) return [];
+  if (hasOrdinaryCalls(scenario.calls)) return [];
   return [...stated, ...scenario.expect.filter(({ kind }) => kind === 'eventually')].slice(0, 1);
 }

@@ -120,6 +120,8 @@ function measureOverrunUs({ faults, calls }: ResolvedScenario, notes: RunNotes):
   return Math.max(0, ...spans.map(({ toUs }) => toUs - (calls?.ending?.healAtUs ?? Infinity)));
 }
 
+const hasAnswer = ({ calls, ends }: RunNotes): boolean => calls.some(({ id }) => ends.get(id)?.outcome === 'answered');
+
 /** Whether one of the other findings has the same class and property. */
 export const isAmong = (finding: Finding, others: readonly Finding[]): boolean =>
   others.some((other) => other.class === finding.class && other.property === finding.property);
@@ -177,6 +179,8 @@ export class Fairness {
   isNoHarsher(scenario: ResolvedScenario, notes: RunNotes): boolean {
     if (this.isLack && momentsOf(scenario).at(-1)! > lastChangeOf(this.#found)) return false;
     if (measureOverrunUs(scenario, notes) > measureOverrunUs(this.#found.scenario, this.#found.notes)) return false;
+    // A workload without an answer makes a run vacuous.
+    if (scenario.calls?.workloads.length && hasAnswer(this.#found.notes) && !hasAnswer(notes)) return false;
     if (!this.#quietTimes.areKept(scenario, notes)) return false;
     return downAtOnce(scenario, notes).every((nodes, place) => nodes <= this.#downAtOnce[place]!);
   }
@@ -188,7 +192,8 @@ export class Fairness {
     if (findings.some((one) => one.class === 'stalled' && !isAmong(one, before))) return false;
     // `Trials.controls` decide whether a violation may need no fault. A crash would hide what else the calm run lacks.
     const allowed = this.isLack || finding.class === 'crash' ? this.#calm : [...this.#calm, finding];
-    // The failing property must still have something to judge once the bug is fixed.
-    return calm.every((one) => (one.class === 'vacuous' && one.property !== finding.property) || isAmong(one, allowed));
+    // Beside a drawn fault a `sometimes` need not hold. Any other vacuous result would remain once the bug is fixed.
+    const isExcused = (one: Finding): boolean => one.class === 'vacuous' && one.property in execution.summary.sometimes;
+    return calm.every((one) => isExcused(one) || isAmong(one, allowed));
   }
 }

@@ -48,6 +48,7 @@ export function tell(scenario: ResolvedScenario, registry: Registry, story: read
     for (const { key, value } of document.contents.items) {
       const isList = String(key) === 'faults' || String(key) === 'expect';
       if (isMap(value)) value.flow = JSON.stringify(value).length <= columnsMax;
+      if (isMap(value) && String(key) === 'workload') value.flow = true;
       if (isSeq(value)) for (const item of value.items) inOneLine(item, isList && String(key) === 'expect');
     }
   }
@@ -136,6 +137,7 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
   const calls = shortCalls(scenario, words, youngerKey('operate', registry));
   const sections = Object.fromEntries(Object.keys(scenario.sections).map((key) => [key, words[key]!]));
   const draws = youngerKey('draws', registry);
+  const { expect, limits, ...conditions } = others;
   // Introductory keys come first, and the sections precede the environment and the faults.
   const inOrder = {
     name,
@@ -148,8 +150,10 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
     nodes: counts,
     ...sections,
     ...calls,
-    ...Object.fromEntries(Object.entries(others).filter(([key]) => !Object.hasOwn(calls, key))),
+    ...Object.fromEntries(Object.entries(conditions).filter(([key]) => !Object.hasOwn(calls, key))),
     ...shortEnding(scenario, words, youngerKey('finally', registry)),
+    expect,
+    limits,
   } as PlainWords;
   return Object.fromEntries(
     Object.entries(inOrder).flatMap(([key, value]): [string, PlainValue][] => {

@@ -15,8 +15,11 @@ import { shellWord } from '../../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../../kernel/units.ts';
 import { runFiles } from '../../../run/folder/place.ts';
 import { trialEnd, TrialRunner } from '../../../run/trial.ts';
+import { needsEnding } from '../../../scenario/ending.ts';
+import { expectationWordsOf } from '../../../scenario/expectations.ts';
 import { loadScenario, withRolesSeenFrom } from '../../../scenario/load.ts';
-import { dataFolderKey, youngerKey } from '../../../scenario/registry.ts';
+import { dataFolderKey, vocabularyOf, youngerKey } from '../../../scenario/registry.ts';
+import type { Expectation } from '../../../scenario/resolved.ts';
 import type { Witness } from '../../../simulator/recorder.ts';
 import { recordingName } from '../../../simulator/recording.ts';
 import type { CheckSummary } from '../check-summary.ts';
@@ -126,14 +129,36 @@ function explainMiss({ open, system }: FailingPath, missed: PathStep | undefined
   );
 }
 
-function writeWords({ open, system, steps, property }: FailingPath, timing: PathTimes): ValueMap {
+function writeWords(path: FailingPath, timing: PathTimes): ValueMap {
+  const { open, system, steps, property } = path;
+  const { scenario, registry } = open.loaded;
+  const expect = selectExpectations(path);
+
+  const end = writeQuantity(Math.max(0, ...timing.times) + afterPathUs, dimensions.duration);
+  const hasFinalChecks = needsEnding(expect, vocabularyOf(registry, Object.keys(scenario.nodes)));
   return {
     ...keptWords(open),
-    name: `${open.loaded.scenario.name}-counterexample`,
+    name: `${scenario.name}-counterexample`,
     about: `A path on which "${property}" does not hold, found by orrery check.`,
+    expect: expect.map(expectationWordsOf),
     ...wordsOfSteps(system, steps, timing, open.request.file),
-    limits: { virtualTime: writeQuantity(Math.max(0, ...timing.times) + afterPathUs, dimensions.duration) },
+    ...(hasFinalChecks ? { [youngerKey('finally', registry)]: { heal: end } } : { limits: { virtualTime: end } }),
   };
+}
+
+/** The run ends soon after the path, perhaps with nodes down. So, where it can, it expects no progress. */
+function selectExpectations({ open, steps, property }: FailingPath): readonly Expectation[] {
+  const { scenario, registry } = open.loaded;
+  const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
+  const isKept = (line: Expectation): boolean =>
+    ('phrase' in line && line.phrase === property) || (line.kind !== 'eventually' && !needsEnding([line], vocabulary));
+
+  const kept = scenario.expect.filter(isKept);
+  if (kept.some(({ kind }) => kind === 'sometimes') || steps.some(({ move }) => move?.kind === 'call')) return kept;
+
+  // Something must happen in every scenario.
+  const phrase = vocabulary.properties.get(property)?.property.watches.find((kind) => vocabulary.records.has(kind));
+  return phrase === undefined ? scenario.expect : [...kept, { kind: 'sometimes', phrase }];
 }
 
 async function tryScenario(path: FailingPath, { words, seeds, ...ports }: Attempt): Promise<Outcome> {
@@ -164,7 +189,6 @@ function keptWords({ loaded: { words, scenario, registry } }: OpenScenario): Val
     dataFolderKey(registry),
     youngerKey('linearizable', registry),
     youngerKey('properties', registry),
-    'expect',
   ]);
   const kept = Object.entries(words).filter(([key]) => keys.has(key));
   return { name: '', about: '', seed: 1, [youngerKey('draws', registry)]: 4, ...Object.fromEntries(kept) };

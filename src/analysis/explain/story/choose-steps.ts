@@ -3,6 +3,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { causalPast, directCauses } from '../causal-past.ts';
 import type { CausalSlice } from '../causal-slice.ts';
+import { isOfRecovery } from '../focus.ts';
 import type { Disputed, Evidence } from './disputed.ts';
 import type { FaultImpact } from './fault-moments.ts';
 import { rankOf, type Reason, type StepRemark } from './moments.ts';
@@ -54,6 +55,7 @@ export function chooseSteps(material: Material): Map<number, Reason> {
   const begin = [...main, ...hits].reduce((first, { at }) => Math.min(first, at), Infinity);
   take(causesOf([...chosen], material));
   take(repeatedRequests(material));
+  if (isOfRecovery(material.finding)) take(findLastChanges(material));
   take(stepsOfSlice(material));
   take(rareSteps(material, begin));
   return chosen;
@@ -132,6 +134,18 @@ function* repeatedRequests({ steps, facts, watches }: Material): Generator<Choic
   for (const alike of Map.groupBy(requests, ({ input }) => `${input.kind} ${pairsOf(input.fields)}`).values()) {
     if (alike.length > 1) for (const { sequence } of alike.slice(-2)) yield [sequence, 'value'];
   }
+}
+
+/** A node that does not recover is stuck in some state. These are the steps that last changed each of its fields. */
+function* findLastChanges({ steps, facts }: Material): Generator<Choice> {
+  const nodes = new Set(facts.map((fact) => steps.get(fact)?.node));
+  const lastByField = new Map<string, number>();
+  for (const { node, sequence, changes, input, isRestart } of steps.values()) {
+    if (!nodes.has(node) || (input.kind === 'restored' && !isRestart)) continue;
+    for (const { path } of changes) lastByField.set(`${node} ${path[0]}`, sequence);
+  }
+
+  for (const sequence of lastByField.values()) yield [sequence, 'cause'];
 }
 
 /** Of the steps with the same node and kind of input, the latest few. */

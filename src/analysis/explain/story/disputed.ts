@@ -7,8 +7,10 @@
  */
 import { endedKind } from '../../../faults/calls/plan.ts';
 import type { Finding } from '../../../judge/verdict.ts';
-import type { Value } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { isStateKind } from '../../../kernel/node-states.ts';
+import { isRecord } from '../../../kernel/rich-values.ts';
 import { directCauses } from '../causal-past.ts';
 import type { StepLog } from '../step-log.ts';
 import type { Change } from './changes.ts';
@@ -22,7 +24,7 @@ export interface DisputedValue {
   readonly names: ReadonlySet<string> | null;
   /** Of a value with several fields, such as a client and its request: all of them, which one object must have. */
   readonly fields?: readonly Leaf[];
-  /** From 0, for the values on which the facts disagree and that the failure's message names. */
+  /** Least for the values on which the facts disagree and that the failure's message names. */
   readonly remoteness: number;
 }
 
@@ -36,6 +38,8 @@ export interface Evidence {
 }
 
 const valuesMax = 12;
+const missingInputsMax = 3;
+const remotenessMax = 8;
 /** Names are learnt from so many observations, and from so many direct causes of each. */
 const samplesMax = 24;
 const causesMax = 3;
@@ -122,6 +126,9 @@ export function disputedValuesOf(evidence: Evidence): DisputedValue[] {
       found.set(wordsOf(leaf), { leaf, kind, remoteness });
     }
   }
+  for (const { leaf, remoteness } of [...findMissingInputs(evidence), ...findQuotedState(evidence)]) {
+    if (isDistinct(leaf)) found.set(wordsOf(leaf), { leaf, kind: '', remoteness });
+  }
   const tuples = new Map<string, DisputedValue>();
   for (const fields of tuplesOf(sides, evidence)) {
     const { name, value } = fields[0]!;
@@ -136,6 +143,51 @@ export function disputedValuesOf(evidence: Evidence): DisputedValue[] {
     return { value: leaf.value, words, names, remoteness };
   });
   return [...tuples.values(), ...singles.filter((one) => singles.find((other) => areAlike(one, other)) === one)];
+}
+
+/** A value that no fact's observation holds, with its rank among those that they do hold. */
+type Candidate = Pick<DisputedValue, 'remoteness'> & { readonly leaf: Leaf };
+
+/** A read may be wrong for what it lacks. These are the latest inputs of answered calls that the last fact lacks. */
+function findMissingInputs({ finding, facts, watches, steps }: Evidence): Candidate[] {
+  const listAnswers = ({ observed }: FullStep): ValueMap[] =>
+    observed.flatMap(({ kind, fields }) =>
+      kind === endedKind && isRecord(fields) && 'result' in fields ? fields : [],
+    );
+  const last = steps.get(facts.at(-1) ?? -1);
+  const read = last && listAnswers(last).at(-1);
+  if (read === undefined || !watches.has(endedKind) || finding.timeline !== undefined) return [];
+
+  const inputs = new Map<Value | undefined, Leaf[]>();
+  for (const { input } of steps.values()) {
+    if (input.kind !== 'operation' || !isRecord(input.fields)) continue;
+    const { call, ...given } = input.fields;
+    inputs.set(call, leavesOf(given));
+  }
+
+  const shown = [...leavesOf(read['result']), ...(inputs.get(read['call']) ?? [])];
+  const shownValues = new Set(shown.map(({ value }) => value));
+  const missing = [...steps.values()]
+    .flatMap(listAnswers)
+    .flatMap(({ call }) => inputs.get(call) ?? [])
+    .filter((leaf) => isDistinct(leaf) && !shownValues.has(leaf.value));
+
+  const isInMessage = namedBy({ ...finding, facts: [] });
+  const named = missing.filter(isInMessage);
+  if (named.length > 0) return named.map((leaf) => ({ leaf, remoteness: 0 }));
+
+  // Otherwise they come first only for a list of which the message names nothing, and else last.
+  const remoteness = Array.isArray(read['result']) && !shown.some(isInMessage) ? 1 : remotenessMax;
+  return missing.slice(-missingInputsMax).map((leaf) => ({ leaf, remoteness }));
+}
+
+/** The texts in the states of nodes that the message of a property of states quotes. They go before all others. */
+function findQuotedState({ finding, watches, steps }: Evidence): Candidate[] {
+  if (![...watches].some(isStateKind)) return [];
+
+  const quoted = new Set(finding.message.match(/"[^"]+"/gu));
+  const leaves = [...steps.values()].flatMap((step) => writtenBy(step).filter(({ value }) => quoted.has(`"${value}"`)));
+  return leaves.map((leaf) => ({ leaf, remoteness: -1 }));
 }
 
 const areAlike = (one: DisputedValue, other: DisputedValue): boolean =>
@@ -176,6 +228,12 @@ function sidesOf({ finding, facts, watches, steps }: Evidence, isNamed: (leaf: L
     if (step === undefined) return [];
     if (watches.size === 0) return [step.input];
     const watched = step.observed.filter(({ kind }) => watches.has(kind));
+    // A property of states sees what the step has written.
+    if (watched.length === 0 && [...watches].some(isStateKind)) {
+      return [
+        { kind: 'state', node: step.node, fields: writtenBy(step).map(({ name, value }) => ({ [name]: value })) },
+      ];
+    }
     return watched
       .toSorted((a, b) => namedIn(a) - namedIn(b))
       .slice(-1)

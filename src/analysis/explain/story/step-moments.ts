@@ -66,6 +66,7 @@ export function toldOf(step: FullStep, moves: readonly Move[], telling: Telling)
     ...observed.filter((one) => !isNews(one)).map((one) => observedWords(one, disputed)),
     ...(sent.length > 0 ? [`sends ${fewOf(sent.map(({ kind }) => kind))}`] : []),
   ];
+  if (effects.length === 0 && step.input.kind === 'operation') effects.push('no answer, message or change of state');
   return { words: inputWordsOf(step, disputed), effects };
 }
 

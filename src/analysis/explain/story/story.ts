@@ -8,6 +8,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import type { CallMoment } from '../call-watch.ts';
 import type { CausalSlice } from '../causal-slice.ts';
+import { isOfRecovery } from '../focus.ts';
 import { chooseSteps, type Material } from './choose-steps.ts';
 import { counterpartOf, Disputed, disputedValuesOf, type Evidence } from './disputed.ts';
 import { findEarlySends } from './early-sends.ts';
@@ -36,6 +37,8 @@ export interface Story {
 export interface Sources extends Evidence, FaultSources {
   readonly cut: CausalSlice;
   readonly calls: readonly CallMoment[];
+  /** Where the phases of `finally` ended. */
+  readonly phases: readonly CallMoment[];
   /** Whether the failure is that something did not happen. Then no value is in dispute. */
   readonly isAbsence: boolean;
   /** Nodes whose steps only carry the messages of others. They are told if a fact is at one of them. */
@@ -53,8 +56,9 @@ export function buildStory(sources: Sources): Story {
   const { steps, hits, endAt, isAbsence, programs, carriers } = sources;
 
   // Follow the values of the failure through the run, and keep those that it is most about.
-  const counterpart = isAbsence ? [] : counterpartOf(sources);
-  const moves = followValues(sources, counterpart);
+  const hasValues = !isAbsence && !isOfRecovery(sources.finding);
+  const counterpart = hasValues ? counterpartOf(sources) : [];
+  const moves = hasValues ? followValues(sources, counterpart) : [];
   const disputed = selectMainValues(moves);
   const mainMoves = moves.filter(({ value }) => disputed.values.includes(value));
 
@@ -72,6 +76,7 @@ export function buildStory(sources: Sources): Story {
   const showsCarriers = isAbsence || stepMoments.some(({ mark, node }) => mark === '*' && carriers.has(node));
 
   const moments = [
+    ...sources.phases.map((end): Moment => ({ ...end, event: null, mark: ' ', reason: 'call', effects: [] })),
     ...sources.calls.map((call): Moment => ({ ...call, event: null, mark: '>', reason: 'call', effects: [] })),
     ...stepMoments.filter(({ node }) => showsCarriers || !carriers.has(node)),
     ...faults.main.map((impact) => faultMoment(impact, 'fault', disputed)),
@@ -87,8 +92,8 @@ export function buildStory(sources: Sources): Story {
 
 /** The steps at which a node gains or loses a value of the facts. The variables of a program cannot be seen. */
 function followValues(sources: Sources, counterpart: readonly number[]): Move[] {
-  const { facts, steps, log, programs, isAbsence } = sources;
-  if (isAbsence || facts.every((fact) => programs?.nodes.has(log.step(fact)?.node ?? '') === true)) return [];
+  const { facts, steps, log, programs } = sources;
+  if (facts.every((fact) => programs?.nodes.has(log.step(fact)?.node ?? '') === true)) return [];
 
   const values = disputedValuesOf({ ...sources, facts: [...counterpart, ...facts] });
   return movesOf(steps.values(), new Disputed(values));

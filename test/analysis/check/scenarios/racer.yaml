@@ -5,4 +5,5 @@ nodes: { racer: 2 }
 chaos: { until: 5s, atOnce: { racer: 1 }, kinds: [link] }
 expect:
   - always: nothing is wrong
-  - sometimes: checked
+  - eventually: recovers
+    with: { progress: checked }
