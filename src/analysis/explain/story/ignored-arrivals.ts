@@ -39,6 +39,8 @@ function remarkOnValue(value: DisputedValue, arrivals: readonly FullStep[], hist
   const storingRoles = new Set(moves.filter(isGain).map(({ step }) => roleOf(step.node)));
 
   const isIgnored = (step: FullStep): boolean => {
+    if (value.value === step.node && value.fields === undefined) return false;
+
     // A node that has the value, or has given it up on purpose, rightly ignores it.
     const latest = movesByNode.get(step.node)?.findLast((move) => move.step.sequence <= step.sequence);
     if (latest !== undefined && latest.verb !== 'loses') return false;
@@ -54,11 +56,14 @@ function remarkOnValue(value: DisputedValue, arrivals: readonly FullStep[], hist
   };
 
   const groups = Map.groupBy(arrivals.filter(isIgnored), ({ node, input }) => `${node} ${input.kind}`);
-  return Array.from(groups.values(), (alike): StepRemark => {
+  return [...groups.values()].flatMap((alike): StepRemark[] => {
     const { node, sequence } = alike[0]!;
     const isTakenLater = movesByNode.get(node)?.some((move) => move.step.sequence > sequence && isGain(move)) === true;
-    const again = alike.length === 1 ? '' : `, and ${counted(alike.length - 1, 'time')} more`;
+    // A small number is often announced before its time, as the term of a pre-vote is.
+    if (isTakenLater && isCounter(value)) return [];
+
+    const again = alike.length === 1 ? '' : ` here and in ${counted(alike.length - 1, 'later message')}`;
     const reason = isTakenLater ? 'related' : factNodes.has(node) ? 'value' : 'cause';
-    return { sequence, reason, words: `IGNORES ${value.words}${again}` };
+    return [{ sequence, reason, words: `IGNORES ${value.words}${again}` }];
   });
 }
