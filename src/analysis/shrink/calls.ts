@@ -86,11 +86,20 @@ export function likenessOfCalls(
   const kept = earlier
     .filter(([id]) => !isFinalCall(id) || lineOf(id) === id)
     .filter(([id, { outcome }]) => outcome === 'answered' || lineOf(id) === failed);
+  // Fixed code may answer later, such as after its save. A fault that came sooner would then undo the call.
+  const leadsUs = kept.map(([id]) => [id, measureLeadUs(id, found)] as const);
   const wereInTurn = areInTurn(found);
   return (notes) =>
     (notes.probeFailure === undefined || notes.probeFailure === found.probeFailure) &&
+    leadsUs.every(([id, leadUs]) => measureLeadUs(id, notes) >= leadUs) &&
     (!wereInTurn || areInTurn(notes)) &&
     kept.every(([id, { outcome }]) => notes.ends.get(id)?.outcome === outcome);
+}
+
+/** The time from an ordinary call until the next fault first hits; infinite if none does. */
+function measureLeadUs(id: string, { calls, firstHits }: RunNotes): number {
+  const { atUs = Infinity } = calls.find((call) => call.id === id) ?? {};
+  return Math.min(...[...firstHits.values()].filter((hitUs) => hitUs >= atUs).map((hitUs) => hitUs - atUs));
 }
 
 /** Whether each client made its calls in the order of their numbers, and each after the end of the one before. */

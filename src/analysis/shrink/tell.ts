@@ -49,6 +49,8 @@ export function tell(scenario: ResolvedScenario, registry: Registry, story: read
       const isList = String(key) === 'faults' || String(key) === 'expect';
       if (isMap(value)) value.flow = JSON.stringify(value).length <= columnsMax;
       if (isMap(value) && String(key) === 'workload') value.flow = true;
+      const finalCalls = isMap(value) ? value.get('verify') : undefined;
+      if (isSeq(finalCalls)) for (const call of finalCalls.items) inOneLine(call, false);
       if (isSeq(value)) for (const item of value.items) inOneLine(item, isList && String(key) === 'expect');
     }
   }

@@ -35,7 +35,7 @@ async function shrink(options: object, words: object, role: typeof copy = copy) 
 }
 
 test.each([
-  ['written read', 'never repairs', { operate: [{ at: '9s', ...readAll }] }],
+  ['written read', 'never repairs', { seed: 1, operate: [{ at: '9s', ...readAll }] }],
   ['workload', 'saves later', { workload: [workload, { mix: { list: 1 }, from: '9s', until: '10s', clients: 1 }] }],
 ])('a late %s keeps its five quiet seconds, and the fault its end', async (_, bug, words) => {
   const { calls, faults } = await shrink({ bug }, words, judgedCopy);

@@ -17,6 +17,7 @@ async function explainRun(run: ScenarioRun): Promise<string> {
 /** The first copy gets "blue" and later "red". One node is killed while "red" is being saved. */
 async function explainBug(bug: string, victim: string, line?: object): Promise<string> {
   const words = {
+    seed: 2,
     copy: { bug },
     disk: { save: '100ms' },
     operate: [
