@@ -65,6 +65,12 @@ const scriptClient = 'script';
 
 const vacuous = (because: string): Outcome => ({ applies: false, holds: true, because });
 
+/** A mended system may leave the one write of a shrunk file open. With an answered read, that file must pass. */
+const idleOutcome = (because: string, hasAnswer: boolean): Outcome => ({
+  ...vacuous(because),
+  ...(hasAnswer && { isInconclusive: true }),
+});
+
 /** The `always` that a checker finds no anomaly in the calls of the mapped operations. */
 export function checkerProperty<Data, Reading>(
   name: string,
@@ -185,7 +191,9 @@ class HistoryJudge<Data, Reading> {
     }
 
     if (checker.vacuous.unread !== undefined) return vacuous('the run ended before its final calls did');
-    return hasRead && checker.conclude(data, state) === 'checked' ? satisfied : vacuous(checker.vacuous.idle);
+    return hasRead && checker.conclude(data, state) === 'checked'
+      ? satisfied
+      : idleOutcome(checker.vacuous.idle, hasRead);
   }
 
   #conclude(state: State<Data, Reading>): Outcome {
@@ -199,7 +207,8 @@ class HistoryJudge<Data, Reading> {
       if (conclusion === 'checked') isChecked = true;
     }
 
-    if (unreadKey === undefined) return isChecked ? satisfied : vacuous(idle);
+    const hasAnswer = state.calls.some(({ status }) => status === 'acknowledged');
+    if (unreadKey === undefined) return isChecked ? satisfied : idleOutcome(idle, hasAnswer);
     return vacuous(`${unreadKey === '' ? '' : `for the key ${tokenWords(unreadKey)}, `}${unread}`);
   }
 }

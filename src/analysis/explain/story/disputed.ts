@@ -152,7 +152,7 @@ type Candidate = Pick<DisputedValue, 'remoteness'> & { readonly leaf: Leaf };
 function findMissingInputs({ finding, facts, watches, steps }: Evidence): Candidate[] {
   const listAnswers = ({ observed }: FullStep): ValueMap[] =>
     observed.flatMap(({ kind, fields }) =>
-      kind === endedKind && isRecord(fields) && 'result' in fields ? fields : [],
+      kind === endedKind && isRecord(fields) && 'result' in fields ? [fields] : [],
     );
   const last = steps.get(facts.at(-1) ?? -1);
   const read = last && listAnswers(last).at(-1);
