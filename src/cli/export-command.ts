@@ -47,7 +47,6 @@ export function addExport(program: Command, surroundings: Surroundings, end: (ex
       examples(
         ['export the latest run for Perfetto', 'orrery export'],
         ['print a run as JSON lines', 'orrery export runs/calm/1 --format jsonl --out -'],
-        ['write its calls as a history for Elle', 'orrery export --format jepsen --model rw-register'],
       ),
     )
     .action(async (run: string, flags: ExportFlags, command: Command) => {

@@ -70,7 +70,13 @@ export function setSessionChecker(reader: ResultReader, options: SessionOptions)
       isAcknowledgedBy(write, read.beginTick) && sessionOf(read, options) === sessionOf(write, options),
     supersedes: (later, earlier) => supersedesInSession(later, earlier, options),
   });
-  return { ...checker, vacuous, conclude: ({ hasCheckedRead }) => (hasCheckedRead ? 'checked' : 'idle') };
+  return {
+    ...checker,
+    vacuous,
+    // A list that repeats an item still shows its client's writes.
+    read: (data, call, history, result) => [...new Set(checker.read(data, call, history, result))],
+    conclude: ({ hasCheckedRead }) => (hasCheckedRead ? 'checked' : 'idle'),
+  };
 }
 
 /** The checker of `always: read-your-writes` for a register or a key-value store. */

@@ -15,14 +15,20 @@ export function isError(result: unknown): boolean {
   return isRecord(answer) && Boolean(answer['error']) && (answer['ok'] === false || Object.keys(answer).length === 1);
 }
 
-/** Whether the answer to a write says no. That may mean that it failed, or that there was nothing to do. */
-export function isNegative(verb: Verb, result: unknown): boolean {
+/** Whether a compare-and-set has swapped; undefined if its answer does not say. */
+export function hasSwapped(result: unknown): boolean | undefined {
   const answer = parseText(result);
-  if (!isRecord(answer)) return answer === false || (verb === 'cas' && answer !== true);
-  if (verb !== 'cas') return isError(answer) || successFlags.some((flag) => answer[flag] === false);
+  const fields = isRecord(answer) ? answer : { ok: answer };
+  const flags = Object.values(fields).filter((field) => typeof field === 'boolean');
+  const flag = flags.length === 1 ? flags[0] : (fields['swapped'] ?? fields['ok']);
+  return typeof flag === 'boolean' ? flag : undefined;
+}
 
-  const flags = Object.values(answer).filter((field) => typeof field === 'boolean');
-  return (flags.length === 1 ? flags[0] : (answer['swapped'] ?? answer['ok'])) !== true;
+/** Whether the answer to a write does not confirm it. It may have failed, or have found nothing to do. */
+export function isNegative(verb: Verb, result: unknown): boolean {
+  if (verb === 'cas') return hasSwapped(result) !== true;
+  const answer = parseText(result);
+  return isRecord(answer) ? isError(answer) || successFlags.some((flag) => answer[flag] === false) : answer === false;
 }
 
 /** What the body of an HTTP answer stands for: `5\n` is 5, and an empty one is null. Other values stay. */

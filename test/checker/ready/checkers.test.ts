@@ -1,8 +1,8 @@
 /** The ready checkers on written histories: their options, the forms of results, and their mapping. */
+import { protocol, role, Schema, toPlain } from 'orrery';
 import { expect, test } from 'vitest';
 import { mapOperations, type DataType, type Mapping } from '../../../src/checker/ready/mapping.ts';
 import { mapRoles } from '../../../src/checker/ready/role-mapping.ts';
-import { protocol, role, Schema, toPlain } from '../../../src/index.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
 import { inTurn, judge, spell, type TestCall } from './histories.ts';
 
@@ -69,6 +69,10 @@ test('a queue with acks must deliver an item until it is confirmed', () => {
   expect(judge('acked queue', inTurn([...taken, write('ack', 1)], [pop(null)]))).toBe('pass');
   expect(judge('acked queue', inTurn(taken, [pop(1), pop(null)]))).toBe('pass');
   expect(judge('acked queue', inTurn(taken, [pop(null)]))).toMatch(/1 is lost/u);
+});
+
+test('read-your-writes lets a list repeat an item', () => {
+  expect(judge('set session', inTurn([write('add', 1), write('add', 1), read([1, 1])]))).toBe('pass');
 });
 
 test('a sticky client is promised its write at one node only', () => {

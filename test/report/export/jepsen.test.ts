@@ -51,6 +51,7 @@ test('a history has every outcome and the faults, and a client gets a new proces
 
   for (const [flags, words] of [
     [['--model', 'queue'], '--with dequeue=NAME'],
+    [['--model', 'rw-register', '--with', 'empty=0'], 'has no meaning'],
     [['--with', 'reed=get'], 'expected NAME=VALUE'],
     [['--model', 'cas-register', '--key', 'b'], 'no call has the key b'],
     [['--format', 'jsonl', '--key', 'a'], 'need --format jepsen'],
@@ -125,6 +126,7 @@ test('a store with deletions is for Knossos, because Elle needs unique writes', 
   expect(translate(calls)).toBe(
     'cas-register; ok cas ["a" [nil 1]]; fail cas ["a" [2 3]]; ok write ["b" nil]; ok read ["a" 1]',
   );
+  expect(translate([...calls, ['cas', { key: 'a', from: 1, to: 4 }, 'done']])).toContain('info cas ["a" [1 4]]');
   expect(translate(calls, { key: 'b' })).toBe('cas-register; ok write nil');
   expect(translate(calls, { model: 'rw-register' })).toMatch(
     /ok txn \[\[:r "a" nil\] \[:w "a" 1\]\].*warning: a key is deleted/u,

@@ -1,5 +1,5 @@
 /** A durable set, counter, queue and store, each with keys, and with flaws that an option switches on. */
-import { protocol, role, Schema, withDefault } from '../../../src/index.ts';
+import { protocol, role, Schema, withDefault } from 'orrery';
 
 const Flaw = Schema.Literals(['none', 'silent', 'errs', 'stops', 'discards', 'forgets', 'repeats', 'lies']);
 export type Flaw = typeof Flaw.Type;

@@ -75,6 +75,7 @@ export function chooseModel(scenario: StoredScenario, read: ReadObservations, fl
   const candidates = flags.model === undefined ? listCandidates(scenario, survey) : [flags.model];
   for (const model of candidates) {
     try {
+      refuseUnusedOptions(model, given);
       const plan = planTranslation(model, { ...optionsIn(scenario, model, survey), ...given }, survey, flags.key);
       const doubts = tryTranslation(plan, read());
       const chosen = { plan, notes: [describePlan(plan), ...doubts.map((doubt) => `warning: ${doubt}.`)] };
@@ -120,6 +121,14 @@ function parseOptions(pairs: readonly string[]): TranslationOptions {
     throw new ModelRefused(`--with ${pair}: expected NAME=VALUE, where NAME is one of ${names}`);
   });
   return Object.fromEntries(entries);
+}
+
+function refuseUnusedOptions(model: JepsenModel, given: TranslationOptions): void {
+  const type = dataTypes.get(model);
+  const special = { store: ['from', 'to', 'initial'], counter: ['initial'], queue: ['empty'], set: [] };
+  const used = new Set(type === undefined ? [] : [...verbsOf(type), 'key', 'value', 'result', ...special[type]]);
+  const unused = Object.keys(given).find((name) => name !== 'ignore' && !used.has(name));
+  if (unused !== undefined) throw new ModelRefused(`--with ${unused} has no meaning: leave it out`);
 }
 
 /** `with` of a ready property that the scenario expects; undefined if it does not expect it. */

@@ -2,7 +2,14 @@
 import { HistoryRefused } from '../../../checker/history/calls.ts';
 import { tokenOf } from '../../../checker/history/tokens.ts';
 import type { Mapping, MappingOptions, SpellOption, Verb } from '../../../checker/ready/mapping.ts';
-import { isError, isNegative, parseNumber, parseText, ResultReader } from '../../../checker/ready/results.ts';
+import {
+  hasSwapped,
+  isError,
+  isNegative,
+  parseNumber,
+  parseText,
+  ResultReader,
+} from '../../../checker/ready/results.ts';
 import { Keyword } from './edn.ts';
 import { completeTransaction, isAborted, parseTransaction, type Input, type MicroOperation } from './transactions.ts';
 
@@ -96,8 +103,10 @@ export class Translation {
       };
     }
 
-    const negative = verb === 'cas' ? 'fail' : 'info';
-    const complete = (result: unknown): Completion => ({ type: isNegative(verb, result) ? negative : 'ok' });
+    const complete = (result: unknown): Completion => {
+      if (verb === 'cas' && hasSwapped(result) === false) return { type: 'fail' };
+      return { type: isNegative(verb, result) ? 'info' : 'ok' };
+    };
     if (verb === 'cas') return { f: verb, value: [this.#orNil(from), this.#orNil(value)], complete };
     if (verb === 'write' || verb === 'delete') return { f: 'write', value: this.#orNil(value), complete };
     if (verb === 'remove') this.doubts.add("it has removals, which Jepsen's checkers of sets take for losses");
