@@ -25,8 +25,13 @@ const happenings: Readonly<Record<string, string>> = {
 };
 
 /** What happened to a program that was given an input of this type. Its one alarm serves timers and calls of `fs`. */
-export const happeningOf = (type: string): string =>
-  type.startsWith('xstate.after.') ? 'a timer or I/O was due' : (happenings[type] ?? type);
+export function happeningOf(type: string): string {
+  if (isUnblockEvent(type)) return 'its blocked event loop went on';
+  return type.startsWith('xstate.after.') ? 'a timer or I/O was due' : (happenings[type] ?? type);
+}
+
+/** Whether an input ends a time in which a program was busy, so that what it did meanwhile shows in this step. */
+export const isUnblockEvent = (type: string): boolean => type.startsWith('xstate.after.unblock.');
 
 /** The summary of a program (programs/summary.ts), if this is the context of one. Its journal means nothing to others. */
 export function summaryIn(context: ValueMap): ValueMap | undefined {

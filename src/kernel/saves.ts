@@ -68,6 +68,9 @@ export const cachedTicket = 'cached';
 /** The ticket of a save that only shows the simulator that a program has met its full disk. */
 export const fullTicket = 'full';
 
+/** What a program observes at the point of a file call for which a fault with `inWrite` waits. */
+export const interruptedKind = 'program-interrupted';
+
 /** What the simulator tells a program of its disk, with `restored` and `diskChanged`. */
 export type DiskState = {
   readonly saveUs: Micros;
@@ -77,6 +80,8 @@ export type DiskState = {
   readonly isSlow: boolean;
   /** The fault that makes it lie; empty if there is none. */
   readonly lie: string;
+  /** The `inWrite` of a fault that waits to stop the program. */
+  readonly killPoint?: number;
 };
 
 export interface PowerLoss {

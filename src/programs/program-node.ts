@@ -5,7 +5,7 @@ import { fullTicket } from '../kernel/saves.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { Calls } from './calls/calls.ts';
 import { programLimits } from './limits.ts';
-import { Blocking } from './machine/files/blocking.ts';
+import { Blocking, type MachineCommand } from './machine/blocking.ts';
 import { Machine, type MachineIdentity, type MachineInput } from './machine/machine.ts';
 import type { Program } from './program.ts';
 import { linesIn } from './protocol.ts';
@@ -29,7 +29,10 @@ export class ProgramNode {
   constructor(program: Program, identity: MachineIdentity, wakeEvent: string) {
     this.#program = program;
     this.#machine = new Machine(identity, wakeEvent, program.bundle.files);
-    this.#blocking = new Blocking((input) => this.#run(input), wakeEvent);
+    this.#blocking = new Blocking(
+      { run: (inputs) => this.#run(inputs), takesAllInputs: () => this.#machine.isBlocked },
+      wakeEvent,
+    );
   }
 
   /** The first input is `restored`. A crash of the program is thrown. */
@@ -37,7 +40,7 @@ export class ProgramNode {
     return this.#blocking.step(input);
   }
 
-  #run(input: MachineInput): readonly StepCommand[] {
+  #take(input: MachineInput): void {
     const machine = this.#machine;
     machine.take(input);
     if (input.type === 'operation') {
@@ -46,8 +49,15 @@ export class ProgramNode {
     }
     this.#process ??= new NodeProcess(this.#program, machine);
     if (input.type === 'leaving') this.#process.leave();
+  }
+
+  #run(inputs: readonly MachineInput[]): readonly MachineCommand[] {
+    const machine = this.#machine;
+    if (machine.isInterrupted) return [];
+    for (const input of inputs) this.#take(input);
+
     try {
-      return machine.endStep(this.#process.run());
+      return machine.endStep(this.#process!.run());
     } catch (error) {
       throw error instanceof InvariantViolation ? explainedBy(machine.issued, error) : error;
     }

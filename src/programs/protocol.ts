@@ -1,6 +1,7 @@
 /** What the machines of programs send each other, and what they observe by themselves. */
 import * as Schema from 'effect/Schema';
 import { logKind } from '../kernel/program-lines.ts';
+import { interruptedKind } from '../kernel/saves.ts';
 import type { StepCommand } from '../kernel/step.ts';
 import { CountSchema, defineMessage, defineProtocol, type MessageIn } from '../protocols/define.ts';
 
@@ -56,6 +57,7 @@ export const tcpProtocol = defineProtocol({
   records: {
     [logKind]: 'A program has printed a line that is no observation.',
     [exitKind]: 'A program has ended with the exit code 0.',
+    [interruptedKind]: 'A kill or a loss of power falls inside a file call of a program: `where` says at which point.',
   },
   invariants: [],
   phrases: [],

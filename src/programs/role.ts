@@ -3,6 +3,7 @@ import { timerId } from '../actors/alarms.ts';
 import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../actors/define.ts';
 import { byStanding } from '../actors/handlers/property.ts';
 import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
+import type { DrawsVersion } from '../kernel/draws.ts';
 import type { Property } from '../kernel/properties.ts';
 import { asItWas } from '../kernel/recovery.ts';
 import { showProgramLog } from '../platform/user-logs.ts';
@@ -11,6 +12,7 @@ import { Stop } from './bundle/debugging.ts';
 import { definitionsOf } from './calls/operations.ts';
 import { emptyJournal, type Journal } from './journal.ts';
 import { printedKindsOf } from './kinds.ts';
+import { unblockEventOf } from './machine/blocking.ts';
 import { fileDamage } from './machine/files/damage.ts';
 import type { KnownNodes } from './machine/hosts.ts';
 import { Processes } from './processes.ts';
@@ -23,6 +25,7 @@ type ProgramContext = {
   readonly self: string;
   readonly incarnation: number;
   readonly known: KnownNodes;
+  readonly draws?: DrawsVersion;
   readonly journal: Journal;
   readonly hasExited?: true;
   readonly processSummary: Summary;
@@ -46,6 +49,7 @@ function firstContext({ self, incarnation, config }: StartInput): ProgramContext
     self,
     incarnation,
     known: config['known'] as KnownNodes,
+    ...('draws' in config && { draws: config['draws'] as DrawsVersion }),
     journal: emptyJournal,
     processSummary: firstSummary,
   };
@@ -74,7 +78,8 @@ export function programRole(
     };
   });
   const kinds = protocols.flatMap(({ messages }) => messages.map(({ kind }) => kind));
-  const on = Object.fromEntries([...hostEvents, ...kinds, wakeEvent].map((type) => [type, { actions: take }]));
+  const events = [...hostEvents, ...kinds, wakeEvent, unblockEventOf(wakeEvent)];
+  const on = Object.fromEntries(events.map((type) => [type, { actions: take }]));
   const machine = roleSetup<ProgramContext, InputEvent & Stamp>().createMachine({
     id: name,
     context: ({ input }) => firstContext(input),

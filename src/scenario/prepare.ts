@@ -140,6 +140,7 @@ export function specificationsOf(
   const running = (role: RoleDefinition, nodes: readonly NodeId[]): NodeSpecification[] => {
     const common = configurationOf(role, sections, counts, ids);
     if (scenario.carry?.some(({ over }) => over === role.carrier?.name) === true) common['carrying'] = true;
+    if (role.isProgram === true && draws >= 4) common['draws'] = draws;
     if (role.knowsKeysOf !== undefined) {
       common['publicKeys'] = keysOf(role.knowsKeysOf, supplies.withKeys ?? ids, supplies.publicKeyOf);
     }

@@ -3,12 +3,13 @@
  * Orrery, so any Node runs it quickly: node test/programs/alone.ts FILE…
  */
 import { resolve } from 'node:path';
+import type { InputEvent } from '../../src/kernel/contract.ts';
 import { cachedTicket } from '../../src/kernel/saves.ts';
 import { loadProgram } from '../../src/programs/load.ts';
 import { ProgramNode } from '../../src/programs/program-node.ts';
 import { exitKind, logKind } from '../../src/programs/protocol.ts';
 
-const identity = { self: 'alone-00', incarnation: 0, known: { alone: ['alone-00'] } };
+const identity = { self: 'alone-00', incarnation: 0, known: { alone: ['alone-00'] }, draws: 4 } as const;
 const saveUs = 1_000;
 const runUsMax = 3_600_000_000;
 
@@ -18,14 +19,14 @@ export async function printedAlone(file: string, dice = 1): Promise<string[]> {
   if (typeof loaded === 'string') return [loaded];
   const node = new ProgramNode(loaded.program, identity, 'wake');
   const lines: string[] = [];
-  let due = [{ at: 0, event: { type: 'restored', records: {}, damaged: [] } as object }];
+  let due = [{ at: 0, event: { type: 'restored', records: {}, damaged: [] } as InputEvent }];
   try {
     for (let next = due.shift(); next !== undefined && next.at < runUsMax; next = due.shift()) {
       const { at, event } = next;
-      for (const command of node.step({ type: '', ...event, at, mono: at, dice })) {
+      for (const command of node.step({ ...event, at, mono: at, dice })) {
         if (command.type === 'arm') {
-          due = due.filter((one) => !('isTimer' in one));
-          due.push(Object.assign({ at: at + command.delayUs, event: { type: 'wake' } }, { isTimer: true }));
+          due = due.filter((one) => one.event.type !== command.event);
+          due.push({ at: at + command.delayUs, event: { type: command.event } });
         } else if (command.type === 'save' && command.ticket !== cachedTicket) {
           due.push({ at: at + saveUs, event: { type: 'saved', key: command.key, ticket: command.ticket } });
         } else if (command.type === 'record') {

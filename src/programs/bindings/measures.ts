@@ -1,4 +1,4 @@
-/** `node:perf_hooks` and `node:v8`. Code takes no time, and the heap never changes. */
+/** `node:perf_hooks` and `node:v8`. Only a blocked loop takes time, and the heap never changes. */
 import { ignore, lentClass, owned } from '../runtime/binding.ts';
 import { realBinding, type Members } from '../runtime/internals.ts';
 import type { Makers, Runtime } from '../runtime/runtime.ts';
@@ -29,16 +29,35 @@ function histogramClass({ machine: { clock } }: Runtime): NativePerformance['His
   };
 }
 
-/** The loop is never late. Samples are added when the histogram is used, so that they wake no node. */
+/** Samples are added when the histogram is used or the loop has been blocked, so that they wake no node. */
 function delayHistogram(runtime: Runtime, resolutionMs: number): object {
   const { clock } = runtime.machine;
   const native = new (lentClass(runtime, histogramClass(runtime)))(1, Number.MAX_SAFE_INTEGER, 3, 0, 0);
   let sampledUs = Infinity;
-  const switches = { start: () => void (sampledUs = clock.monoUs), stop: () => void (sampledUs = Infinity) };
-  const get = (_: object, name: string): unknown => {
-    const samples = Math.max(0, Math.floor((clock.monoUs - sampledUs) / (1_000 * resolutionMs)));
+  const sampleUntil = (untilUs: number): void => {
+    const samples = Math.max(0, Math.floor((untilUs - sampledUs) / (1_000 * resolutionMs)));
     for (let left = Math.min(samples, lateSamplesMax); left > 0; left -= 1) native.record(resolutionMs * 1e6);
     sampledUs += samples * 1_000 * resolutionMs;
+  };
+  const sampleBlock = (fromUs: number, toUs: number): void => {
+    sampleUntil(fromUs);
+    if (toUs - sampledUs < 1_000 * resolutionMs) return;
+    native.record(1_000 * (toUs - sampledUs));
+    sampledUs = toUs;
+  };
+
+  const switches = {
+    start(): void {
+      sampledUs = clock.monoUs;
+      runtime.loop.blockListeners.add(sampleBlock);
+    },
+    stop(): void {
+      sampledUs = Infinity;
+      runtime.loop.blockListeners.delete(sampleBlock);
+    },
+  };
+  const get = (_: object, name: string): unknown => {
+    if (!runtime.machine.isBlocked) sampleUntil(clock.monoUs);
     const member: unknown = Reflect.get(switches, name) ?? Reflect.get(native, name);
     return typeof member === 'function' ? member.bind(native) : member;
   };
@@ -58,7 +77,7 @@ function performance(runtime: Runtime): object {
       return lentClass(runtime, histogramClass(runtime));
     },
     createELDHistogram: (resolutionMs: number) => delayHistogram(runtime, resolutionMs),
-    loopIdleTime: () => clock.monoUs / 1_000,
+    loopIdleTime: () => (clock.monoUs - runtime.loop.blockedUs) / 1_000,
     uvMetricsInfo: () => [0, 0, 0],
     setupObservers: ignore,
     installGarbageCollectionTracking: ignore,

@@ -51,8 +51,8 @@ function processMethods(runtime: Runtime): object {
     rss: () => residentBytes,
     availableMemory: () => freeBytes,
     constrainedMemory: () => 0,
-    cpuUsage: ignore,
-    threadCpuUsage: ignore,
+    cpuUsage: (into: Float64Array) => readProcessorTime(runtime, into),
+    threadCpuUsage: (into: Float64Array) => readProcessorTime(runtime, into),
     resourceUsage: (into: Float64Array) => into.set([0, 0, residentBytes / 1_024]),
     _rawDebug: (text: string) => void process.stderr.write(`${text}\n`),
     execve: () => runtime.refuse(...refusals.children),
@@ -74,6 +74,13 @@ function processMethods(runtime: Runtime): object {
       nanoseconds[0] = BigInt(machine.clock.readMonoUs()) * 1_000n;
     },
   };
+}
+
+/** Processor time is a clock too, on which a program may wait. Before `draws: 4` it stays at 0. */
+function readProcessorTime({ machine: { clock } }: Runtime, into: Float64Array): void {
+  if (!clock.countsAllWork) return;
+  clock.spend(1);
+  into.set([clock.busyUs, 0]);
 }
 
 const renamedImport = /\(0, import_(?:node_)?(\w+?)\d*\.(\w+)\)|\bimport_(?:node_)?(\w+?)\d*\.(\w+)/gu;

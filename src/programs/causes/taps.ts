@@ -134,6 +134,29 @@ function tapNetwork(taps: Taps, follower: Follower): void {
   });
 }
 
+/** A process blocks within an activity, which goes on afterwards. After a kill, nothing that it does has happened. */
+function tapBlocking(taps: Taps, follower: Follower): void {
+  taps.replace(
+    Machine.prototype,
+    'block',
+    (block) =>
+      function (this: Machine): void {
+        const { current } = follower;
+        block.call(this);
+        follower.current = current;
+      },
+  );
+  taps.replace(
+    Machine.prototype,
+    'interrupt',
+    (interrupt) =>
+      function (this: Machine, point): void {
+        interrupt.call(this, point);
+        follower.stepBegins(undefined);
+      },
+  );
+}
+
 function tapFiles(taps: Taps, follower: Follower): void {
   taps.replace(
     Drive.prototype,
@@ -195,6 +218,7 @@ export function tapPrograms(follower: Follower): () => void {
   taps.before(NodeProcess.prototype, 'exit', () => follower.fails(Symbol('exit')));
   tapCallbacks(taps, follower);
   tapNetwork(taps, follower);
+  tapBlocking(taps, follower);
   tapFiles(taps, follower);
   tapPromises(taps, follower);
   return () => {

@@ -5,31 +5,66 @@ import type { Micros } from '../../kernel/time.ts';
 /** The wall clock at the start of a run: 2030-01-01T00:00:00Z. */
 const epochUs = 1_893_456_000_000_000;
 
+/** Busy time blocks the event loop once it adds up to this. A step for each shorter wait would slow every run. */
+const blockUsMin = 1_000;
+
 export interface Alarm {
   readonly dueUs: Micros;
   readonly ring: () => void;
 }
 
 export class Clock {
-  /** The time since the machine started. It runs ahead of the stamps while a program reads it. */
+  /** The time since the machine started. It runs ahead of the stamps while a program is busy. */
   monoUs: Micros = 0;
+  /** All the time that the process has spent. */
+  busyUs: Micros = 0;
+  /** Whether every synchronous file call takes time, and short waits add up over steps, as from `draws: 4` on. */
+  readonly countsAllWork: boolean;
+  readonly #block: () => void;
+  /** The busy time for which the world has not yet been made to wait. */
+  #aheadUs: Micros = 0;
   #wallOffsetUs = 0;
   /** The latest comes first. Of two with one time, the one that was set first rings first. */
   readonly #alarms: Alarm[] = [];
 
+  /** `block` is called just before the clock moves on by busy time that the world must wait for. */
+  constructor(countsAllWork: boolean, block: () => void) {
+    this.countsAllWork = countsAllWork;
+    this.#block = block;
+  }
+
   set({ at, mono }: Stamp, atLeastUs: Micros): void {
     this.#wallOffsetUs = at - mono;
     this.monoUs = Math.max(this.monoUs, mono, atLeastUs);
+    this.#aheadUs = this.countsAllWork ? Math.min(this.#aheadUs, this.monoUs - mono) : 0;
+  }
+
+  /** Lets time pass in which the process does not return to its event loop. */
+  spend(spanUs: Micros): void {
+    this.#aheadUs += spanUs;
+    if (this.#aheadUs >= blockUsMin) {
+      this.#aheadUs = 0;
+      this.#block();
+    }
+    this.monoUs += spanUs;
+    this.busyUs += spanUs;
   }
 
   /** A reading takes a microsecond, so that a busy wait ends. */
   readMonoUs(): Micros {
-    return (this.monoUs += 1);
+    this.spend(1);
+    return this.monoUs;
   }
 
   /** Microseconds since 1970. */
   readWallUs(): number {
     return epochUs + this.#wallOffsetUs + this.readMonoUs();
+  }
+
+  /** A new time stamp for a file, in microseconds since 1970. The kernel takes it, so it never blocks the process. */
+  stampWallUs(): number {
+    this.monoUs += 1;
+    return epochUs + this.#wallOffsetUs + this.monoUs;
   }
 
   after(delayUs: Micros, ring: () => void): Alarm {

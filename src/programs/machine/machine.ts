@@ -5,12 +5,14 @@
  * on after its process has ended, as a kernel does.
  */
 import type { InputEvent, Stamp } from '../../kernel/contract.ts';
-import { expand } from '../../kernel/draws.ts';
+import { expand, type DrawsVersion } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import { interruptedKind } from '../../kernel/saves.ts';
 import type { StepCommand } from '../../kernel/step.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { programLimits } from '../limits.ts';
 import { isPacketKind, logKind, type Packet, type Segment } from '../protocol.ts';
+import type { MachineCommand } from './blocking.ts';
 import { Clock } from './clock.ts';
 import { Descriptors } from './files/descriptors.ts';
 import { Drive } from './files/drive.ts';
@@ -26,13 +28,15 @@ export interface MachineIdentity {
   readonly self: NodeId;
   readonly incarnation: number;
   readonly known: KnownNodes;
+  /** The scenario's version of draws. It is left out before version 4, since those are alike for a program. */
+  readonly draws?: DrawsVersion | undefined;
 }
 
 export type MachineInput = InputEvent & Stamp;
 
 export class Machine {
   readonly identity: MachineIdentity;
-  readonly clock = new Clock();
+  readonly clock: Clock;
   readonly hosts: Hosts;
   readonly tcp: Tcp;
   readonly drive: Drive;
@@ -41,11 +45,19 @@ export class Machine {
   readonly udp: Udp;
   readonly stdout = new Printer('stdout', (command) => this.issue(command));
   readonly stderr = new Printer('stderr', (command) => this.issue(command));
+  /** Whether the process has blocked since the latest input, so that its clock is ahead of the world. */
+  isBlocked = false;
+  /** Whether a kill has fallen inside a file call. Nothing that the process does afterwards leaves the machine. */
+  isInterrupted = false;
+  /** Gives the place in the program's source that is running, if there is one. The process sets it. */
+  findCaller: () => string | undefined = () => undefined;
   readonly #wakeEvent: string;
   readonly #streams = new Map<string, RandomStream>();
   readonly #notes = new Set<string>();
   #seed = '';
-  #commands: StepCommand[] = [];
+  #commands: MachineCommand[] = [];
+  /** Whether the process has been busy since the latest command, so that the next one has to wait. */
+  #mustWait = false;
   /** The `mono` of this step's input, from which its timer counts. */
   #stampUs: Micros = 0;
   /** All timers and alarms share one timer of the world. */
@@ -53,6 +65,10 @@ export class Machine {
 
   constructor(identity: MachineIdentity, wakeEvent: string, files: BundleFiles = {}) {
     this.identity = identity;
+    this.clock = new Clock((identity.draws ?? 1) >= 4, () => {
+      this.block();
+      this.#mustWait = true;
+    });
     this.hosts = new Hosts(identity.self, identity.known, (line) => this.note(line));
     this.tcp = new Tcp(this);
     this.drive = new Drive(this, files);
@@ -71,9 +87,32 @@ export class Machine {
 
   /** An observation may trigger a kill, so what has been written before it leaves first. */
   issue(command: StepCommand): void {
+    if (this.isInterrupted) return;
     if (command.type === 'record' && command.kind !== logKind) this.tcp.flush();
     this.drive.flush();
+    this.#issueWait();
     this.#commands.push(command);
+  }
+
+  #issueWait(): void {
+    if (this.#mustWait && !this.isInterrupted) this.#commands.push({ type: 'wait', untilUs: this.clock.monoUs });
+    this.#mustWait = false;
+  }
+
+  /** The process is about to block. What it has written so far is with the kernel, and leaves without waiting. */
+  block(): void {
+    this.flush();
+    this.tcp.deliverToOwners();
+    this.isBlocked = true;
+  }
+
+  /** Ends the output of the process inside a file call. The fault that waits for this observation stops the node. */
+  interrupt(point: string): void {
+    this.block();
+    const caller = this.findCaller();
+    const where = caller === undefined ? point : `${point}, at ${caller}`;
+    this.issue({ type: 'record', kind: interruptedKind, data: { where } });
+    this.isInterrupted = true;
   }
 
   /** Issues what the machine has gathered. */
@@ -92,13 +131,13 @@ export class Machine {
 
   /** The commands of this step so far. */
   get issued(): readonly StepCommand[] {
-    return this.#commands;
+    return this.#commands.filter((command) => command.type !== 'wait');
   }
 
   take(input: MachineInput): void {
     const isWake = input.type === this.#wakeEvent;
     this.#stampUs = input.mono;
-    this.drive.isBlocked = false;
+    this.isBlocked = this.drive.isBlocked = false;
     // The model checker fires timers with its clock at 0.
     this.clock.set(input, isWake && this.#wakeUs < Infinity ? this.#wakeUs : 0);
     if (isWake) this.#wakeUs = Infinity;
@@ -160,10 +199,11 @@ export class Machine {
   }
 
   /** Gives the commands of a step. `processDueUs` is when the process next needs one. */
-  endStep(processDueUs: Micros): readonly StepCommand[] {
+  endStep(processDueUs: Micros): readonly MachineCommand[] {
     this.stdout.endStep();
     this.stderr.endStep();
     this.flush();
+    this.#issueWait();
     const dueUs = Math.min(processDueUs, this.clock.nextAlarmUs);
     if (dueUs < this.#wakeUs) {
       this.#wakeUs = dueUs;

@@ -40,6 +40,8 @@ export class Tcp implements Stack {
   readonly #removed = new Set<string>();
   /** Those that write to the loopback, and those that write to other nodes. */
   readonly #unflushed = { local: new Set<Connection>(), remote: new Set<Connection>() };
+  /** Connections that a `ConnectionOwner` holds, such as the client of a scenario's calls. */
+  readonly #owned = new WeakSet<Connection>();
   #loopback: Segment[] = [];
   #connects = 0;
   #chance: ReadChance | undefined;
@@ -54,6 +56,7 @@ export class Tcp implements Stack {
   connect(remote: Endpoint, owner: ConnectionOwner): Connection | string {
     const connection = this.open(remote, undefined);
     if (typeof connection === 'string') return connection;
+    this.#owned.add(connection);
     let hasEnded = false;
     const changed = (): void => {
       while (!hasEnded && !connection.isClosed && connection.isReadable) {
@@ -142,6 +145,22 @@ export class Tcp implements Stack {
     const segments = this.#loopback;
     this.#loopback = [];
     for (const segment of segments) this.receive(this.#machine.hosts.self, segment);
+  }
+
+  /** Delivers what the process has written to owners on this machine. They read even while the process is blocked. */
+  deliverToOwners(): void {
+    if (!this.isBusy) return;
+    const isOwned = (name: string): boolean => {
+      const client = this.#connections.get(keyOf(name, true));
+      return client !== undefined && this.#owned.has(client);
+    };
+    for (const connection of this.#unflushed.local) {
+      if (!connection.route.isClient && isOwned(connection.route.name)) connection.flush();
+    }
+
+    const due = new Set(this.#loopback.filter(({ toClient, connection }) => toClient && isOwned(connection)));
+    this.#loopback = this.#loopback.filter((segment) => !due.has(segment));
+    for (const segment of due) this.receive(this.#machine.hosts.self, segment);
   }
 
   receive(from: NodeId, segment: Segment): void {

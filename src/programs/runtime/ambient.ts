@@ -45,7 +45,7 @@ function hideWaiting(runtime: Runtime): void {
     const outcome = wait(cells, index, value, 0);
     if (outcome === 'not-equal') return outcome;
     if (!(timeoutMs < Infinity)) runtime.refuse('`Atomics.wait` without a time-out', 'no other thread can end it');
-    machine.clock.monoUs += Math.ceil(Math.max(0, timeoutMs) * 1_000);
+    machine.clock.spend(Math.ceil(Math.max(0, timeoutMs) * 1_000));
     return outcome;
   };
   const waitAsync = (): never => runtime.refuse('`Atomics.waitAsync`', 'use a timer or a promise');

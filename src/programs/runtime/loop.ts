@@ -33,11 +33,17 @@ export class Loop {
   readonly timeoutInfo: Int32Array;
   /** The handles and requests that keep the process alive. */
   readonly active = new Set<object>();
+  /** The time of all runs in which the loop was blocked. */
+  blockedUs: Micros = 0;
+  /** Each is told the beginning and the end of such a run. */
+  readonly blockListeners = new Set<(fromUs: Micros, toUs: Micros) => void>();
   readonly #machine: Machine;
   #callbacks: LoopCallbacks | undefined;
   #pending: Task[] = [];
   #closing: Task[] = [];
   #timersDueUs: Micros = Infinity;
+  /** Whether a turn has stopped after its timers, so that it can poll for what arrived while they blocked. */
+  #isBeforePoll = false;
 
   constructor(machine: Machine, { global }: Realm) {
     this.#machine = machine;
@@ -114,15 +120,26 @@ export class Loop {
   turnUntilIdle(idle: () => void): Micros {
     for (let turns = 0; turns < programLimits.turnsPerStepMax; turns += 1) {
       this.#turn();
+      if (this.#isBeforePoll) return this.#machine.clock.monoUs;
       if (this.#callbacks !== undefined && !this.isAlive) idle();
       if (!this.#isBusy) return this.#callbacks === undefined ? Infinity : this.#timersDueUs;
-      if (this.#machine.drive.isBlocked) return this.#machine.clock.monoUs;
+      if (this.#machine.isBlocked || this.#machine.drive.isBlocked) return this.#machine.clock.monoUs;
     }
     return this.#machine.clock.monoUs + programLimits.busyPauseUs;
   }
 
+  /** Notes for `node:perf_hooks` that the loop has been blocked from a time until now. */
+  recordBlock(fromUs: Micros): void {
+    const toUs = this.#machine.clock.monoUs;
+    this.blockedUs += toUs - fromUs;
+    for (const listener of this.blockListeners) listener(fromUs, toUs);
+  }
+
   #turn(): void {
-    if (this.#timersDueUs <= this.#machine.clock.monoUs) this.#runTimers();
+    if (!this.#isBeforePoll && this.#timersDueUs <= this.#machine.clock.monoUs) this.#runTimers();
+    this.#isBeforePoll = this.#machine.isBlocked;
+    if (this.#isBeforePoll) return;
+
     this.#machine.poll();
     for (const { call, frame } of this.#pending.splice(0)) this.run(call, frame);
     if (this.immediateInfo[immediates.count]! > 0) this.#runImmediates();

@@ -16,7 +16,7 @@ import { announceExit, exitCodeOf, fillProcess } from './process-object.ts';
 import { Realm } from './realm.ts';
 import { imported, required } from './required.ts';
 import type { Runtime } from './runtime.ts';
-import { callerIn, mapStacks, wordsOfUncaught } from './stacks.ts';
+import { callerIn, findCaller, mapStacks, wordsOfUncaught } from './stacks.ts';
 
 type Main = (require: (name: string) => unknown) => Promise<void>;
 type Timers = {
@@ -56,15 +56,18 @@ export class NodeProcess implements Runtime {
     this.process = this.realm.adopt({}) as NodeJS.Process;
     hideAmbient(this);
     this.library = new Library(this);
+    machine.findCaller = () => findCaller(this);
   }
 
   /** Runs what is due, and says when the next step is needed. A crash is thrown. */
   run(): Micros {
+    const beginUs = this.machine.clock.monoUs;
     lendIsolate(this.#borrower);
     try {
       if (this.promiseHooks !== undefined) borrowPromiseHooks(this.promiseHooks);
       if (this.#state === 'new') this.#start();
       const dueUs = this.loop.turnUntilIdle(() => this.#idle());
+      if (this.machine.isBlocked) this.loop.recordBlock(beginUs);
       if (this.#crash !== undefined) throw new InvariantViolation(this.#crash, { node: this.machine.identity.self });
       return dueUs;
     } finally {
@@ -176,7 +179,7 @@ export class NodeProcess implements Runtime {
   /** Loggers write their last lines at `exit`. What its listeners do cannot undo the crash. */
   #die(crash: string): void {
     if (this.#state === 'ended') return;
-    this.#crash ??= crash;
+    this.#recordCrash(crash);
     try {
       this.process.exitCode = 1;
       announceExit(this.process);
@@ -209,9 +212,14 @@ export class NodeProcess implements Runtime {
   #end(crash: string | undefined): void {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
-    this.#crash ??= crash;
+    this.#recordCrash(crash);
     this.loop.stop();
     this.machine.processEnded();
+  }
+
+  /** Code that runs after a kill has fallen would never have run, so it cannot crash. */
+  #recordCrash(crash: string | undefined): void {
+    if (!this.machine.isInterrupted) this.#crash ??= crash;
   }
 
   get hasEnded(): boolean {

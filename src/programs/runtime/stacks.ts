@@ -98,14 +98,17 @@ const sitesNow = (): readonly NodeJS.CallSite[] => captureSites(sitesMax)();
 export const framesNow = (runtime: Runtime): Frame[] => framesOf(runtime, sitesNow());
 
 /** The innermost place on the stack that is a file of the program or of a package. */
-export function callerIn(runtime: Runtime): string {
+export function findCaller(runtime: Runtime): string | undefined {
   const { filename } = compiled(runtime.program.bundle);
   const [first] = framesOf(
     runtime,
     sitesNow().filter((site) => site.getFileName() === filename),
   );
-  return first === undefined ? 'the program' : wordsOf(first.place!);
+  return first && wordsOf(first.place!);
 }
+
+/** The caller, as the subject of a sentence. */
+export const callerIn = (runtime: Runtime): string => findCaller(runtime) ?? 'the program';
 
 const frameInText = /^ +at (?:.*\()?(?!node:)([^\s()]+:\d+:\d+)\)?$/gmu;
 

@@ -7,6 +7,7 @@
  */
 import type { FileDamage, PowerLoss } from '../../../kernel/saves.ts';
 import { RandomStream } from '../random.ts';
+import { describeChange, pathIn } from './change-words.ts';
 import type { Change, DataChange } from './changes.ts';
 import { ChangeLog } from './log.ts';
 import { kinds, type Tree } from './tree.ts';
@@ -90,23 +91,10 @@ function remainsOf(lists: Iterable<readonly Change[]>, harm: Harm, random: Rando
 /** Follows the changes in `tree`, so that each loss has the path that its file had then. */
 function lossesIn(tree: Tree, changes: readonly Change[], remains: Remains): string[] {
   const losses = new Set<string>();
-  const pathOf = (inode: number, name?: string): string => {
-    const path = tree.inodes.get(inode)?.path ?? 'a removed file';
-    return name === undefined ? path : `${path === '/' ? '' : path}/${name}`;
-  };
-  const wordsOf = (change: Change): string => {
-    if (change.type === 'rename') {
-      return `the renaming of ${pathOf(change.folder, change.name)} to ${pathOf(change.toFolder, change.toName)}`;
-    }
-    if ('folder' in change) {
-      return `the ${change.type === 'unlink' ? 'removal' : 'creation'} of ${pathOf(change.folder, change.name)}`;
-    }
-    const path = 'inode' in change ? pathOf(change.inode) : '';
-    if (change.type === 'write') {
-      return `${remains.get(change)!.length > 0 ? 'a part of a write' : 'writes'} to ${path}`;
-    }
-    return `${change.type === 'resize' ? 'the truncation' : 'new attributes'} of ${path}`;
-  };
+  const wordsOf = (change: Change): string =>
+    change.type === 'write' && remains.get(change)!.length > 0
+      ? `a part of a write to ${pathIn(tree, change.inode)}`
+      : describeChange(tree, change);
   for (const change of changes) {
     if (remains.has(change)) losses.add(wordsOf(change));
     tree.apply(change);

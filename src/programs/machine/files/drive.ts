@@ -3,8 +3,9 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordChange } from '../../../kernel/contract.ts';
 import { cachedTicket, fullTicket, saveAll, type DiskState } from '../../../kernel/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { blockingTicket } from '../blocking.ts';
 import type { Machine, MachineInput } from '../machine.ts';
-import { blockingTicket } from './blocking.ts';
+import { KillPoints } from './kill-points.ts';
 import { attempt, type FileError } from './paths.ts';
 import type { Inode } from './tree.ts';
 import { Volume, type BundleFiles } from './volume.ts';
@@ -18,11 +19,15 @@ const rareShare = 1 / 32;
 /** In a long chain of calls, only one of each group takes a step, with the time of them all. */
 const chainCallsMin = 64;
 const groupCalls = 32;
+/** A synchronous call that the page cache serves takes this time, and more for its bytes. */
+const syncCallUs = 10;
+const bytesPerUs = 1_000;
 
 export class Drive {
   state = plainDisk;
   /** Whether this step has made a synchronous call that waits for the disk. */
   isBlocked = false;
+  readonly killPoints: KillPoints;
   readonly #machine: Machine;
   readonly #bundle: BundleFiles;
   #records: ValueMap = {};
@@ -39,6 +44,7 @@ export class Drive {
   constructor(machine: Machine, bundle: BundleFiles) {
     this.#machine = machine;
     this.#bundle = bundle;
+    this.killPoints = new KillPoints(machine);
   }
 
   /** The disk is read when a program first needs it. */
@@ -54,7 +60,7 @@ export class Drive {
   }
 
   get wallUs(): number {
-    return this.#machine.clock.readWallUs();
+    return this.#machine.clock.stampWallUs();
   }
 
   /** Takes `restored`, `diskChanged`, `saved` and `saveFailed`. */
@@ -64,6 +70,7 @@ export class Drive {
       this.#startUs = (input['startUs'] as Micros | undefined) ?? 0;
     }
     this.state = (input['disk'] as DiskState | undefined) ?? this.state;
+    this.killPoints.awaitPoint(this.state.killPoint);
     const ticket = input['ticket'] as string;
     this.#waiting.get(ticket)?.();
     this.#waiting.delete(ticket);
@@ -108,11 +115,18 @@ export class Drive {
 
   /** A synchronous call. A step cannot wait, so the process runs ahead, and `Blocking` holds back what it does. */
   call<Result>(work: () => Result): Result | FileError {
+    const machine = this.#machine;
+    const { clock } = machine;
+    const bytesBefore = this.#volume?.movedBytes ?? 0;
     const { result, synced } = this.#perform(work);
+    const movedBytes = (this.#volume?.movedBytes ?? 0) - bytesBefore;
+    if (clock.countsAllWork) clock.spend(syncCallUs + Math.floor(movedBytes / bytesPerUs));
     if (synced === undefined) return result;
-    this.#machine.flush();
-    this.#machine.issue(saveAll([], blockingTicket));
-    this.#machine.clock.monoUs += this.state.saveUs;
+
+    if (clock.countsAllWork) machine.block();
+    else machine.flush();
+    machine.issue(saveAll([], blockingTicket));
+    clock.monoUs += this.state.saveUs;
     this.isBlocked = true;
     synced();
     return result;

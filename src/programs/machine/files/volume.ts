@@ -2,6 +2,7 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { programLimits } from '../../limits.ts';
 import { programFolder } from '../../program.ts';
+import { describeChange } from './change-words.ts';
 import type { Attributes, Change } from './changes.ts';
 import type { Drive } from './drive.ts';
 import { ChangeLog } from './log.ts';
@@ -20,6 +21,10 @@ export class Volume {
   readonly tree: Tree;
   /** Each is told of a change before it is made. */
   readonly watchers = new Set<(change: Change) => void>();
+  /** The bytes that have been read and written. */
+  movedBytes = 0;
+  /** The changes that install the bundle are not the program's, so no kill falls between them. */
+  #isInstalled = false;
   readonly #drive: Drive;
   readonly #bundle: BundleFiles;
   readonly #decoded = new Map<string, Uint8Array>();
@@ -30,6 +35,7 @@ export class Volume {
     this.log = new ChangeLog(records);
     this.tree = this.log.tree();
     this.#install();
+    this.#isInstalled = true;
   }
 
   /** A file of the bundle is put on the disk once, as a reference. So an upgrade renews it, unless it was changed. */
@@ -62,7 +68,14 @@ export class Volume {
     if (!folder.entries!.has(names.at(-1)!)) this.#make(folder, names.at(-1)!, mode, target);
   }
 
+  /** Makes a change, before or after which a kill may fall. */
   change(change: Change): void {
+    const { killPoints } = this.#drive;
+    if (!killPoints.isAwaited || !this.#isInstalled || change.type === 'sync') return this.#apply(change);
+    killPoints.passChange(describeChange(this.tree, change), () => this.#apply(change));
+  }
+
+  #apply(change: Change): void {
     for (const watcher of this.watchers) watcher(change);
     this.tree.apply(change);
     this.log.add(change, this.#drive.nowUs);
@@ -104,6 +117,7 @@ export class Volume {
 
   /** A copy of at most `count` bytes. */
   read(file: Inode, offset: number, count: number): Uint8Array {
+    this.movedBytes += Math.max(0, Math.min(count, this.sizeOf(file) - offset));
     if (!file.isFromBundle) return file.pages.read(offset, count);
     return new Uint8Array(this.#bundled(file).subarray(offset, offset + count));
   }
@@ -115,7 +129,7 @@ export class Volume {
 
   #detach(file: Inode): void {
     if (!file.isFromBundle) return;
-    for (const piece of piecesOf(this.#bundled(file), 0)) this.change({ type: 'fill', inode: file.number, ...piece });
+    for (const piece of piecesOf(this.#bundled(file), 0)) this.#apply({ type: 'fill', inode: file.number, ...piece });
   }
 
   /** Writes as many bytes as fit, and gives their number. */
@@ -124,9 +138,17 @@ export class Volume {
     this.#detach(file);
     const count = Math.min(bytes.length, file.size + this.freeBytes - offset);
     if (count <= 0) this.#noSpace();
-    for (const piece of piecesOf(bytes.subarray(0, count), offset)) {
-      this.change({ type: 'write', inode: file.number, ...piece, timeUs: this.timeUs });
-    }
+
+    const writePart = (start: number, end: number): void => {
+      for (const piece of piecesOf(bytes.subarray(start, end), offset + start)) {
+        this.#apply({ type: 'write', inode: file.number, ...piece, timeUs: this.timeUs });
+      }
+    };
+    const { killPoints } = this.#drive;
+    if (killPoints.isAwaited) killPoints.passWrite(file.path, offset, count, writePart);
+    else writePart(0, count);
+
+    this.movedBytes += count;
     return count;
   }
 
