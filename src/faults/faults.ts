@@ -82,6 +82,8 @@ export interface DiskFault {
   readonly slowFactor?: number;
   /** Saves wait until the fault ends. */
   readonly stall?: boolean;
+  /** The `inWrite` of a fault that waits to stop the node's program. Only the fault engine sets it. */
+  readonly killPoint?: number;
 }
 
 /** A processor whose tasks fail: a GPU that falls off its bus, a kernel that is killed for memory. */

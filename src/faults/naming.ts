@@ -2,6 +2,7 @@
 import { parseNodeId } from '../kernel/ids.ts';
 import { selectionsOf } from './effects.ts';
 import type { Fault, FaultEffect, Selection } from './faults.ts';
+import { waitsForWrite } from './kinds/kill.ts';
 import { faultKindOf } from './registry.ts';
 import { isObserver } from './selector-words.ts';
 
@@ -13,7 +14,8 @@ function selectionWords(selection: Selection): string {
 /** What a fault does, shortly: its effect and whom it concerns. */
 export function faultWords({ effect }: Fault): string {
   const words = faultKindOf(effect).tell?.(effect, selectionWords);
-  return words ?? [effect.kind, ...selectionsOf(effect).map(selectionWords)].join(' ');
+  const moment = waitsForWrite(effect) ? ['in a write'] : [];
+  return words ?? [effect.kind, ...selectionsOf(effect).map(selectionWords), ...moment].join(' ');
 }
 
 /** A name that a person would give: what happens, and to whom. */

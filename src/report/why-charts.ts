@@ -193,7 +193,7 @@ function shadesOf({ steps, edges, missing, strikes }: CausalSlice, faults: reado
 function durationOf(fault: Fault | undefined): Micros {
   const effect = fault?.effect;
   if (effect === undefined) return 0;
-  if ('forUs' in effect && effect.forUs !== undefined) return effect.forUs;
+  if ('forUs' in effect && effect.forUs !== undefined && !('inWrite' in effect)) return effect.forUs;
   if (faultKindOf(effect).lasts !== 'restart') return 0;
   const { restartAfterUs = Infinity }: BasicEffect = effect;
   return restartAfterUs;

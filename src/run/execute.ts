@@ -36,7 +36,7 @@ import { decodeRecording, recordingName, type Recording } from '../simulator/rec
 import { RememberingSigner } from '../simulator/signing.ts';
 import type { SimWorldOptions, WireForm } from '../simulator/world-options.ts';
 import { SimWorld, type Progress } from '../simulator/world.ts';
-import { withCorruptionRemark } from './corruption-remark.ts';
+import { withCorruptionRemark, withInterruptionRemark } from './fault-remarks.ts';
 import { JudgedRun, type FinishedRun, type JudgedRunPorts } from './judged-run.ts';
 import { requireMemory } from './machine-memory.ts';
 import type { RunRecorder, RunWatch } from './recorder.ts';
@@ -255,7 +255,11 @@ class RunningScenario {
     const end = await this.#loop();
     const { now, counters, recreation } = this.#world;
     const judged = this.#judged.finish(this.#blobs, { at: now, ...end, unfinished: this.#world.unfinished() });
-    const remarked = (finding: Finding): Finding => withCorruptionRemark(finding, counters.corruptions, this.#scenario);
+    const remarked = (finding: Finding): Finding =>
+      withInterruptionRemark(
+        withCorruptionRemark(finding, counters.corruptions, this.#scenario),
+        counters.interruptions,
+      );
     return {
       ...judged,
       summary: { ...judged.summary, findings: judged.summary.findings.map(remarked) },

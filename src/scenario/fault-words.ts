@@ -97,6 +97,10 @@ export function faultWords(roleNames: readonly string[]) {
       optional(Schema.Boolean),
       'Marks a fault that chaos drew or shrinking kept. Such a fault need not hit.',
     ),
+    inWrite: described(
+      optional(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
+      'Beside `kill` or `powerOff` of a program: waits, at most `for`, until this point of its next file calls.',
+    ),
     roster: described(
       optional(Schema.Boolean),
       'Beside `join`: the first roster lacks the nodes. Beside `leave`: they are removed from the roster.',
@@ -117,6 +121,7 @@ export interface FaultWords {
   readonly at?: AtWords;
   readonly for?: Micros;
   readonly drawn?: boolean;
+  readonly inWrite?: number;
   readonly roster?: boolean;
   readonly [kind: string]: unknown;
 }

@@ -8,10 +8,11 @@ import { checkSpan } from '../faults/bounds.ts';
 import type { FaultReader } from '../faults/define.ts';
 import { effectOf } from '../faults/effects.ts';
 import type { Fault, FaultEffect, Selection } from '../faults/faults.ts';
+import { isStop, waitsForWrite } from '../faults/kinds/kill.ts';
 import { lateNodes, mayBeAbsentAt } from '../faults/members.ts';
 import { faultKindOf, faultKinds, isMemberKind, type AnyFaultKind } from '../faults/registry.ts';
 import type { SelectorWords } from '../faults/selector-words.ts';
-import type { NodeId } from '../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { ProtocolDefinition } from '../protocols/define.ts';
 import type { FaultWords } from './fault-words.ts';
@@ -86,6 +87,7 @@ function resolveFault(
   const lasting = {
     ...(words.for === undefined ? {} : { forUs: words.for }),
     ...(kind.lasts === 'restart' && typeof words.restart === 'number' ? { restartAfterUs: words.restart } : {}),
+    ...(words.inWrite !== undefined && isStop(kind.name) && { inWrite: words.inWrite }),
     ...(words.roster === true && isMemberKind(kind.name) && { changesRoster: true }),
   };
   if (words.at === undefined && kind.fromStart !== true) {
@@ -93,8 +95,17 @@ function resolveFault(
     return undefined;
   }
   const effect = effectOf(kind, fields, lasting);
+  if (waitsForWrite(effect)) checkArePrograms(effect.who, [...path, 'inWrite'], context);
   if (words.drawn !== true) checkCrossesLink(effect, [...path, kind.name], context);
   return { id: words.id, trigger, effect, drawn: words.drawn ?? false };
+}
+
+/** Reports a node that is no program, and so makes no file calls. */
+function checkArePrograms(who: Selection, path: KeyPath, context: ResolveContext): void {
+  const roles = who.kind === 'nodes' ? who.nodes.map((node) => parseNodeId(node)!.role) : [who.role];
+  const other = roles.find((role) => context.vocabulary.roles.get(role)?.isProgram !== true);
+  if (other === undefined) return;
+  context.report(path, `applies only to programs, and ${other} is none; to tear a role's save, use disk.tornWrites`);
 }
 
 /** Reports a fault of links whose ends are all on one machine. */
@@ -125,14 +136,17 @@ function kindOf(words: FaultWords, path: KeyPath, context: ResolveContext): AnyF
   return undefined;
 }
 
-/** `for`, `restart` and `roster` stand only where they mean something. */
+/** `for`, `restart`, `inWrite` and `roster` stand only where they mean something. */
 function checkCompanions(
   words: FaultWords,
   { name, lasts }: AnyFaultKind,
   path: KeyPath,
   context: ResolveContext,
 ): void {
-  if (words.for !== undefined && (lasts === 'none' || lasts === 'restart')) {
+  if (words.inWrite !== undefined && !isStop(name) && (name as string) !== 'inWrite') {
+    context.report([...path, 'inWrite'], 'applies only to kill and powerOff');
+  }
+  if (words.for !== undefined && words.inWrite === undefined && (lasts === 'none' || lasts === 'restart')) {
     const instead = lasts === 'restart' ? '; "restart: 2s" says when the nodes come back' : '';
     context.report([...path, 'for'], `does not apply to ${name}${instead}`);
   }

@@ -9,6 +9,7 @@ import * as Result from 'effect/Result';
 import * as Parser from 'effect/SchemaParser';
 import type { BasicEffect } from '../faults/define.ts';
 import type { Fault } from '../faults/faults.ts';
+import { waitsForWrite } from '../faults/kinds/kill.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { assert } from '../kernel/assert.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
@@ -128,6 +129,7 @@ function faultWordsOf({ id, trigger, effect, drawn }: Fault, { progress }: Regis
     ...(forUs === undefined ? {} : { for: forUs }),
     [effect.kind]: faultKindOf(effect).write(effect),
     ...(restartAfterUs === undefined ? {} : { restart: restartAfterUs }),
+    ...(waitsForWrite(effect) && { inWrite: effect.inWrite }),
     ...('changesRoster' in effect && { roster: true }),
     ...(drawn ? { drawn } : {}),
   };

@@ -40,9 +40,15 @@ export function recordHitsOfThrown(recorder: Recorder, nodes: readonly SimNode[]
   if (node !== undefined) recordFullHits(recorder, node);
 }
 
+/** Of several faults that wait for a file call, the first to have begun is served first. */
+function stateOf(node: SimNode, disk: FileDisk): DiskState {
+  const killPoint = [...node.diskFaults.values()].find((fault) => 'killPoint' in fault)?.killPoint;
+  return { ...disk.state(node.diskFault, lieOf(node)), ...(killPoint !== undefined && { killPoint }) };
+}
+
 /** The fields that a program's `restored` has beside the usual ones. */
 export const diskStateOf = (node: SimNode, startUs: Micros): { disk: DiskState; startUs: Micros } | undefined =>
-  node.disk instanceof FileDisk ? { disk: node.disk.state(node.diskFault, lieOf(node)), startUs } : undefined;
+  node.disk instanceof FileDisk ? { disk: stateOf(node, node.disk), startUs } : undefined;
 
 /**
  * A synchronous write of a program must know at once whether its disk is full. The input goes through the mailbox,
@@ -50,7 +56,7 @@ export const diskStateOf = (node: SimNode, startUs: Micros): { disk: DiskState; 
  */
 export function tellOfDisk(intake: Intake, node: SimNode): void {
   if (!(node.disk instanceof FileDisk) || !node.up) return;
-  const event = { type: 'diskChanged', disk: node.disk.state(node.diskFault, lieOf(node)) };
+  const event = { type: 'diskChanged', disk: stateOf(node, node.disk) };
   node.enqueue({ kind: 'host', event, drawKey: node.wakeKey });
   intake.scheduleWake(node);
 }

@@ -20,6 +20,7 @@ import { stateKindOf, type StateData } from '../kernel/node-states.ts';
 import { withoutNotes } from '../kernel/notes.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { savesConstants } from '../kernel/saves.ts';
+import { interruptedKind } from '../kernel/saves.ts';
 import type { ShortHash } from '../kernel/short-hash.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { WorldData } from '../kernel/world-kinds.ts';
@@ -103,6 +104,8 @@ export interface Counters {
   readonly faultHits: Map<string, number>;
   /** The time at which each fault first corrupted a datagram. */
   readonly corruptions?: ReadonlyMap<string, Micros>;
+  /** Sentences that say where programs were stopped inside file calls, each with its latest time. */
+  readonly interruptions?: ReadonlyMap<string, Micros>;
 }
 
 /**
@@ -131,6 +134,7 @@ class RunningCounters implements Counters {
   readonly rejected = new Map<string, number>();
   readonly faultHits = new Map<string, number>();
   readonly corruptions = new Map<string, Micros>();
+  readonly interruptions = new Map<string, Micros>();
 
   get bytesByKind(): ReadonlyMap<string, number> {
     return new Map(this.charged.entries().map(([kind, { bytes }]) => [kind, bytes]));
@@ -390,6 +394,7 @@ export class Recorder {
     record.array(2).text(kind).value(data);
     if (hash !== undefined) record.feed(hash, before);
     if (kind === 'world-operation-called') this.#hasCalls = true;
+    if (kind === interruptedKind) this.counters.interruptions.set(`${id} was stopped ${String(data['where'])}`, at);
     this.#trace.close(this.#hasCalls);
     const observation = { sequence: this.#lastInput, at, node: id, role, honest, kind, data };
     this.#witness?.observed(observation);
@@ -413,18 +418,23 @@ export class Recorder {
       lastInput: this.#lastInput,
       hasCalls: this.#hasCalls,
       corruptions: table(this.counters.corruptions),
+      interruptions: table(this.counters.interruptions),
     };
   }
 
   load(saved: Value): void {
     type Table = { name: string; count: number }[];
     const state = saved as unknown as Record<'inputs' | 'messages' | 'lastInput', number> &
-      Record<'bytesByKind' | 'rejected' | 'faultHits', Table> & { corruptions?: Table; hasCalls?: boolean };
+      Record<'bytesByKind' | 'rejected' | 'faultHits', Table> & {
+        corruptions?: Table;
+        interruptions?: Table;
+        hasCalls?: boolean;
+      };
     this.counters.inputs = state.inputs;
     this.counters.messages = state.messages;
     this.counters.charged = new NameTable();
     for (const { name, count } of state.bytesByKind) this.counters.charge(name, count);
-    for (const table of ['rejected', 'faultHits', 'corruptions'] as const) {
+    for (const table of ['rejected', 'faultHits', 'corruptions', 'interruptions'] as const) {
       this.counters[table].clear();
       for (const { name, count } of state[table] ?? []) this.counters[table].set(name, count);
     }

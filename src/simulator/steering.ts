@@ -23,10 +23,10 @@ export interface SteeredParts {
 
 export type TimedFault = Fault & { readonly trigger: { readonly kind: 'time'; readonly atUs: Micros } };
 
-/** When a fault ends, or its node starts again. */
+/** When a fault ends, or its node has started again at the latest. */
 export function endOf({ trigger, effect }: TimedFault): Micros {
-  const { forUs, restartAfterUs }: BasicEffect = effect;
-  return trigger.atUs + (forUs ?? restartAfterUs ?? 0);
+  const { forUs = 0, restartAfterUs = 0 }: BasicEffect = effect;
+  return trigger.atUs + forUs + restartAfterUs;
 }
 
 /** The latency that a fault adds. */

@@ -1,7 +1,7 @@
 /** Nodes that lose their power: no peer is told, and a disk may lose what it had not written. */
 import { defineFault } from '../define.ts';
 import { selectorWordsOf } from '../selector-words.ts';
-import type { StopEffect } from './kill.ts';
+import { plainerStops, type StopEffect } from './kill.ts';
 
 export const powerOff = defineFault({
   name: 'powerOff',
@@ -12,7 +12,7 @@ export const powerOff = defineFault({
   lasts: 'restart',
   strike: ({ restartAfterUs }, node, nodes) => nodes.killNode(node, 'powerOff', restartAfterUs),
   endsLives: true,
-  weaker: { plainer: (effect) => [killed(effect)] },
+  weaker: { plainer: (effect) => [...plainerStops(effect), killed(effect)] },
   drawn: [{ name: 'powerOff', number: 2, begins: 'by observation too', draw: ({ who }) => ({ who }) }],
   liveRefusal: (_effect, world) =>
     world === 'memory' ? 'nodes of one process cannot lose their power one by one; say kill' : undefined,

@@ -129,7 +129,8 @@ export class FaultTimes implements RunReader {
     const planned = trigger.kind === 'time' ? trigger.atUs : this.#triggered.get(id)?.atUs;
     // A fault that is active from the start and waits for an opportunity took place when it had its first
     // effect.
-    const beginUs = faultKindOf(effect).fromStart === true ? hits?.firstUs : (planned ?? hits?.firstUs);
+    const beginsWithHit = faultKindOf(effect).fromStart === true || waitsForWrite(effect);
+    const beginUs = beginsWithHit ? hits?.firstUs : (planned ?? hits?.firstUs);
     if (beginUs === undefined || beginUs > this.#endUs) return undefined;
     return {
       id,
@@ -144,7 +145,7 @@ export class FaultTimes implements RunReader {
 
   #endOf({ id, effect }: Fault, beginUs: Micros): Micros {
     const isRolling = faultKindOf(effect).betweenNodesUs?.(effect) !== undefined;
-    if (isRolling) return Math.max(beginUs, this.#hits.get(id)?.lastUs ?? 0);
+    if (isRolling || waitsForWrite(effect)) return Math.max(beginUs, this.#hits.get(id)?.lastUs ?? 0);
     if ('forUs' in effect && effect.forUs !== undefined) return beginUs + effect.forUs;
     return isOverAtOnce(effect) ? beginUs : this.#endUs;
   }

@@ -99,7 +99,7 @@ export function faultMoment(
 
 function lastingWords({ trigger, effect }: Fault): string {
   const forUs = 'forUs' in effect ? effect.forUs : undefined;
-  if (forUs === undefined) return '';
+  if (forUs === undefined || 'inWrite' in effect) return '';
   const isTimed = trigger.kind === 'time' && forUs > microsPerMs;
   return isTimed
     ? ` until ${Math.round((trigger.atUs + forUs) / microsPerMs) / 1_000} s`

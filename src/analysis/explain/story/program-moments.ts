@@ -3,9 +3,11 @@
  * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
  */
 import type { Finding } from '../../../judge/verdict.ts';
+import { isUnblockEvent } from '../../../kernel/program-chart.ts';
 import { shapeOf } from '../../../kernel/program-lines.ts';
 import { payloadWords } from '../../../kernel/program-payloads.ts';
 import type { Property } from '../../../kernel/properties.ts';
+import { interruptedKind } from '../../../kernel/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { Activity, Deed, Request } from '../../../programs/causes/activity.ts';
 import type { StepLog } from '../step-log.ts';
@@ -37,7 +39,7 @@ const cutShortMax = 2;
 const isTold = ({ isNotable, resumes, deeds }: Activity): boolean =>
   isNotable || resumes !== undefined || deeds.some(({ type }) => type !== 'answer');
 
-/** The activities that the finding names. The world may see a deed some steps later, after a synchronous `fsync`. */
+/** The activities that the finding names. The world may see a deed some steps later, if the program has blocked. */
 function factsOf({ programs, finding, facts, watches, log }: ProgramSources, calls: Calls): Activity[] {
   const { activities, crashed } = programs;
   const isNamed = (deed: Deed): boolean =>
@@ -48,7 +50,7 @@ function factsOf({ programs, finding, facts, watches, log }: ProgramSources, cal
     const step = log.step(fact);
     if (finding.class === 'crash' && crashed?.sequence === fact) return crashed;
     const earlier = activities.filter(({ node, sequence }) => node === step?.node && sequence <= fact);
-    const isLate = step?.event === 'saved';
+    const isLate = step?.event === 'saved' || isUnblockEvent(step?.event ?? '');
     const last = isLate ? earlier.findLast(({ deeds }) => deeds.some(isNamed))?.sequence : undefined;
     const ofStep = earlier.filter(({ sequence }) => sequence === (last ?? fact));
     const named = ofStep.filter(({ deeds }) => deeds.some(isNamed));
@@ -89,6 +91,12 @@ function cutShortOf(moments: readonly Moment[], { activities, losses }: Followed
       const start = own.findLastIndex(({ words }) => words === 'starts');
       return own.slice(Math.max(0, start)).filter(isPending).slice(-cutShortMax);
     });
+}
+
+/** The latest activities in whose file calls a program was stopped. */
+function interruptedOf(activities: readonly Activity[]): Activity[] {
+  const isInterruption = (deed: Deed): boolean => deed.type === 'record' && deed.kind === interruptedKind;
+  return activities.filter(({ deeds }) => deeds.some(isInterruption)).slice(-cutShortMax);
 }
 
 function addCauses(chosen: Chosen): void {
@@ -146,6 +154,7 @@ function deedWords(deed: Deed): string[] {
     const quoted = payloadWords(deed.head, deed.length);
     return [deed.to === undefined ? `answers ${quoted}` : `sends ${quoted} to ${deed.to}`];
   }
+  if (deed.kind === interruptedKind) return [`is stopped ${String(deed.data['where'])}`];
   return [observationWords(deed.kind, deed.data)];
 }
 
@@ -171,6 +180,7 @@ export function withProgramMoments(moments: readonly Moment[], sources: ProgramS
   for (const one of requestsAndAnswersOf(calls, activities)) chosen.set(one, 'value');
   const facts = factsOf(sources, calls);
   for (const one of [...otherSideOf(sources, facts), ...cutShortOf(moments, programs)]) chosen.set(one, 'effect');
+  for (const one of interruptedOf(activities)) chosen.set(one, 'effect');
   for (const one of facts) chosen.set(one, 'fact');
   addCauses(chosen);
   const rivals = addRequests(chosen, activities);
