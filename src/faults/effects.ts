@@ -2,6 +2,7 @@
 import type { Micros } from '../kernel/time.ts';
 import type { BasicEffect } from './define.ts';
 import type { Selection } from './faults.ts';
+import { waitsForWrite } from './kinds/kill.ts';
 import { faultKindOf, type AnyFaultKind, type FaultEffect } from './registry.ts';
 
 type Fields = Readonly<Record<string, Selection | readonly Selection[]>>;
@@ -63,6 +64,8 @@ export function isOverAtOnce(effect: FaultEffect): boolean {
 /** The effect, cut so that it ends and its nodes restart within a span. Nodes that never restart stay down. */
 export function endingWithin(effect: FaultEffect, spanUs: Micros): FaultEffect {
   const { forUs = Infinity, restartAfterUs = 0 }: BasicEffect = effect;
+  // The restart of a kill that waits is cut when the kill falls, and takes at least a microsecond.
+  if (waitsForWrite(effect)) return { ...effect, forUs: Math.min(forUs, spanUs - 1) };
   if (restartAfterUs > spanUs) return effectOf(faultKindOf(effect), effect, { restartAfterUs: spanUs });
   const lasts = faultKindOf(effect).frames !== undefined || !isOverAtOnce(effect);
   return lasts && forUs > spanUs ? effectOf(faultKindOf(effect), effect, { forUs: spanUs }) : effect;

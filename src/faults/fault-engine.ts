@@ -9,10 +9,12 @@ import type { Value, ValueMap } from '../kernel/codec.ts';
 import { childKey, drawWord, purposes, type DrawKey } from '../kernel/draws.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Ways } from '../kernel/machines.ts';
+import { interruptedKind } from '../kernel/saves.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { FrameFault, NodeFaults } from './define.ts';
 import { endingWithin, isOverAtOnce, selectionsOf, victimsOf } from './effects.ts';
 import type { Fault, Selection } from './faults.ts';
+import { waitsForWrite } from './kinds/kill.ts';
 import { faultKindOf } from './registry.ts';
 import type { FrameRule, NamedFrame, NamedFrames } from './rules.ts';
 import { isObserver } from './selector-words.ts';
@@ -97,7 +99,9 @@ export class FaultEngine {
   schedule(fromUs: Micros = 0, beforeUs: Micros = Infinity): void {
     const isWithin = (at: Micros): boolean => at >= fromUs && at < beforeUs && at <= this.#healAtUs;
     for (const { id, effect, trigger } of this.#faults.values()) {
-      if (faultKindOf(effect).fromStart === true) {
+      // A queued event of time 0 could come after a program's start, and so miss its first writes.
+      const waitsFromStart = waitsForWrite(effect) && trigger.kind === 'time' && trigger.atUs === 0;
+      if (faultKindOf(effect).fromStart === true || waitsFromStart) {
         if (isWithin(0)) this.begin(id);
       } else if (trigger.kind === 'time' && isWithin(trigger.atUs)) {
         this.#world.schedule(trigger.atUs, id, 'faultBegin');
@@ -107,6 +111,7 @@ export class FaultEngine {
 
   /** Matches an honest node's observation against the triggers. Effects without an offset apply before this returns. */
   recorded(kind: string, data: ValueMap, observer: NodeId): void {
+    if (kind === interruptedKind) this.#stopInWrite(observer);
     const waiting = this.#awaited.size === 0 ? undefined : this.#awaited.get(kind);
     if (waiting === undefined) return;
     for (const fault of waiting) {
@@ -164,6 +169,7 @@ export class FaultEngine {
     switch (frames?.on) {
       case undefined: {
         const selected = selectionsOf(effect).flatMap((who) => this.#select(who, id));
+        if (waitsForWrite(effect)) return this.#awaitWrite(id, effect.inWrite, selected);
         const isRecorded = selected.every((node) => this.#world.hasRecordedEnd?.(node) === true);
         return this.#strikeNodes(
           fault,
@@ -191,6 +197,36 @@ export class FaultEngine {
     for (const node of betweenUs === undefined ? nodes : nodes.slice(0, 1)) {
       if (kind.strike?.(effect, node, this.#world, id) === true) this.#world.hit(id, effect.kind, node);
     }
+  }
+
+  /** Tells the programs of a fault with `inWrite` at which point of their file calls they are to be stopped. */
+  #awaitWrite(id: string, killPoint: number, nodes: readonly NodeId[]): void {
+    this.#active.set(id, { nodes, others: [] });
+    for (const node of nodes) this.#world.faultDisk(node, id, { killPoint });
+  }
+
+  /** A program has reached the point for which the earliest of its faults with `inWrite` waits. */
+  #stopInWrite(node: NodeId): void {
+    const waiting = [...this.#active].find(
+      ([id, { nodes }]) => nodes.includes(node) && waitsForWrite(this.#faults.get(id)!.effect),
+    );
+    if (waiting === undefined) return; // A role may have an observation of the same name.
+
+    const [id, { nodes }] = waiting;
+    if (nodes.length === 1) this.#active.delete(id);
+    else this.#active.set(id, { nodes: nodes.filter((other) => other !== node), others: [] });
+    this.#stopAfterWait(this.#faults.get(id)!, node, true);
+  }
+
+  /** Ends the wait of a fault with `inWrite` on one node, and stops its machine. */
+  #stopAfterWait({ id, effect }: Fault, node: NodeId, countsAsHit: boolean): void {
+    assert(waitsForWrite(effect), `fault "${id}" waits for no write`);
+    const { kind, restartAfterUs } = effect;
+    const downUs = restartAfterUs && Math.min(restartAfterUs, this.#healAtUs - this.#world.now);
+    for (const member of this.withMates([node])) {
+      if (this.#world.killNode(member, kind, downUs) && countsAsHit) this.#world.hit(id, kind, member);
+    }
+    this.#world.faultDisk(node, id, null);
   }
 
   #beginPartition(id: string, sides: readonly Selection[]): void {
@@ -239,6 +275,11 @@ export class FaultEngine {
     const kind = faultKindOf(effect);
     const active = this.#active.get(id);
     this.#active.delete(id);
+    if (waitsForWrite(effect)) {
+      // A written fault that has not met its point must not let the run pass.
+      for (const node of active?.nodes ?? []) this.#stopAfterWait(fault, node, fault.drawn);
+      return;
+    }
     if (kind.betweenNodesUs?.(effect) !== undefined) return this.#strikeNodes(fault, active?.nodes ?? []);
     switch (kind.frames?.(effect).on) {
       case undefined:

@@ -146,6 +146,9 @@ function checkCompanions(
   if (words.inWrite !== undefined && !isStop(name) && (name as string) !== 'inWrite') {
     context.report([...path, 'inWrite'], 'applies only to kill and powerOff');
   }
+  if (words.inWrite !== undefined && isStop(name) && words.for === undefined) {
+    context.report(path, 'inWrite needs "for", the longest wait for that point, such as for: 3s');
+  }
   if (words.for !== undefined && words.inWrite === undefined && (lasts === 'none' || lasts === 'restart')) {
     const instead = lasts === 'restart' ? '; "restart: 2s" says when the nodes come back' : '';
     context.report([...path, 'for'], `does not apply to ${name}${instead}`);

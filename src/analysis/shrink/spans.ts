@@ -15,7 +15,7 @@ export function startOf({ trigger, effect }: Fault): Micros | undefined {
 
 /** How long a fault lasts, or its nodes stay down; undefined if it states no duration. */
 export function lengthOf({ effect }: { readonly effect: BasicEffect }): Micros | undefined {
-  return effect.forUs ?? effect.restartAfterUs;
+  return 'inWrite' in effect ? effect.restartAfterUs : (effect.forUs ?? effect.restartAfterUs);
 }
 
 /** The kind of a fault, where all that take nodes down count as one. */
@@ -26,7 +26,7 @@ export const startingAt = (fault: Fault, atUs: Micros): Fault => ({ ...fault, tr
 /** The fault with another duration, if it states one. */
 export function lasting(fault: Fault, lengthUs: Micros): Fault {
   const { effect } = fault;
-  if ('forUs' in effect) return { ...fault, effect: { ...effect, forUs: lengthUs } };
+  if ('forUs' in effect && !('inWrite' in effect)) return { ...fault, effect: { ...effect, forUs: lengthUs } };
   return 'restartAfterUs' in effect ? { ...fault, effect: { ...effect, restartAfterUs: lengthUs } } : fault;
 }
 

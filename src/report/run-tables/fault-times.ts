@@ -9,6 +9,7 @@
 import type { SeenObservation } from '../../actors/system.ts';
 import { isOverAtOnce, selectionsOf, withSelections } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
+import { waitsForWrite } from '../../faults/kinds/kill.ts';
 import { faultWords } from '../../faults/naming.ts';
 import { faultKindNamed, faultKindOf } from '../../faults/registry.ts';
 import { isObserver } from '../../faults/selector-words.ts';

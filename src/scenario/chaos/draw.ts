@@ -9,6 +9,7 @@
 import type { ChaosField, StrikeDraws } from '../../faults/drawn-kind.ts';
 import { effectOf } from '../../faults/effects.ts';
 import type { Fault, FaultEffect, Selection, Trigger } from '../../faults/faults.ts';
+import { drawKillPoint } from '../../faults/kinds/kill.ts';
 import { assert } from '../../kernel/assert.ts';
 import { childKey, drawUniform, purposes, type DrawKey, type DrawsVersion } from '../../kernel/draws.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
@@ -43,6 +44,8 @@ const awaitingChance = { anybody: 0.25, 'the same': 0.5 } as const;
 const occurrenceBounds = { fromStart: [1, 4, 16, 64], fromDrawnTime: [1, 1, 4, 16] } as const;
 /** How often a crash that may be a death is one. */
 const deathChance = 0.15;
+/** From version 4 on: how often a timed crash of a program falls inside a file call. */
+const inWriteChance = 0.5;
 
 /** The faults of the seed whose key the context holds, in the order of their numbers. None is timed before `fromUs`. */
 export function drawChaos(
@@ -67,6 +70,14 @@ export function chaosFieldOf({ strength, roles, fate }: ChaosPlan, context: Reso
   };
 }
 
+/** The times of the timed faults that stop a node and restart it. */
+function stopTimesOf(node: NodeId, faults: readonly Fault[]): Micros[] {
+  return faults.flatMap(({ trigger, effect }) => {
+    const stopsNode = 'restartAfterUs' in effect && effect.who.kind === 'nodes' && effect.who.nodes.includes(node);
+    return stopsNode && trigger.kind === 'time' ? [trigger.atUs] : [];
+  });
+}
+
 class Drawing {
   readonly #plan: ChaosPlan;
   readonly #fromUs: Micros;
@@ -77,12 +88,14 @@ class Drawing {
   readonly #occupied: ReadonlyMap<string, Occupancy>;
   readonly #dead = new Map<string, number>();
   readonly #sameNodes = new Map<string, readonly NodeId[]>();
+  readonly #roles: ResolveContext['vocabulary']['roles'];
   readonly #awaited = new Set<string>();
 
   constructor(plan: ChaosPlan, context: ResolveContext, fromUs: Micros, version: DrawsVersion) {
     this.#version = version;
     this.#fromUs = fromUs;
     this.#plan = plan;
+    this.#roles = context.vocabulary.roles;
     this.#draws = new ChaosDraws(context.key, version);
     this.#kinds = this.#swarm();
     this.#field = { ...chaosFieldOf(plan, context), draws: this.#draws, version };
@@ -96,7 +109,36 @@ class Drawing {
       .filter(stands)
       .sort((a, b) => a.number - b.number)
       .map((kind) => this.#standing(kind));
-    return [...standing, ...numbers.flatMap((number) => this.#strike(number))];
+    const strikes = numbers.flatMap((number) => this.#strike(number));
+    return [...standing, ...(this.#version < 4 ? strikes : strikes.map((one) => this.#aimAtWrite(one, strikes)))];
+  }
+
+  /**
+   * Sometimes lets the crash of a program wait for a file call, from some time before it was due. The longest wait
+   * begins before the process starts, and so covers what it writes to set itself up or to recover.
+   */
+  #aimAtWrite(fault: Fault, strikes: readonly Fault[]): Fault {
+    const { id, trigger, effect } = fault;
+    if (trigger.kind !== 'time' || (effect.kind !== 'kill' && effect.kind !== 'powerOff')) return fault;
+    if (effect.who.kind !== 'nodes' || effect.restartAfterUs === undefined) return fault;
+    const { nodes } = effect.who;
+    const { role } = parseNodeId(nodes[0]!)!;
+    if (this.#roles.get(role)?.isProgram !== true || this.#isCoupled(role)) return fault;
+    if (!this.#draws.chance(`${id} in a write`, inWriteChance)) return fault;
+
+    const earlierStopsUs = stopTimesOf(nodes[0]!, strikes).filter((atUs) => atUs < trigger.atUs);
+    const longestUs = trigger.atUs - Math.max(this.#fromUs, ...earlierStopsUs.map((atUs) => atUs + 1));
+    const isLongest = this.#draws.chance(`${id} from the start`, 0.25);
+    const wantedUs = isLongest ? longestUs : this.#draws.between(`${id} wait`, 0, longestUs);
+
+    // The node counts as struck during all of the wait, which is halved until `atOnce` allows that.
+    for (let forUs = wantedUs; forUs > 0; forUs = Math.floor(forUs / 2)) {
+      const atUs = trigger.atUs - forUs;
+      if (!this.#occupied.get(role)!.take(nodes, id, { fromUs: atUs, toUs: trigger.atUs })) continue;
+      const inWrite = drawKillPoint(this.#draws, id);
+      return { ...fault, trigger: { kind: 'time', atUs }, effect: { ...effect, forUs, inWrite } };
+    }
+    return fault;
   }
 
   /** The kinds of this seed. One that strikes is always among them. */
