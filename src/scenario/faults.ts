@@ -11,7 +11,7 @@ import type { Fault, FaultEffect, Selection } from '../faults/faults.ts';
 import { isStop, waitsForWrite } from '../faults/kinds/kill.ts';
 import { lateNodes, mayBeAbsentAt } from '../faults/members.ts';
 import { faultKindOf, faultKinds, isMemberKind, type AnyFaultKind } from '../faults/registry.ts';
-import type { SelectorWords } from '../faults/selector-words.ts';
+import { isObserver, type SelectorWords } from '../faults/selector-words.ts';
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { ProtocolDefinition } from '../protocols/define.ts';
@@ -102,6 +102,7 @@ function resolveFault(
 
 /** Reports a node that is no program, and so makes no file calls. */
 function checkArePrograms(who: Selection, path: KeyPath, context: ResolveContext): void {
+  if (isObserver(who)) return; // It is known only in the run, where the fault misses a node that is no program.
   const roles = who.kind === 'nodes' ? who.nodes.map((node) => parseNodeId(node)!.role) : [who.role];
   const other = roles.find((role) => context.vocabulary.roles.get(role)?.isProgram !== true);
   if (other === undefined) return;

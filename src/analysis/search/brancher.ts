@@ -28,6 +28,7 @@ import { Stage, type SavedStage, type StageSupplies } from './stage.ts';
 import { Storm } from './storm.ts';
 import { strikingKinds } from './strikes.ts';
 import { settlingTuning, tuning } from './tuning.ts';
+import { endOfWriteCrashes } from './write-crashes.ts';
 
 export type Working<Result = void> = Generator<Promise<unknown> | undefined, Result, void>;
 
@@ -119,6 +120,8 @@ export class Brancher {
       this.#mover = style === 'ambush' ? new Ambush(parts) : new Storm(parts);
       yield* this.#advance(this.#mover.busyUntilUs, false);
       this.#mover = undefined;
+      const recoveredUs = endOfWriteCrashes(parts);
+      if (recoveredUs > schedule.soonUs) yield* this.#advance(recoveredUs, false);
       if (!this.#isExposing && !choices.chance(settlingTuning.chance)) return;
     }
     settle(parts, this.#situations.exposure?.keepers ?? []);

@@ -1,6 +1,7 @@
 /** The faults of the run under way. Every change goes to both its path and its world, and stays within the bounds. */
 import { withMates } from '../../faults/drawn-kind.ts';
 import type { FaultEffect } from '../../faults/faults.ts';
+import { waitsForWrite } from '../../faults/kinds/kill.ts';
 import type { LinkEffect } from '../../faults/kinds/link.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -103,7 +104,11 @@ export class Schedule {
       machine.includes(move.victim ?? '') &&
       (effect.kind === 'disk' ? healedAt(move) : overAt(move, this.#bounds)) >= atUs &&
       (isCrash(move) || move.fault.effect.kind === effect.kind);
-    if (!this.#stage.nodes.get(victim)!.up || this.path.moves.some(isAlike)) return false;
+    // A crash may wait for the writes of the recovery from an earlier one.
+    const precedesWait = (move: Move): boolean =>
+      waitsForWrite(effect) && !waitsForWrite(move.fault.effect) && beginOf(move) < atUs;
+    if (!this.#stage.nodes.get(victim)!.up) return false;
+    if (this.path.moves.some((move) => isAlike(move) && !precedesWait(move))) return false;
     if (strikesMax < Infinity && this.#strikes() >= strikesMax) return false;
     const struck = roles.filter(({ nodes }) => machine.some((node) => nodes.includes(node)));
     if (!struck.every((role) => this.#makeRoom(role, machine, atUs))) return false;
@@ -151,6 +156,7 @@ export class Schedule {
 
   #isInForce(move: Move): boolean {
     const { fault } = move;
+    if (waitsForWrite(fault.effect)) return false; // The time of its restart is not known.
     const lastUs = Math.max(endOf(fault), beginOf(move) + delayOf(fault));
     return beginOf(move) < this.soonUs - 1 && lastUs >= this.soonUs && movable.has(fault.effect.kind);
   }

@@ -12,6 +12,7 @@ import type { Bounds } from './bounds.ts';
 import { Choices } from './choices.ts';
 import { only, permits, type MoverParts } from './moves.ts';
 import type { Origin } from './paths.ts';
+import { strikeAimingAtWrites } from './write-crashes.ts';
 
 export interface Strike {
   readonly kind: ChaosKind;
@@ -42,17 +43,14 @@ const spanWithin = ({ strikeUsMin, lastingUs, untilUs }: Bounds, atUs: Micros, w
   Math.min(Math.max(wantedUs, strikeUsMin), lastingUs.max, untilUs - atUs);
 
 /** Returns whether the bounds had room for the strike. */
-export function strike(
-  { bounds, schedule }: MoverParts,
-  { kind, victim, atUs, forUs }: Strike,
-  origin: Origin,
-): boolean {
+export function strike(parts: MoverParts, { kind, victim, atUs, forUs }: Strike, origin: Origin): boolean {
+  const { bounds } = parts;
   const choices = new Choices(origin.salt, 2);
   const spanUs = spanWithin(bounds, atUs, forUs);
   if (spanUs < bounds.strikeUsMin || !bounds.field.struck.includes(victim)) return false;
   const fields = kind.name === 'partition' ? sides(bounds, victim, choices) : drawn(bounds, victim, kind, choices);
   const lasting = stopsNodes(kind) ? { restartAfterUs: spanUs } : { forUs: spanUs };
-  return fields !== undefined && schedule.strike(victim, atUs, effectOf(kind.of, fields, lasting), origin);
+  return fields !== undefined && strikeAimingAtWrites(parts, victim, atUs, effectOf(kind.of, fields, lasting), origin);
 }
 
 /** Cuts a node off from all others, from its peers but not its clients, or from a single node. */

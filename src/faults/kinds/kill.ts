@@ -20,7 +20,7 @@ export interface StopEffect {
 }
 
 const earlierPointsMax = 8;
-const killPointBounds = [4, 8, 8, 16, 64];
+const killPointBounds = [4, 4, 8, 8, 16, 64];
 
 export const kill = defineFault({
   name: 'kill',
