@@ -54,6 +54,7 @@ export class ProgramNode {
   #run(inputs: readonly MachineInput[]): readonly MachineCommand[] {
     const machine = this.#machine;
     if (machine.isInterrupted) return [];
+    machine.tcp.isCatchingUp = machine.isBlocked;
     for (const input of inputs) this.#take(input);
 
     try {

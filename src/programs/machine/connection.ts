@@ -27,6 +27,8 @@ export interface Route {
 /** What the machine's TCP does for a connection. */
 export interface Stack {
   readonly clock: Clock;
+  /** Whether segments have already waited for a blocked process, so that their reading is not delayed further. */
+  readonly isCatchingUp: boolean;
   send(to: NodeId, segment: Segment): void;
   /** Calls `flush` before the step ends. */
   flushLater(connection: Connection): void;
@@ -224,7 +226,8 @@ export class Connection implements Interrupted {
 
   #take(piece: Piece): void {
     if (!this.#in.take(piece)) return this.missedSegment();
-    const delayUs = this.#isReadDelayed || piece.isLast ? 0 : (this.#chance?.delayUs() ?? 0);
+    const delayUs =
+      this.#isReadDelayed || piece.isLast || this.#stack.isCatchingUp ? 0 : (this.#chance?.delayUs() ?? 0);
     if (delayUs === 0) return;
     this.#isReadDelayed = true;
     this.#stack.clock.after(delayUs, () => {

@@ -34,6 +34,7 @@ export class Tcp implements Stack {
   readonly paths = new Map<string, Listener>();
   /** Whether the machine has had power since its previous process ended. */
   isSameBoot = false;
+  isCatchingUp = false;
   readonly #machine: Machine;
   readonly #connections = new Map<string, Connection>();
   /** Connections that this process has had. The end of the previous one has not closed them. */

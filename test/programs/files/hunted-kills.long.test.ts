@@ -1,0 +1,76 @@
+/** Both hunts find bugs that need a kill inside a file call, with ordinary `chaos`, and pass their sound twins. */
+import { describe, expect, test } from 'vitest';
+import { runScenario, searchScenario } from '../../../src/testing/testing.ts';
+import { folderWith } from '../../support/programs.ts';
+import { imports } from './run.ts';
+
+const programOf = (recover: string, store: string): string => `${imports}
+  import assert from 'node:assert';
+  import { crc32 } from 'node:zlib';
+  const read = (name, first = '0') => (fs.existsSync(name) ? fs.readFileSync(name, 'utf8') : first);
+  const replace = (name, text) => { fs.writeFileSync('next', text, { flush: true }); fs.renameSync('next', name); };
+  ${recover};
+  console.log('up');
+  setInterval(() => { const text = String(Date.now()); ${store}; }, 700);`;
+
+const scenarioOf = (draws: number, kinds: string[]) => ({
+  name: 'store',
+  draws,
+  roles: { app: { program: './app.mjs' } },
+  nodes: { app: 1 },
+  chaos: { until: '4s', atOnce: { app: 1 }, strikes: '1..3', lasting: '100ms..200ms', kinds },
+  expect: [{ sometimes: 'program-log' }],
+  limits: { virtualTime: '5s' },
+});
+
+async function firstFailureOfSeeds(folder: string, kinds: string[], seeds: number): Promise<string | undefined> {
+  for (let seed = 1; seed <= seeds; seed += 1) {
+    const { verdict, findings } = await runScenario(scenarioOf(4, kinds), { folder, seed });
+    if (verdict !== 'pass') console.log('FIGURE seed', seed);
+    if (verdict !== 'pass') return findings[0]!.message;
+  }
+  return undefined;
+}
+
+const append = `const body = JSON.stringify(text.repeat(250)); fs.appendFileSync('log', '\\n' + crc32(body) + ' ' + body)`;
+const entries = `read('log', '').split('\\n').slice(1).map((line) => line.split(' '))`;
+
+describe.each([
+  {
+    bug: 'a write over the only copy',
+    planted: programOf(`JSON.parse(read('a'))`, `fs.writeFileSync('a', text)`),
+    twin: programOf(`JSON.parse(read('a'))`, `replace('a', text)`),
+  },
+  {
+    bug: 'two files that must agree',
+    planted: programOf(
+      `assert.equal(read('a'), read('b'))`,
+      `for (const name of 'ab') { fs.writeFileSync('next', text); fs.renameSync('next', name); }`,
+    ),
+    twin: programOf(`assert(read('a') >= read('b'))`, `replace('a', text); replace('b', text)`),
+  },
+  {
+    bug: 'a log whose checksums are not read',
+    planted: programOf(`for (const [, body] of ${entries}) JSON.parse(body)`, append),
+    twin: programOf(`for (const [sum, body] of ${entries}) if (body && crc32(body) == sum) JSON.parse(body)`, append),
+  },
+  {
+    bug: 'a recovery that writes in place',
+    planted: programOf(`if (JSON.parse(read('a')) > 0) fs.writeFileSync('a', read('a'))`, `replace('a', text)`),
+    twin: programOf(`if (JSON.parse(read('a')) > 0) replace('a', read('a'))`, `replace('a', text)`),
+  },
+])('$bug', ({ planted, twin }) => {
+  test('is found by seeds, and by a guided hunt under earlier draws too', async () => {
+    const folder = folderWith({ 'app.mjs': planted });
+    expect(await firstFailureOfSeeds(folder, ['kill'], 300)).toContain('app-00 was stopped');
+    const search = await searchScenario(scenarioOf(3, ['kill']), { folder, runs: 400, first: true });
+    console.log('FIGURE guided', search.runs);
+    expect(search.hunt).toBe('found');
+  });
+
+  test('is not reported in its sound twin', async () => {
+    const [folder, kinds] = [folderWith({ 'app.mjs': twin }), ['kill', 'powerOff']];
+    expect(await firstFailureOfSeeds(folder, kinds, 20)).toBeUndefined();
+    expect(await searchScenario(scenarioOf(4, kinds), { folder, runs: 30 })).toMatchObject({ hunt: 'clean' });
+  });
+});
