@@ -26,7 +26,6 @@ const scenarioOf = (draws: number, kinds: string[]) => ({
 async function firstFailureOfSeeds(folder: string, kinds: string[], seeds: number): Promise<string | undefined> {
   for (let seed = 1; seed <= seeds; seed += 1) {
     const { verdict, findings } = await runScenario(scenarioOf(4, kinds), { folder, seed });
-    if (verdict !== 'pass') console.log('FIGURE seed', seed);
     if (verdict !== 'pass') return findings[0]!.message;
   }
   return undefined;
@@ -63,8 +62,7 @@ describe.each([
   test('is found by seeds, and by a guided hunt under earlier draws too', async () => {
     const folder = folderWith({ 'app.mjs': planted });
     expect(await firstFailureOfSeeds(folder, ['kill'], 300)).toContain('app-00 was stopped');
-    const search = await searchScenario(scenarioOf(3, ['kill']), { folder, runs: 400, first: true });
-    console.log('FIGURE guided', search.runs);
+    const search = await searchScenario(scenarioOf(3, ['kill']), { folder, runs: 400 });
     expect(search.hunt).toBe('found');
   });
 

@@ -1,6 +1,7 @@
 /** Whatever a real SIGKILL leaves of a program's files, some simulated kill leaves too. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { watch } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
 import { skipWithout } from '../../support/platform.ts';
@@ -31,7 +32,7 @@ const programOf = (write: string, copy: string, pause: string): string => `
 
 const [killsCount, pointsCount] = [15, 19];
 
-/** Each process prints what the one before has left, and is killed at some time after its first round. */
+/** Each process prints what the one before has left, and is killed a few changes after its first round. */
 async function killForReal(program: string): Promise<string[]> {
   const cwd = folderWith({ 'app.mjs': imports + program });
   const states: string[] = [];
@@ -39,8 +40,13 @@ async function killForReal(program: string): Promise<string[]> {
     const child = spawn(process.execPath, ['app.mjs'], { cwd, stdio: ['ignore', 'pipe', 'inherit'] });
     const closed = once(child, 'close');
     const lines: string[] = [];
-    for await (const line of createInterface(child.stdout)) if (lines.push(line) === 2 + kill) child.kill('SIGKILL');
-    expect(await closed).toEqual([null, 'SIGKILL']);
+    createInterface(child.stdout).on('line', (line) => lines.push(line));
+    let changes = 0;
+    const watcher = watch(cwd, () => {
+      if (lines.length > 1 && (changes += 1) > kill) child.kill('SIGKILL');
+    });
+
+    expect(await closed.finally(() => watcher.close())).toEqual([null, 'SIGKILL']);
     states.push(lines[0]!);
   }
   return states.slice(1);
@@ -65,7 +71,6 @@ test.each([
     ...['empty', 'pages', 'new'].map((state) => `new ${state} missing old`),
     ...['empty', 'pages', 'new'].map((state) => `new new ${state} old`),
   ]);
-  const real = await killForReal(programOf(write, copy, 'console.log(round)'));
-  console.log('FIGURE', real);
+  const real = await killForReal(programOf(write, copy, "if (round === 0) console.log('ready')"));
   expect(real.filter((state) => !simulated.has(state))).toEqual([]);
 });
