@@ -57,8 +57,7 @@ export const tcpProtocol = defineProtocol({
   records: {
     [logKind]: 'A program has printed a line that is no observation.',
     [exitKind]: 'A program has ended with the exit code 0.',
-    [interruptedKind]:
-      'A kill or a loss of power falls inside a file call of a program: `where` names the point.',
+    [interruptedKind]: 'A kill or a loss of power falls inside a file call of a program: `where` names the point.',
   },
   invariants: [],
   phrases: [],

@@ -83,7 +83,8 @@ export class CallOutcomeCounter {
     this.#hitFaults.add(id);
 
     // A fault whose time is not known beforehand is taken to begin with its first hit.
-    const beginUs = trigger.kind === 'time' && this.#hasScenarioClock && !fromStart ? trigger.atUs : atUs;
+    const waits = fromStart || 'inWrite' in effect;
+    const beginUs = trigger.kind === 'time' && this.#hasScenarioClock && !waits ? trigger.atUs : atUs;
     const lengthUs = fromStart || isOverAtOnce(effect) ? 0 : forUs;
     this.#faultsBeginUs = Math.min(this.#faultsBeginUs, beginUs);
     this.#plannedEndUs = Math.max(this.#plannedEndUs, beginUs + lengthUs);

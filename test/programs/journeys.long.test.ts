@@ -23,7 +23,7 @@ test('the commands of the guide print what it says', async () => {
   const blocks = page.matchAll(/^```\w+\n(?:\/\/|#) (\S+)\n(.*?)^```/gmsu);
   const run = orreryIn(folderWith(Object.fromEntries(Array.from(blocks, ([, name, text]) => [name!, text!]))));
   const commands = [...page.matchAll(/^npx orrery (.+?) {2}# (.+)$/gmu)];
-  expect(commands).toHaveLength(3);
+  expect(commands).toHaveLength(4);
   for (const [, command, says] of commands) expect(await run(command!.split(' '))).toContain(says);
 });
 
