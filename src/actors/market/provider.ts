@@ -1,7 +1,3 @@
-/**
- * The role `provider`: a worker of the market. It joins with a ticket, and trains the leases whose offers it has
- * checked.
- */
 import { reputationKey, type ReputationEntry } from '../../protocols/chain/ledger/entries.ts';
 import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
 import {
@@ -21,6 +17,11 @@ import { dropItems, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { memberRole } from './party/leaving.ts';
 import { mayJoin, memberProved, takesPart, withdrawalOf } from './party/membership.ts';
 import { folderAt, playersOf } from './party/role.ts';
+/**
+ * The role `provider`: a worker of the market. It joins with a ticket, and trains the leases whose offers it has
+ * checked.
+ */
+import { noteAnswer } from './provider/absent-sponsors.ts';
 import { creditingOf, isWeak, joiningOf, returnOf, ticketEnded } from './provider/joining.ts';
 import { commitOf, openingOf, prepareLeases, revealFor } from './provider/leases.ts';
 import { answerOf, consentLabel } from './provider/offers.ts';
@@ -87,6 +88,7 @@ export const provider = memberRole<State>('Stakes, trains the leases that the ma
   },
   wishFor: (at, duty) => (duty === 'answer' ? answerOf(at) : duty === 'commit' ? commitOf(at) : revealFor(at)),
   overtakenAt: (state, call) => (call.type === 'join' && isWeak(state, call.ticket!) ? state.admissionAt : undefined),
+  heardFrom: noteAnswer,
   opener: openingOf,
   computed: ticketEnded,
 });

@@ -3,7 +3,7 @@ import { checkedAdd, checkedScale, fromBigInt, toBigInt, type Unsigned } from '.
 import { isLess, minus } from '../chain/ledger/amounts.ts';
 import { nextBaseFee } from './base-fee.ts';
 import { fineFor } from './fines.ts';
-import type { MarketParameters } from './parameters.ts';
+import { hasRules2, type MarketParameters } from './parameters.ts';
 import { auditPayFor, depositFor, escrowOf, payOf, stakeFor, stepsFor, unitsOf } from './prices.ts';
 
 export type JobPlan = {
@@ -91,7 +91,7 @@ export function estimateOf(plan: JobPlan, parameters: MarketParameters): Estimat
       stake,
       auditPay: auditPayFor(pay, parameters),
       deposit: depositFor(pay, parameters),
-      ...(parameters.rules === 2 && { fine }),
+      ...(hasRules2(parameters) && { fine }),
     },
     leases: Math.ceil(steps / leaseSteps),
     blocks: Math.ceil(gas / speed),

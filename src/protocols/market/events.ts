@@ -177,7 +177,7 @@ export type MarketEvents = {
 
 export const marketEventWords: Readonly<Record<keyof MarketEvents, string>> = {
   'market-opened': 'the first block of a chain with a market: its parameters',
-  'market-rules-chosen': 'the first block of a market with rules 2: the parameters that those add',
+  'market-rules-chosen': 'the first block of a market with rules 2 or later: the parameters that rules 2 add',
   'consent-registered': 'the owner of some data registered a consent for the jobs of one sponsor',
   'consent-cancelled': 'the owner of some data revoked a consent, so no further lease begins under it',
   'member-joined': 'an account joined the market as a worker or an auditor',

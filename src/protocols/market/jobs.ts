@@ -1,4 +1,3 @@
-/** A job's beginning and end: its draft, its escrow, the base fee, and the refund. */
 import { checkedScale, fromBigInt, toBigInt } from '../../kernel/integers.ts';
 import { isLess, plus } from '../chain/ledger/amounts.ts';
 import { nextBaseFee } from './base-fee.ts';
@@ -6,7 +5,9 @@ import { Books, type Handler } from './books.ts';
 import { consentRefusal } from './consents.ts';
 import { jobIdOf, pricesKey, queueKey, sponsorKey, sweepKey, type EndStatus, type MarketJob } from './entries.ts';
 import { keepOutcome } from './outcomes.ts';
-import { escrowOf, priceOf, unitsOf } from './prices.ts';
+import { escrowOf, unitsOf } from './prices.ts';
+/** A job's beginning and end: its draft, its escrow, the base fee, and the refund. */
+import { findDisplaced, placeInQueue } from './queue.ts';
 import { withOldestMarks } from './unaudited.ts';
 
 /** Jobs that hold an escrow at one time. Lists of them fit one entry. */
@@ -79,17 +80,12 @@ export const draftJob: Handler<'draft'> = (books, from, call) => {
 };
 
 /** So jobs that no honest worker takes at their price cannot keep a full market closed. */
-function displaceCheapest(books: Books, job: MarketJob): boolean {
-  const isCheaper = (a: MarketJob, b: MarketJob): boolean =>
-    isLess(priceOf(a, books.parameters), priceOf(b, books.parameters));
-  const cheapest = books
-    .list(queueKey)
-    .map((id) => books.job(id)!)
-    .reduce((least, one) => (isCheaper(one, least) ? one : least), job);
-  if (cheapest !== job) {
-    closeJob(new Books(books.draft, books.parameters, books.rules, null), cheapest, 'expired', 'crowdedOut');
-  }
-  return cheapest !== job;
+function makeRoomFor(books: Books, job: MarketJob): boolean {
+  const displaced = findDisplaced(books, job);
+  if (displaced === undefined) return false;
+
+  closeJob(new Books(books.draft, books.parameters, books.rules, null), displaced, 'expired', 'crowdedOut');
+  return true;
 }
 
 export const fund: Handler<'fund'> = (books, from, { job: id, baseFeeMax }) => {
@@ -101,7 +97,7 @@ export const fund: Handler<'fund'> = (books, from, { job: id, baseFeeMax }) => {
   const [escrow, fee] = [escrowOf(job.reward, parameters), checkedScale(baseFee, units)];
   if (escrow === undefined || fee === undefined) return 'overflow';
   if (isLess(baseFeeMax, baseFee)) return 'baseFeeTooHigh';
-  if (draft.need(pricesKey).funded >= fundedMax && !displaceCheapest(books, job)) return 'marketFull';
+  if (draft.need(pricesKey).funded >= fundedMax && !makeRoomFor(books, job)) return 'marketFull';
   const refusal = consentRefusal(books, job) ?? draft.debit(from, escrow) ?? draft.debit(from, fee);
   if (refusal !== undefined) return refusal;
   if (used + units > 2 * parameters.unitsTarget) return 'blockFull';
@@ -121,12 +117,11 @@ export const cancel: Handler<'cancel'> = (books, from, { job: id }) => {
   return undefined;
 };
 
-/** Lets a job without an offer or a lease wait for a worker. One that has had its turn goes first. */
-export function enqueue(books: Books, job: MarketJob): void {
+/** Lets a job without an offer or a lease wait for a worker. */
+export function enqueue(books: Books, job: MarketJob, { wasDeclined = false } = {}): void {
   if (books.height >= job.expiresAt) return closeJob(books, job, 'expired', 'noWorker');
   books.moveJob(job, 'funded', job.expiresAt);
-  const queue = books.list(queueKey);
-  books.draft.set(queueKey, job.offers > 0 ? [job.id, ...queue] : [...queue, job.id]);
+  books.draft.set(queueKey, books.list(queueKey).toSpliced(placeInQueue(books, job, wasDeclined), 0, job.id));
 }
 
 export const passedOver = (job: MarketJob, worker: string): MarketJob => ({

@@ -25,6 +25,10 @@ export const declaration = {
   }),
   frozenActionSchema: Schema.Struct({ type: Schema.Literal('market'), call: FirstCallSchema }),
   keyKind: 'market',
+  governed: {
+    // Parties read rules 1 or 2 from the genesis, and rules 3 ask nothing new of them. Rules 1 lack the field.
+    marketRules: { key: 'market', field: 'rules', min: 3, max: 3, about: "The version of the market's rules." },
+  },
   eventFields: { ...marketEventFields, ...dataEventFields },
   eventWords: { ...marketEventWords, ...dataEventWords },
 } satisfies ModuleDeclaration<Types>;

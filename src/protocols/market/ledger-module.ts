@@ -1,4 +1,3 @@
-/** The market as a module of the ledger. It does nothing on a chain without `ledger.market`. */
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
@@ -12,6 +11,8 @@ import { callDataLeases, endDataLeasesBlock } from './data-leases/rules.ts';
 import type { MarketJob, Member } from './entries.ts';
 import { declaration, type Types } from './ledger-declaration.ts';
 import { checkMarket, marketParametersOf, marketRoles, MarketSchema, standInValidators } from './options.ts';
+/** The market as a module of the ledger. It does nothing on a chain without `ledger.market`. */
+import { hasRules2 } from './parameters.ts';
 import { callMarket, endMarketBlock, marketGenesis } from './rules.ts';
 
 type Counts = PrepareInput['counts'];
@@ -72,7 +73,7 @@ export const ledgerModule: LedgerModule<Types> = {
   ...declaration,
   title: 'the market',
   options,
-  fundedRoles: ({ market }) => (market === undefined ? [] : [...marketRoles, ...(market.rules === 2 ? ['owner'] : [])]),
+  fundedRoles: ({ market }) => (market === undefined ? [] : [...marketRoles, ...(hasRules2(market) ? ['owner'] : [])]),
   openRoles: ({ market }) => (market === undefined ? [] : ['requester', 'provider', 'auditor', 'owner']),
   genesis: ({ market }, origin) => (market === undefined ? [] : marketGenesis(market, origin)),
   call: (draft, { from }, { call }) =>

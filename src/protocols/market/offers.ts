@@ -1,4 +1,3 @@
-/** Matches jobs with workers. A worker risks nothing until it accepts, so it fetches the job's data first. */
 import { toBigInt, type Unsigned } from '../../kernel/integers.ts';
 import { isLess, minus } from '../chain/ledger/amounts.ts';
 import { digestOf } from '../chain/ledger/blocks.ts';
@@ -12,6 +11,8 @@ import { drawWeighted } from './draws.ts';
 import { beaconKey, pricesKey, queueKey, rosterKey, type MarketJob, type Offer } from './entries.ts';
 import { closeJob, enqueue, fundedMax, passedOver } from './jobs.ts';
 import { payOf, priceOf, stakeFor, stepsFor } from './prices.ts';
+/** Matches jobs with workers. A worker risks nothing until it accepts, so it fetches the job's data first. */
+import { queueAfterOffer } from './queue.ts';
 import { affords } from './redo.ts';
 
 /**
@@ -84,16 +85,18 @@ export function makeOffers(books: Books): void {
     return;
   }
   let suppliers = books.list(rosterKey('worker')).flatMap((account) => supplierOf(books, account));
-  const offered = new Set<string>();
-  for (const id of queue) {
-    if (suppliers.length === 0) break;
+  const offered: MarketJob[] = [];
+  let unvisited = [...queue];
+  while (unvisited.length > 0 && suppliers.length > 0) {
+    const id = unvisited.shift()!;
     const job = books.job(id)!;
     const refusal = affords(books, job, 1) ? consentRefusal(books, job) : 'escrowSpent';
     if (refusal !== undefined) closeJob(books, job, 'failed', refusal);
     const offer = refusal === undefined && height < job.expiresAt ? findOffer(books, job, suppliers) : undefined;
     if (offer === undefined) continue;
     const { worker, steps, stake } = offer;
-    offered.add(id);
+    unvisited = queueAfterOffer(books, unvisited, job);
+    offered.push(job);
     books.engage(worker, id, stake);
     books.moveJob(
       { ...job, offer, offers: job.offers + 1 },
@@ -103,12 +106,7 @@ export function makeOffers(books: Books): void {
     draft.emit('lease-offered', { job: id, offer: job.offers + 1, worker, steps, speed: books.member(worker).speed });
     suppliers = suppliers.flatMap((one) => (one.account === worker ? supplierOf(books, worker) : [one]));
   }
-  if (offered.size > 0) {
-    draft.setList(
-      queueKey,
-      books.list(queueKey).filter((id) => !offered.has(id)),
-    );
-  }
+  for (const job of offered) draft.setList(queueKey, queueAfterOffer(books, books.list(queueKey), job));
   if (draft.need(pricesKey).funded >= fundedMax) expireUnservable(books);
 }
 
@@ -163,7 +161,7 @@ export const accept: Handler<'accept'> = (books, from, call) => {
 export function takeOfferBack(books: Books, job: MarketJob): void {
   const { worker, stake } = job.offer!;
   books.release(worker, job.id, stake);
-  enqueue(books, passedOver({ ...job, offer: null }, worker));
+  enqueue(books, passedOver({ ...job, offer: null }, worker), { wasDeclined: true });
 }
 
 export const decline: Handler<'decline'> = (books, from, call) => {

@@ -23,12 +23,12 @@ export const marketRoles = ['requester', 'provider', 'auditor'] as const;
 const laterDefaults: Readonly<Record<string, number>> = rules2Defaults;
 
 const withLaterDefault = (name: string, about: string): string =>
-  name in laterDefaults ? `${about} Under rules 2 its default is ${laterDefaults[name]}.` : about;
+  name in laterDefaults ? `${about} From rules 2 on its default is ${laterDefaults[name]}.` : about;
 
 const FilledSchema = Schema.Struct({
   rules: described(
-    Schema.optionalKey(Schema.Literals([1, 2])),
-    'The version of the rules; 1 if absent. Write 2 for a new chain: it adds planted errors and sealed findings.',
+    Schema.optionalKey(Schema.Literals([1, 2, 3])),
+    'The version of the rules; 1 if absent. Write 3 for a new chain. 2 adds planted errors and sealed findings, and 3 a fair queue.',
   ),
   ...Object.fromEntries(
     Object.entries(marketParameterRules).map(([name, { usual, min, max, about }]) => [
@@ -52,7 +52,7 @@ type Written = typeof FilledSchema.Encoded;
 
 /** Rules 1 are never named in a decoded section, so that writing them changes no genesis. */
 function withDefaultsOfRules({ rules, ...written }: Written): Written {
-  return rules === 2 ? { rules, ...rules2Defaults, ...written } : written;
+  return rules === undefined || rules === 1 ? written : { rules, ...rules2Defaults, ...written };
 }
 
 export const MarketSchema = Schema.toEncoded(FilledSchema).pipe(
@@ -65,18 +65,18 @@ export const MarketSchema = Schema.toEncoded(FilledSchema).pipe(
 export function marketParametersOf(options: MarketOptions): MarketParameters {
   const common = Object.fromEntries(marketParameterNames.map((name) => [name, options[name]])) as MarketParameters;
   if (!hasRules2(options)) return common;
-  return { ...common, rules: 2, plantRateBps: options.plantRateBps, fineBps: options.fineBps };
+  return { ...common, rules: options.rules, plantRateBps: options.plantRateBps, fineBps: options.fineBps };
 }
 
 function checkRules(options: MarketOptions): void {
   const { rules, samples, segments } = options;
   const idle = Object.keys(checkingParameterRules).find((name) => name in options);
-  if (rules !== 2 && idle !== undefined) {
-    throw new SectionRefused('belongs to rules 2: write `rules: 2` beside it, or remove it', ['market', idle]);
+  if (rules === undefined && idle !== undefined) {
+    throw new SectionRefused('belongs to rules 2 and 3: write `rules: 3` beside it, or remove it', ['market', idle]);
   }
-  if (rules === 2 && samples < segments) {
+  if (rules !== undefined && samples < segments) {
     const remedy = `set both to ${Math.min(segments, samplesMax)}`;
-    const message = `is ${segments}, and samples is ${samples}, but under rules 2 an audit checks every segment: ${remedy}`;
+    const message = `is ${segments}, and samples is ${samples}, but under rules ${rules} an audit checks every segment: ${remedy}`;
     throw new SectionRefused(message, ['market', 'segments']);
   }
 }

@@ -117,14 +117,14 @@ export const marketParameterRules = {
 
 export type MarketParameterName = keyof typeof marketParameterRules;
 
-/** The parameters that only rules 2 have. */
+/** The parameters that rules 2 add. */
 export const checkingParameterRules = {
-  plantRateBps: share(wholeBps, 'With rules 2: the share of audits in which the worker must plant an error'),
+  plantRateBps: share(wholeBps, 'From rules 2 on: the share of audits in which the worker must plant an error'),
   fineBps: count(
     4 * wholeBps,
     0,
     100 * wholeBps,
-    "With rules 2: what an auditor loses for a wrong finding, in basis points of the lease's pay.",
+    "From rules 2 on: what an auditor loses for a wrong finding, in basis points of the lease's pay.",
   ),
 } as const;
 
@@ -136,12 +136,16 @@ export const rules2Defaults = {
   fineBps: checkingParameterRules.fineBps.usual,
 } as const;
 
-export type CheckingParameters = { readonly rules: 2; readonly plantRateBps: number; readonly fineBps: number };
+export type CheckingParameters = { readonly rules: 2 | 3; readonly plantRateBps: number; readonly fineBps: number };
 
 /** A market of rules 1 has none of the checking parameters, so stored chains keep their state roots. */
 export type MarketParameters = { readonly [Name in MarketParameterName]: number } & Partial<CheckingParameters>;
 
+/** Whether a market has all that rules 2 add. Rules 3 include them. */
 export const hasRules2 = (parameters: MarketParameters): parameters is MarketParameters & CheckingParameters =>
-  parameters.rules === 2;
+  parameters.rules !== undefined;
+
+/** Whether sponsors take turns. Governance can switch that on, so only the ledger's own parameters tell. */
+export const hasRules3 = (parameters: MarketParameters): boolean => parameters.rules === 3;
 
 export const marketParameterNames = Object.keys(marketParameterRules) as readonly MarketParameterName[];

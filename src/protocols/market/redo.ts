@@ -1,3 +1,8 @@
+import { checkedAdd } from '../../kernel/integers.ts';
+import { isLess, least, minus, plus } from '../chain/ledger/amounts.ts';
+import { Books } from './books.ts';
+import { queueKey, type Lease, type MarketJob } from './entries.ts';
+import { enqueue } from './jobs.ts';
 /**
  * Under rules 2 a conviction sends every open job back to the model before the convict's first unaudited lease.
  *
@@ -5,11 +10,7 @@
  * refills the escrow from the stake that it has left. Its forfeit is not used for that, or it could win the forfeit
  * back through a job of its own.
  */
-import { checkedAdd } from '../../kernel/integers.ts';
-import { isLess, least, minus, plus } from '../chain/ledger/amounts.ts';
-import { Books } from './books.ts';
-import { queueKey, type Lease, type MarketJob } from './entries.ts';
-import { enqueue } from './jobs.ts';
+import { hasRules2 } from './parameters.ts';
 import { escrowOf, payOf } from './prices.ts';
 import { isAudited, lacksRoomFor, markedKey, marksOf, withOldestMarks, type Mark } from './unaudited.ts';
 
@@ -20,7 +21,7 @@ const withMarkChanged = (job: MarketJob, worker: string, changes: Partial<Mark>)
 
 /** Notes a lease that is about to be paid, unless it was audited. */
 export function withLeaseNoted(books: Books, job: MarketJob, lease: Lease): MarketJob {
-  if (books.parameters.rules !== 2) return job;
+  if (!hasRules2(books.parameters)) return job;
   const { worker, number, stake, isConvicted = false } = lease;
   if (isAudited(lease) || lacksRoomFor(job, worker)) return job;
   const known = marksOf(job).find((mark) => mark.worker === worker);
@@ -72,7 +73,7 @@ function rewindWaiting({ draft, parameters, rules }: Books, job: MarketJob): voi
 
 /** Applies a conviction to all other jobs. It returns `ended`, whose lease has just ended, for the caller to rewind. */
 export function convict(books: Books, ended: MarketJob, worker: string): MarketJob {
-  if (books.parameters.rules !== 2) return ended;
+  if (!hasRules2(books.parameters)) return ended;
   const { jobs } = books.member(worker);
   for (const id of jobs.filter((other) => other !== ended.id)) {
     const job = books.job(id)!;

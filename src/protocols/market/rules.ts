@@ -87,7 +87,8 @@ function booksOf(draft: Draft, caller: string | null): Books | undefined {
   if (draft.height === 1 && !draft.events.some(({ kind }) => kind === 'market-opened')) {
     const { rules, plantRateBps = 0, fineBps = 0, ...common } = parameters;
     draft.emit('market-opened', common);
-    if (rules !== undefined) draft.emit('market-rules-chosen', { rules, plantRateBps, fineBps });
+    // The event's frozen schema names the version that added its parameters.
+    if (rules !== undefined) draft.emit('market-rules-chosen', { rules: 2, plantRateBps, fineBps });
   }
   return new Books(draft, parameters, draft.marketRules ?? soundRules, caller);
 }

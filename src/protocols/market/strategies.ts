@@ -174,7 +174,7 @@ export function sponsorResponseOf(
   rechecks: boolean,
   { rules }: Pick<MarketParameters, 'rules'>,
 ): Response {
-  if (rules !== 2) return reviewResponseOf(player, rechecks);
+  if (rules === undefined) return reviewResponseOf(player, rechecks);
   const repeats = rechecks || seats.some(({ dissents }) => dissents === true);
   return repeats && player.strategy === 'silent' ? 'check' : reviewResponseOf(player, repeats);
 }

@@ -147,7 +147,7 @@ const WorkloadSchema = Schema.Struct({
 
 const shareIn = (heads: Heads): number => (typeof heads === 'number' ? 0 : (readPercentage(heads) ?? Infinity));
 
-const isOfRules2 = (sections: ValueMap): boolean => valueAt(sections, 'ledger.market.rules') === 2;
+const isOfRules2 = (sections: ValueMap): boolean => Number(valueAt(sections, 'ledger.market.rules')) >= 2;
 
 function withDefaults(section: ValueMap, { isWritten, beside }: DefaultsInput): ValueMap {
   return isOfRules2(beside) && !isWritten(['market', 'recheck']) ? { ...section, recheck: recheckOfRules2 } : section;
@@ -168,7 +168,7 @@ function prepare(section: ValueMap, { counts, beside }: PrepareInput): ValueMap 
   for (const [side, heads] of Object.entries(strategies)) {
     const later = strategiesOfRules2.find((strategy) => (heads[strategy] ?? 0) !== 0);
     if (later !== undefined && beside !== undefined && !isOfRules2(beside)) {
-      const message = 'needs planted errors and sealed findings: set ledger.market.rules to 2';
+      const message = 'needs planted errors and sealed findings: set ledger.market.rules to 2 or 3';
       throw new SectionRefused(message, ['strategies', side, later]);
     }
     if (Object.values(heads).reduce((sum: number, one) => sum + shareIn(one), 0) <= 1 + 1e-9) continue;

@@ -1,4 +1,3 @@
-/** A market on a chain without consensus, and the honest moves of its participants. */
 import assert from 'node:assert/strict';
 import { ticketChallenge, ticketTarget } from '../../../src/protocols/market/admission.ts';
 import { commitmentTo } from '../../../src/protocols/market/beacon.ts';
@@ -23,6 +22,8 @@ import {
   type MarketJob,
   type Member,
 } from '../../../src/protocols/market/entries.ts';
+/** A market on a chain without consensus, and the honest moves of its participants. */
+import { hasRules2 } from '../../../src/protocols/market/parameters.ts';
 import { marketProtocol } from '../../../src/protocols/market/protocol.ts';
 import { hiddenRoot, plantOf, sealOf } from '../../../src/protocols/market/seals.ts';
 import { rootOfCheckpoints } from '../../../src/protocols/market/work-proof/commitments.ts';
@@ -268,13 +269,13 @@ export class TestMarket extends TestChain {
 
   commitOf(job: string, history = truth): CallOf<'commit'> {
     const plain = this.rootOf(job, history);
-    const root = this.entry(marketKey).rules === 2 ? hiddenRoot(plain, leaseSecret) : plain;
+    const root = hasRules2(this.entry(marketKey)) ? hiddenRoot(plain, leaseSecret) : plain;
     return { type: 'commit', job, lease: this.job(job).leases, root };
   }
 
   revealOf(job: string, history = truth): CallOf<'reveal'> {
     const parts = [job, this.job(job).lease!, this.digestsOf(job, history)] as const;
-    return this.entry(marketKey).rules === 2 ? hiddenRevealOf(...parts, leaseSecret) : revealOf(...parts);
+    return hasRules2(this.entry(marketKey)) ? hiddenRevealOf(...parts, leaseSecret) : revealOf(...parts);
   }
 
   plantIn(job: string): number | null {

@@ -1,10 +1,11 @@
-/** An auditor's finding: by the worker's openings, or by repeating the lease where it gets none that it can read. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { repetitionBlocks } from '../../../protocols/market/duties.ts';
 import type { Lease } from '../../../protocols/market/entries.ts';
 import { drawCheckSeed } from '../../../protocols/market/exchange/acts.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
 import { checkFitTask, checkTask, type Checked } from '../../../protocols/market/exchange/tasks.ts';
+/** An auditor's finding: by the worker's openings, or by repeating the lease where it gets none that it can read. */
+import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import {
   auditResponseOf,
   exposureOf,
@@ -90,8 +91,9 @@ function judged(at: At): Verdict | undefined {
   if (terms.batches > bundleBatchesMax) return 'unavailable';
   const [bundle, left, { reviewBlocks }] = [bundleOf(at), deadline - step.height, parameters];
   // Rules 2 have no openings.
-  const findings =
-    parameters.rules === 2 ? ['unreadable'] : lease!.ends.map((_, place) => checked(at, bundle, place)?.finding);
+  const findings = hasRules2(parameters)
+    ? ['unreadable']
+    : lease!.ends.map((_, place) => checked(at, bundle, place)?.finding);
   const told = (by: string, verdict: Verdict | undefined): Verdict | undefined => {
     if (verdict !== undefined) {
       step.observe('lease-checked', { job: id, lease: lease!.number, by, isSound: verdict === 'sound' });
@@ -102,7 +104,7 @@ function judged(at: At): Verdict | undefined {
   if (findings.every((finding) => finding === 'sound')) return told('openings', 'sound');
   const spare = left - repetitionBlocks(lease!, terms.stepGas, parameters);
   const isMissing = (): boolean => lease!.ends.some((_, place) => !fetchedOpening(at, place));
-  const isLate = parameters.rules !== 2 && 3 * spare <= 2 * reviewBlocks && isMissing();
+  const isLate = !hasRules2(parameters) && 3 * spare <= 2 * reviewBlocks && isMissing();
   const verdict = isLate || findings.includes('unreadable') ? told('repetition', byRepetition(at, bundle)) : undefined;
   const lacks = bundle === undefined || stateOf(at, lease!.artifact) === undefined;
   return verdict ?? (lacks && 3 * left <= reviewBlocks && hasAskedInVain(at) ? 'unavailable' : undefined);

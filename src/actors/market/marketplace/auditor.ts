@@ -1,4 +1,3 @@
-/** The turn of an auditor: its membership, its secrets for the beacon, and its audits. */
 import { fromHex } from '../../../kernel/bytes.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
@@ -16,6 +15,8 @@ import {
   type Beacon,
   type Member,
 } from '../../../protocols/market/entries.ts';
+/** The turn of an auditor: its membership, its secrets for the beacon, and its audits. */
+import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';
 import { callMarket, endMarketBlock } from '../../../protocols/market/rules.ts';
 import { auditResponseOf, withholdsSecret, type Response } from '../../../protocols/market/strategies.ts';
@@ -93,7 +94,7 @@ function check(floor: Floor, me: Participant, job: Leased): number | undefined {
   }));
   const doneAt = floor.once(job, `${me.account} checks`, () => {
     // Without the worker's openings, it has to train the whole lease.
-    const isAlone = parameters.rules === 2 || floor.ownerOf(lease.worker).downUntil !== null;
+    const isAlone = hasRules2(parameters) || floor.ownerOf(lease.worker).downUntil !== null;
     const steps = isAlone
       ? lease.steps
       : workload.checkCost * sampled.reduce((sum, { segment }) => sum + segment.steps, 0);

@@ -1,7 +1,8 @@
-/** The moves of workers and auditors in the trials of rules 2. */
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { hiddenRevealOf } from '../../../protocols/market/duties.ts';
+/** The moves of workers and auditors in the trials of rules 2. */
+import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { hiddenRoot, plantOf, sealOf, withPlantedError } from '../../../protocols/market/seals.ts';
 import {
   auditResponseOf,
@@ -21,7 +22,7 @@ const secretOf = (floor: Floor, { id, lease }: Leased, account: string): Digest 
 /** What the worker commits to, under either rules. */
 export function commitmentOf(floor: Floor, job: Leased): Digest {
   const root = rootOfCheckpoints(floor.deskOf(job).report!.digests);
-  return floor.setting.parameters.rules === 2 ? hiddenRoot(root, secretOf(floor, job, job.lease.worker)) : root;
+  return hasRules2(floor.setting.parameters) ? hiddenRoot(root, secretOf(floor, job, job.lease.worker)) : root;
 }
 
 export function showOrReveal(floor: Floor, me: Participant, job: Leased): void {

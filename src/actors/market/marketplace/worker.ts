@@ -1,9 +1,10 @@
-/** The turn of a worker: its identities and their tickets, and its leases. */
 import { parametersKey, reputationKey } from '../../../protocols/chain/ledger/entries.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import { ticketChallenge, ticketTarget } from '../../../protocols/market/admission.ts';
 import { dutyOf, revealOf } from '../../../protocols/market/duties.ts';
 import { admissionKey, memberKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';
+/** The turn of a worker: its identities and their tickets, and its leases. */
+import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';
 import {
   acceptsOffer,
@@ -88,7 +89,7 @@ export function exposureAt(floor: Floor, job: Leased): Exposure {
 function reveal(floor: Floor, me: Participant, job: Leased): void {
   const [{ lease }, { trained, digests }, { work, parameters }] = [job, floor.deskOf(job).report!, floor.setting];
   if (!reveals(me, exposureAt(floor, job))) return;
-  if (parameters.rules === 2) return showOrReveal(floor, me, job);
+  if (hasRules2(parameters)) return showOrReveal(floor, me, job);
   floor.once(job, 'opening', () => {
     const opened = lease.challenge!.segments.map((index) => segmentOf(lease, parameters.segments, index));
     const steps = opened.reduce(

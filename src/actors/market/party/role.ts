@@ -65,6 +65,8 @@ export interface Conduct<State extends Party> {
   readonly wishFor: (at: CaseOf<State>, duty: Duty) => Wish | undefined;
   /** The height of a proof, other than its job's, which shows that the call has become pointless. */
   readonly overtakenAt: (state: State, call: Call) => number | undefined;
+  /** A node has given a blob, whether or not the party still wants it. */
+  readonly heardFrom?: (own: Own<State>, from: NodeId) => void;
   readonly opener?: Opener;
   /** Further parts that sign for its account. Their orders come before its wishes. */
   readonly beside?: Pick<ClientParts, 'parts' | 'protocols' | 'tasks'>;
@@ -234,8 +236,10 @@ function ended(step: Step, own: Own<Party>, reason: string | null): void {
 function partOf<State extends Party>(conduct: Conduct<State>): Part {
   const wanted = (step: Step, own: Own<State>, from: NodeId, message: Wanted): void =>
     takeWanted(step, own, from, message);
-  const given = (step: Step, own: Own<State>, from: NodeId, message: Given): void =>
+  const given = (step: Step, own: Own<State>, from: NodeId, message: Given): void => {
+    conduct.heardFrom?.(own, from);
     takeGiven(step, own, from, message);
+  };
   return definePart<State>({
     name: 'party',
     acts: [signCommitting, signPart, drawCheckSeed, ...trialActs],

@@ -1,9 +1,10 @@
-/** A provider's lease: it trains, commits, reveals, and opens the sampled segments. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { revealOf } from '../../../protocols/market/duties.ts';
 import { openTask, trainTask, type Trained } from '../../../protocols/market/exchange/tasks.ts';
+/** A provider's lease: it trains, commits, reveals, and opens the sampled segments. */
+import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { dropsLease, exposureOf, reveals, trainedSteps } from '../../../protocols/market/strategies.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { segmentOf } from '../../../protocols/market/work-proof/terms.ts';
@@ -77,7 +78,7 @@ export function commitOf(at: CaseOf<State>): Wish | undefined {
     if (trained.falseSegment !== null) step.observe('work-falsified', { account, job, lease: lease!.number });
     return rootOfCheckpoints(digestsOf(trained));
   });
-  if (at.own.state.parameters.rules === 2) return hiddenCommitOf(at, root);
+  if (hasRules2(at.own.state.parameters)) return hiddenCommitOf(at, root);
   return wishIn(at, 'commit', signing({ type: 'commit', job, lease: lease!.number, root }));
 }
 
@@ -93,7 +94,7 @@ export function revealFor(at: CaseOf<State>): Wish | undefined {
   if (trained === undefined) return undefined;
   const exposure = exposureOf(challenge, trained.falseSegment, (auditor) => friendKeys.includes(auditor), parameters);
   if (!reveals(player, exposure)) return undefined;
-  if (parameters.rules === 2) return showOrReveal(at, trained);
+  if (hasRules2(parameters)) return showOrReveal(at, trained);
   for (const place of challenge.segments.keys()) openingOf(at, place);
   return wishIn(at, 'reveal', (ordered) => signing(revealOf(id, lease!, digestsOf(trained)))(ordered));
 }
@@ -113,7 +114,7 @@ export function openingOf(at: Case, place: number): BlobRef | undefined {
     },
   } = at;
   const [trained, bundle] = [itemOf<Trained>(at, trainedLabel), itemOf<BlobRef>(at, bundleLabel)];
-  if (trained === undefined || bundle === undefined || parameters.rules === 2) return undefined;
+  if (trained === undefined || bundle === undefined || hasRules2(parameters)) return undefined;
   const index = lease!.challenge!.segments[place]!;
   const { first, steps } = segmentOf(lease!, parameters.segments, index);
   const span = { first, steps: index >= (trained.falseSegment ?? Infinity) ? 0 : steps };

@@ -1,7 +1,3 @@
-/**
- * A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk
- * by then.
- */
 import { timeOfUse } from '../../../protocols/market/consent-times.ts';
 import { consentKey, type ConsentEntry, type MarketJob } from '../../../protocols/market/entries.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
@@ -15,6 +11,11 @@ import { bundleLabel, fetchedBundle, fetchedState } from '../party/exchange.ts';
 import { decided, itemOf, keeps, made, stateLabel } from '../party/folders.ts';
 import type { CaseOf } from '../party/role.ts';
 import { wishOf, type Wish } from '../party/state.ts';
+/**
+ * A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk
+ * by then.
+ */
+import { isSponsorAbsent, noteMissedOffer } from './absent-sponsors.ts';
 import type { State } from './state.ts';
 
 /** The item is false if the ledger has no such consent. Each offer reads it again. */
@@ -73,8 +74,12 @@ export function answerOf(at: CaseOf<State>): Wish | undefined {
   const label = `declined ${offer}`;
   const objection = itemOf<string>(at, label) ?? objectionTo(at);
   if (objection === null) return wishOf(at, { type: 'accept', job, offer });
-  if (objection === undefined && 3 * (deadline - step.height) > own.state.parameters.offerBlocks) return undefined;
+
+  const isLate = 3 * (deadline - step.height) <= own.state.parameters.offerBlocks;
+  if (objection === undefined && !isLate && !isSponsorAbsent(at)) return undefined;
+
   decided(at, label, () => {
+    if (objection === undefined && isLate) noteMissedOffer(at);
     const reason = objection ?? 'unavailable';
     step.observe('offer-declined', { job, offer, reason });
     return reason;

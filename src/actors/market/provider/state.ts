@@ -15,9 +15,12 @@ export type Search = {
   readonly found: Solved | null;
 };
 
+/** The offers in a row for which a sponsor's `node` gave no data, and the height at which the last ran out. */
+export type Absence = { readonly node: NodeId; readonly misses: number; readonly height: number };
+
 export type State = Membership & {
   readonly owner: NodeId;
-  /** Of the genesis. Only a hoarder needs them, for the decay of its reputation. */
+  /** Of the genesis. They give the least fee, and the decay of a hoarder's reputation. */
   readonly ledger: Parameters;
   readonly reputation: ReputationEntry | null;
   /** The auditors with which it colludes, and their accounts. */
@@ -29,4 +32,6 @@ export type State = Membership & {
   readonly admission: Admission | null;
   readonly admissionAt: number;
   readonly search: Search | null;
+  /** By the sponsor's account. */
+  readonly absences?: { readonly [sponsor: string]: Absence };
 };

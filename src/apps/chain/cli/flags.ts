@@ -2,13 +2,7 @@
 import { join } from 'node:path';
 import { fromBigInt, toBigInt, type Unsigned } from '../../../kernel/integers.ts';
 import { printable } from '../../../kernel/plain-words.ts';
-import {
-  changeRefusal,
-  parameterNames,
-  parameterRules,
-  type ParameterChange,
-  type ParameterName,
-} from '../../../protocols/chain/ledger/parameters.ts';
+import { changeRefusal, governedFields, type ParameterChange } from '../../../protocols/chain/ledger/parameters.ts';
 import { changesMax } from '../../../protocols/chain/ledger/transactions.ts';
 import { nearestWord } from '../../../scenario/nearest-word.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
@@ -85,15 +79,16 @@ function changeOf(text: string): ParameterChange {
   const refusal = changeRefusal(change);
   if (refusal === undefined) return change;
   if (refusal === 'unknownParameter') {
-    const nearest = nearestWord(parameter, parameterNames);
+    const nearest = nearestWord(parameter, [...governedFields.keys()]);
     const advice = nearest === undefined ? '`orrery chain parameters` lists them' : `did you mean ${nearest}?`;
     throw new CommandRefused(`${quoted(parameter)} is not a parameter: ${advice}`);
   }
   if (refusal === 'fixedParameter') {
     throw new CommandRefused(`${parameter} keeps the value of the genesis, and cannot be changed`);
   }
-  const { min, max } = parameterRules[parameter as ParameterName];
-  throw new CommandRefused(`${text} is out of range: write ${max === null ? `at least ${min}` : `${min} to ${max}`}`);
+  const { min, max } = governedFields.get(parameter)!;
+  const range = min === max ? min : `${min} to ${max}`;
+  throw new CommandRefused(`${text} is out of range: write ${max === null ? `at least ${min}` : range}`);
 }
 
 export function motionOf(title: string, changes: readonly string[]): { title: string; changes: ParameterChange[] } {

@@ -151,14 +151,20 @@ function steadinessOf({ scenario: { sections } }: LoadedScenario): { isAdded: bo
   return { isAdded, note: `The scenario ${setting} can shorten the deadlines of ${module.title}.` };
 }
 
-const firstRulesNote =
-  'This market has rules 1, under which checking does not pay. `ledger.market.rules: 2` founds one where it does.';
+const earlierRulesNotes: Readonly<Record<number, string>> = {
+  1: 'This market has rules 1, under which checking does not pay. `ledger.market.rules: 3` founds one where it does.',
+  2: 'This market has rules 2, under which one requester can hold up all others. With `ledger.market.rules: 3` they take turns.',
+};
 
 const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';
 
-function ledgerWords({ words }: LoadedScenario, plan: GenesisPlan): ValueMap {
+/** The section `ledger` with every default written out, so that the chain depends on no release's defaults. */
+function ledgerWords({ scenario }: LoadedScenario, plan: GenesisPlan): ValueMap {
+  const ledger = scenario.sections['ledger']!;
+  const market = ledger['market'] as ValueMap | undefined;
   return {
-    ...(words['ledger'] as ValueMap | undefined),
+    ...ledger,
+    ...(market && { market: { rules: 1, ...market } }),
     validators: plan.validators.map(({ node }) => node),
     balance: 0,
     balances: Object.fromEntries(plan.accounts.map(({ name, balance }) => [name, written(balance)])),
@@ -212,7 +218,8 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
     const steadiness = steadinessOf(loaded);
     if (steadiness !== undefined) call.terminal.words(steadiness.note);
     const market = loaded.scenario.sections['ledger']?.['market'] as ValueMap | undefined;
-    if (market !== undefined && market['rules'] !== 2) call.terminal.words(firstRulesNote);
+    const rulesNote = market && earlierRulesNotes[Number(market['rules'] ?? 1)];
+    if (rulesNote !== undefined) call.terminal.words(rulesNote);
   }
   const [ledger, { sections }] = [ledgerWords(loaded, plan), loaded.scenario];
   const open = ledger['open'] === true && { network: openNetworkOf(ledger, sections, identities.publicKeys) };

@@ -13,7 +13,7 @@ import { CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../protoc
 const foundersMax = 4_096;
 
 export const OpenNetworkSchema = Schema.Struct({
-  /** The section of the scenario, as it is written. */
+  /** The section of the scenario. Earlier releases left out its defaults, which therefore never change. */
   ledger: Schema.Record(Schema.String, Schema.Unknown as Schema.Codec<Value>),
   statusEveryUs: CountSchema,
   /** What the founder's providers stake. */

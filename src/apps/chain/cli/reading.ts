@@ -1,4 +1,5 @@
 /** The verbs that show a chain: `status`, `block`, `account`, `validators`, `parameters`, `proposal` and `model`. */
+import { type Unsigned } from '../../../kernel/integers.ts';
 import { counted, printable } from '../../../kernel/plain-words.ts';
 import {
   accountKey,
@@ -16,7 +17,7 @@ import {
   type ValidatorEntry,
 } from '../../../protocols/chain/ledger/entries.ts';
 import { roundsKept } from '../../../protocols/chain/ledger/jobs.ts';
-import { parameterNames, parameterRules } from '../../../protocols/chain/ledger/parameters.ts';
+import { governedFields } from '../../../protocols/chain/ledger/parameters.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
@@ -243,7 +244,11 @@ export async function validators(call: Call): Promise<Shown> {
 export async function parameters(call: Call): Promise<Shown> {
   const reader = await readerOf(call);
   const { entry } = await reader.need(parametersKey);
-  const rows = parameterNames.map((name) => [name, decimal(entry[name]), parameterRules[name].about] as const);
+  const rows: [name: string, value: string, about: string][] = [];
+  for (const [name, { key, field, about }] of governedFields) {
+    const values: Readonly<Record<string, Unsigned>> | null = key === parametersKey ? entry : await reader.entry(key);
+    if (values?.[field] !== undefined) rows.push([name, decimal(values[field]), about]);
+  }
   return reader.shown({ parameters: Object.fromEntries(rows.map(([name, value]) => [name, value])) }, tableLines(rows));
 }
 

@@ -14,14 +14,13 @@ import type { Draft, Refusal, Sender } from './draft.ts';
 import {
   councilKey,
   openProposalsKey,
-  parametersKey,
   proposalKey,
   stakeKey,
   supplyKey,
   type Poll,
   type ProposalEntry,
 } from './entries.ts';
-import { changeRefusal, type ParameterChange, type ParameterName } from './parameters.ts';
+import { changeRefusal, governedFields, type ParameterChange } from './parameters.ts';
 import { activeProposals, bondedAt, stakeOf } from './stakes.ts';
 import type { ActionOf, CouncilOrder } from './transactions.ts';
 
@@ -37,7 +36,11 @@ function changesRefusal(draft: Draft, changes: readonly ParameterChange[]): Refu
   // A fee that no account can pay would also stop the proposal that lowers it.
   const feeMax = shareOf(draft.need(supplyKey).minted, 1, 1_000);
   if (changes.some(({ parameter, value }) => parameter === 'minimumFee' && isLess(feeMax, value))) return 'outOfRange';
-  return changes.map(changeRefusal).find((refusal) => refusal !== undefined);
+  const refusal = changes.map(changeRefusal).find((one) => one !== undefined);
+  if (refusal !== undefined) return refusal;
+
+  const places = changes.map(({ parameter }) => governedFields.get(parameter)!);
+  return places.some(({ key, field }) => draft.get(key)?.[field] === undefined) ? 'fixedParameter' : undefined;
 }
 
 /** The only place where a proposal gets a status. */
@@ -160,9 +163,10 @@ function closePoll(draft: Draft, id: Digest, proposal: ProposalEntry, poll: Poll
 function execute(draft: Draft, id: Digest, proposal: ProposalEntry): void {
   move(draft, id, { ...proposal, status: 'executed' });
   for (const { parameter, value } of proposal.changes) {
-    const parameters = draft.need(parametersKey);
-    draft.set(parametersKey, { ...parameters, [parameter]: value });
-    draft.emit('parameter-changed', { proposal: id, parameter, before: parameters[parameter as ParameterName], value });
+    const { key, field } = governedFields.get(parameter)!;
+    const entry = draft.need(key);
+    draft.set(key, { ...entry, [field]: value });
+    draft.emit('parameter-changed', { proposal: id, parameter, before: entry[field]!, value });
   }
 }
 

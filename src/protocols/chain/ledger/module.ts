@@ -15,6 +15,7 @@ import type { PrepareInput } from '../../define.ts';
 import type { SignatureCheck } from '../simplex/signatures.ts';
 import type { Digest } from '../simplex/votes.ts';
 import type { Draft, Refusal, Sender } from './draft.ts';
+import type { GovernedField } from './parameters.ts';
 import type { UsefulWork } from './turns.ts';
 
 type Counts = PrepareInput['counts'];
@@ -41,6 +42,8 @@ export interface ModuleDeclaration<Types extends ModuleTypes = ModuleTypes> {
   /** The fields and the description of each kind of event that it emits. */
   readonly eventFields: Readonly<Record<string, Schema.Struct.Fields>>;
   readonly eventWords: Readonly<Record<string, string>>;
+  /** Its parameters that proposals may change, by the names that proposals give them. */
+  readonly governed?: Readonly<Record<string, GovernedField>>;
   /** The signatures that a call needs beside its sender's. */
   signatureChecks?(chain: Digest, from: string, action: Types['action']): SignatureCheck[];
 }

@@ -1,7 +1,9 @@
-/** The parameters of a ledger: their defaults, their ranges, and which of them governance may change. */
 import type { Unsigned } from '../../../kernel/integers.ts';
+import { declarations } from '../../ledger-modules/declarations.ts';
 import { validatorsMax } from '../simplex/votes.ts';
 import { isLess, wholeBps } from './amounts.ts';
+/** The parameters of a ledger: their defaults, their ranges, and which of them governance may change. */
+import { parametersKey, type Key } from './entries.ts';
 
 /** `max` is null for an amount of tokens. A `fixed` parameter keeps its genesis value. */
 type Rule = {
@@ -65,10 +67,22 @@ export type ParameterChange = { readonly parameter: string; readonly value: Unsi
 
 export const parameterNames = Object.keys(parameterRules) as readonly ParameterName[];
 
-/** Why governance may not make this change. */
+/** A parameter and its place in the state. It is fixed on a chain that lacks the entry or the field. */
+export type GovernedField = Omit<Rule, 'usual'> & {
+  readonly key: Key<{ readonly [field: string]: Unsigned }>;
+  readonly field: string;
+};
+
+/** What a proposal may name: the ledger's own parameters, and those that its modules declare. */
+export const governedFields: ReadonlyMap<string, GovernedField> = new Map<string, GovernedField>([
+  ...parameterNames.map((field) => [field, { ...parameterRules[field], key: parametersKey, field }] as const),
+  ...declarations.flatMap(({ governed = {} }) => Object.entries(governed)),
+]);
+
+/** Why governance may not make this change on any chain. */
 export function changeRefusal({ parameter, value }: ParameterChange): string | undefined {
-  if (!Object.hasOwn(parameterRules, parameter)) return 'unknownParameter';
-  const rule: Rule = parameterRules[parameter as ParameterName];
+  const rule = governedFields.get(parameter);
+  if (rule === undefined) return 'unknownParameter';
   if (rule.fixed) return 'fixedParameter';
   return isLess(value, rule.min) || (rule.max !== null && isLess(rule.max, value)) ? 'outOfRange' : undefined;
 }

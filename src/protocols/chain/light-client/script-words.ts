@@ -6,7 +6,7 @@ import { parseNodeId } from '../../../kernel/ids.ts';
 import { editDistance } from '../../../kernel/misspelt.ts';
 import { between, CountSchema, listOf, NodeIdSchema, SectionRefused, type PrepareInput } from '../../define.ts';
 import { described, withDefault } from '../../quantities.ts';
-import { parameterNames } from '../ledger/parameters.ts';
+import { governedFields } from '../ledger/parameters.ts';
 import { acceptedMax, changesMax, choices, councilMax, roundsMax, samplesMax } from '../ledger/transactions.ts';
 
 export const stepsMax = 500;
@@ -170,9 +170,9 @@ function checkAction(path: Path, { do: words, refused }: ScriptStep, counts: Pre
   if (changed.length > changesMax) {
     refuse(where, `has ${changed.length} changes, and ${changesMax} is the most: write two proposals`);
   }
-  const unknown = changed.find((name) => !(parameterNames as readonly string[]).includes(name));
+  const unknown = changed.find((name) => !governedFields.has(name));
   if (unknown !== undefined && (refused === undefined || !/^[A-Za-z]{1,40}$/u.test(unknown))) {
-    refuse([...where, unknown], `is no parameter of \`ledger\`${meant(unknown, parameterNames)}`);
+    refuse([...where, unknown], `is no parameter of \`ledger\`${meant(unknown, [...governedFields.keys()])}`);
   }
 }
 

@@ -1,3 +1,7 @@
+import { checkedScale, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
+import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
+import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
+import type { Digest } from '../../chain/simplex/votes.ts';
 /**
  * The life of a data lease.
  *
@@ -5,10 +9,8 @@
  * gives out a model once the ledger has its artifact. From then on the round costs its whole price, however the requester
  * ends the lease. So no model is cheaper than its price, and an owner that withholds one gains a single round.
  */
-import { checkedScale, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
-import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
-import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
-import type { Digest } from '../../chain/simplex/votes.ts';
+import { marketKey } from '../entries.ts';
+import { hasRules3 } from '../parameters.ts';
 import type { DataCalls } from './calls.ts';
 import {
   dataLeaseIdOf,
@@ -88,7 +90,9 @@ export function leaseData(draft: Draft, requester: string, call: DataCalls['leas
   if (compareUnsigned(price, product.price) !== 0) return 'priceChanged';
   if (manifests !== product.manifests) return 'manifestsChanged';
   if (rounds < product.roundsMin) return 'tooFewRounds';
-  if (product.leases.length >= dataLeaseLimits.openOfProduct) return 'productBusy';
+  // Under rules 3 a product's last place is for a requester that has none of the others.
+  const reserved = hasRules3(draft.need(marketKey)) && product.leases.some((id) => lessee.leases.includes(id)) ? 1 : 0;
+  if (product.leases.length + reserved >= dataLeaseLimits.openOfProduct) return 'productBusy';
   if (lessee.leases.length >= dataLeaseLimits.openOfRequester) return 'tooManyLeases';
   const escrow = escrowOf(price, rounds);
   if (escrow === undefined) return 'insufficientFunds';

@@ -1,7 +1,7 @@
 /** Data leases as a part of the ledger. A market has them from version 2 of its rules. */
 import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
 import { marketKey } from '../entries.ts';
-import type { MarketParameters } from '../parameters.ts';
+import { hasRules2, type MarketParameters } from '../parameters.ts';
 import type { DataCalls } from './calls.ts';
 import { acceptLease, cancelLease, confirmRound, deliverRound, endLease, expireLeases, leaseData } from './leases.ts';
 import { offerProduct, withdrawProduct } from './products.ts';
@@ -28,7 +28,8 @@ export const soundDataRules: DataRules = {
   expire: expireLeases,
 };
 
-export const hasDataLeases = (market: MarketParameters | undefined): boolean => market?.rules === 2;
+export const hasDataLeases = (market: MarketParameters | undefined): boolean =>
+  market !== undefined && hasRules2(market);
 
 const rulesOf = (draft: Draft): DataRules => draft.marketRules?.dataLeases ?? soundDataRules;
 

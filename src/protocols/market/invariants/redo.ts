@@ -34,7 +34,7 @@ export const convictsAreRedone = always(
   (): ById<Lineage> => ({}),
   {
     'job-drafted'({ job }, jobs, { parameters }) {
-      if (parameters?.rules === 2) jobs[job] = { leases: [], spent: '0' };
+      if (parameters?.rules !== undefined) jobs[job] = { leases: [], spent: '0' };
     },
     'lease-begun'({ job, lease, worker, first, artifact }, jobs) {
       const lineage = jobs[job];

@@ -1,0 +1,64 @@
+/**
+ * Remembers the sponsors that do not give the data of their jobs.
+ *
+ * An offer holds a provider's slot while the provider waits for the data. So it stops waiting for a sponsor that has
+ * failed it repeatedly: it still asks for the data, but declines at once. The first answer ends that.
+ */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { toBigInt } from '../../../kernel/integers.ts';
+import type { Own } from '../../chain/client/part.ts';
+import { accountOf } from '../../chain/client/wallet.ts';
+import { itemOf } from '../party/folders.ts';
+import type { CaseOf } from '../party/role.ts';
+import { folderOf } from '../party/state.ts';
+import type { Absence, State } from './state.ts';
+
+/** One missed offer may be a restart. */
+const missesMin = 2;
+/** The time until a provider waits for the sponsor again doubles with each further miss, at most so often. */
+const doublingsMax = 2;
+/** Each decline costs a fee. A provider that can pay fewer fees than this declines slowly, and keeps them for its work. */
+const reservedFees = 500n;
+
+/** The blocks for which a provider does not wait. They outlast a sweep, after which declined jobs are offered again. */
+function skippedBlocks({ parameters }: State, misses: number): number {
+  if (misses < missesMin) return 0;
+  return (2 * (parameters.sweepBlocks + parameters.offerBlocks)) << Math.min(misses - missesMin, doublingsMax);
+}
+
+const awaitsData = (at: CaseOf<State>): boolean =>
+  Object.keys(folderOf(at).asking).some((label) => itemOf(at, label) === undefined);
+
+function keepAbsences(own: Own<State>, isKept: (absence: Absence) => boolean): void {
+  const { absences } = own.state;
+  if (absences === undefined) return;
+  own.set({ absences: Object.fromEntries(Object.entries(absences).filter(([, absence]) => isKept(absence))) });
+}
+
+/** Whether the provider has asked for the data of the offered job, and should not wait for them. */
+export function isSponsorAbsent(at: CaseOf<State>): boolean {
+  const { step, own, job } = at;
+  const absence = own.state.absences?.[job.sponsor];
+  if (absence === undefined || step.height >= absence.height + skippedBlocks(own.state, absence.misses)) return false;
+
+  const balance = accountOf(step, step.profile.self).entry?.balance ?? 0;
+  return awaitsData(at) && toBigInt(balance) >= reservedFees * toBigInt(own.state.ledger.minimumFee);
+}
+
+/** Notes that the time for an offer has run out. It counts against the sponsor if data are still missing. */
+export function noteMissedOffer(at: CaseOf<State>): void {
+  const { step, own, job } = at;
+  if (!awaitsData(at)) return;
+
+  const rememberedBlocks = 2 * skippedBlocks(own.state, Infinity);
+  keepAbsences(own, ({ height }) => step.height < height + rememberedBlocks);
+
+  const { absences } = own.state;
+  const misses = (absences?.[job.sponsor]?.misses ?? 0) + 1;
+  own.set({ absences: { ...absences, [job.sponsor]: { node: job.node, misses, height: step.height } } });
+}
+
+/** Forgets the misses of the sponsor at a node that has given data, even too late. */
+export function noteAnswer(own: Own<State>, from: NodeId): void {
+  keepAbsences(own, ({ node }) => node !== from);
+}
