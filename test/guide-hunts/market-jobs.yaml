@@ -2,7 +2,7 @@ name: market-jobs
 about: >-
   systems/market/first-job.md and jobs.md: the market of `chain init --market --validators 1`. Three requesters post
   jobs, and two of them may leave for good.
-draws: 3
+draws: 4
 nodes: { validator: 1, requester: 3, provider: 1, auditor: 3 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms, steadyBlocks: true }
 chain: { keepBlocks: 2048 }
@@ -11,7 +11,7 @@ ledger:
   unbondingBlocks: 10000000
   balance: 10000000
   market:
-    rules: 2
+    rules: 3
     offerBlocks: 60
     leaseBlocks: 120
     beaconBlocks: 60
@@ -37,6 +37,7 @@ chaos:
   atOnce: { validator: all, requester: all, provider: all, auditor: all }
   dead: { requester: 2 }
   strength: { jump: 5m } # Jumps add up, and a provider whose clock is an hour behind declines every job.
-limits: { virtualTime: 6m }
+finally: { settle: 270s }
 expect:
+  - eventually: recovers
   - eventually: every job of a present requester is settled

@@ -1,0 +1,24 @@
+name: inference-paid
+about: >-
+  systems/inference/receipts.md: two clients pay two servers on a ledger.
+draws: 4
+nodes: { validator: 1, layer-server: 2, inference-client: 2 }
+simplex: { delta: 1s, emptyBlockAfter: 500ms }
+inference:
+  model: tiny
+  cacheTokens: 128
+  patience: 2m
+  requests:
+    - { prompt: Mars, tokensMax: 2, times: 4, every: 7s }
+receipts: { price: 10 }
+disk: { save: 100ms }
+chaos:
+  until: 20s
+  strikes: 8..32
+  lasting: 100ms..6s
+  atOnce: { validator: all, layer-server: all, inference-client: all }
+finally: { settle: 30s }
+expect:
+  - eventually: recovers
+  - eventually: every request for tokens is completed
+  - eventually: the ledger pays every receipt that an honest client has countersigned
