@@ -32,6 +32,8 @@ test.each([
   ['blocks.cbor', ['refuted', 'paid', 'silent']],
   // A plant with a fine, an unaudited lease, and a conviction that undoes it.
   ['blocks-of-rules-2.cbor', ['paid', 'paid', 'refuted']],
+  // An absent sponsor holds up another under rules 2, until the council adopts rules 3.
+  ['blocks-of-rules-3.cbor', ['paid', 'paid']],
 ])('the stored %s of a market lead to the states that their headers name', (file, expected) => {
   expect(replayed(file, 'lease-ended', 'outcome')).toEqual(expected);
 });

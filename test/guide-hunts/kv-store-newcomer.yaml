@@ -19,6 +19,8 @@ chaos:
   strikes: 8..32
   lasting: 100ms..6s
   atOnce: { store: all }
+  # No torn writes: a member with a damaged record waits for its operator, as the guide says.
+  kinds: [kill, powerOff, pause, slow, partition, gate, link, disk, clock]
 finally: { settle: 10s }
 expect:
   - eventually: recovers

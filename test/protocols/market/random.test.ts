@@ -10,7 +10,7 @@ import { pricesKey } from '../../../src/protocols/market/entries.ts';
 import { callOf, type Pick } from './random-calls.ts';
 import { names, TestMarket } from './test-market.ts';
 
-test.each([1, 2])('random histories of a market of rules %i end with nothing locked', (rules) => {
+test.each([1, 2, 3])('random histories of a market of rules %i end with nothing locked', (rules) => {
   fc.assert(
     fc.property(fc.noShrink(fc.nat()), (seed) => {
       const random = seedrandom(String(seed));
@@ -21,7 +21,7 @@ test.each([1, 2])('random histories of a market of rules %i end with nothing loc
       const market = new TestMarket({
         auditRateBps: 5_000,
         rules,
-        samples: rules === 2 ? 4 : 2,
+        samples: rules === 1 ? 2 : 4,
         newcomerSpeed: 1_000_000,
         sweepBlocks: 4,
         failuresMax: 3,

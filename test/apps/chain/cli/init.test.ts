@@ -1,8 +1,9 @@
-/** `orrery chain init` and wallets: secrets are private and never replaced, and the result can be deployed. */
 import { chmodSync, existsSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
+/** `orrery chain init` and wallets: secrets are private and never replaced, and the result can be deployed. */
+import { sectionOf } from '../../../protocols/chain/ledger/test-chain.ts';
 import { checkWith } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { command, readJson } from './served-ledger.ts';
@@ -43,6 +44,17 @@ it('makes private secrets once, shows none, and never replaces a chain', async (
   expect([secrets(), readFileSync(file('chain.yaml'), 'utf8')]).toEqual([before, scenario]);
   // A node that is added later leaves the genesis as it is.
   expect((await chain('init', file('chain.yaml'), '--validators', '3')).json['chain']).toBe(made.json['chain']);
+});
+
+it('writes every default into the files of a new market, which has the newest rules', async () => {
+  const { chain, file } = network();
+  const made = await chain('init', '--market', '--validators', '1');
+
+  const { ledger } = parse(readFileSync(file('chain.yaml'), 'utf8')) as { ledger: object };
+  expect(ledger).toEqual(sectionOf(ledger));
+  expect(ledger).toMatchObject({ minimumFee: 1, market: { rules: 3, panel: 2 } });
+  expect(readJson(file('genesis.json'))).toMatchObject({ network: { ledger } });
+  expect((await chain('init', file('chain.yaml'))).json['chain']).toBe(made.json['chain']);
 });
 
 it('keeps the accounts that a scenario gives, and derives those of other nodes', async () => {

@@ -66,3 +66,13 @@ it('refuses a chain without a market, and a name that the folder does not know',
     words: expect.stringContaining('`ledger.keys`'),
   });
 });
+
+it("lists the market's rules as a parameter, and writes an order that raises them", async () => {
+  const { served, publish } = await servedMarket({ rules: 2 });
+  publish();
+  const schedule = (change: string) => served.chain('council', 'schedule', served.file('order.json'), 'Turns', change);
+
+  expect((await served.chain('parameters')).json).toMatchObject({ parameters: { marketRules: '2' } });
+  expect((await schedule('marketRules=4')).words).toContain('out of range: write 3');
+  expect((await schedule('marketRules=3')).json).toMatchObject({ order: { changes: [{ value: 3 }] } });
+});

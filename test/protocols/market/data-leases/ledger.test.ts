@@ -145,3 +145,11 @@ test('in a full market a new product displaces the oldest that is not leased', (
   const displaced = { product: productIdOf(digest('stranger'), 'p0'), reason: 'displaced' };
   expect(chain.events('product-withdrawn')).toMatchObject([displaced]);
 });
+
+test("under rules 3 one requester cannot take all of a product's places", () => {
+  const chain = new TestLeases(movesTo.offered, 3);
+  const requests = upTo(4).map((number) => ({ ...request, number }));
+
+  expect(chain.callAll('stranger', requests)).toEqual(['productBusy']);
+  expect(chain.refusalOf('requester', request)).toBeUndefined();
+});

@@ -79,8 +79,8 @@ export const honestMoves: readonly Move[] = [
 export const movesTo = { offered: 1, requested: 2, running: 3, delivered: 4, paid: 5, lastDelivered: 6, settled: 7 };
 
 export class TestLeases extends TestChain {
-  constructor(moves = 0) {
-    super(genesis);
+  constructor(moves = 0, rules = 2) {
+    super({ ...genesis, market: { rules } });
     for (const move of honestMoves.slice(0, moves)) this.call(...move);
   }
 

@@ -23,6 +23,7 @@ const { sweepBlocks } = marketParameterRules;
 export const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
   market: struct({
     sweepBlocks: between(sweepBlocks.min, sweepBlocks.max),
+    rules: Schema.optionalKey(Count),
     panel: Count,
     gasPerUnit: Positive,
     stakeBps: Count,
