@@ -1,3 +1,7 @@
+/**
+ * The role `provider`: a worker of the market. It joins with a ticket, and trains the leases whose offers it has
+ * checked.
+ */
 import { reputationKey, type ReputationEntry } from '../../protocols/chain/ledger/entries.ts';
 import { genesisPlanOf } from '../../protocols/chain/ledger/genesis.ts';
 import {
@@ -17,10 +21,6 @@ import { dropItems, eraOf, putItem, stateLabel } from './party/folders.ts';
 import { memberRole } from './party/leaving.ts';
 import { mayJoin, memberProved, takesPart, withdrawalOf } from './party/membership.ts';
 import { folderAt, playersOf } from './party/role.ts';
-/**
- * The role `provider`: a worker of the market. It joins with a ticket, and trains the leases whose offers it has
- * checked.
- */
 import { noteAnswer } from './provider/absent-sponsors.ts';
 import { creditingOf, isWeak, joiningOf, returnOf, ticketEnded } from './provider/joining.ts';
 import { commitOf, openingOf, prepareLeases, revealFor } from './provider/leases.ts';

@@ -1,3 +1,12 @@
+/**
+ * The beacon, by commit and reveal, and the challenges that it draws. No block's digest enters it, since a proposer
+ * could choose that.
+ *
+ * Each member has committed to its secret before the round opens, and a round draws only for leases that were committed
+ * before. The last member to reveal knows the value, and may withhold its secret to get another. So a withheld secret
+ * makes every audit of the round certain. What remains of that bias is a second draw of segments and auditors, which
+ * deterrence.ts counts.
+ */
 import { compareText } from '../../kernel/ids.ts';
 import { compareUnsigned, type Unsigned } from '../../kernel/integers.ts';
 import { isLess, least, minus, plus, shareOf, sumOf, wholeBps } from '../chain/ledger/amounts.ts';
@@ -16,15 +25,6 @@ import {
   type Candidate,
   type MarketJob,
 } from './entries.ts';
-/**
- * The beacon, by commit and reveal, and the challenges that it draws. No block's digest enters it, since a proposer
- * could choose that.
- *
- * Each member has committed to its secret before the round opens, and a round draws only for leases that were committed
- * before. The last member to reveal knows the value, and may withhold its secret to get another. So a withheld secret
- * makes every audit of the round certain. What remains of that bias is a second draw of segments and auditors, which
- * deterrence.ts counts.
- */
 import { hasRules2 } from './parameters.ts';
 import { lacksRoomFor } from './unaudited.ts';
 import { segmentCount } from './work-proof/terms.ts';

@@ -1,3 +1,4 @@
+/** A job's beginning and end: its draft, its escrow, the base fee, and the refund. */
 import { checkedScale, fromBigInt, toBigInt } from '../../kernel/integers.ts';
 import { isLess, plus } from '../chain/ledger/amounts.ts';
 import { nextBaseFee } from './base-fee.ts';
@@ -6,7 +7,6 @@ import { consentRefusal } from './consents.ts';
 import { jobIdOf, pricesKey, queueKey, sponsorKey, sweepKey, type EndStatus, type MarketJob } from './entries.ts';
 import { keepOutcome } from './outcomes.ts';
 import { escrowOf, unitsOf } from './prices.ts';
-/** A job's beginning and end: its draft, its escrow, the base fee, and the refund. */
 import { findDisplaced, placeInQueue } from './queue.ts';
 import { withOldestMarks } from './unaudited.ts';
 

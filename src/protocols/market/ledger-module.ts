@@ -1,3 +1,4 @@
+/** The market as a module of the ledger. It does nothing on a chain without `ledger.market`. */
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
 import type { Unsigned } from '../../kernel/integers.ts';
@@ -11,7 +12,6 @@ import { callDataLeases, endDataLeasesBlock } from './data-leases/rules.ts';
 import type { MarketJob, Member } from './entries.ts';
 import { declaration, type Types } from './ledger-declaration.ts';
 import { checkMarket, marketParametersOf, marketRoles, MarketSchema, standInValidators } from './options.ts';
-/** The market as a module of the ledger. It does nothing on a chain without `ledger.market`. */
 import { hasRules2 } from './parameters.ts';
 import { callMarket, endMarketBlock, marketGenesis } from './rules.ts';
 

@@ -1,3 +1,4 @@
+/** Matches jobs with workers. A worker risks nothing until it accepts, so it fetches the job's data first. */
 import { toBigInt, type Unsigned } from '../../kernel/integers.ts';
 import { isLess, minus } from '../chain/ledger/amounts.ts';
 import { digestOf } from '../chain/ledger/blocks.ts';
@@ -11,7 +12,6 @@ import { drawWeighted } from './draws.ts';
 import { beaconKey, pricesKey, queueKey, rosterKey, type MarketJob, type Offer } from './entries.ts';
 import { closeJob, enqueue, fundedMax, passedOver } from './jobs.ts';
 import { payOf, priceOf, stakeFor, stepsFor } from './prices.ts';
-/** Matches jobs with workers. A worker risks nothing until it accepts, so it fetches the job's data first. */
 import { queueAfterOffer } from './queue.ts';
 import { affords } from './redo.ts';
 

@@ -1,8 +1,3 @@
-import { checkedAdd } from '../../kernel/integers.ts';
-import { isLess, least, minus, plus } from '../chain/ledger/amounts.ts';
-import { Books } from './books.ts';
-import { queueKey, type Lease, type MarketJob } from './entries.ts';
-import { enqueue } from './jobs.ts';
 /**
  * Under rules 2 a conviction sends every open job back to the model before the convict's first unaudited lease.
  *
@@ -10,6 +5,11 @@ import { enqueue } from './jobs.ts';
  * refills the escrow from the stake that it has left. Its forfeit is not used for that, or it could win the forfeit
  * back through a job of its own.
  */
+import { checkedAdd } from '../../kernel/integers.ts';
+import { isLess, least, minus, plus } from '../chain/ledger/amounts.ts';
+import { Books } from './books.ts';
+import { queueKey, type Lease, type MarketJob } from './entries.ts';
+import { enqueue } from './jobs.ts';
 import { hasRules2 } from './parameters.ts';
 import { escrowOf, payOf } from './prices.ts';
 import { isAudited, lacksRoomFor, markedKey, marksOf, withOldestMarks, type Mark } from './unaudited.ts';

@@ -1,3 +1,4 @@
+/** A market on a chain without consensus, and the honest moves of its participants. */
 import assert from 'node:assert/strict';
 import { ticketChallenge, ticketTarget } from '../../../src/protocols/market/admission.ts';
 import { commitmentTo } from '../../../src/protocols/market/beacon.ts';
@@ -22,7 +23,6 @@ import {
   type MarketJob,
   type Member,
 } from '../../../src/protocols/market/entries.ts';
-/** A market on a chain without consensus, and the honest moves of its participants. */
 import { hasRules2 } from '../../../src/protocols/market/parameters.ts';
 import { marketProtocol } from '../../../src/protocols/market/protocol.ts';
 import { hiddenRoot, plantOf, sealOf } from '../../../src/protocols/market/seals.ts';

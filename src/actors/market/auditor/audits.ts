@@ -1,10 +1,10 @@
+/** An auditor's finding: by the worker's openings, or by repeating the lease where it gets none that it can read. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { repetitionBlocks } from '../../../protocols/market/duties.ts';
 import type { Lease } from '../../../protocols/market/entries.ts';
 import { drawCheckSeed } from '../../../protocols/market/exchange/acts.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
 import { checkFitTask, checkTask, type Checked } from '../../../protocols/market/exchange/tasks.ts';
-/** An auditor's finding: by the worker's openings, or by repeating the lease where it gets none that it can read. */
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import {
   auditResponseOf,

@@ -1,3 +1,4 @@
+/** The turn of an auditor: its membership, its secrets for the beacon, and its audits. */
 import { fromHex } from '../../../kernel/bytes.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
@@ -15,7 +16,6 @@ import {
   type Beacon,
   type Member,
 } from '../../../protocols/market/entries.ts';
-/** The turn of an auditor: its membership, its secrets for the beacon, and its audits. */
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';
 import { callMarket, endMarketBlock } from '../../../protocols/market/rules.ts';

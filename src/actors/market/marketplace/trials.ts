@@ -1,7 +1,7 @@
+/** The moves of workers and auditors in the trials of rules 2. */
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { hiddenRevealOf } from '../../../protocols/market/duties.ts';
-/** The moves of workers and auditors in the trials of rules 2. */
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { hiddenRoot, plantOf, sealOf, withPlantedError } from '../../../protocols/market/seals.ts';
 import {

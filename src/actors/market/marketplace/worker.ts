@@ -1,9 +1,9 @@
+/** The turn of a worker: its identities and their tickets, and its leases. */
 import { parametersKey, reputationKey } from '../../../protocols/chain/ledger/entries.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import { ticketChallenge, ticketTarget } from '../../../protocols/market/admission.ts';
 import { dutyOf, revealOf } from '../../../protocols/market/duties.ts';
 import { admissionKey, memberKey, type MarketJob, type Member } from '../../../protocols/market/entries.ts';
-/** The turn of a worker: its identities and their tickets, and its leases. */
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { tokensOf } from '../../../protocols/market/profits.ts';
 import {

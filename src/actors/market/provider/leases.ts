@@ -1,9 +1,9 @@
+/** A provider's lease: it trains, commits, reveals, and opens the sampled segments. */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { revealOf } from '../../../protocols/market/duties.ts';
 import { openTask, trainTask, type Trained } from '../../../protocols/market/exchange/tasks.ts';
-/** A provider's lease: it trains, commits, reveals, and opens the sampled segments. */
 import { hasRules2 } from '../../../protocols/market/parameters.ts';
 import { dropsLease, exposureOf, reveals, trainedSteps } from '../../../protocols/market/strategies.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';

@@ -1,3 +1,7 @@
+/**
+ * A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk
+ * by then.
+ */
 import { timeOfUse } from '../../../protocols/market/consent-times.ts';
 import { consentKey, type ConsentEntry, type MarketJob } from '../../../protocols/market/entries.ts';
 import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts';
@@ -11,10 +15,6 @@ import { bundleLabel, fetchedBundle, fetchedState } from '../party/exchange.ts';
 import { decided, itemOf, keeps, made, stateLabel } from '../party/folders.ts';
 import type { CaseOf } from '../party/role.ts';
 import { wishOf, type Wish } from '../party/state.ts';
-/**
- * A provider's answer to an offer. It risks nothing before it accepts, so it has all that the lease needs on its disk
- * by then.
- */
 import { isSponsorAbsent, noteMissedOffer } from './absent-sponsors.ts';
 import type { State } from './state.ts';
 

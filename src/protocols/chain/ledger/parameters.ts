@@ -1,8 +1,8 @@
+/** The parameters of a ledger: their defaults, their ranges, and which of them governance may change. */
 import type { Unsigned } from '../../../kernel/integers.ts';
 import { declarations } from '../../ledger-modules/declarations.ts';
 import { validatorsMax } from '../simplex/votes.ts';
 import { isLess, wholeBps } from './amounts.ts';
-/** The parameters of a ledger: their defaults, their ranges, and which of them governance may change. */
 import { parametersKey, type Key } from './entries.ts';
 
 /** `max` is null for an amount of tokens. A `fixed` parameter keeps its genesis value. */

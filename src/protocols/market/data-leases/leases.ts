@@ -1,7 +1,3 @@
-import { checkedScale, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
-import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
-import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
-import type { Digest } from '../../chain/simplex/votes.ts';
 /**
  * The life of a data lease.
  *
@@ -9,6 +5,10 @@ import type { Digest } from '../../chain/simplex/votes.ts';
  * gives out a model once the ledger has its artifact. From then on the round costs its whole price, however the requester
  * ends the lease. So no model is cheaper than its price, and an owner that withholds one gains a single round.
  */
+import { checkedScale, compareUnsigned, type Unsigned } from '../../../kernel/integers.ts';
+import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
+import type { Draft, Refusal } from '../../chain/ledger/draft.ts';
+import type { Digest } from '../../chain/simplex/votes.ts';
 import { marketKey } from '../entries.ts';
 import { hasRules3 } from '../parameters.ts';
 import type { DataCalls } from './calls.ts';

@@ -1,8 +1,8 @@
+/** `orrery chain init` and wallets: secrets are private and never replaced, and the result can be deployed. */
 import { chmodSync, existsSync, globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-/** `orrery chain init` and wallets: secrets are private and never replaced, and the result can be deployed. */
 import { sectionOf } from '../../../protocols/chain/ledger/test-chain.ts';
 import { checkWith } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';

@@ -68,6 +68,7 @@ it("leaves a founder's folder as it is, whose parties can sign with or without t
   expect((await tryJoin(stored, [], folder)).words).toContain('belongs to another chain');
   expect((await tryJoin(join(folder, 'genesis.json'), [], folder)).words).toContain('holds something else');
   expect(readdirSync(folder)).toEqual(names);
+  expect(await tryJoin(join(folder, 'genesis.json'))).toEqual(refusal('no node answers', 22));
 
   const wallet = join(folder, 'wallets', 'provider-00.wallet');
   const { account } = readJson(wallet);
