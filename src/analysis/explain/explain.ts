@@ -119,7 +119,7 @@ export async function explain(request: WhyRequest): Promise<WhyAnswer> {
   if (!isPredicted || programNodesOf(request.scenario).size > 0) await watchAgain(request, seen, focus, first);
   if (signal.aborted) return { kind: 'interrupted' };
   const failure = { finding, shape: finding === findings[0] ? shape : null };
-  const needs = await needsOf(request, failure, suspectsOf(seen.hits, endOf(seen.log, finding, focus)));
+  const needs = await needsOf(request, failure, suspectsOf(seen.hits, endOf(request, seen, finding, focus)));
   if (signal.aborted) return { kind: 'interrupted' };
   const about = { verdict, ...failure, trace, forgotten: seen.log.forgotten, needs };
   return { kind: 'told', explanation: { ...about, ...tell(request, seen, about, focus) } };
@@ -135,8 +135,14 @@ function stallEnd({ standstill }: Basis, { strikes }: FaultWatch): number {
 }
 
 /** When the failure was complete. A history is judged only at the end of its run. */
-const endOf = (log: StepLog, finding: Finding, focus: Focus): Micros =>
-  focus === null || finding.timeline === undefined ? finding.at : log.step(focus.facts.at(-1)!)!.at;
+function endOf({ scenario, registry }: WhyRequest, { log, calls }: Seen, finding: Finding, focus: Focus): Micros {
+  if (focus !== null && finding.timeline !== undefined) return log.step(focus.facts.at(-1)!)!.at;
+
+  // States that differ are dated by their last change, but could have come together until the system had settled.
+  const property = propertyNamed(scenario, registry, finding.property);
+  const isFinalCheck = property?.kind === 'eventually' && property.watches.includes('world-settled');
+  return isFinalCheck ? Math.max(finding.at, calls.phases.at(-1)?.at ?? 0) : finding.at;
+}
 
 /** The faults that hit before the failure, the latest first. */
 function suspectsOf({ strikes, messages }: FaultWatch, endAt: Micros): string[] {
@@ -249,7 +255,7 @@ function tell(
 ): Told {
   const { log, details, hits } = seen;
   const { options, ...basis } = basisOf(request, seen, finding, focus);
-  const endAt = endOf(log, finding, focus);
+  const endAt = endOf(request, seen, finding, focus);
   const steps = seen.steps.stepsUpTo(endAt);
   const calls = seen.calls.before(finding);
   const story = buildStory({

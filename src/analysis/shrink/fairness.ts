@@ -177,7 +177,9 @@ export class Fairness {
 
   /** Whether no more nodes were down at once than in the failing run, and the system had as much time. */
   isNoHarsher(scenario: ResolvedScenario, notes: RunNotes): boolean {
-    if (this.isLack && momentsOf(scenario).at(-1)! > lastChangeOf(this.#found)) return false;
+    // With `finally`, the time to settle follows the last fault or call, whenever that is.
+    const hasFixedEnd = this.isLack && scenario.calls?.ending === undefined;
+    if (hasFixedEnd && momentsOf(scenario).at(-1)! > lastChangeOf(this.#found)) return false;
     if (measureOverrunUs(scenario, notes) > measureOverrunUs(this.#found.scenario, this.#found.notes)) return false;
     // A workload without an answer makes a run vacuous.
     if (scenario.calls?.workloads.length && hasAnswer(this.#found.notes) && !hasAnswer(notes)) return false;

@@ -31,6 +31,8 @@ export class RunNotes implements Witness {
   readonly ends = new Map<string, { readonly at: Micros; readonly outcome: string }>();
   /** The reason, without its numbers, for which a probe of `recovers` failed for good. */
   probeFailure: string | undefined;
+  /** When the final calls and probes were over; 0 if the run had none, or ended before. */
+  checkedAtUs: Micros = 0;
   #lastReason = '';
 
   called(call: MadeCall): void {
@@ -43,6 +45,7 @@ export class RunNotes implements Witness {
 
   observed({ at, kind, data, honest }: Observation): void {
     if (honest && !isWorldKind(kind)) this.observedKinds.add(kind);
+    if (kind === 'world-verified' || kind === 'world-probed') this.checkedAtUs = at;
     if (kind === 'world-probed' && 'failed' in data) this.probeFailure = this.#lastReason.replaceAll(/\d+/gu, '');
     if (kind !== endedKind) return;
 

@@ -69,8 +69,10 @@ function timesWithin(fromUs: Micros, toUs: Micros): Micros[] {
  * its faults and of its calm run, which took `calmUs`.
  */
 export function horizonOf(run: FailingRun, calmUs: Micros): Micros {
-  const { finding } = run;
-  const horizonUs = finding.class === 'stalled' ? 2 * (lastChangeOf(run) + calmUs) : marginFactor * finding.at;
+  const { finding, notes } = run;
+  // A final check may date its finding back, such as to the last change of a state.
+  const detectedAtUs = Math.max(finding.at, notes.checkedAtUs);
+  const horizonUs = finding.class === 'stalled' ? 2 * (lastChangeOf(run) + calmUs) : marginFactor * detectedAtUs;
   return roundedUp(Math.ceil(Math.max(leastSpanUs, horizonUs)));
 }
 

@@ -94,5 +94,5 @@ test.each([
 ])('a failure of %s keeps its time to settle', async (_, bug, line) => {
   const { calls } = await shrink({ bug }, { disk: { save: '200ms' }, finally: { settle: '3s' }, expect: [line] });
 
-  expect(calls!.ending!.settleUs).toBe(3_000_000);
+  expect(calls).toMatchObject({ workloads: [], ending: { settleUs: 3_000_000 } });
 });

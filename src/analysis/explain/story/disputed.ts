@@ -260,7 +260,7 @@ function namesOf(field: string, kind: string, { steps, log }: Evidence): Set<str
     const step = log.step(sample.sequence);
     const causes = step === undefined || kind === sample.input.kind ? [] : [...directCauses(log, step, causesMax)];
     const near = [sample, ...causes.flatMap(({ sequence }) => steps.get(sequence) ?? [])].flatMap((one) =>
-      isConstant ? writtenBeside(one, field) : leavesOfStep(one),
+      isConstant && kind !== 'operation' ? writtenBeside(one, field) : leavesOfStep(one),
     );
     for (const [name, leaves] of Map.groupBy(near, (leaf) => leaf.name)) {
       // Another field of the same observation is another quantity.

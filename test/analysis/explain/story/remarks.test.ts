@@ -39,7 +39,9 @@ test.each([
 ])('a failure of %s shows the one node that ignored the item', async (_, line) => {
   const text = await explainBug('deaf after a restart', 'copy-01', line);
 
-  expect(text).toMatch(/all faults have ended.*copy-01 Items [^\n]*\s*→ IGNORES "red" here and in \d later/su);
+  expect(text).toMatch(
+    /all faults have ended.*copy-01 Items [^\n]*\s*→ IGNORES "red" here and in \d later.*settle is over/su,
+  );
   expect(text.match(/IGNORES|ANSWERS|SENDS/gu)).toHaveLength(1);
 });
 
