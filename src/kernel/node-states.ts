@@ -7,6 +7,7 @@
 import { equalBytes } from './bytes.ts';
 import type { Value, ValueMap } from './codec.ts';
 import { copyOf } from './plain-values.ts';
+import type { Observation } from './properties.ts';
 import { isRecord } from './rich-values.ts';
 import { isList } from './sparse-tree.ts';
 
@@ -32,6 +33,10 @@ export type StateData = {
    */
   readonly inconsistent?: 'states' | 'observations';
 };
+
+/** Whether an observation carries a state. */
+export const carriesState = (observation: Observation): observation is Observation & { readonly data: StateData } =>
+  isStateKind(observation.kind);
 
 /**
  * The state of a node as a value that never changes: `node.state` for a role of handlers, and for a chart its context,

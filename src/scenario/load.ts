@@ -25,9 +25,8 @@ import { withChange, type Change } from './overrides.ts';
 import type { KeyPath, Problem } from './problems.ts';
 import { fileOfRole, pathOfRole, programAt, isProgramPath } from './program-roles.ts';
 import { problemsOfPrograms, replacedPrograms, type ProgramWords } from './program-words.ts';
-import { importProperties, loadPropertyFiles, problemsOfProperties } from './property-files.ts';
 import { findMisfit } from './ready-properties.ts';
-import { RegistryClash, createRegistry, printedKindsIn, vocabularyOf, type Registry } from './registry.ts';
+import { RegistryClash, createRegistry, printedKindsIn, vocabularyOf, youngerKey, type Registry } from './registry.ts';
 import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
 import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -88,6 +87,9 @@ export type Loaded =
 type Refused = Extract<Loaded, { kind: 'refused' }>;
 type RolesLoaded = { readonly kind: 'loaded'; readonly roles: readonly RoleDefinition[] } | Refused;
 
+/** Loaded only for a scenario with a file of properties, or with a property over states. */
+const propertyCode = () => import('./property-files.ts');
+
 /** Loads and resolves a scenario file. */
 export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   const { file, overrides, changes = [], givenRoles = [] } = request;
@@ -125,7 +127,10 @@ async function loadAmong(
   const { file } = request;
   const joined = registryOf(systems, roles, written.root);
   if (joined.kind === 'refused') return joined;
-  const extended = await loadPropertyFiles(joined.registry, written.root, request);
+  const hasFiles = nodeAt(written.root, [youngerKey('properties', joined.registry)]) !== undefined;
+  const readsStates = [...joined.registry.properties.values()].some(({ property }) => property.overStates);
+  const ofProperties = hasFiles || readsStates ? await propertyCode() : undefined;
+  const extended = (await ofProperties?.loadPropertyFiles(joined.registry, written.root, request)) ?? joined;
   if (extended.kind === 'refused') return extended;
   const available = extended.registry;
   const { keys, problems } = switchedIn(written.root, available, isStored ? {} : (request.variables ?? {}));
@@ -150,7 +155,10 @@ async function loadAmong(
   // Built-in systems that the scenario does not use have no part in its run.
   const registry = vocabularyOf(available, [...available.own, ...Object.keys(scenario.nodes)]);
   const unknown = unknownKinds(scenario, registry, file, opened.root);
-  const mistakes = [...unknown.problems, ...problemsOfProperties(scenario, available, opened.root)];
+  const mistakes = [
+    ...unknown.problems,
+    ...(ofProperties?.problemsOfProperties(scenario, available, opened.root) ?? []),
+  ];
   if (mistakes.length > 0) return { kind: 'refused', problems: mistakes };
   const misfit = await findMisfit(scenario, registry);
   if (misfit !== undefined) {
@@ -292,7 +300,8 @@ async function loadRoles(root: SourceNode, request: LoadRequest, given: Readonly
     }
     if (given.has(name) || isModulePath(name)) continue;
     const named = nodeAt(root, ['roles', name, 'properties']);
-    const wrong = named && (await importProperties(String(plainValue(named)), root, request, modules));
+    const wrong =
+      named && (await (await propertyCode()).importProperties(String(plainValue(named)), root, request, modules));
     if (wrong !== undefined) {
       return { kind: 'refused', problems: [{ ...placeOf(root, ['roles', name, 'properties']), message: wrong }] };
     }

@@ -3,7 +3,7 @@ import { assert } from '../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { looksLike } from '../../kernel/misspelt.ts';
-import { isStateKind, stateKindOf, type StateData } from '../../kernel/node-states.ts';
+import { carriesState, stateKindOf, type StateData } from '../../kernel/node-states.ts';
 import {
   irrelevant,
   satisfied,
@@ -16,7 +16,7 @@ import {
 } from '../../kernel/properties.ts';
 import { jsonText } from '../../kernel/rich-text.ts';
 import type { Micros } from '../../kernel/time.ts';
-import { asyncMistake, isChangeOfFrozen, isObject, isPromise, valueWords } from '../../kernel/user-calls.ts';
+import { asyncMistake, isObject, isPromise, valueWords } from '../../kernel/user-calls.ts';
 import type { RoleDefinition } from '../role-definition.ts';
 import { isSameValue } from './drafts/same-value.ts';
 import { viewedState } from './drafts/views.ts';
@@ -105,11 +105,11 @@ export function withStateCheck(
     const outcomes = needsHistory ? undefined : new WeakMap<Observation, Outcome>();
 
     const observe = (run: RunState, observation: Observation): Outcome => {
-      if (!isStateKind(observation.kind)) return property.observe(run.inner, observation);
+      if (!carriesState(observation)) return property.observe(run.inner, observation);
       assert(all.length > 0, 'a property over states is told the nodes of its run');
       noteState(run, observation);
 
-      const { inconsistent } = observation.data as StateData;
+      const { inconsistent } = observation.data;
       if (!run.isDue || inconsistent === 'states') return irrelevant;
       if (inconsistent === 'observations' && property.watches.length > 0) return irrelevant;
       if (property.kind !== 'always' && awaited.some(({ id }) => run.nodes[id] === undefined)) return irrelevant;
@@ -140,8 +140,8 @@ function roleNamesIn(owner: string, roles: unknown): (readonly [key: string, rol
 }
 
 /** Keeps the state that an observation carries, if it differs from the node's last one. */
-function noteState(run: RunState, { node, sequence, at, data }: Observation): void {
-  const { state } = data as StateData;
+function noteState(run: RunState, { node, sequence, at, data }: Observation<string, StateData>): void {
+  const { state } = data;
   const known = run.nodes[node];
   if (state === null) {
     run.isDue ||= known !== null;
@@ -180,7 +180,7 @@ function judgeStates(bound: BoundCheck, run: RunState, memory: unknown, observat
       },
     });
   } catch (error) {
-    if (error instanceof TypeError && !isChangeOfFrozen(error)) error.message += downWords(down);
+    if (error instanceof TypeError) error.message += downWords(down);
     throw explained(error, 'a property only reads them, so use toSorted or a copy');
   }
   if (answer === true) return (property.kind === 'always' && NodeView.findIdleRead(views)) || satisfied;

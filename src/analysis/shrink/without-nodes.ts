@@ -63,6 +63,8 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
     ...(verify && { verify: stillCalling(verify).map((call, index) => ({ ...call, id: finalCallId(index) })) }),
   }));
   const placed = placedWithout(verified, removed);
+  // A file of properties may name a role that has no nodes left.
+  const mayBeRead = (name: string): boolean => scenario.properties !== undefined && readTitle(name) === undefined;
   const isIdle = (expectation: Expectation): boolean =>
     placed.carry === undefined && 'phrase' in expectation && expectation.phrase === aroundCarrierPhrase;
   return {
@@ -70,7 +72,9 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
     nodes,
     faults,
     wrap,
-    roles: keysKept(called.roles, { has: (name) => roles.has(readTitle(name)?.name ?? name) || !namesRole(name) }),
+    roles: keysKept(called.roles, {
+      has: (name) => roles.has(readTitle(name)?.name ?? name) || !namesRole(name) || mayBeRead(name),
+    }),
     sections: keysKept(scenario.sections, vocabulary.sections),
     expect: scenario.expect.filter((expectation) => isSpoken(expectation, vocabulary) && !isIdle(expectation)),
   };

@@ -9,7 +9,7 @@ import { calledKind, endedKind, operationsOf } from '../../faults/calls/plan.ts'
 import { partAt, valueText } from '../../judge/first-difference.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
-import { isStateKind, stateKindOf, type StateData } from '../../kernel/node-states.ts';
+import { carriesState, stateKindOf, type StateData } from '../../kernel/node-states.ts';
 import {
   irrelevant,
   observing,
@@ -85,7 +85,7 @@ export function makeProperty(request: ReadyRequest): Property<State> {
       if (isKind(observation, 'world-settled')) state.living = observation.data.living;
       else if (isKind(observation, calledKind)) state.log.inputs[observation.data.call] = observation.data.input;
       else if (isKind(observation, endedKind)) noteCallEnd(state.log, rules, observation, observation.data);
-      else if (isStateKind(observation.kind) && state.living === null) noteFields(state, options, observation);
+      else if (carriesState(observation) && state.living === null) noteFields(state, options, observation);
       return irrelevant;
     },
   };
@@ -150,8 +150,12 @@ function chooseReads(options: Options, { name: phrase, scenario, vocabulary }: R
   };
 }
 
-function noteFields(run: State, options: Options, { node, role, sequence, at, data }: Observation): void {
-  const { state } = data as StateData;
+function noteFields(
+  run: State,
+  options: Options,
+  { node, role, sequence, at, data }: Observation<string, StateData>,
+): void {
+  const { state } = data;
   for (const field of options.state?.[role] ?? []) {
     const values = (run.fields[field] ??= {});
     if (state === null) {
@@ -213,8 +217,9 @@ function judgeReads({ log, living }: State, rules: ReadRules & Options): Outcome
   const readNodes = new Set(answered.flatMap(({ finals }) => Object.keys(finals)));
   const readRoles = new Set([...rules.roles, ...Array.from(readNodes, (node) => parseNodeId(node)?.role)]);
   const unread = living?.find((node) => readRoles.has(parseNodeId(node)?.role) && !readNodes.has(node));
-  if (unread !== undefined)
+  if (unread !== undefined) {
     return vacuous(`${unread} was not compared: read all nodes of its role in \`finally.verify\``);
+  }
 
   if (showsChange(log, answered)) return satisfied;
   return vacuous('the nodes agree, but no read shows that anything ever changed: let the workload both write and read');
@@ -229,8 +234,9 @@ function findDisagreement(subject: string, values: readonly NodeValue[], toleran
   if (first === undefined) return undefined;
   for (const other of values) {
     const [left, right] = [first.fact.node, other.fact.node];
-    if (other.outcome === 'declined')
+    if (other.outcome === 'declined') {
       return failure(`${left} answers ${subject}, and ${right} declines it`, first, other);
+    }
 
     const difference = findDifference(first.value, other.value, tolerance);
     if (difference === undefined) continue;
