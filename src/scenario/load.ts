@@ -90,6 +90,10 @@ type RolesLoaded = { readonly kind: 'loaded'; readonly roles: readonly RoleDefin
 /** Loaded only for a scenario with a file of properties, or with a property over states. */
 const propertyCode = () => import('./property-files.ts');
 
+const needsPropertyCode = (registry: Registry, root: SourceNode): boolean =>
+  nodeAt(root, [youngerKey('properties', registry)]) !== undefined ||
+  [...registry.properties.values()].some(({ property }) => property.overStates !== undefined);
+
 /** Loads and resolves a scenario file. */
 export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   const { file, overrides, changes = [], givenRoles = [] } = request;
@@ -127,9 +131,7 @@ async function loadAmong(
   const { file } = request;
   const joined = registryOf(systems, roles, written.root);
   if (joined.kind === 'refused') return joined;
-  const hasFiles = nodeAt(written.root, [youngerKey('properties', joined.registry)]) !== undefined;
-  const readsStates = [...joined.registry.properties.values()].some(({ property }) => property.overStates);
-  const ofProperties = hasFiles || readsStates ? await propertyCode() : undefined;
+  const ofProperties = needsPropertyCode(joined.registry, written.root) ? await propertyCode() : undefined;
   const extended = (await ofProperties?.loadPropertyFiles(joined.registry, written.root, request)) ?? joined;
   if (extended.kind === 'refused') return extended;
   const available = extended.registry;

@@ -71,6 +71,8 @@ type RunState = {
   readonly nodes: Record<NodeId, KnownState | null>;
   /** Whether a state has changed since the last judgement. */
   isDue: boolean;
+  /** Whether any node has had more than its first state. */
+  hasChanged: boolean;
 };
 
 interface BoundCheck {
@@ -83,6 +85,8 @@ interface BoundCheck {
 /** A failure shows so many nodes, and so many characters of each field. */
 const shownNodesMax = 8;
 const fieldCharactersMax = 120;
+
+const unchanged: Outcome = { ...irrelevant, because: 'no state that it reads ever changed' };
 
 /** A property that judges states too. With `hasCallChecks`, its memory is a field of its state. */
 export function withStateCheck(
@@ -116,11 +120,12 @@ export function withStateCheck(
       run.isDue = false;
 
       const remembered = hasCallChecks ? (run.inner as ValueMap)['memory'] : run.inner;
-      const outcome = outcomes?.get(observation) ?? judgeStates(bound, run, remembered, observation);
+      const outcome =
+        outcomes?.get(observation) ?? judgeStates(bound, run, needsHistory ? remembered : undefined, observation);
       outcomes?.set(observation, outcome);
-      return outcome;
+      return property.kind === 'always' && outcome === satisfied && !run.hasChanged ? unchanged : outcome;
     };
-    const start = (): RunState => ({ inner: property.start(), nodes: {}, isDue: false });
+    const start = (): RunState => ({ inner: property.start(), nodes: {}, isDue: false, hasChanged: false });
     return { ...property, watches, start, observe, overStates: { among, needsHistory } };
   };
   return among([]);
@@ -158,6 +163,7 @@ function noteState(run: RunState, { node, sequence, at, data }: Observation<stri
   for (const field of changed) changes[field] = step;
   run.nodes[node] = { state, step, changes };
   run.isDue = true;
+  run.hasChanged ||= known !== undefined;
 }
 
 function judgeStates(bound: BoundCheck, run: RunState, memory: unknown, observation: Observation): Outcome {

@@ -52,6 +52,12 @@ test('it is judged once for each change, with typed states, and changes no trace
   expect(judged.observations).toEqual(plain.observations);
 });
 
+test('`always` is vacuous in a system that does nothing', async () => {
+  const { findings } = await runScenario(file, { set: { 'counting.last': 0 } });
+  const finding = findings.find(({ property }) => property === 'no backup is ahead');
+  expect(finding).toMatchObject({ class: 'vacuous', message: 'no state that it reads ever changed' });
+});
+
 test('`eventually` is not fulfilled by a system that does nothing or stops', async () => {
   const run = (set: object) =>
     runScenario(file, { set: { expect: [{ eventually: 'all have the eighth count' }], ...set } });
