@@ -10,7 +10,6 @@ disk: { save: 30ms }
 faults:
   - { id: first-removal, at: round 2, leave: { id: aggregator-01 }, roster: true }
   - { id: first-replacement, at: round 2, join: { id: aggregator-03 }, roster: true }
-  # Every round closes, but a leader that inherits a round does not announce it as opened.
   - id: second-replacement
     at: { record: round-closed, where: { round: 4 } }
     join: { id: aggregator-04 }

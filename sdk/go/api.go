@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input ec38531dfaf2a21e00fe2b0d16c5579fe1c773237bf637ff408dfaed142cd86c.
+// Written by `npm run freeze` from the input 0f95fc7ceb80f2e62d85807e7c00729bfc0609a896374dade79bd68f4c42025f.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -2112,6 +2112,9 @@ type ListedTraining struct {
 	Round  *int64              `json:"round"`
 	State  ListedTrainingState `json:"state"`
 
+	// Waiting At the registrar: for whom a round has waited for some seconds, in sentences.
+	Waiting *[]string `json:"waiting,omitempty"`
+
 	// WaitsFor Until it has ended: the nodes that the registrar misses.
 	WaitsFor []string `json:"waitsFor"`
 }
@@ -2211,6 +2214,9 @@ type Status struct {
 
 	// TrainsOn With `numerics`: its device, or why it has none now.
 	TrainsOn *string `json:"trainsOn,omitempty"`
+
+	// Waiting For whom it has waited for five seconds or more. The wording may change.
+	Waiting *string `json:"waiting,omitempty"`
 }
 
 // StatusPhase A node that is started on demand is idle until it is asked to start.

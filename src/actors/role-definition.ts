@@ -47,6 +47,11 @@ export interface RoleDefinition {
   readonly followsRoster?: boolean;
   /** What a node with this context tells the registrar before one of its role is removed; null while it may not vote. */
   readonly committeeView?: (context: unknown) => CommitteeView | null;
+  /**
+   * Says for whom a node with this context waits, as in "round 3 waits for worker-01". A stalled run shows it, and so do
+   * the log and status of a live node whose steps have not changed it for five seconds.
+   */
+  readonly describeWait?: (context: unknown) => string | undefined;
   readonly tasks: readonly TaskDefinition[];
   /** What its `vault` commands may call. A role without `acts` and `ciphers` has no vault. */
   readonly acts?: readonly AnyAct[];

@@ -151,6 +151,12 @@ export class HostedNode implements ChartPosition {
     return this.#state === undefined ? [] : chartsOf(this.#state);
   }
 
+  /** For whom it waits, if its role says so. */
+  describeWait(): string | undefined {
+    const [chart] = this.charts;
+    return chart && this.role.describeWait?.(chart.context);
+  }
+
   /** What it holds in memory. */
   get values(): readonly Value[] {
     const ofActor = this.#state === undefined ? [] : valuesOf(this.#state);

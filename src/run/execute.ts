@@ -1,10 +1,3 @@
-/**
- * Executes a scenario in the simulator: scenario × seed → trace → findings.
- *
- * The only place that awaits between slices of the loop (for signals, progress, and results of
- * compute threads), and the only place that catches an `InvariantViolation`. It imports nothing of
- * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
- */
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import type { SignatureScheme } from '../crypto/identity.ts';
@@ -31,6 +24,14 @@ import { listFinalReads, loadJudges } from '../scenario/ready-properties.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { startSeedOf, type ResolvedScenario } from '../scenario/resolved.ts';
 import { hasAttacker } from '../simulator/attackers.ts';
+/**
+ * Executes a scenario in the simulator: scenario × seed → trace → findings.
+ *
+ * The only place that awaits between slices of the loop (for signals, progress, and results of
+ * compute threads), and the only place that catches an `InvariantViolation`. It imports nothing of
+ * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
+ */
+import type { WaitingNode } from '../simulator/chart-states.ts';
 import type { Witness } from '../simulator/recorder.ts';
 import { decodeRecording, recordingName, type Recording } from '../simulator/recording.ts';
 import { RememberingSigner } from '../simulator/signing.ts';
@@ -370,7 +371,9 @@ class RunningScenario {
     const unfinished = this.#world.unfinished();
     if (why !== 'concluded' && unfinished.length > 0) {
       const message = `${unfinished.join(', ')} had not finished when ${this.#wordsOf(why)}`;
-      this.#finding('stalled', [message, ...waitingWords(this.#world.waits(), unfinished)].join('\n'), unfinished[0]!);
+      const waits = this.#world.waits();
+      const lines = [message, ...listAwaited(waits), ...waitingWords(waits, unfinished)];
+      this.#finding('stalled', lines.join('\n'), unfinished[0]!);
     }
     return { complete: true, because: this.#wordsOf(why) };
   }
@@ -403,14 +406,15 @@ function orAborted(promise: Promise<void>, signal: AbortSignal): Promise<void> {
 
 // Describes the states in which nodes were waiting when a run ended before they finished.
 
-/** A node that is up, and the innermost states of its chart. */
-export interface WaitingNode {
-  readonly node: NodeId;
-  readonly states: readonly string[];
-}
+export type { WaitingNode };
 
 /** Maximum number of node groups reported; there are seldom more than a few per role. */
 const groupsMax = 12;
+
+/** The distinct sentences in which nodes say for whom they wait. */
+export function listAwaited(nodes: readonly Pick<WaitingNode, 'waiting'>[]): readonly string[] {
+  return [...new Set(nodes.flatMap(({ waiting }) => waiting ?? []))].slice(0, groupsMax).map(printable);
+}
 
 /** A line for each group of nodes of a role that are in the same states, `unfinished` nodes first. */
 export function waitingWords(waits: readonly WaitingNode[], unfinished: readonly NodeId[]): readonly string[] {

@@ -1,4 +1,5 @@
 /** The states of nodes' charts, by which a stalled run is found and described, and which properties may read. */
+import type { HostedNode } from '../host/node.ts';
 import type { Snapshot } from '../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -66,4 +67,17 @@ export class StateFeed {
   forget(): void {
     this.#shown = undefined;
   }
+}
+
+/** A node that is up, and the innermost states of its chart. */
+export interface WaitingNode {
+  readonly node: NodeId;
+  readonly states: readonly string[];
+  /** For whom it waits, if its role says so. */
+  readonly waiting?: string | undefined;
+}
+
+/** Where a running node stands. */
+export function waitOf(hosted: HostedNode): WaitingNode {
+  return { node: hosted.id, states: hosted.charts.flatMap(innermostStates), waiting: hosted.describeWait() };
 }

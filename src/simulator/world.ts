@@ -25,7 +25,7 @@ import { Attackers, hasAttacker } from './attackers.ts';
 import type { SimCalls } from './calls.ts';
 import type { SimCarriage } from './carriage.ts';
 import { Chance } from './chance.ts';
-import { innermostStates, statesOfRoles } from './chart-states.ts';
+import { statesOfRoles, waitOf, type WaitingNode } from './chart-states.ts';
 import { checkpointOf, restoreCheckpoint, type WorldParts } from './checkpoint.ts';
 import { SimCompute } from './compute.ts';
 import { Devices } from './devices.ts';
@@ -449,9 +449,9 @@ export class SimWorld {
   }
 
   /** In which states the nodes that are up wait, the innermost ones of their charts. */
-  waits(): readonly { readonly node: NodeId; readonly states: readonly string[] }[] {
+  waits(): readonly WaitingNode[] {
     const living = [...this.#nodes.values()].filter(({ up }) => up);
-    return living.map(({ id, hosted }) => ({ node: id, states: hosted.charts.flatMap(innermostStates) }));
+    return living.map(({ hosted }) => waitOf(hosted));
   }
 
   *#roots(): Generator<Value> {

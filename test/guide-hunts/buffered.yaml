@@ -16,3 +16,4 @@ chaos:
 limits: { virtualTime: 15m }
 expect:
   - eventually: the last buffer was applied
+  - eventually: recovers

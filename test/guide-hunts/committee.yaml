@@ -18,3 +18,4 @@ chaos:
 limits: { virtualTime: 5m }
 expect:
   - eventually: training finished
+  - eventually: recovers

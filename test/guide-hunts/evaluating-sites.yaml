@@ -25,3 +25,5 @@ chaos:
 limits: { virtualTime: 5m }
 expect:
   - eventually: training finished
+  - eventually: every site has the model
+  - eventually: recovers

@@ -16,3 +16,4 @@ chaos:
 limits: { virtualTime: 15m }
 expect:
   - eventually: { accuracy: ">= 0.5" }
+  - eventually: recovers

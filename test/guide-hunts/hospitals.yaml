@@ -14,6 +14,7 @@ training:
   rounds: 6
   quorum: 60%
   secureAggregation: { protocol: secagg }
+  siteMetrics: shared
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }
 chaos:
@@ -25,3 +26,5 @@ chaos:
 limits: { virtualTime: 5m }
 expect:
   - eventually: training finished
+  - eventually: every site has the model
+  - eventually: recovers

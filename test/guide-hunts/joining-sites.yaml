@@ -14,9 +14,10 @@ training:
   rounds: 6
   quorum: 60%
   secureAggregation: { protocol: secagg }
+  siteMetrics: shared
 faults:
-  - { id: invited, at: round 2, join: { id: worker-03 }, roster: true }
-  - { id: removed, at: { observe: worker-admitted, where: { worker: worker-03 } }, leave: { id: worker-01 }, roster: true }
+  - { id: invited, at: 6s, join: { id: worker-03 }, roster: true }
+  - { id: removed, at: 19s, leave: { id: worker-01 }, roster: true }
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }
 chaos:
@@ -28,3 +29,5 @@ chaos:
 limits: { virtualTime: 5m }
 expect:
   - eventually: training finished
+  - eventually: every site has the model
+  - eventually: recovers

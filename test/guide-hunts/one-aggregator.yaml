@@ -15,3 +15,4 @@ chaos:
 limits: { virtualTime: 5m }
 expect:
   - eventually: training finished
+  - eventually: recovers

@@ -14,6 +14,7 @@ training:
   rounds: 4
   quorum: 60%
   secureAggregation: { protocol: secagg }
+  siteMetrics: local
   privacy: { mechanism: dp-sgd, epsilon: 8, noiseMultiplier: 3, samplingRate: 50% }
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }
@@ -26,3 +27,5 @@ chaos:
 limits: { virtualTime: 5m }
 expect:
   - eventually: training finished
+  - eventually: every site has the model
+  - eventually: recovers

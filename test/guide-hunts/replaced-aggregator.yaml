@@ -5,8 +5,8 @@ draws: 4
 nodes: { bootstrap: 1, aggregator: 4, worker: 2, client: 1 }
 training: { model: bowl, dimensions: 8, rounds: 8 }
 faults:
-  - { id: removal, at: round 2, leave: { id: aggregator-01 }, roster: true }
-  - { id: replacement, at: round 3, join: { id: aggregator-03 }, roster: true }
+  - { id: removal, at: 4s, leave: { id: aggregator-01 }, roster: true }
+  - { id: replacement, at: 6s, join: { id: aggregator-03 }, roster: true }
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }
 chaos:
@@ -18,3 +18,4 @@ chaos:
 limits: { virtualTime: 5m }
 expect:
   - eventually: training finished
+  - eventually: recovers

@@ -3,7 +3,7 @@ about: >-
   The gossipers of systems/gossip/README.md.
 draws: 4
 nodes: { gossiper: 6 }
-gossip: { tellers: 3, rumours: 4, tellEvery: 3s }
+gossip: { tellers: 6, rumours: 4, tellEvery: 3s }
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }
 chaos:

@@ -17,3 +17,4 @@ chaos:
 limits: { virtualTime: 15m }
 expect:
   - eventually: the swarm finished
+  - eventually: recovers

@@ -230,9 +230,14 @@ const working = {
     entry: 'mask',
     on: {
       vaultDone: { guard: 'isMasking', target: 'submitting', actions: ['takeMasked', 'releaseUpdate'] },
-      vaultRefused: { guard: 'isMasking', ...refusedByVault },
+      vaultRefused: [
+        { guard: 'diskRefused', target: 'maskingDelayed', actions: 'noteRefusal' },
+        { guard: 'isMasking', ...refusedByVault },
+      ],
     },
   },
+  /** The vault could not save, and has released nothing. The disk may have room again before the round times out. */
+  maskingDelayed: { on: whileInRound, after: { tryAgain: { target: 'masking' } } },
   submitting: {
     entry: 'submit',
     on: {

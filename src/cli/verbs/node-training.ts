@@ -162,11 +162,13 @@ function show(trainings: readonly ListedTraining[], { flags, terminal }: Trainin
   return exitCodes.pass;
 }
 
-function linesOf({ number, name, state, round, reason, waitsFor, declined }: ListedTraining, nameWidth = 0): string[] {
+function linesOf(training: ListedTraining, nameWidth = 0): string[] {
+  const { number, name, state, round, reason, waitsFor, waiting = [], declined } = training;
   const facts: string[] = [reason === null ? state : `${state}: ${reason}`];
   if (round !== null) facts.push(`round ${round}`);
   const missing = state === 'preparing' ? 'waits for' : 'hears nothing from';
   if (waitsFor.length > 0) facts.push(`${missing} ${waitsFor.join(', ')}`);
   const declines = declined.map((decline) => `   ${decline.node} declined: ${decline.reason}`);
-  return [`${number}  ${name.padEnd(nameWidth)}  ${facts.join(', ')}`, ...declines].map(printable);
+  const waits = waiting.map((sentence) => `   ${sentence}`);
+  return [`${number}  ${name.padEnd(nameWidth)}  ${facts.join(', ')}`, ...waits, ...declines].map(printable);
 }

@@ -117,6 +117,7 @@ function statusLine({
   phase,
   states,
   round,
+  waiting,
   peersConnected,
   mailbox,
   lastStep,
@@ -127,7 +128,7 @@ function statusLine({
   const ago =
     lastStep === null ? 'no step yet' : `last step ${((Date.now() - Date.parse(lastStep)) / 1_000).toFixed(1)} s ago`;
   const where = states.length === 0 ? phase : `${phase} (${states.join(' ')})`;
-  const waiting = `${counted(mailbox, 'input')} waiting`;
+  const inputs = `${counted(mailbox, 'input')} waiting`;
   const device = numerics === undefined ? [] : [printable(`numerics ${numerics} on ${trainsOn}`)];
   return [
     node.padEnd(14),
@@ -135,9 +136,10 @@ function statusLine({
     where,
     `round ${round ?? '-'}`,
     counted(peersConnected, 'peer'),
-    waiting,
+    inputs,
     ago,
     `Orrery ${printable(orrery)}`,
     ...device,
+    ...(waiting === undefined ? [] : [printable(waiting)]),
   ].join('  ');
 }

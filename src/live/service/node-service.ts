@@ -70,6 +70,7 @@ export class NodeService {
   /** Must be among the watchers of the node. */
   readonly models: ModelKeeper;
   #phase: NodeStatus['phase'] = 'starting';
+  #waiting: string | null = null;
   #states: readonly string[] = [];
   #incarnation: RosterNode | undefined;
   #beginning: Promise<RosterNode> | undefined;
@@ -134,6 +135,16 @@ export class NodeService {
   /** The transport of the current incarnation. */
   get links(): RosterNode['node']['endpoints'] {
     return this.#incarnation?.node.endpoints;
+  }
+
+  /** For whom the actor has waited for some seconds, if it has. */
+  get waiting(): string | null {
+    return this.#waiting;
+  }
+
+  #noteWait(waiting: string | null): void {
+    this.#waiting = waiting;
+    if (waiting !== null) this.#parts.log.say('info', waiting);
   }
 
   /** Null unless the node takes part in the committee of this training. */
@@ -216,6 +227,7 @@ export class NodeService {
       this.#incarnation = undefined;
       this.#purpose = undefined;
       this.#states = [];
+      this.#waiting = null;
       try {
         this.models.write();
       } finally {
@@ -227,6 +239,7 @@ export class NodeService {
   #hear(report: NodeReport, ended: (end: NodeEnd) => void): void {
     if (report.kind === 'ended') ended(report);
     else if (report.kind === 'states') this.#states = report.states;
+    else if (report.kind === 'waiting') this.#noteWait(report.waiting);
     else if (report.kind === 'started') {
       this.#phase = 'living';
       this.#parts.log.say('info', `listening on ${report.addresses.join(' ') || 'no port'}`);

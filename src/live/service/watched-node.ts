@@ -134,6 +134,7 @@ class WatchedNode implements ControlledNode {
       life: view.life,
       states: service.states.filter((state) => this.#leaves.has(state)),
       round: progress.state.round,
+      ...(service.waiting !== null && { waiting: service.waiting }),
       peersConnected: view.peers.length,
       mailbox: service.mailboxSize,
       lastStep: view.lastStepMs === null ? null : new Date(view.lastStepMs).toISOString(),

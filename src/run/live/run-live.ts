@@ -41,6 +41,7 @@ import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { ownRolesOf } from '../../scenario/role-files.ts';
 import { concludeRun, takeFolder } from '../conclude.ts';
+import { listAwaited } from '../execute.ts';
 import type { RunFolder } from '../folder.ts';
 import { nodesFolder, runFiles } from '../folder/place.ts';
 import { JudgedRun, type FinishedRun } from '../judged-run.ts';
@@ -288,7 +289,7 @@ class LiveRun {
     const { now, counters } = told;
     // A crash is attributed to the crashed node's last step; other nodes may have gone on for a moment.
     const event = (end.kind === 'crashed' ? told.lastInputOf(end.node) : undefined) ?? judged.lastEvent;
-    const finding = findingOf(end, injector.unfinished(), { at: now, event });
+    const finding = findingOf(end, injector.unfinished(), listAwaited(injector.waits()), { at: now, event });
     const complete = end.kind !== 'crashed' && end.kind !== 'interrupted';
     bringModel(judged, place, cast.keys(), shared);
     return {
@@ -319,6 +320,7 @@ const endWords: Readonly<Record<LiveEnd['kind'], string>> = {
 function findingOf(
   end: LiveEnd,
   unfinished: readonly NodeId[],
+  awaited: readonly string[],
   { at, event }: { at: number; event: number },
 ): Finding | undefined {
   const base = { property: '', at, event, facts: [] };
@@ -328,7 +330,7 @@ function findingOf(
   }
   if (end.kind !== 'time' || unfinished.length === 0) return undefined;
   const message = `${unfinished.join(', ')} had not finished when ${endWords.time}`;
-  return { ...base, class: 'stalled', node: unfinished[0]!, message };
+  return { ...base, class: 'stalled', node: unfinished[0]!, message: [message, ...awaited].join('\n') };
 }
 
 /** Looks for the last model and its checkpoint among what nodes kept on their disks, and puts them into the store. */

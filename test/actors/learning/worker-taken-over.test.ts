@@ -92,6 +92,25 @@ describe('a worker that is taken over', () => {
   });
 });
 
+describe('a worker that a restarted aggregator invites to join again', () => {
+  const rejoin = (actor: SteppedActor) =>
+    actor
+      .hear('aggregator-00', { kind: 'JoinInvited' })
+      .hear('aggregator-00', accepted)
+      .tell({ type: 'saved', key: 'shard', ticket: '' });
+
+  it('repeats its update until it has a receipt', () => {
+    const actor = rejoin(submitting());
+    expect(actor.sentKinds.slice(0, 2)).toEqual(['JoinConfirmed', 'UpdateSubmitted']);
+    expect(actor.fire('tryAgain').sentKinds).toContain('UpdateSubmitted');
+    expect(actor.hear('aggregator-00', received(1)).isIn('resting')).toBe(true);
+  });
+
+  it('only confirms if it has the receipt', () => {
+    expect(rejoin(answered()).sentKinds).toEqual(['JoinConfirmed']);
+  });
+});
+
 describe('a worker that is sent to another aggregator', () => {
   it.each([
     ['resting', () => resting()],

@@ -21,6 +21,8 @@ class _Status(TypedDict, total=False):
     code: str
     #: The version of Orrery. Nodes of 0.1.0 leave it out.
     orrery: str
+    #: For whom it has waited for five seconds or more. The wording may change.
+    waiting: str
     #: The numerics tag of this node, if it trains through WebGPU.
     numerics: str
     #: With `numerics`: its device, or why it has none now.
@@ -971,7 +973,12 @@ class ListedTrainingDeclinedItem(TypedDict):
     reason: str
 
 
-class ListedTraining(TypedDict):
+class _ListedTraining(TypedDict, total=False):
+    #: At the registrar: for whom a round has waited for some seconds, in sentences.
+    waiting: List[str]
+
+
+class ListedTraining(_ListedTraining):
     #: Its place in the queue, from 1.
     number: int
     name: str

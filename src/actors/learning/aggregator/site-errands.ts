@@ -41,7 +41,8 @@ export function finishedModelOf(context: AggregatorContext): FinishedModel | und
   return { round, weights: model, ...defined({ best: bestModel, evaluation, stopped: stopReason ?? undefined }) };
 }
 
-const awaitedSites = ({ workers }: AggregatorContext, { reports }: Survey): NodeId[] =>
+/** The sites that seem alive and have yet to answer the errand. */
+export const awaitedSites = ({ workers }: AggregatorContext, { reports }: Survey): NodeId[] =>
   workers.rows
     .filter(({ node, suspected, leaving }) => !suspected && leaving === null && !(node in reports))
     .map(({ node }) => node);

@@ -156,8 +156,8 @@ function invite(draft: Draft): void {
 
 // One step.
 
-/** In no certain order. */
-const awaitedIn = ({ serving, answers, declined }: Summing): NodeId[] =>
+/** The workers that have yet to answer the step, in no certain order. */
+export const awaitedIn = ({ serving, answers, declined }: Summing): NodeId[] =>
   Object.keys(serving?.asked ?? {}).filter((worker) => !(worker in answers) && !(worker in declined));
 
 function beginStep(draft: Draft, serving: Serving): void {

@@ -41,6 +41,9 @@ export const statusSchema = Schema.Struct({
   life: nullable(Schema.Int).annotate(about('The number of its life, from 0.')),
   states: Schema.Array(Schema.String).annotate(about('The states in which its chart is.')),
   round: nullable(Schema.Int).annotate(about('The newest round that it takes part in or follows.')),
+  waiting: Schema.optionalKey(
+    Schema.String.annotate(about('For whom it has waited for five seconds or more. The wording may change.')),
+  ),
   peersConnected: Schema.Int,
   mailbox: Schema.Int.annotate(about('Inputs that wait for it.')),
   lastStep: nullable(Schema.String).annotate(about('When it handled its last input (ISO 8601).')),

@@ -38,6 +38,11 @@ export const trainingFields = {
 const Listed = Schema.Struct({
   ...trainingFields,
   waitsFor: Schema.Array(Schema.String).annotate(about('Until it has ended: the nodes that the registrar misses.')),
+  waiting: Schema.optionalKey(
+    Schema.Array(Schema.String).annotate(
+      about('At the registrar: for whom a round has waited for some seconds, in sentences.'),
+    ),
+  ),
   declined: Schema.Array(Schema.Struct({ node: Schema.String, reason: Schema.String })).annotate(
     about('The registrar knows this of all nodes, and any other node of itself.'),
   ),

@@ -77,6 +77,8 @@ export type NodeReport =
     }
   /** Keys and tags of the states in which its chart is. */
   | { readonly kind: 'states'; readonly states: readonly string[] }
+  /** For whom it has waited for some seconds; null when that wait is over. */
+  | { readonly kind: 'waiting'; readonly waiting: string | null }
   /** Only of nodes that use WebGPU. */
   | { readonly kind: 'trained'; readonly placement: Placement }
   | { readonly kind: 'ended'; readonly how: 'finished' | 'stopped' | 'crashed'; readonly words: string };

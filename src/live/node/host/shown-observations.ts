@@ -10,6 +10,7 @@ import type { Snapshot } from '../../../host/stepper/stepper.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { labelsOf } from '../../../kernel/labels.ts';
 import type { Micros } from '../../../kernel/time.ts';
+import { LastingWait } from './lasting-wait.ts';
 import type { NodeReport, Standing } from './orders.ts';
 import type { Outbox } from './outbox.ts';
 
@@ -27,12 +28,14 @@ export class ShownObservations {
   readonly #awaited: ReadonlySet<string>;
   /** Functions to call when the fault injector has handled an observation, by its number. */
   readonly #held = new Map<number, () => void>();
+  readonly #wait: LastingWait;
   #number = 0;
   #states = '';
 
   constructor(parts: ObservationParts) {
     this.#parts = parts;
     this.#awaited = new Set(parts.standing.awaited);
+    this.#wait = new LastingWait((waiting) => parts.report({ kind: 'waiting', waiting }));
   }
 
   /** Handles an observation of an honest node. */
@@ -63,11 +66,13 @@ export class ShownObservations {
     this.#held.delete(number);
   }
 
-  /** After a step, reports the states where faults select nodes by state. */
-  stepped({ charts }: HostedNode): void {
-    const { standing, outbox, report } = this.#parts;
+  /** After a step, reports a lasting wait, and the states where faults select nodes by state. */
+  stepped(node: HostedNode): void {
+    const { standing, outbox, report, now } = this.#parts;
+    if (node.role.describeWait !== undefined) this.#wait.sample(now(), () => node.describeWait());
+
     if (!standing.showsStates) return;
-    const states = statesOf(charts);
+    const states = statesOf(node.charts);
     const text = states.join(' ');
     if (text === this.#states) return;
     this.#states = text;

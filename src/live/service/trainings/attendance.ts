@@ -24,6 +24,7 @@ export class Attendance {
   readonly #path: string;
   readonly #reports = new Map<NodeId, Report>();
   readonly #heardAtMs = new Map<NodeId, number>();
+  readonly #waiting = new Map<NodeId, string>();
   readonly #openedAtMs = performance.now();
   #declines: typeof Declines.Type.declines;
 
@@ -38,8 +39,15 @@ export class Attendance {
     this.#declines = stored?.declines ?? [];
   }
 
-  hear(node: NodeId): void {
+  hear(node: NodeId, waiting: string | null = null): void {
     this.#heardAtMs.set(node, performance.now());
+    if (waiting === null) this.#waiting.delete(node);
+    else this.#waiting.set(node, printable(abridged(waiting, reasonLengthMax)));
+  }
+
+  /** For whom a node's actor waited when the node was last heard. */
+  waitOf(node: NodeId): string | undefined {
+    return this.#waiting.get(node);
   }
 
   silenceMs(node: NodeId): number {

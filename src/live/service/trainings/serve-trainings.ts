@@ -83,7 +83,8 @@ class TrainingsProcess {
     this.#files = new TrainingFiles(data, work.results ?? []);
     const parts = { self, membership, log, list: this.#list, files: this.#files, attendance: new Attendance(data) };
     const links = (): NodeService['links'] => this.#playing?.service.links;
-    const exchange = new TrainingExchange({ ...parts, registrar: membership.registrar, links });
+    const waiting = (): string | null => this.#playing?.service.waiting ?? null;
+    const exchange = new TrainingExchange({ ...parts, registrar: membership.registrar, links, waiting });
     const queue = membership.isRegistrar ? new TrainingQueue({ ...parts, committee: duties?.committee }) : undefined;
     const wantsModels = ![duties?.committee, duties?.entrance].includes(roleOf(self));
     this.#exchange = exchange;

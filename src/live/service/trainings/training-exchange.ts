@@ -21,7 +21,13 @@ import { hasBegun, type TrainingList } from './training-list.ts';
 const holdMs = 4_000;
 const firstRetryMs = 250;
 
-const ListQuestion = Schema.Struct({ version: Schema.Int, report: Schema.NullOr(Report), waits: Schema.Boolean });
+const ListQuestion = Schema.Struct({
+  version: Schema.Int,
+  report: Schema.NullOr(Report),
+  waits: Schema.Boolean,
+  /** For whom the asking node's actor waits. Earlier releases ignore it. */
+  waiting: Schema.optionalKey(Schema.NullOr(Schema.String)),
+});
 const PieceQuestion = trainingOperations['training.read'].input;
 
 export interface ExchangeParts {
@@ -33,6 +39,8 @@ export interface ExchangeParts {
   readonly log: Pick<NodeLog, 'say'>;
   /** Undefined between two incarnations. */
   readonly links: () => Pick<Transport, 'connected' | 'ask'> | undefined;
+  /** For whom this node's actor has waited for some seconds. */
+  readonly waiting: () => string | null;
 }
 
 /** Waits before a retry, or until the signal fires. */
@@ -62,11 +70,11 @@ export class TrainingExchange {
   async #answerList(peer: NodeId, question: Value): Promise<Value> {
     if (!Schema.is(ListQuestion)(question)) return null;
     const { self, registrar, list, attendance } = this.#parts;
-    const { version, report, waits } = question;
+    const { version, report, waits, waiting = null } = question;
     if (self === registrar) {
       // A registrar that was restored from a backup learns what it has signed since.
       if (version > list.version) await this.#askForList(peer, false);
-      attendance.hear(peer);
+      attendance.hear(peer, waiting);
       if (report !== null && list.numbered(report.number) !== undefined) attendance.note(peer, report);
     }
     if (waits) await list.until(() => list.version > version, AbortSignal.timeout(holdMs));
@@ -92,7 +100,8 @@ export class TrainingExchange {
   async #askForList(peer: NodeId, waits: boolean, signal?: AbortSignal): Promise<boolean> {
     const { self, registrar, list, attendance, log } = this.#parts;
     const report = peer === registrar ? (attendance.reportOf(self) ?? null) : null;
-    const answer = await this.#ask(peer, 'trainings', { version: list.version, report, waits }, signal);
+    const waiting = peer === registrar ? this.#parts.waiting() : null;
+    const answer = await this.#ask(peer, 'trainings', { version: list.version, report, waits, waiting }, signal);
     if (answer === undefined) return false;
     const refusal = answer === null ? undefined : list.adopt(answer);
     if (refusal === undefined) return true;

@@ -41,6 +41,16 @@ export class TrainingQueue {
     return others.filter((id) => attendance.silenceMs(id) >= silenceMsMax);
   }
 
+  /** For whom the rounds of a running training wait, as the members of its committee have said lately. */
+  describeWaits({ number, state }: TrainingEntry): readonly string[] {
+    const { membership, attendance, committee } = this.#parts;
+    if (committee === undefined || (state !== 'running' && state !== 'stopping')) return [];
+    const heard = membership
+      .idsOf(committee)
+      .filter((id) => attendance.reportOf(id)?.number === number && attendance.silenceMs(id) < silenceMsMax);
+    return [...new Set(heard.flatMap((id) => attendance.waitOf(id) ?? []))];
+  }
+
   add(scenarioName: string, text: string, summary: TrainingFile | null): TrainingEntry {
     const { list, files, membership } = this.#parts;
     const number = list.trainings.length + 1;

@@ -68,10 +68,11 @@ function listed(training: TrainingEntry, parts: RequestParts): ListedTraining {
   const { number, name, state, reason, files } = training;
   const round = hasBegun(training) && !hasEnded(training) ? parts.round() : training.round;
   const waitsFor = parts.queue?.waitsFor(training) ?? [];
+  const waiting = parts.queue?.describeWaits(training) ?? [];
   // The reason of a removed node still explains how an earlier training ended.
   const matters = (node: NodeId): boolean => hasEnded(training) || parts.membership.peers.some(({ id }) => id === node);
   const declined = parts.attendance.declinesOf(number).filter(({ node }) => matters(node));
-  return { number, name, state, round, reason, files, waitsFor, declined };
+  return { number, name, state, round, reason, files, waitsFor, ...(waiting.length > 0 && { waiting }), declined };
 }
 
 /** The members; and the invited nodes while the first training waits for them. */

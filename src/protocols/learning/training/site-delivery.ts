@@ -8,6 +8,7 @@ import {
   satisfied,
   unmet,
   violated,
+  type Observation,
   type Property,
 } from '../../../kernel/properties.ts';
 import type { DeliveryDefinition } from '../../delivery.ts';
@@ -98,21 +99,47 @@ export const onlyFinalModel: Property<Newest> = {
   },
 };
 
-type Standings = { sites: { [site: string]: 'lacking' | 'served' | 'removed' } };
+/** A site that is `absent` was never admitted. One that has `left` went by its own or the coordinator's wish. */
+type Standing = 'absent' | 'admitted' | 'refused' | 'left' | 'served';
+type Standings = { sites: { [site: string]: Standing } };
+
+function nextStanding(before: Standing, { kind, data }: Observation): Standing {
+  if (before === 'served' || kind === 'model-received') return 'served';
+  // The committee removes a refused site as if it had left, and a restarted member observes its admission again.
+  if (before === 'refused' || kind === 'site-refused' || kind === 'site-left') return 'refused';
+  if (kind === 'worker-removed') return data['reason'] === 'left' ? 'left' : 'refused';
+  if (kind === 'worker-admitted') return 'admitted';
+  return kind === 'world-left' && before === 'absent' ? 'left' : before;
+}
 
 /** Judged when the run ends, because a site may be admitted after the others have their model. */
 export const everySiteServed: Property<Standings> = {
   name: 'every site has the model',
   kind: 'eventually',
-  watches: ['worker-admitted', 'worker-removed', 'model-received', 'world-run-ended'],
+  watches: [
+    'worker-admitted',
+    'worker-removed',
+    'site-refused',
+    'site-left',
+    'model-received',
+    'world-left',
+    'world-run-ended',
+    // These show a site that is never admitted.
+    'peers-found',
+    'world-killed',
+    'world-fault-hit',
+  ],
   start: () => ({ sites: {} }),
-  observe({ sites }, { kind, node, data }) {
-    const worker = String(data['worker']);
-    if (kind === 'model-received') sites[node] = 'served';
-    else if (kind === 'worker-removed') sites[worker] = 'removed';
-    else if (kind === 'worker-admitted' && sites[worker] !== 'served') sites[worker] = 'lacking';
-    const lacking = Object.keys(sites).filter((site) => sites[site] === 'lacking');
+  observe({ sites }, observation) {
+    const { kind, node, role, data } = observation;
+    const site = role === 'worker' ? node : data['worker'];
+    if (typeof site === 'string') sites[site] = nextStanding(sites[site] ?? 'absent', observation);
+    if (kind !== 'world-run-ended') return unmet;
+
+    const lacking = Object.entries(sites)
+      .filter(([, standing]) => standing !== 'served' && standing !== 'left')
+      .map(([name, standing]) => (standing === 'admitted' ? name : `${name} (${standing})`));
     if (lacking.length > 0) return { ...unmet, because: `no model has reached ${lacking.sort().join(', ')}` };
-    return kind === 'world-run-ended' && Object.values(sites).includes('served') ? satisfied : unmet;
+    return Object.values(sites).includes('served') ? satisfied : { ...unmet, because: 'no site has received a model' };
   },
 };

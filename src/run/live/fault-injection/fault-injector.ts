@@ -61,6 +61,7 @@ interface Conducted {
   status: Status;
   incarnation: number;
   states: readonly string[];
+  waiting?: string | undefined;
   restarting: boolean;
   /** Faults that pause its current incarnation. */
   readonly pausedBy: Set<string>;
@@ -160,6 +161,11 @@ export class FaultInjector {
     return this.#options.concluding.filter((id) => this.#isExpected(id));
   }
 
+  /** For whom the nodes had been waiting when the run ended. */
+  waits(): readonly Pick<Conducted, 'waiting'>[] {
+    return [...this.#nodes.values()];
+  }
+
   /** Whether a node has yet to join, is leaving, or has left. */
   isAbsent(id: NodeId): boolean {
     return this.#members.isAbsent(id);
@@ -233,6 +239,9 @@ export class FaultInjector {
       case 'states':
         node.states = report.states;
         return;
+      case 'waiting':
+        if (!this.#isOver) node.waiting = report.waiting ?? undefined;
+        return;
       case 'observed':
         if (report.awaits === null) return; // No fault or call waits for it.
         this.#calls?.recorded(report.record, report.data, id);
@@ -243,6 +252,7 @@ export class FaultInjector {
         return this.#carryOn(id, report.awaits);
       case 'ended':
         // A node that had finished before it could be killed is not restarted.
+        if (!this.#isOver) node.waiting = undefined;
         node.status = 'left';
         node.restarting = false;
         this.#calls?.nodeStopped(id);
@@ -373,6 +383,7 @@ export class FaultInjector {
     if (this.#defers(id, () => this.#killMachine(id, how, restartAfterUs))) return true;
     node.status = 'down';
     node.states = [];
+    node.waiting = undefined;
     const { incarnation } = node;
     node.restarting = restartAfterUs !== undefined;
     const sentAt = now();

@@ -103,6 +103,24 @@ test('the list names a site that left and the nodes that are silent, until they 
   expect(staying.log().match(/life \d+ begins/gu)).toHaveLength(1);
 });
 
+test('a round that waits says for whom, in the list, the status and the log, until the site returns', async () => {
+  const net = await federation({ ...tableSites, rounds: 100_000 }, [patients(20), patients(20)]);
+  const [registrar, aggregator] = ['client', 'aggregator', 'bootstrap'].map((role) => net.start(coordinator(role)));
+  await registrar!.says('listening');
+  await net.join(0, '--site', 'rows.csv');
+  const lost = await net.join(1, '--site', 'rows.csv');
+  await net.reachesRound(1, 2);
+
+  await lost.stop();
+  const sentence = 'waits for an update from worker-01 (silent)';
+  await aggregator!.says(sentence);
+  await expect.poll(() => net.training('list'), patiently).toContain(sentence);
+  expect(await net.done('status live')).toContain(sentence);
+
+  net.start('site-1');
+  await expect.poll(() => net.training('list'), patiently).not.toContain(sentence);
+});
+
 test('a site runs its own copy of a module, and declines if that differs', async () => {
   const halving = 'export default { afterTraining: ({ update }) => ({ update: update.map((change) => change / 2) }) };';
   const files = { 'half.mjs': halving, 'site-0/half.mjs': halving, 'site-1/half.mjs': halving.replace('2', '3') };

@@ -1,0 +1,104 @@
+/** Says for whom an aggregator waits: in the log and status of a live node, and in the message of a stalled run. */
+import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { countTakingPart, openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
+import { heldIndex } from '../../../protocols/raft/rules.ts';
+import { rowsIn } from '../roster-tree.ts';
+import { rowOf } from '../roster.ts';
+import { applicantsOf, isOver, leads, type AggregatorContext } from './context.ts';
+import { offeredParts } from './leadership.ts';
+import { awaitedSites, errandOf, isSameErrand } from './site-errands.ts';
+import { awaitedIn } from './summing.ts';
+
+/** Further nodes are only counted. */
+const namedNodesMax = 8;
+
+/** A sentence such as "round 3 waits for an update from worker-01"; undefined if this member waits for no node. */
+export function describeWait(context: AggregatorContext): string | undefined {
+  const { round, model } = context.ledger;
+  const ofSites = describeErrandWait(context);
+  if (isOver(context) && errandOf(context)?.purpose !== 'evaluate') return ofSites;
+
+  const urgent = describeCommitteeWait(context) ?? ofSites;
+  if (urgent !== undefined || model === null || isOver(context)) return urgent;
+
+  const awaited =
+    countTakingPart(context.ledger) === 0
+      ? describeMissingApplicants(context)
+      : (describeMissingAnswers(context) ?? describeMissingUpdates(context) ?? describeMissingParts(context));
+  return awaited && `round ${round + 1} waits for ${awaited}`;
+}
+
+/** A worker is ahead for good if the committee has lost rounds, as by a restore from an old backup. */
+function describeNode({ workers, watched, ledger }: AggregatorContext, node: NodeId): string {
+  const worker = rowOf(workers, node);
+  if ((worker ?? rowOf(watched, node))?.suspected === true) return `${node} (silent)`;
+  const knownRound = worker?.knownRound ?? 0;
+  return knownRound > ledger.round + 1 ? `${node} (already in round ${knownRound})` : node;
+}
+
+/** Lists nodes in id order. Undefined if there are none. */
+function listNodes(context: AggregatorContext, nodes: readonly NodeId[]): string | undefined {
+  if (nodes.length === 0) return undefined;
+  const names = inIdOrder(nodes)
+    .slice(0, namedNodesMax)
+    .map((node) => describeNode(context, node));
+  return names.join(', ') + (nodes.length > names.length ? ` and ${nodes.length - names.length} more` : '');
+}
+
+function describeCommitteeWait(context: AggregatorContext): string | undefined {
+  const { agreement, ledger } = context;
+  const { leader, members, self } = agreement;
+  const isCommitting = leads(context) && heldIndex(agreement) > ledger.index;
+  if (leader !== null && !isCommitting) return undefined;
+  if (!members.includes(self)) return undefined;
+
+  const voters = members.length === 1 ? `the disk of ${self}` : `a quorum of ${listNodes(context, members)}`;
+  return `${isCommitting ? `entry ${ledger.index + 1} of the log` : 'the election of a leader'} waits for ${voters}`;
+}
+
+function describeErrandWait(context: AggregatorContext): string | undefined {
+  const { survey } = context;
+  if (survey === undefined || !isSameErrand(survey.errand, errandOf(context))) return undefined;
+
+  const { round, purpose } = survey.errand;
+  const sites = listNodes(context, awaitedSites(context, survey));
+  return sites && `round ${round} waits for ${sites} to ${purpose === 'keep' ? 'receive' : 'evaluate'} its model`;
+}
+
+function describeMissingApplicants(context: AggregatorContext): string | undefined {
+  if (!leads(context)) return undefined;
+  const { publicKeys, decliners = [], removedWorkers = [] } = context;
+  const applicants = rowsIn(applicantsOf(context)).map(({ node }) => node);
+  const excused = new Set([...applicants, ...decliners, ...removedWorkers]);
+  const absent = Object.keys(publicKeys).filter((node) => parseNodeId(node)?.role === 'worker' && !excused.has(node));
+  return `${listNodes(context, absent) ?? 'more workers'} to join`;
+}
+
+/** Between two attempts at a secure sum, the workers that sent no keys for the last one are still missing. */
+function describeMissingAnswers(context: AggregatorContext): string | undefined {
+  if (!leads(context)) return undefined;
+  const { summing, ledger, absent = [] } = context;
+  const withoutKeys = openSelection(ledger) === undefined ? absent : [];
+  const workers = listNodes(context, summing ? awaitedIn(summing) : withoutKeys);
+  return workers && `${workers} in the step "${summing?.serving?.step ?? 'keys'}" of its secure sum`;
+}
+
+/** Suspected workers are named too, because a round that lacks its quorum waits for their return. */
+function describeMissingUpdates(context: AggregatorContext): string | undefined {
+  const owing = context.workers.rows
+    .filter(({ update, leaving, resting }) => update === null && leaving === null && resting !== true)
+    .map(({ node }) => node);
+  const workers = listNodes(context, owing);
+  return workers && `an update from ${workers}`;
+}
+
+function describeMissingParts(context: AggregatorContext): string | undefined {
+  if (!leads(context)) return undefined;
+  const { options, ledger, agreement } = context;
+  if (options.selection !== undefined && openSelection(ledger) === undefined) return 'enough available workers';
+
+  const parts = offeredParts(context).filter(({ complete }) => complete);
+  const owing = agreement.bulletin.serving.filter((member) => !parts.some(({ node }) => node === member));
+  const members = listNodes(context, owing);
+  return members && `the updates collected by ${members}`;
+}

@@ -1,0 +1,96 @@
+/** A training goes on after its faults, and one that cannot says for whom it waits. */
+import { describe, expect, test } from 'vitest';
+import { HospitalProject, type Story } from '../../support/hospital-project.ts';
+
+const masks = { secureAggregation: true, siteMetrics: 'shared' };
+const site = { id: 'worker-01' };
+const hub = { aggregator: 1 };
+
+/** Four sites, which every round needs, and one aggregator. */
+function projectWith(faults: readonly object[], training: object = {}, words: object = {}): HospitalProject {
+  return new HospitalProject(
+    { quorum: '100%', ...training },
+    {
+      nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 },
+      network: { latency: '150ms' },
+      faults: faults.map((fault, index) => ({ id: `fault-${index}`, ...fault })),
+      limits: { virtualTime: '45s' },
+      ...words,
+    },
+  );
+}
+
+const messagesOf = ({ findings }: Story): string => findings.map(({ message }) => message).join('\n');
+
+test('a round closes after its only aggregator has restarted with a slow disk', async () => {
+  const faults = [
+    { at: { observe: 'update-sent', where: { round: 2 } }, kill: hub, restart: '2s' },
+    { at: { observe: 'leader-elected', where: { term: 2 } }, disk: { nodes: hub, stall: true }, for: '1500ms' },
+    // A heartbeat of each site then arrives before its confirmation.
+    {
+      at: { observe: 'leader-elected', where: { term: 2 } },
+      disk: { nodes: { worker: 'all' }, stall: true },
+      for: '6s',
+    },
+  ];
+  expect(messagesOf(await projectWith(faults).simulate())).toBe('');
+});
+
+test('disks that are full for ten seconds cost a masked training no round', async () => {
+  const full = { at: 'round 2', for: '10s', disk: { nodes: { worker: 'all' }, full: true } };
+  const run = await projectWith([full], masks).simulate();
+  expect(run.verdict).toBe('pass');
+  expect(run.of('round-closed').map(({ attendance }) => attendance)).toEqual([4, 4, 4]);
+});
+
+test.each([1, 2, 3, 4])('`at: round N` strikes in a round that a leader inherits, seed %i', async (seed) => {
+  // The followers commit round 1 without their leader. In some seeds neither of them serves the only worker.
+  const faults = [
+    { at: { observe: 'round-proposed', after: '200ms' }, kill: { aggregator: 'leader' } },
+    { at: 'round 2', kill: { worker: 1 }, restart: '1s' },
+  ];
+  const nodes = { bootstrap: 1, aggregator: 3, worker: 1, client: 1 };
+  const words = { nodes, training: { model: 'bowl', rounds: 3 }, expect: [{ eventually: 'training finished' }] };
+  expect((await projectWith(faults, {}, words).simulate({ seed })).faultHits['fault-1']).toBe(1);
+});
+
+test.each([
+  ['round 1 waits for worker-01 to join', { at: '5ms', kill: site }, {}],
+  ['round 2 waits for an update from worker-01 (silent)', { at: 'round 2', kill: site }, {}],
+  ['round 2 waits for an update from worker-01', { at: 'round 2', disk: { nodes: site, stall: true } }, {}],
+  ['round 2 waits for worker-01 (silent) in the step "keys" of its secure sum', { at: 'round 2', kill: site }, masks],
+  [
+    'the election of a leader waits for the disk of aggregator-00',
+    { at: 'round 2', disk: { nodes: hub, stall: true } },
+    {},
+  ],
+])('a stalled run says: %s', async (sentence, fault, training) => {
+  expect(messagesOf(await projectWith([fault], training).simulate()).split('\n')).toContain(sentence);
+});
+
+test('an aggregator that has lost rounds says that its workers are ahead', async () => {
+  const restore = { at: 'round 2', for: '2s', restore: { nodes: hub, down: '1s' } };
+  expect(messagesOf(await projectWith([restore], { rounds: 20 }).simulate())).toContain('worker-00 (already in round');
+});
+
+describe('every site has the model', () => {
+  const quorum = { quorum: '50%' };
+
+  test('does not hold if a site was refused', async () => {
+    const run = await projectWith([], quorum).simulate({ set: { 'training.sites.samplesMax': 70 } });
+    expect(run.of('training-finished')).toHaveLength(1);
+    expect(messagesOf(run)).toMatch(/no model has reached worker-00 \(refused\)$/u);
+  });
+
+  test.each([
+    { at: '5ms', kill: site },
+    { at: '0s', partition: [site, 'rest'] },
+  ])('does not hold if a site never came: %j', async (fault) => {
+    expect(messagesOf(await projectWith([fault], quorum).simulate())).toMatch(/has reached worker-01 \(absent\)$/u);
+  });
+
+  test('holds if the coordinator has removed a site', async () => {
+    const run = await projectWith([{ at: 'round 2', leave: site, roster: true }], quorum).simulate();
+    expect(run.verdict).toBe('pass');
+  });
+});

@@ -1,0 +1,26 @@
+name: stopped-training
+about: >-
+  The coordinator stops a training of sites, as in operate/trainings.md.
+draws: 4
+nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
+training:
+  dataset: sites
+  label: outcome
+  sites:
+    folder: three-sites
+    classes: [well, ill]
+    columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
+  model: softmax
+  rounds: 1000
+client: { stopAfterRound: 4 }
+network: { profile: wan, latency: 150ms }
+disk: { save: 100ms }
+chaos:
+  until: 20s
+  strikes: 8..32
+  lasting: 100ms..6s
+  atOnce: { bootstrap: all, aggregator: all, worker: all, client: all }
+  at: [round-opened, update-sent, round-closed, leader-elected]
+limits: { virtualTime: 5m }
+expect:
+  - eventually: every site has the model
