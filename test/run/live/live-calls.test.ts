@@ -46,8 +46,8 @@ test.for([
   ['y', 'fail'],
 ] as const)('a live run heals, settles and verifies as a simulated one does (%s: %s)', async ([result, wanted]) => {
   const keys = `
-faults: [{ id: dies, at: 100ms, kill: { shelf: 1 }, restart: 30m }]
-operate: [{ at: 110ms, name: get, input: { key: a }, timeout: 5m }]
+faults: [{ id: dies, at: 1ms, kill: { shelf: 1 }, restart: 30m }]
+operate: [{ at: { observe: opened, where: { incarnation: 1 } }, name: get, input: { key: a }, timeout: 5m }]
 finally:
   heal: 150ms
   settle: 100ms
