@@ -1,4 +1,3 @@
-import { editDistance } from '../kernel/misspelt.ts';
 /**
  * Guards a user's model: checks its parts once, and the answer of every call.
  *
@@ -6,6 +5,7 @@ import { editDistance } from '../kernel/misspelt.ts';
  * are found by the explorers, which take a state's fingerprint again when they leave it. A function that only
  * reorders arrays is accepted: from then on every call is compared, and the order is put back.
  */
+import { editDistance } from '../kernel/misspelt.ts';
 import { checkKind, forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
 import {
   aBoolean,

@@ -1,3 +1,7 @@
+/**
+ * The summary at the end of a run: the verdict, the expectations, what happened, the next commands, and the link to the
+ * report.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -5,10 +9,6 @@ import { callMeasures } from '../faults/calls/measures.ts';
 import { accelerationLines } from '../judge/acceleration.ts';
 import { headingOf } from '../judge/verdict.ts';
 import { counted, grouped, shellWord } from '../kernel/plain-words.ts';
-/**
- * The summary at the end of a run: the verdict, the expectations, what happened, the next commands, and the link to the
- * report.
- */
 import { describeOperations, findUnanswered } from '../run/call-outcomes.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { ExpectationResult, RunResult } from '../run/result.ts';

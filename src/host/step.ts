@@ -1,3 +1,10 @@
+/**
+ * One step of one actor: the only way to a chart.
+ *
+ * A step is taken by one of two steppers (stepper/stepper.ts); this file has what holds under both:
+ * the name of the stepped node, tripwires, the words of errors, and what the role's chart and
+ * context have agreed on.
+ */
 import type { AnyStateMachine } from 'xstate';
 import type { ChartMarks, WatchedRole } from '../actors/chart/watched.ts';
 import type { ChartAgreement, ChartStates, RoleDefinition } from '../actors/define.ts';
@@ -7,13 +14,6 @@ import type { Value } from '../kernel/codec.ts';
 import type { Input, StartInput } from '../kernel/contract.ts';
 import { limits } from '../kernel/limits.ts';
 import { copyOf } from '../kernel/plain-values.ts';
-/**
- * One step of one actor: the only way to a chart.
- *
- * A step is taken by one of two steppers (stepper/stepper.ts); this file has what holds under both:
- * the name of the stepped node, tripwires, the words of errors, and what the role's chart and
- * context have agreed on.
- */
 import { refuseStrayViolation } from '../kernel/properties.ts';
 import { asyncMistake, isChangeOfFrozen, isObject, isPromise } from '../kernel/user-calls.ts';
 import { CompiledStepper } from './stepper/compiled.ts';

@@ -1,4 +1,3 @@
-import { InvariantViolation } from '../kernel/assert.ts';
 /**
  * Tripwires: while a step runs, ambient time, randomness and facts about the machine are forbidden.
  *
@@ -7,6 +6,7 @@ import { InvariantViolation } from '../kernel/assert.ts';
  * role, the event and the API. Between steps they work normally. Tripwires see calls but not operators:
  * `2 ** 0.5` and `await` pass, which tidy and `--pure` look for.
  */
+import { InvariantViolation } from '../kernel/assert.ts';
 import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
 import { ambientWires, placeAdvice, timeAdvice, type Wire } from './ambient.ts';
 

@@ -1,3 +1,9 @@
+/**
+ * Makes the report of a run: a run folder becomes one HTML page.
+ *
+ * The page contains no data about the machine or the current time besides those in verdict.json, so the same
+ * folder gives the same page. Throws `FolderRefused` for a folder that has no readable run.
+ */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { TraceRefused } from '../judge/trace-format.ts';
@@ -6,12 +12,6 @@ import { toSecondsText } from '../kernel/time.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { ArtifactWords } from '../protocols/define.ts';
-/**
- * Makes the report of a run: a run folder becomes one HTML page.
- *
- * The page contains no data about the machine or the current time besides those in verdict.json, so the same
- * folder gives the same page. Throws `FolderRefused` for a folder that has no readable run.
- */
 import { tabulateOperations } from '../run/call-outcomes.ts';
 import { openRunFolder, type OpenOptions, type OpenRun } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';

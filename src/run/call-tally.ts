@@ -1,3 +1,4 @@
+/** Counts the calls of a run in any world, and judges what the scenario expects of them. */
 import {
   calledKind,
   clientOf,
@@ -11,7 +12,6 @@ import {
   type ExpectedEnd,
   type WrittenCall,
 } from '../faults/calls/plan.ts';
-/** Counts the calls of a run in any world, and judges what the scenario expects of them. */
 import { isObserver } from '../faults/selector-words.ts';
 import type { Judgement } from '../judge/evaluate.ts';
 import { valueText } from '../judge/first-difference.ts';

@@ -1,3 +1,10 @@
+/**
+ * Executes a scenario in the simulator: scenario × seed → trace → findings.
+ *
+ * The only place that awaits between slices of the loop (for signals, progress, and results of
+ * compute threads), and the only place that catches an `InvariantViolation`. It imports nothing of
+ * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
+ */
 import { sha256Pure } from '../crypto/digest.ts';
 import { ed25519Pure } from '../crypto/ed25519.ts';
 import type { SignatureScheme } from '../crypto/identity.ts';
@@ -24,13 +31,6 @@ import { listFinalReads, loadJudges } from '../scenario/ready-properties.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { startSeedOf, type ResolvedScenario } from '../scenario/resolved.ts';
 import { hasAttacker } from '../simulator/attackers.ts';
-/**
- * Executes a scenario in the simulator: scenario × seed → trace → findings.
- *
- * The only place that awaits between slices of the loop (for signals, progress, and results of
- * compute threads), and the only place that catches an `InvariantViolation`. It imports nothing of
- * Node: clock, yielding, hashing, threads and folder are ports, so it runs in a browser too.
- */
 import type { WaitingNode } from '../simulator/chart-states.ts';
 import type { Witness } from '../simulator/recorder.ts';
 import { decodeRecording, recordingName, type Recording } from '../simulator/recording.ts';

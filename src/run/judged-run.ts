@@ -1,3 +1,9 @@
+/**
+ * Judges a run in progress: trace, properties, causes and outcome, fed by one watcher.
+ *
+ * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes
+ * are fed to it in order when the run is over.
+ */
 import { isAwaited, withoutSecrets } from '../faults/calls/plan.ts';
 import type { Acceleration } from '../judge/acceleration.ts';
 import { CauseRing, type Cause } from '../judge/causes.ts';
@@ -23,12 +29,6 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Recreation } from '../simulator/playback.ts';
 import type { Watcher, Witness } from '../simulator/recorder.ts';
 import { bothWitnesses } from './both-witnesses.ts';
-/**
- * Judges a run in progress: trace, properties, causes and outcome, fed by one watcher.
- *
- * It does not depend on the runtime. The simulator feeds it as things happen; for a live run, the journals of all nodes
- * are fed to it in order when the run is over.
- */
 import { CallOutcomeCounter } from './call-outcomes.ts';
 import { CallTally, type CallCounts } from './call-tally.ts';
 import type { RunEvidence } from './evidence.ts';

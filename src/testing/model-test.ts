@@ -1,4 +1,3 @@
-import type * as FastCheck from 'fast-check';
 /**
  * Tests an actor against a simple model of it: both take the same steps and must agree after each
  * (model-based testing; Claessen & Hughes, "Testing monadic code with QuickCheck", 2002).
@@ -6,6 +5,7 @@ import type * as FastCheck from 'fast-check';
  * fast-check draws and shrinks the sequence. A failure reports the shortest sequence found, its inputs as
  * lines to paste, and the parameters that repeat the draw.
  */
+import type * as FastCheck from 'fast-check';
 import { forgetStrayViolation, refuseStrayViolation } from '../kernel/properties.ts';
 import { anObject, callUser, checkedAnswer, warnOnce } from '../kernel/user-calls.ts';
 import type { ActorHarness } from './actor-harness.ts';

@@ -1,3 +1,10 @@
+/**
+ * Runs a scenario inside a test: in this process, without threads, and without writing files.
+ *
+ * A scenario is the path of a file, the text of one, or the parsed object. Role definitions can be passed in
+ * and replace role files and built-in roles, so that a test can run a role that it has just changed. The
+ * result is that of `orrery run`.
+ */
 import { join } from 'node:path';
 import type { RoleDefinition } from '../actors/define.ts';
 import type { FailureShape } from '../judge/failure-shape.ts';
@@ -8,13 +15,6 @@ import { richAs } from '../kernel/rich-values.ts';
 import { warnOnce } from '../kernel/user-calls.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
 import { SectionRefused } from '../protocols/define.ts';
-/**
- * Runs a scenario inside a test: in this process, without threads, and without writing files.
- *
- * A scenario is the path of a file, the text of one, or the parsed object. Role definitions can be passed in
- * and replace role files and built-in roles, so that a test can run a role that it has just changed. The
- * result is that of `orrery run`.
- */
 import type { OperationCounts } from '../run/call-outcomes.ts';
 import type { Execution } from '../run/execute.ts';
 import { trialEnd, TrialRunner } from '../run/trial.ts';

@@ -1,4 +1,3 @@
-import type * as FastCheck from 'fast-check';
 /**
  * Tests a scenario as a property: it must pass for every drawn seed, setting and list of faults.
  *
@@ -6,6 +5,7 @@ import type * as FastCheck from 'fast-check';
  * test's own requirements. A failure is written as a scenario file with an explanation, which runs from the
  * command line (kept-failure.ts).
  */
+import type * as FastCheck from 'fast-check';
 import {
   countEvidence,
   explainUnjudged,

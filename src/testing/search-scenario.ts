@@ -1,5 +1,5 @@
-import { neverMet, searchClass, unconfirmedWords } from '../analysis/hunt/guided/outcome.ts';
 /** A guided search inside a test: in this process, and with a budget in runs, so that it repeats on every machine. */
+import { neverMet, searchClass, unconfirmedWords } from '../analysis/hunt/guided/outcome.ts';
 import { explainUnjudged, type Evidence } from '../analysis/results/evidence.ts';
 import type { Find, SearchTally } from '../analysis/search/types.ts';
 import { tell } from '../analysis/shrink/tell.ts';

@@ -1,3 +1,4 @@
+/** The tables of the scenario reference, from the schema and the registry. */
 import * as Schema from 'effect/Schema';
 import { optionSchemas, type OptionName } from '../../src/actors/adversaries/options.ts';
 import { faultKinds } from '../../src/faults/registry.ts';
@@ -5,7 +6,6 @@ import { builtInInvariants } from '../../src/judge/built-in-invariants.ts';
 import { dimensions, percentageForm } from '../../src/kernel/units.ts';
 import { worldKinds } from '../../src/kernel/world-kinds.ts';
 import { environmentWords, environmentWordsOf, resolveEnvironment } from '../../src/scenario/environment.ts';
-/** The tables of the scenario reference, from the schema and the registry. */
 import { readyProperties } from '../../src/scenario/ready-properties.ts';
 import type { Registry } from '../../src/scenario/registry.ts';
 import type { LooseSchema } from '../../src/scenario/words.ts';

@@ -1,3 +1,9 @@
+/**
+ * Executes one run of a study or hunt in this process: no folder, no threads, figures instead of files.
+ *
+ * Tasks are computed on this process's own thread, because there is a process for each processor already. An exception
+ * in a run becomes a verdict, so that it never affects other runs.
+ */
 import { IntentWatch } from '../../host/intent.ts';
 import { shapeText } from '../../judge/failure-shape.ts';
 import { present } from '../../kernel/assert.ts';
@@ -8,12 +14,6 @@ import { trialEnd, TrialRunner } from '../../run/trial.ts';
 import { faultKindCounts } from '../../scenario/fault-kinds.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-/**
- * Executes one run of a study or hunt in this process: no folder, no threads, figures instead of files.
- *
- * Tasks are computed on this process's own thread, because there is a process for each processor already. An exception
- * in a run becomes a verdict, so that it never affects other runs.
- */
 import { countEvidence } from '../results/evidence.ts';
 import { figureName, type ChosenMeasure, type MeasureWatch } from '../study/measures/define.ts';
 import { studyMeasures } from '../study/measures/registry.ts';

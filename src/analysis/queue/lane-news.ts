@@ -1,13 +1,13 @@
-import * as Schema from 'effect/Schema';
-import { limits } from '../../kernel/limits.ts';
-import { truncated } from '../../kernel/plain-words.ts';
-import type { LaneNews } from '../hunt/guided/lane-messages.ts';
-import { VerdictClassSchema } from '../results/entry.ts';
 /**
  * The news of a lane as it travels through a queue's database. A find travels as the text of its scenario.
  *
  * Everything that is read back passes the schema: any program with the queue's password may have written it.
  */
+import * as Schema from 'effect/Schema';
+import { limits } from '../../kernel/limits.ts';
+import { truncated } from '../../kernel/plain-words.ts';
+import type { LaneNews } from '../hunt/guided/lane-messages.ts';
+import { VerdictClassSchema } from '../results/entry.ts';
 import { Evidence } from '../results/evidence.ts';
 
 /** Maximum characters of one row. Quoting can double the size of a corpus. */

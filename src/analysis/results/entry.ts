@@ -1,5 +1,3 @@
-import * as Schema from 'effect/Schema';
-import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
 /**
  * What a ledger knows of one run: its key, how it ended, and its figures.
  *
@@ -7,6 +5,8 @@ import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
  * whether it was already executed. Parameters are part of the scenario's digest. What is read back from a file is
  * validated against the schema here, since a ledger may come from elsewhere or be damaged.
  */
+import * as Schema from 'effect/Schema';
+import { exitCodes, type VerdictClass } from '../../judge/verdict.ts';
 import { Evidence } from './evidence.ts';
 
 const Digest = Schema.String.check(Schema.isPattern(/^[0-9a-f]{64}$/u));

@@ -1,3 +1,4 @@
+/** What the runs of a search have exercised. */
 import type { Fault } from '../../faults/faults.ts';
 import type { EvaluationSummary } from '../../judge/evaluate.ts';
 import type { Finding } from '../../judge/verdict.ts';
@@ -5,7 +6,6 @@ import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import { faultKind } from '../../scenario/fault-kinds.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-/** What the runs of a search have exercised. */
 import { countEvidence, noEvidence, sumEvidence, type Evidence } from '../results/evidence.ts';
 import type { SearchTally } from './types.ts';
 import type { WholeRun } from './whole-runs.ts';

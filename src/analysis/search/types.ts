@@ -1,8 +1,8 @@
+/** What a guided search is given, and what it reports. All results are plain enough to be sent between processes. */
 import type { Finding, VerdictClass } from '../../judge/verdict.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { SourceNode } from '../../scenario/source.ts';
-/** What a guided search is given, and what it reports. All results are plain enough to be sent between processes. */
 import type { Evidence } from '../results/evidence.ts';
 
 /** The scenario to search. */

@@ -1,3 +1,4 @@
+/** Collects the history of calls from the observations of a world, and judges it. */
 import type { Value } from '../../kernel/codec.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -13,7 +14,6 @@ import {
 import { isPrivateRef } from '../../kernel/vault.ts';
 import { callsUpTo, HistoryRefused, type Call, type HistoryModel } from './calls.ts';
 import { firstPatience } from './decide.ts';
-/** Collects the history of calls from the observations of a world, and judges it. */
 import { describeMissingEvidence } from './evidence.ts';
 import { endWords, outcomeOfViolation, type JudgedPart } from './explain.ts';
 import { judgePart } from './judge-part.ts';

@@ -1,14 +1,14 @@
-import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
-import { worldKinds } from '../../kernel/world-kinds.ts';
-import { writeResults, type OnKept } from '../../platform/own-files.ts';
-import { scenarioJsonSchemaText } from '../../scenario/json-schema.ts';
-import { loadSystems } from '../../scenario/needed-systems.ts';
 /**
  * `orrery doctor`: checks whether this machine can run scenarios, and lists the vocabulary of scenarios.
  *
  * The findings are results and go to standard output. The exit code is 2 when a required part is missing; a
  * data folder is needed only for scenarios that name its data sets.
  */
+import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
+import { worldKinds } from '../../kernel/world-kinds.ts';
+import { writeResults, type OnKept } from '../../platform/own-files.ts';
+import { scenarioJsonSchemaText } from '../../scenario/json-schema.ts';
+import { loadSystems } from '../../scenario/needed-systems.ts';
 import { readyProperties } from '../../scenario/ready-properties.ts';
 import { createRegistry, type Registry } from '../../scenario/registry.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';

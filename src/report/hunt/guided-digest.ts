@@ -1,3 +1,4 @@
+/** What a guided hunt has explored and found, in words and tables. */
 import { join } from 'node:path';
 import { situationsMax } from '../../analysis/hunt/guided/merged-tally.ts';
 import {
@@ -23,7 +24,6 @@ import {
   type DigestTable,
   type ScenarioDigest,
 } from './digest.ts';
-/** What a guided hunt has explored and found, in words and tables. */
 import { listEvidenceFacts, listEvidenceTables, listGapFacts } from './evidence.ts';
 
 /** Fewer runs say nothing about whether the search is running out of situations. */

@@ -1,3 +1,4 @@
+/** What a hunt by seeds has explored and found, in words and tables. */
 import { join } from 'node:path';
 import { huntSeedsText } from '../../analysis/hunt/seeds.ts';
 import type { HuntTally } from '../../analysis/hunt/tally.ts';
@@ -17,7 +18,6 @@ import {
   type DigestTable,
   type ScenarioDigest,
 } from './digest.ts';
-/** What a hunt by seeds has explored and found, in words and tables. */
 import { listEvidenceFacts, listEvidenceTables, listGapFacts } from './evidence.ts';
 import { huntClass, huntCounts, type HuntResults } from './results.ts';
 

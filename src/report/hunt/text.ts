@@ -1,3 +1,4 @@
+/** A hunt on a terminal: its table, and the last line in its fixed form. */
 import type { HuntTally, KindUse, SometimesRate } from '../../analysis/hunt/tally.ts';
 import type { HuntScenario } from '../../analysis/hunt/work.ts';
 import { explainUnjudged } from '../../analysis/results/evidence.ts';
@@ -5,7 +6,6 @@ import { counted, printable, truncated } from '../../kernel/plain-words.ts';
 import { messageLine, withTimerNames } from '../../kernel/timer-names.ts';
 import { coverageLines } from './coverage.ts';
 import { inertLine } from './digest-text.ts';
-/** A hunt on a terminal: its table, and the last line in its fixed form. */
 import { listEvidenceFacts } from './evidence.ts';
 import { huntClass, huntCounts, runsOfClass, type HuntResults, type PasteLines } from './results.ts';
 

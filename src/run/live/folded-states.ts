@@ -1,10 +1,10 @@
-import { inVersion } from '../../host/actor.ts';
 /**
  * Recovers the states of live nodes by folding their journals, and shows them to the properties that read states.
  *
  * States are shown in the order in which their steps began. Live steps overlap, so a state waits until no step is under
  * way, and is marked if it does not belong to a consistent cut (see `StateData`).
  */
+import { inVersion } from '../../host/actor.ts';
 import type { NodeSpecification } from '../../host/node.ts';
 import { InvariantViolation } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';

@@ -1,5 +1,5 @@
-import { join } from 'node:path';
 /** A kill or a loss of power with `inWrite` falls inside the file calls of a program. */
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { selectionsOf } from '../../../src/faults/effects.ts';
 import { waitsForWrite } from '../../../src/faults/kinds/kill.ts';

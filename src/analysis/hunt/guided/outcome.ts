@@ -1,8 +1,8 @@
+/** The outcome of the guided search of one scenario, over all of its lanes. A *lane* is the search of one process. */
 import type { Finding, VerdictClass } from '../../../judge/verdict.ts';
 import { counted } from '../../../kernel/plain-words.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
-/** The outcome of the guided search of one scenario, over all of its lanes. A *lane* is the search of one process. */
 import { findUnjudged } from '../../results/evidence.ts';
 import type { SearchSubject, SearchTally } from '../../search/types.ts';
 
