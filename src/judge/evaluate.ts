@@ -231,8 +231,9 @@ export class Evaluation {
   listJudgements(isComplete: boolean): Judgement[] {
     return this.#slots.map(({ property: { kind, name }, stated, breaks, applied, held, finding, standing }) => {
       const isDecided = finding !== null || (kind === 'always' ? applied : held) > 0;
-      const isJudged = isDecided || (isComplete && (breaks || kind === 'eventually'));
-      const because = isJudged || kind !== 'always' ? '' : (standing?.because ?? '');
+      const couldMiss = kind === 'eventually' ? standing?.isInconclusive !== true : breaks;
+      const isJudged = isDecided || (isComplete && couldMiss);
+      const because = isJudged || kind === 'sometimes' ? '' : (standing?.because ?? '');
       return { kind: breaks ? 'breaks' : kind, name, isRequired: stated, isJudged, because };
     });
   }

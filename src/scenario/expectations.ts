@@ -77,7 +77,8 @@ export function kindOfPhrase(
   phrase: string,
   asked: PropertyKind | 'breaks',
 ): PropertyKind | undefined {
-  return (findReadyProperty({ kind: asked, phrase }, registry) ?? propertyOfPhrase(registry, phrase, asked))?.kind;
+  const line: Expectation = asked === 'breaks' ? { kind: 'breaks', phrase } : { kind: asked, phrase };
+  return (findReadyProperty(line, registry) ?? propertyOfPhrase(registry, phrase, asked))?.kind;
 }
 
 /** The schema of one line under `expect`, with the names of a registry. */

@@ -42,7 +42,7 @@ async function fewerMembers({ id, effect }: Fault, smallest: Smallest): Promise<
 }
 
 async function plainerKind(fault: Fault, smallest: Smallest): Promise<void> {
-  for (const effect of faultKindOf(fault.effect).weaker?.plainer?.(fault.effect) ?? []) {
+  for (const effect of faultKindOf(fault.effect).weaker?.plainer?.(fault.effect, false) ?? []) {
     if (await smallest.offerFault({ ...fault, effect })) return plainerKind({ ...fault, effect }, smallest);
   }
 }

@@ -50,6 +50,11 @@ test('one seed without evidence does not spoil a hunt, and the order of seeds do
   expect((await tallySeeds(full, full, empty)).evidence).toEqual(evidence);
 });
 
+test('nodes that agree only because no write succeeds make a hunt of `converges` vacuous', async () => {
+  const run = await runRegisters({ ...unwritable, nodes: { register: 2 }, expect: [{ eventually: 'converges' }] });
+  expect((await tallySeeds(run)).never).toEqual(['converges']);
+});
+
 test('there are no gaps only if something had to succeed after a fault', async () => {
   const stopping = await describeRun({ ...sound, faults, register: { flaw: 'silent' } });
   expect(stopping).toMatch(/not checked.*add `eventually: recovers`.*\nno call succeeded after the faults in 1 of 1/u);

@@ -9,6 +9,7 @@ import type { CheckedNode, CheckedSystem } from '../../../checker/actors/system.
 import type { Model } from '../../../checker/model.ts';
 import { runTask } from '../../../compute/inline-runner.ts';
 import { SimulatedIdentities } from '../../../crypto/simulated-identities.ts';
+import { hasOrdinaryCalls } from '../../../faults/calls/plan.ts';
 import { taskAskedFor } from '../../../host/task-runner.ts';
 import { BlobStore } from '../../../kernel/blobs.ts';
 import { toHex } from '../../../kernel/bytes.ts';
@@ -104,7 +105,7 @@ function unfitness({ scenario: { nodes, calls }, registry }: LoadedScenario): st
   const count = Object.values(nodes).flat().length;
   if (count > nodesMax) return `it has ${count} nodes, and a check takes ${nodesMax}: give --set nodes.ROLE=3`;
   const hosted = Object.keys(nodes).find((role) => registry.roles.get(role)?.hostedOperations !== undefined);
-  if (calls !== undefined && hosted !== undefined) {
+  if (hasOrdinaryCalls(calls) && hosted !== undefined) {
     return `the operations of ${hosted} need a host: use \`orrery hunt\``;
   }
   const waiting = calls?.written.find(({ trigger }) => trigger.kind === 'record' && isUnobserved(trigger.record));
@@ -153,7 +154,9 @@ export function systemOf(open: OpenScenario, budgets: ScenarioBudgets, hasClock:
     hasJitter: false,
     hasSpentFirings: false,
   };
-  const clients = scenario.calls && new ScenarioClients(scenario.calls, nodes, registry, calls);
+  const clients = hasOrdinaryCalls(scenario.calls)
+    ? new ScenarioClients(scenario.calls!, nodes, registry, calls)
+    : undefined;
   const observed = properties.observed.map((property) =>
     hasClock ? property : noticingTime(property, simplifications),
   );

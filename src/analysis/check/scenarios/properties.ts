@@ -3,7 +3,7 @@ import { someAnswer } from '../../../checker/actors/calls.ts';
 import { hashOfValue } from '../../../checker/actors/parts.ts';
 import type { Simplifications } from '../../../checker/actors/run-rules.ts';
 import { historyProperty } from '../../../checker/history/history.ts';
-import { calledKind, endedKind } from '../../../faults/calls/plan.ts';
+import { calledKind, endedKind, hasOrdinaryCalls } from '../../../faults/calls/plan.ts';
 import { builtInInvariants } from '../../../judge/built-in-invariants.ts';
 import { runEndedKind } from '../../../judge/measures.ts';
 import type { Value } from '../../../kernel/codec.ts';
@@ -43,7 +43,7 @@ export function propertiesOfScenario(scenario: ResolvedScenario, registry: Regis
   if (byName.delete(phrase)) {
     ofCalls.push(historyProperty(phrase, modelOf(scenario.linearizable ?? {}, vocabulary), 'after each call'));
   }
-  if (scenario.calls !== undefined && !byName.has(someAnswer.name)) ofCalls.push(someAnswer);
+  if (hasOrdinaryCalls(scenario.calls) && !byName.has(someAnswer.name)) ofCalls.push(someAnswer);
   const observed: Property[] = [];
   const leftOut: { property: Property; reason: string }[] = [];
   for (const property of byName.values()) {
