@@ -8,5 +8,5 @@ const skewUs = 3_600_000_000;
 /** The start of a consent that is made at `atUs`. None starts before time 0, at which simulated clocks begin. */
 export const consentStartOf = (atUs: Micros): string => timestampOf(Math.max(0, atUs - skewUs));
 
-/** The time at which a provider checks a consent. The hour before time 0 counts as 0, since no consent covers it. */
+/** The time at which a party checks a consent. The hour before time 0 counts as 0, since no consent covers it. */
 export const timeOfUse = (atUs: Micros): string => timestampOf(atUs < -skewUs ? atUs : Math.max(0, atUs));

@@ -1,8 +1,8 @@
 /**
  * The order in which waiting jobs get their offers.
  *
- * Before rules 3, a job that has had an offer goes to the front. A few jobs that every worker declines, or the many jobs
- * of one sponsor, can then keep all others waiting. Under rules 3 the sponsors take turns (round robin), so a sponsor
+ * Before rules 3, a job that has had an offer goes to the front. A few jobs that every worker declines, or the many
+ * jobs of one sponsor, can then keep all others waiting. Under rules 3 the sponsors take turns (round robin), so one
  * whose job fits a worker waits for at most one offer to each other sponsor.
  */
 import { isLess } from '../chain/ledger/amounts.ts';

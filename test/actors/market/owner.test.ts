@@ -40,6 +40,15 @@ test('a revocation ends the lease with a refund, and the product goes on without
   expect(JSON.stringify(run.observations)).not.toMatch(/adalind|61\.234567/u);
 });
 
+test.each([
+  ['-5m', ['allRounds', 2, 0]],
+  ['-2h', ['clockSetBack', 1, 100]],
+])("a lease during which the owner's clock jumps by %s ends as %j", async (jump, end) => {
+  const faults = [{ id: 'jump', at: inRound(1), clock: { nodes: { owner: 1 }, jump } }];
+  const run = await clinicRun([...offering(), lease()], { faults });
+  expect([run.findings, run.ends]).toEqual([[], [end]]);
+});
+
 test('budgets count over all leases and through a loss of power, which costs no second charge', async () => {
   const faults = [{ id: 'power', at: inRound(2), powerOff: { owner: 1 }, restart: '200ms' }];
   const run = await clinicRun(spending, { faults });

@@ -5,6 +5,7 @@
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
+import { timeOfUse } from '../../../protocols/market/consent-times.ts';
 import type { DataCall } from '../../../protocols/market/data-leases/calls.ts';
 import type { DataLease, Product } from '../../../protocols/market/data-leases/entries.ts';
 import type { Cohort, Stock, Survey } from '../../../protocols/market/home/acts.ts';
@@ -15,7 +16,6 @@ import type { Plan } from '../../../protocols/market/home/planning.ts';
 import type { OwnerReason } from '../../../protocols/market/home/reasons.ts';
 import type { RoundResult } from '../../../protocols/market/home/round.ts';
 import type { LeaseTraining } from '../../../protocols/market/home/terms.ts';
-import { timestampOf } from '../../../protocols/personal-data/documents.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import type { Happened, Own } from '../../chain/client/part.ts';
 import type { Step } from '../../chain/client/step.ts';
@@ -94,7 +94,7 @@ export const idsOf = (items: ById<Value>): Digest[] => Object.keys(items).sort()
 export const homeOf = (step: Step, { held }: State): Home => ({
   node: step.profile.self,
   held,
-  at: timestampOf(step.at),
+  at: timeOfUse(step.at),
 });
 
 export const surveyed = ({ survey }: State, name: string): Survey['products'][number] | undefined =>

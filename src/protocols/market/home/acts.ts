@@ -155,6 +155,7 @@ function membersOf(home: Home, stored: Stored, cohort: Cohort, vault: ActContext
   for (const [place, person] of stored.sealed.entries()) {
     if (!hashes.has(consentOf(person, vault)?.hash ?? '')) continue;
     const member = memberOf(home, person, cohort.purpose, vault);
+    if (member === 'notYetValid') return 'clockSetBack';
     if (typeof member === 'string') return member === 'expired' ? 'consentExpired' : 'dataLost';
     members.set(place, member);
   }

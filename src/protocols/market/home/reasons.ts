@@ -19,6 +19,7 @@ export const ownerReasons = {
   consentRevoked:
     'a person revoked or replaced a consent: lease the product again under a new name, with the remaining ones',
   consentExpired: 'a consent has expired: lease the product again under a new name, with the remaining ones',
+  clockSetBack: "the owner's clock went back to before a consent began: lease the product later, under a new name",
   budgetSpent: "a person's privacy budget cannot pay another round",
   trainingFailed: "the training diverged, or the owner's trainer failed",
   dataLost: 'the owner has lost its rows, budgets or the state of the training',
