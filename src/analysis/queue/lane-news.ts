@@ -24,6 +24,7 @@ const Tally = Schema.Struct({
   unconfirmed: Count,
   firstUnconfirmed: Schema.String,
   events: Count,
+  strategies: Schema.Record(Schema.String, Schema.Struct({ runs: Count, events: Count, situations: Count })),
   situations: Count,
   situationsMetOnce: Count,
   curve: Schema.Array(Schema.Struct({ runs: Count, situations: Count })),

@@ -9,6 +9,7 @@ import type { ChaosField } from '../../faults/drawn-kind.ts';
 import { present } from '../../kernel/assert.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { microsPerMs, type Micros } from '../../kernel/time.ts';
+import { rememberedByText } from '../../protocols/remembered.ts';
 import { chaosFieldOf } from '../../scenario/chaos/draw.ts';
 import type { ChaosPlan } from '../../scenario/chaos/read.ts';
 import { withOverride } from '../../scenario/overrides.ts';
@@ -17,6 +18,10 @@ import { youngerKey, type Registry } from '../../scenario/registry.ts';
 import { resolverOfSeeds, resolveScenario, type Resolution } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { nodeAt, plainValue, type SourceNode, type SourceValue } from '../../scenario/source.ts';
+import { Choices } from './choices.ts';
+import { denseTuning } from './tuning.ts';
+
+const densitiesMax = denseTuning.strikes.length * denseTuning.lasting.length;
 
 /** A scenario or corpus that cannot be searched. The message is for the user. */
 export class SearchRefused extends Error {
@@ -35,6 +40,8 @@ export interface Bounds extends ChaosPlan {
   readonly text: string;
   /** The scenario of a seed, as a hunt runs it. */
   readonly drawnOf: (seed: number) => ResolvedScenario;
+  /** The same with more faults, as far as the file leaves their number and length open, and without a warm start. */
+  readonly denseOf: (seed: number) => ResolvedScenario;
   /** The same without drawn strikes and without a warm start: what paths begin from. */
   readonly baseOf: (seed: number) => ResolvedScenario;
 }
@@ -46,11 +53,12 @@ export function scenarioOf(resolution: Resolution): ResolvedScenario {
 
 /** The bounds of a file that has `chaos`, or is given it as `assumed`. */
 export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceValue): Bounds {
-  const changed = assumed === undefined ? undefined : withOverride(file, `chaos=${lineOf(assumed)}`);
-  const root = changed?.kind === 'overridden' ? changed.root : file;
+  const root = assumed === undefined ? file : withSetting(file, `chaos=${lineOf(assumed)}`);
   const isWritten = (...path: string[]): boolean => nodeAt(root, ['chaos', ...path]) !== undefined;
-  const [asDrawn, asCold] = [root, withoutKey(root, youngerKey('warm', registry))].map((one) =>
-    resolverOfSeeds(one, registry),
+  const cold = withoutKey(root, youngerKey('warm', registry));
+  const [asDrawn, asCold] = [root, cold].map((one) => resolverOfSeeds(one, registry));
+  const asDense = rememberedByText(densitiesMax, (keys) =>
+    resolverOfSeeds(keys.split(' ').reduce(withSetting, cold), registry),
   );
   let bounds: Bounds | undefined;
   const resolution = resolveScenario(root, registry, {
@@ -69,6 +77,14 @@ export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceV
           : Math.min(plan.lastingUs.max, networkSpanUsMax),
         text: lineOf(plainValue(nodeAt(root, ['chaos'])!)),
         drawnOf: (seed) => scenarioOf(asDrawn!(seed)),
+        denseOf(seed) {
+          const choices = new Choices(seed);
+          const strikes = `chaos.strikes=${isWritten('strikes') ? plan.strikes.max : choices.pick(denseTuning.strikes)}`;
+          const lasting = isWritten('lasting') ? '' : ` chaos.lasting=${choices.pick(denseTuning.lasting)}`;
+          // Many faults together may pass a limit, such as that on the drift of a clock.
+          const dense = asDense(strikes + lasting)(seed);
+          return scenarioOf(dense.kind === 'resolved' ? dense : asCold!(seed));
+        },
         baseOf(seed) {
           const scenario = scenarioOf(asCold!(seed));
           return { ...scenario, faults: scenario.faults.filter(({ id }) => kept.has(id)) };
@@ -78,6 +94,11 @@ export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceV
   });
   scenarioOf(resolution);
   return present(bounds, 'the bounds of chaos');
+}
+
+function withSetting(root: SourceNode, setting: string): SourceNode {
+  const changed = withOverride(root, setting);
+  return changed.kind === 'overridden' ? changed.root : root;
 }
 
 const withoutKey = (root: SourceNode, unwanted: string): SourceNode =>

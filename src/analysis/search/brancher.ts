@@ -18,15 +18,16 @@ import type { Bounds } from './bounds.ts';
 import { hashOfName, mix, type Choices } from './choices.ts';
 import { families } from './families.ts';
 import { Frequencies, Timeouts } from './habits.ts';
-import type { Mover } from './moves.ts';
+import type { Mover, MoverParts } from './moves.ts';
 import { healedAt, type Path, type Point } from './paths.ts';
 import { RestartTrap } from './restart-trap.ts';
 import { openMoves, Schedule, type Delayed } from './schedule.ts';
 import { settle } from './settling.ts';
 import { Situations, type SavedSituations, type Step } from './situations.ts';
-import { Stage, type SavedStage, type StageSupplies } from './stage.ts';
+import { Stage, type EndReason, type SavedStage, type StageSupplies } from './stage.ts';
 import { Storm } from './storm.ts';
 import { strikingKinds } from './strikes.ts';
+import { createSweep } from './sweep.ts';
 import { settlingTuning, tuning } from './tuning.ts';
 import { endOfWriteCrashes } from './write-crashes.ts';
 
@@ -50,6 +51,8 @@ export class Brancher {
   readonly timeouts: Timeouts;
   /** All inputs of nodes, also repeated ones. */
   events = 0;
+  /** Why the world of the run under way has ended, if it has. */
+  endReason: EndReason | undefined;
   readonly #bounds: Bounds;
   readonly #kinds: readonly ChaosKind[];
   readonly #choices: Choices;
@@ -68,6 +71,9 @@ export class Brancher {
   #step: Step | undefined;
   /** Whether the run's moves have ended early, at a rare hazard. */
   #isExposing = false;
+  #isSweeping = false;
+  /** For how much of the time of faults a run without them goes on; undefined before that run. */
+  #activeUs: Micros | undefined;
   #isRepeating = false;
   #calmSteps = 0;
   #endUs: Micros = 0;
@@ -96,21 +102,41 @@ export class Brancher {
     this.#stages.set(scenario.seed, new Stage(scenario, { ...supplies, witness: this.#witness() }));
   }
 
+  removeStage(seed: number): void {
+    this.#stages.delete(seed);
+  }
+
   /** Where the run under way has got to. */
   get point(): Point | undefined {
     return this.#schedule && { path: this.#schedule.path, atUs: this.#schedule.soonUs };
   }
 
-  /** Runs a new path from its point, and adds its moves to it. */
-  *explore(path: Path): Working {
+  /** Sets the world to the beginning of a new path. */
+  *begin(path: Path): Working<MoverParts> {
     const schedule = yield* this.#enter(path, 0);
-    const [bounds, choices] = [this.#bounds, this.#choices];
     const timeoutUs = (this.#timeoutUs = this.timeouts.usualUs);
-    const parts = { schedule, stage: this.#stage!, bounds, kinds: this.#kinds, choices, timeoutUs };
-    this.#isExposing = false;
     this.#archive.beginRun();
+    return {
+      schedule,
+      stage: this.#stage!,
+      bounds: this.#bounds,
+      kinds: this.#kinds,
+      choices: this.#choices,
+      timeoutUs,
+    };
+  }
+
+  /** Runs a new path from its point for a short while, and adds its moves to it. */
+  *explore(path: Path): Working {
+    const parts = yield* this.begin(path);
+    const { schedule, bounds, choices, timeoutUs } = parts;
     // The first run has no moves and covers all the time of faults, so that late phases get points too.
-    if (this.events === 0) return yield* this.#advance(bounds.untilUs + 4 * timeoutUs, false);
+    if (this.events === 0) {
+      yield* this.#advance(bounds.untilUs + 4 * timeoutUs, false);
+      this.#activeUs = Math.min(bounds.untilUs, schedule.soonUs + timeoutUs);
+      return;
+    }
+
     this.#trap = new RestartTrap(parts);
     const styles = this.#archive.isAtHazard(path.from) ? tuning.stylesAtHazard : tuning.styles;
     const style = path.from === undefined ? 'storm' : choices.pick(styles);
@@ -126,6 +152,21 @@ export class Brancher {
     }
     settle(parts, this.#situations.exposure?.keepers ?? []);
     yield* this.#awaitProgress(schedule.soonUs);
+  }
+
+  /** Runs a new path from its point through all the time of faults. See sweep.ts. */
+  *sweep(path: Path): Working {
+    const parts = yield* this.begin(path);
+    this.#isSweeping = true;
+    this.#trap = new RestartTrap(parts);
+    this.#mover = createSweep(parts, this.#activeUs ?? this.#bounds.untilUs);
+    yield* this.#advance(this.#mover.busyUntilUs, false);
+  }
+
+  /** Goes on without further moves until the world ends, or for so many events. */
+  *finish(eventsMax: number): Working {
+    this.#mover = undefined;
+    yield* this.#advance(Infinity, false, eventsMax);
   }
 
   /** Goes on for a few time-outs at most, until properties have had something to judge. */
@@ -151,6 +192,8 @@ export class Brancher {
     const checkpoint = from && (yield* this.#checkpointAt(from));
     const open = from === undefined ? [] : openMoves(from.path, from.atUs, this.#bounds);
     const stage = (this.#stage = this.#stages.get(path.seed)!);
+    this.#isSweeping = this.#isExposing = false;
+    this.endReason = undefined;
     this.#mover = this.#trap = this.#step = this.#schedule = undefined;
     for (const { fault } of open) stage.parts.faults.define(fault);
     stage.load(checkpoint?.stage);
@@ -186,17 +229,18 @@ export class Brancher {
     return checkpoint;
   }
 
-  *#advance(beforeUs: Micros, isRepeating: boolean): Working {
+  *#advance(beforeUs: Micros, isRepeating: boolean, events = eventsPerRunMax): Working {
     const { world, scenario } = this.#stage!;
     const clock = { seed: scenario.seed, nowUs: () => world.now };
-    const eventsMax = isRepeating ? Infinity : this.events + eventsPerRunMax;
+    const eventsMax = isRepeating ? Infinity : this.events + events;
     this.#endUs = beforeUs;
     this.#calmSteps = 0;
     this.#isRepeating = isRepeating;
-    for (;;) {
+    while (this.endReason === undefined) {
       const progress = withRunClock(clock, () => this.#batch(eventsMax));
-      if (progress === undefined || progress.kind === 'done') return;
-      yield progress.kind === 'waiting' ? progress.job.ready() : undefined;
+      if (progress === undefined) return;
+      if (progress.kind === 'done') this.endReason = progress.why;
+      else yield progress.kind === 'waiting' ? progress.job.ready() : undefined;
     }
   }
 
@@ -204,7 +248,8 @@ export class Brancher {
   #batch(eventsMax: number): Progress | undefined {
     const { world } = this.#stage!;
     for (let count = 0; count < batchEvents; count += 1) {
-      if ((world.nextAt ?? Infinity) >= this.#endUs || this.events >= eventsMax) return undefined;
+      const isDue = this.#endUs === Infinity || (world.nextAt ?? Infinity) < this.#endUs;
+      if (!isDue || this.events >= eventsMax) return undefined;
       const progress = world.advance(1);
       this.#endStep();
       if (progress.kind !== 'budget') return progress;
@@ -226,6 +271,7 @@ export class Brancher {
     this.#trap?.stepped(step);
     const mover = this.#mover;
     if (mover === undefined) return;
+    if (this.#isSweeping) return mover.stepped(step, occasion, rarity);
     this.#isExposing = this.#exposes(step);
     if (!this.#isExposing) mover.stepped(step, occasion, rarity);
     this.#calmSteps = rarity === 1 ? 0 : this.#calmSteps + 1;
@@ -300,6 +346,8 @@ export class Brancher {
         if (frame !== undefined) this.#mover?.sending(this.#step, frame, occasion, this.#sends.rarityOf(occasion));
       },
       observed: ({ kind, node, data }) => {
+        // Which fault has hit a step's messages is no situation of the system.
+        if (kind === 'world-fault-hit') return;
         const hash = hashOfName(kind === logKind ? shapeOf(String(data['line'])) : kind);
         if (node === this.#step?.node.id && note(hash)) this.#step.observed ^= hash;
       },

@@ -10,6 +10,10 @@ import { countEvidence, noEvidence, sumEvidence, type Evidence } from '../result
 import type { SearchTally } from './types.ts';
 import type { WholeRun } from './whole-runs.ts';
 
+type CountedRun = Pick<WholeRun, 'failures' | 'isHeldTo'> & {
+  readonly execution: Pick<WholeRun['execution'], 'evidence' | 'complete' | 'summary'>;
+};
+
 const curvePointsMax = 200;
 
 export class Counts {
@@ -88,8 +92,8 @@ export class Counts {
     for (const name of this.#always) if (judged.has(name) && !unexercised.includes(name)) this.#judgedNow.add(name);
   }
 
-  /** Counts a run from a cold start. A finding that is not among its failures is reported as excused. */
-  addWholeRun({ execution, failures, isHeldTo }: WholeRun): void {
+  /** Counts a run to the scenario's end. A finding that is not among its failures is reported as excused. */
+  addWholeRun({ execution, failures, isHeldTo }: CountedRun): void {
     const isExcused = (name: string): boolean =>
       execution.summary.findings.some((finding) => finding.property === name && finding.class !== 'vacuous') &&
       failures.every(({ property }) => property !== name);
@@ -111,7 +115,7 @@ export class Counts {
 
   tally(
     situations: number,
-  ): Omit<SearchTally, 'events' | 'situationsMetOnce' | 'inputs' | 'bounds' | 'areBoundsAssumed'> {
+  ): Omit<SearchTally, 'events' | 'strategies' | 'situationsMetOnce' | 'inputs' | 'bounds' | 'areBoundsAssumed'> {
     const { runs, wholeRuns, resumedRuns, unconfirmed, faultsMax } = this;
     const expectations = this.#ofWholeRuns.expectations.map((one) => ({ ...one, runs: this.#countJudged(one.name) }));
     return {

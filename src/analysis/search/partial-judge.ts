@@ -1,3 +1,4 @@
+import { builtInInvariants } from '../../judge/built-in-invariants.ts';
 /** Judges a run that stops in the middle, with faults in force: by safety properties alone. */
 import { Evaluation, type EvaluationOptions, type EvaluationSummary } from '../../judge/evaluate.ts';
 import { runEndedKind } from '../../judge/measures.ts';
@@ -12,6 +13,8 @@ export class PartialJudge {
   readonly kinds: ReadonlySet<string>;
   /** The properties that it judges. */
   readonly names: ReadonlySet<string>;
+  /** Its `always` properties, without those that every run has. */
+  readonly #ownInvariants: readonly string[];
   readonly #options: EvaluationOptions;
 
   constructor(scenario: ResolvedScenario, registry: Registry) {
@@ -32,7 +35,15 @@ export class PartialJudge {
       .map(unended);
     this.#options = { ...all, invariants, expectations: [], faults: [] };
     this.names = new Set(invariants.map(({ name }) => name));
+    this.#ownInvariants = invariants
+      .filter(({ kind, name }) => kind === 'always' && builtInInvariants.every((builtIn) => builtIn.name !== name))
+      .map(({ name }) => name);
     this.kinds = new Set(invariants.flatMap(({ watches }) => watches));
+  }
+
+  /** Whether an invariant of the scenario or its roles had something to judge in a run. */
+  hasApplied({ unexercised }: EvaluationSummary): boolean {
+    return this.#ownInvariants.some((name) => !unexercised.includes(name));
   }
 
   /** Properties may keep any state, so they are given all observations from the start. */

@@ -1,8 +1,8 @@
 /**
- * A guided search: returns to rare situations, and branches from them with new faults.
+ * A guided search: mixes whole runs with branches from rare situations. strategies.ts divides the work among them.
  *
- * Most runs are short branches, judged by safety alone. Some are seeds as a hunt draws them, and some take a path to
- * the scenario's end, where liveness is judged. Work is measured in events, so no choice depends on a clock.
+ * A run that stops in the middle is judged by safety alone, and one that reaches the scenario's end by liveness too. A
+ * failure counts once it has been repeated from a cold start. Work is measured in events, so no choice reads a clock.
  */
 import { ProgramRunner } from '../../compute/program-runner.ts';
 import type { Fault } from '../../faults/faults.ts';
@@ -30,7 +30,9 @@ import { Counts } from './counts.ts';
 import { deathAfter } from './deaths.ts';
 import { beginOf, earlierPoint, scenarioTo, type Path, type Point } from './paths.ts';
 import { openMoves } from './schedule.ts';
-import { tuning } from './tuning.ts';
+import type { Stage } from './stage.ts';
+import { StrategyMix, type Strategy } from './strategies.ts';
+import { sweepTuning, tuning } from './tuning.ts';
 import type { Find, SearchOptions, SearchSubject, SearchTally } from './types.ts';
 import { causeOf, WholeRuns, type WholeRun } from './whole-runs.ts';
 
@@ -40,8 +42,9 @@ export { SearchRefused };
 const startsMax = 6;
 const seedMax = 0x7fff_ffff;
 const sliceMs = 100;
-/** What a run costs beside its events. */
-const eventsPerRun = 50;
+/** A run gets so many events to reach its end, and as many more as so many of the longest seed. */
+const tailEventsMin = 2_000;
+const tailSeedsMax = 3;
 
 export class GuidedSearch {
   readonly #options: TrialOptions;
@@ -64,7 +67,16 @@ export class GuidedSearch {
   /** By cause, the shape of its find. */
   readonly #shapes = new Map<string, string>();
   readonly #finds: Find[] = [];
-  readonly #spent = { onSeeds: 0, onWholePaths: 0 };
+  readonly #mix = new StrategyMix();
+  /** The strategy of the run under way, and the counts before it. */
+  #began: { strategy: Strategy; events: number; situations: number } = { strategy: 'seeds', events: 0, situations: 0 };
+  /** The events that took branches to their end. */
+  #tailEvents = 0;
+  #seedEventsMax = 0;
+  /** The latest dense seed, whose stage is still there. */
+  #denseSeed = 0;
+  /** Whether no invariant has applied yet during the time of faults, so that only the end of a run shows anything. */
+  #isBlind = true;
   #run: Working | undefined;
 
   /** Throws `SearchRefused`. */
@@ -163,7 +175,9 @@ export class GuidedSearch {
   }
 
   #endRun(): void {
+    const { strategy, events, situations } = this.#began;
     this.#run = undefined;
+    this.#mix.addRun(strategy, this.#events - events, this.#archive.seen.size - situations);
     this.#counts.addRun(this.#archive.seen.size);
   }
 
@@ -179,27 +193,94 @@ export class GuidedSearch {
   }
 
   *#nextRun(): Working {
-    const branched = this.#brancher.events + eventsPerRun * this.#counts.runs;
-    const { onSeeds, onWholePaths } = this.#spent;
-    if (onSeeds <= Math.min(2 * branched, tuning.earlySeedEvents) + tuning.seedShare * branched) {
-      return yield this.#runSeed();
-    }
+    const strategy = this.#mix.choose();
+    this.#began = { strategy, events: this.#events, situations: this.#archive.seen.size };
+    if (strategy === 'seeds') yield this.#runSeed();
+    else if (strategy === 'dense seeds') yield* this.#runDenseSeed();
+    else if (strategy === 'sweeps') yield* this.#runSweep();
+    else yield* this.#runBranch();
+  }
+
+  get #events(): number {
+    return this.#brancher.events + this.#whole.events;
+  }
+
+  /** The faults of a dense seed are part of its world and no moves, so it leaves no points to branch from. */
+  *#runDenseSeed(): Working {
+    // The seeds of all other paths are lower.
+    const seed = seedMax + this.#choices.between(1, seedMax);
+    this.#brancher.removeStage(this.#denseSeed);
+    this.#denseSeed = seed;
+    yield this.#addStage(() => this.#bounds.denseOf(seed));
+    yield* this.#brancher.begin({ seed, from: undefined, salt: undefined, moves: [], lastNumber: 0 });
+    yield* this.#finish();
+  }
+
+  *#runSweep(): Working {
+    const from = this.#choices.chance(sweepTuning.fromPointChance) ? this.#choosePoint() : undefined;
+    const path = { ...this.#pathFrom(from), salt: this.#choices.salt() };
+    const stage = yield* this.#stageOf(path);
+    yield* this.#brancher.sweep(path);
+    if (yield* this.#finish()) this.#archive.keep(path, stage.progressUs);
+  }
+
+  *#runBranch(): Working {
     const inherited = this.#inherited.pop();
-    const from = inherited ?? this.#choosePoint();
-    const path = inherited?.path ?? this.#pathFrom(from);
-    if (this.#brancher.stageOf(path.seed) === undefined) yield this.#addStage(path.seed);
+    const path = inherited?.path ?? this.#pathFrom(this.#choosePoint());
+    const stage = yield* this.#stageOf(path);
     if (inherited !== undefined) this.#counts.resumedRuns += 1;
     yield* inherited === undefined ? this.#brancher.explore(path) : this.#brancher.revisit(inherited);
+
     const point = this.#brancher.point!;
-    const failure = this.#judge(point);
-    if (failure !== undefined) return yield this.#confirm(point, failure);
-    const { progressUs } = this.#brancher.stageOf(path.seed)!;
-    this.#archive.keep(path, progressUs);
-    // A branch without recent progress is the likeliest to stall, so only few others are taken to the end.
-    const isStuck = point.atUs - progressUs > tuning.stuckTimeouts * this.#brancher.timeouts.usualUs;
-    const isTaken = isStuck || this.#counts.runs % tuning.unstuckEvery === 0;
-    if (!isTaken || onWholePaths >= tuning.wholeShare * branched) return;
-    yield this.#runToEnd(point, deathAfter(point, this.#bounds, this.#choices));
+    const failure = this.#judgeSafety(stage);
+    if (failure === undefined) this.#archive.keep(path, stage.progressUs);
+    if (failure !== undefined || !this.#isWorthFinishing(point, stage)) {
+      this.#countFaults(point, stage);
+      if (failure !== undefined) yield this.#confirm(point, failure);
+      return;
+    }
+
+    const before = this.#events;
+    const death = deathAfter(point, this.#bounds, this.#choices);
+    if (death === undefined) yield* this.#finish();
+    else {
+      this.#countFaults(point, stage);
+      yield this.#runToEnd(point, death);
+    }
+    this.#tailEvents += this.#events - before;
+  }
+
+  /** A branch without recent progress is the likeliest to stall, and one with news to have done hidden damage. */
+  #isWorthFinishing({ atUs }: Point, { progressUs }: Stage): boolean {
+    if (this.#brancher.endReason !== undefined) return true;
+    const share = this.#isBlind ? tuning.blindTailShare : tuning.tailShare;
+    if (this.#tailEvents >= share * this.#mix.tally()['branches']!.events) return false;
+
+    const isStuck = atUs - progressUs > tuning.stuckTimeouts * this.#brancher.timeouts.usualUs;
+    return isStuck || this.#archive.seen.size > this.#began.situations || this.#counts.runs % tuning.unstuckEvery === 0;
+  }
+
+  /** Takes the run under way to the scenario's end, and judges it. Returns whether it was safe. */
+  *#finish(): Working<boolean> {
+    // A world that has stalled may tick on for an hour, which only a cold run cuts short.
+    yield* this.#brancher.finish(tailEventsMin + tailSeedsMax * this.#seedEventsMax);
+    const point = this.#brancher.point!;
+    const stage = this.#brancher.stageOf(point.path.seed)!;
+    this.#countFaults(point, stage);
+
+    const { endReason } = this.#brancher;
+    if (endReason !== undefined && stage.world.unfinished().length === 0) {
+      const judged = stage.judgeEnd(scenarioTo(point, stage.scenario), endReason);
+      const isHeldTo = this.#whole.holdsUnderAnyFaults;
+      if (judged.summary.findings.every((finding) => finding.class === 'vacuous' || !isHeldTo(finding.property))) {
+        this.#counts.addWholeRun({ execution: { ...judged, complete: true }, failures: [], isHeldTo });
+        return true;
+      }
+    }
+
+    const failure = this.#judgeSafety(stage);
+    yield failure === undefined ? this.#runToEnd(point) : this.#confirm(point, failure);
+    return failure === undefined;
   }
 
   #choosePoint(): Point | undefined {
@@ -223,26 +304,33 @@ export class GuidedSearch {
     };
   }
 
-  async #addStage(seed: number): Promise<void> {
+  *#stageOf({ seed }: Path): Working<Stage> {
+    if (this.#brancher.stageOf(seed) === undefined) yield this.#addStage(() => this.#bounds.baseOf(seed));
+    return this.#brancher.stageOf(seed)!;
+  }
+
+  async #addStage(resolve: () => ResolvedScenario): Promise<void> {
     await outsideOfSlice();
     const { registry, files } = this.#options;
-    const scenario = this.#bounds.baseOf(seed);
+    const scenario = resolve();
     const machine = this.#trials.machineFor(files, this.#program);
     const calls = scenario.calls && (await ownerFor(scenario.calls, scenario, registry, { pure: false }));
     const carriage = scenario.carry && (await carriageFor(scenario, registry));
     this.#brancher.addStage(scenario, { registry, machine, calls, carriage });
   }
 
-  /** The failure of the branch that has just ended, if any: one of a new cause first. */
-  #judge({ path, atUs }: Point): Finding | undefined {
-    const { judge, observations, world, scenario } = this.#brancher.stageOf(path.seed)!;
-    const summary = judge.judge(observations);
+  #countFaults({ path, atUs }: Point, { scenario, world }: Stage): void {
+    const { faultHits } = world.counters;
     const own = path.moves.filter((move) => beginOf(move) >= (path.from?.atUs ?? 0) && beginOf(move) < atUs);
-    this.#counts.addFaults([...scenario.faults, ...own.map(({ fault }) => fault)], (id) =>
-      world.counters.faultHits.has(id),
-    );
+    this.#counts.addFaults([...scenario.faults, ...own.map(({ fault }) => fault)], (id) => faultHits.has(id));
+    this.#counts.faultsMax = Math.max(this.#counts.faultsMax, faultHits.size);
+  }
+
+  /** The violation of safety in the run under way, if any: one of a new cause first. */
+  #judgeSafety({ judge, observations, world }: Stage): Finding | undefined {
+    const summary = judge.judge(observations);
     this.#counts.addProperties(summary, judge.names);
-    this.#counts.faultsMax = Math.max(this.#counts.faultsMax, world.counters.faultHits.size);
+    if (world.now < this.#bounds.untilUs) this.#isBlind &&= !judge.hasApplied(summary);
     const failures = summary.findings.filter((finding) => ['fail', 'crash', 'bounded'].includes(finding.class));
     return failures.find((finding) => !this.#shapes.has(causeOf(finding))) ?? failures[0];
   }
@@ -253,7 +341,8 @@ export class GuidedSearch {
     // Without `chaos`, only the file's own faults are what all its expectations were written for.
     const isBare = this.#areBoundsAssumed && this.#counts.runs === 0;
     const scenario = isBare ? this.#written : this.#bounds.drawnOf(seed);
-    const { execution } = await this.#runWhole(scenario, 'onSeeds', isBare || !this.#areBoundsAssumed);
+    const { execution } = await this.#runWhole(scenario, isBare || !this.#areBoundsAssumed);
+    this.#seedEventsMax = Math.max(this.#seedEventsMax, execution.events);
     this.#counts.addFaults(scenario.faults, (id) => (execution.summary.faultHits[id] ?? 0) > 0);
   }
 
@@ -261,18 +350,12 @@ export class GuidedSearch {
     await outsideOfSlice();
     const scenario = scenarioTo(point, this.#brancher.stageOf(point.path.seed)!.scenario);
     const faults = death === undefined ? scenario.faults : [...scenario.faults, death];
-    return this.#runWhole({ ...scenario, faults }, 'onWholePaths', false);
+    return this.#runWhole({ ...scenario, faults }, false);
   }
 
-  async #runWhole(
-    scenario: ResolvedScenario,
-    account: 'onSeeds' | 'onWholePaths',
-    isAsWritten: boolean,
-  ): Promise<WholeRun> {
-    const before = this.#whole.events;
+  async #runWhole(scenario: ResolvedScenario, isAsWritten: boolean): Promise<WholeRun> {
     const calmFromUs = this.#areBoundsAssumed ? Infinity : this.#bounds.untilUs;
     const run = await this.#whole.judge(scenario, { isAsWritten, calmFromUs });
-    this.#spent[account] += this.#whole.events - before + 4 * eventsPerRun;
     this.#counts.addWholeRun(run);
     // A known failure must not hide a new one of the same class. The stalls of one run count as one failure.
     const causes = run.failures.filter((one) => one.class === run.failures[0]!.class).map(causeOf);
@@ -282,7 +365,7 @@ export class GuidedSearch {
       const find = await this.#whole.findOf(run, cause, this.#counts.runs + 1);
       if (this.#options.signal?.aborted === true) return run;
       this.#shapes.set(cause, find.shape);
-      this.#finds.push(find);
+      this.#finds.push({ ...find, strategy: this.#began.strategy }); //DEBUG
     }
     this.#countFailure(this.#shapes.get(cause)!);
     return run;
@@ -316,7 +399,8 @@ export class GuidedSearch {
     const inputs = [...this.#brancher.inputs].map(([role, counts]) => [role, Object.fromEntries(counts)] as const);
     return {
       ...this.#counts.tally(this.#archive.seen.size),
-      events: this.#brancher.events + this.#whole.events,
+      events: this.#events,
+      strategies: this.#mix.tally(),
       situationsMetOnce: this.#archive.situations.filter(({ runs }) => runs === 1).length,
       inputs: Object.fromEntries(inputs),
       bounds: this.#bounds.text,

@@ -1,6 +1,8 @@
 /** The simulated world of one seed, built once and then set back to checkpoints. It writes no trace. */
 import { SimulatedIdentities } from '../../crypto/simulated-identities.ts';
+import { Evaluation } from '../../judge/evaluate.ts';
 import { recordKinds } from '../../judge/trace-format.ts';
+import { concludedWords } from '../../judge/verdict.ts';
 import { present } from '../../kernel/assert.ts';
 import { BlobStore } from '../../kernel/blobs.ts';
 import { CanonicalWriter } from '../../kernel/canonical-writer.ts';
@@ -8,7 +10,9 @@ import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import { worldOptionsOf } from '../../run/execute.ts';
+import { JudgedRun, type Judged } from '../../run/judged-run.ts';
 import type { Machine } from '../../run/trial.ts';
+import { evaluationOptions } from '../../scenario/evaluation-options.ts';
 import { prepare } from '../../scenario/prepare.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
@@ -17,14 +21,18 @@ import { RememberingSigner } from '../../simulator/signing.ts';
 import type { SimNode } from '../../simulator/sim-node.ts';
 import type { SteeredParts } from '../../simulator/steering.ts';
 import type { SimWorldOptions } from '../../simulator/world-options.ts';
-import { SimWorld } from '../../simulator/world.ts';
+import { SimWorld, type Progress } from '../../simulator/world.ts';
 import { PartialJudge } from './partial-judge.ts';
 
 export interface SavedStage {
   readonly world: Value;
   readonly sequence: number;
   readonly observations: readonly Observation[];
+  readonly history: readonly Observation[];
 }
+
+/** Why a world has ended. */
+export type EndReason = Extract<Progress, { kind: 'done' }>['why'];
 
 export interface StageSupplies {
   readonly registry: Registry;
@@ -64,6 +72,9 @@ export class Stage {
   readonly judge: PartialJudge;
   /** Those that `judge` reads, from the start of the run. */
   observations: Observation[] = [];
+  /** All observations from the start of the run, for `judgeEnd`. */
+  #history: Observation[] = [];
+  readonly #createJudge: (scenario: ResolvedScenario) => JudgedRun;
   readonly #trace = new NoTrace();
   readonly #blobs: BlobStore;
   readonly #dataBytes: number;
@@ -80,6 +91,8 @@ export class Stage {
       blobs,
     );
     const { kinds } = (this.judge = new PartialJudge(scenario, registry));
+    const evaluation = new Evaluation(evaluationOptions(scenario, registry));
+    this.#createJudge = (whole) => new JudgedRun(whole, registry, prepared, { sha256, digest: 'fingerprint' });
     let parts: SteeredParts | undefined;
     this.scenario = scenario;
     this.#dataBytes = blobs.residentBytes;
@@ -95,12 +108,28 @@ export class Stage {
       watcher: {
         trace: this.#trace,
         witness,
-        watches: (kind) => kinds.has(kind),
-        observe: (observation) => kinds.has(observation.kind) && this.observations.push(observation),
+        watches: (kind) => evaluation.watches(kind),
+        observe: (observation) => {
+          this.#history.push(observation);
+          if (kinds.has(observation.kind)) this.observations.push(observation);
+        },
       },
     });
     this.parts = present(parts, 'the parts of the world');
     this.nodes = new Map(this.parts.nodes.map((node) => [node.id, node]));
+  }
+
+  /** Judges a run that has reached its end as a cold run would be. `scenario` has the faults that it was given. */
+  judgeEnd(scenario: ResolvedScenario, why: EndReason): Judged {
+    const judge = this.#createJudge(scenario);
+    for (const observation of this.#history) judge.watcher.observe(observation);
+    const because = why === 'concluded' ? concludedWords : why;
+    return judge.finish(this.#blobs, {
+      at: this.world.now,
+      complete: true,
+      because,
+      unfinished: this.world.unfinished(),
+    });
   }
 
   /** When a property last had something to judge: a node's observation, or the answer to a call. */
@@ -115,11 +144,16 @@ export class Stage {
   get bytes(): number {
     const blobBytes = Math.max(0, this.#blobs.residentBytes - this.#dataBytes);
     const { node, event, observation } = bytesPer;
-    return blobBytes + node * this.nodes.size + event * this.world.pending + observation * this.observations.length;
+    return blobBytes + node * this.nodes.size + event * this.world.pending + observation * this.#history.length;
   }
 
   save(): SavedStage {
-    return { world: this.world.save(), sequence: this.#trace.sequence, observations: this.observations.slice() };
+    return {
+      world: this.world.save(),
+      sequence: this.#trace.sequence,
+      observations: this.observations.slice(),
+      history: this.#history.slice(),
+    };
   }
 
   /** Goes back to a checkpoint, or to the start. */
@@ -128,11 +162,12 @@ export class Stage {
       this.world.begin();
       this.#start = this.save();
     }
-    const { world, sequence, observations } = saved ?? this.#start;
+    const { world, sequence, observations, history } = saved ?? this.#start;
     // A step that threw has not ended.
     for (const node of this.parts.nodes) node.stepping = false;
     this.world.load(world);
     this.#trace.sequence = sequence;
     this.observations = observations.slice();
+    this.#history = history.slice();
   }
 }

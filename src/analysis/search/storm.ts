@@ -9,23 +9,34 @@ import { microsPerMs, type Micros } from '../../kernel/time.ts';
 import { stopsNodes } from '../../scenario/chaos/read.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
 import type { SimNode } from '../../simulator/sim-node.ts';
-import { Choices, mix } from './choices.ts';
+import { Choices, hashOfName, mix } from './choices.ts';
 import { Links, type Hindrance } from './links.ts';
 import { drawSpanUs, peersOf, type Mover, type MoverParts } from './moves.ts';
 import { movesBefore, type Origin } from './paths.ts';
 import type { Step } from './situations.ts';
 import { interruptSave, isSaving, strike } from './strikes.ts';
-import { stormTuning as tuning } from './tuning.ts';
+import { sweepTuning, stormTuning as tuning } from './tuning.ts';
 
 /** In one run: the moves at chosen occasions, and the single datagrams that noise hinders. */
 const movesMax = 16;
 const noiseMax = 32;
+
+/** A save is worth a strike however common it is. A start is rare, but a crash there repeats the one before. */
+function interestOf({ event, effects }: Step, rarity: number): number {
+  if (effects.includes(hashOfName('save'))) return Math.min(1, 3 * rarity);
+  return ['start', 'restored', 'linkUp', 'linkDown'].includes(event.type) ? rarity / 10 : rarity;
+}
+
+/** Decides whether to move at an occasion. */
+export type Pace = (occasion: number, rarity: number) => boolean;
+type Paces = { readonly node: Pace; readonly link: Pace };
 
 export class Storm implements Mover {
   readonly busyUntilUs: Micros;
   readonly #kinds: readonly ChaosKind[];
   readonly #links: Links;
   readonly #parts: MoverParts;
+  readonly #paces: Paces | undefined;
   readonly #rates: { readonly node: number; readonly link: number; readonly heal: number; readonly repeat: number };
   /** By occasion, the salt of the latest move that was made there. */
   readonly #earlier = new Map<number, number>();
@@ -43,12 +54,15 @@ export class Storm implements Mover {
   /** A move that ends with a crash of the sender after this step. */
   #fatal: Origin | undefined;
 
-  constructor(parts: MoverParts) {
+  /** With `paces`, the storm lasts for all the time of faults, and they take the place of its rates. */
+  constructor(parts: MoverParts, paces?: Paces) {
     const { choices, schedule, bounds, kinds, timeoutUs } = (this.#parts = parts);
     const { from } = schedule.path;
     const spanUs = from === undefined && choices.chance(0.25) ? bounds.untilUs : tuning.timeoutsMax * timeoutUs;
-    this.busyUntilUs = schedule.soonUs + choices.between(spanUs / 3, spanUs);
-    this.#kinds = choices.chance(tuning.crashlessChance) ? kinds.filter((kind) => !stopsNodes(kind)) : kinds;
+    const isCrashless = choices.chance((paces === undefined ? tuning : sweepTuning).crashlessChance);
+    this.#paces = paces;
+    this.busyUntilUs = paces === undefined ? schedule.soonUs + choices.between(spanUs / 3, spanUs) : bounds.untilUs;
+    this.#kinds = isCrashless ? kinds.filter((kind) => !stopsNodes(kind)) : kinds;
     this.#rates = {
       node: choices.pick(tuning.nodeRates),
       link: choices.pick(tuning.linkRates),
@@ -86,12 +100,20 @@ export class Storm implements Mover {
     return { occasion, salt };
   }
 
+  #pacedOriginAt(pace: Pace, occasion: number, rarity: number): Origin | undefined {
+    return pace(occasion, rarity) ? { occasion, salt: this.#parts.choices.salt() } : undefined;
+  }
+
   sending(_step: Step, frame: Frame, occasion: number, rarity: number): void {
     if (this.#isNoisy && !this.#isFirstStep && frame.transport === 'datagram') this.#addNoise(frame, occasion);
     else {
       const rate = this.#rates.link * Math.max(tuning.linkRarityMin, rarity);
       const link = mix(frame.sender!, frame.receiver!);
-      const origin = this.#broadcast ?? this.#originAt(occasion, link, rate, tuning.firstLinkRate);
+      const origin =
+        this.#broadcast ??
+        (this.#paces === undefined || this.#isFirstStep
+          ? this.#originAt(occasion, link, rate, tuning.firstLinkRate)
+          : this.#pacedOriginAt(this.#paces.link, occasion, rarity));
       if (origin !== undefined && this.#links.mayHinder(frame)) this.#hinder(frame, origin);
     }
     this.#links.sent(frame);
@@ -135,14 +157,19 @@ export class Storm implements Mover {
     return { harm: choices.chance(0.1) ? 'duplicate' : 'loss', delayUs };
   }
 
-  stepped({ node }: Step, occasion: number, rarity: number): void {
+  stepped(step: Step, occasion: number, rarity: number): void {
+    const { node } = step;
     const { choices, schedule } = this.#parts;
     const kinds = this.#kinds;
     const inForce = !this.#isFirstStep && choices.chance(this.#rates.heal * rarity) ? schedule.inForce() : [];
     if (inForce.length > 0) schedule.endAt(choices.pick(inForce), schedule.soonUs);
-    const origin = this.#originAt(occasion, node.index, this.#rates.node * rarity, tuning.firstNodeRate);
+    const origin =
+      this.#paces === undefined || this.#isFirstStep
+        ? this.#originAt(occasion, node.index, this.#rates.node * rarity, tuning.firstNodeRate)
+        : this.#pacedOriginAt(this.#paces.node, occasion, interestOf(step, rarity));
+    const { actorChance } = this.#paces === undefined ? tuning : sweepTuning;
     if (this.#fatal !== undefined) this.#strike(node, this.#fatal, kinds.filter(stopsNodes), 1);
-    else if (origin !== undefined) this.#strike(node, origin, kinds, tuning.actorChance);
+    else if (origin !== undefined) this.#strike(node, origin, kinds, actorChance);
     this.#broadcast = this.#fatal = undefined;
     this.#isFirstStep = false;
   }

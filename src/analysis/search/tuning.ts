@@ -1,5 +1,5 @@
 /**
- * The constants of the search, as chosen on the bugs in canaries/published. Of a list, each use
+ * The constants of the search, as chosen on the bugs in canaries/published and canaries/small. Of a list, each use
  * draws one item. Spans count in the protocol's time-outs.
  */
 export const tuning = {
@@ -41,16 +41,57 @@ export const tuning = {
   /** A run without faults in force ends after so many common steps. */
   calmStepsMax: 40,
 
-  // Whole runs.
+  // Which branches go on to the end.
 
-  /** The shares of all events that go into seeds as a hunt draws them, and into running paths to their end. */
-  seedShare: 0.06,
-  wholeShare: 0.06,
-  /** A branch without progress for so long may always be run to its end. Of the others, one in so many may. */
+  /** The share of the events of branches that this takes; and the same while no short branch has had anything to judge. */
+  tailShare: 0.15,
+  blindTailShare: 0.75,
+  /** A branch may go on if it has met a new situation, or made no progress for so long. Of the others, one in so many. */
   stuckTimeouts: 4,
   unstuckEvery: 8,
-  /** So many events go into seeds early on, which find shallow bugs. */
-  earlySeedEvents: 20_000,
+} as const;
+
+export const mixTuning = {
+  /** Whole runs find shallow bugs soonest, so the weights move from `early` to `late` during `earlyEvents`. */
+  weights: {
+    seeds: { early: 5, late: 3 },
+    'dense seeds': { early: 15, late: 9 },
+    sweeps: { early: 45, late: 28 },
+    branches: { early: 35, late: 60 },
+  },
+  earlyEvents: 200_000,
+  /** New situations multiply or divide a weight by at most this. */
+  meritMax: 2,
+  /** About this share of all work so far counts as recent. */
+  recentShare: 0.25,
+  /** Added to what a strategy has met and to what it should have, so that a few situations decide nothing. */
+  priorSituations: 10,
+  /** What a run costs beside its events. */
+  eventsPerRun: 30,
+} as const;
+
+export const denseTuning = {
+  /** What takes the place of `chaos.strikes` and `chaos.lasting`, where the file does not write them. */
+  strikes: ['12..24', '20..40', '20..40', '40..80'],
+  lasting: ['100ms..3s', '100ms..3s', '10ms..600ms'],
+} as const;
+
+export const sweepTuning = {
+  /** That a sweep begins at a rare situation, and not at the start. */
+  fromPointChance: 0.3,
+  /** The faults of a sweep from the start. */
+  strikes: [3, 8, 16, 32],
+  linkFaults: [0, 6, 12, 24],
+  onlyCrashesChance: 0.3,
+  crashlessChance: 0.1,
+  actorChance: 0.75,
+  /** Multiply the length of its faults. */
+  timeScales: [0.3, 1, 1],
+  /** The share of occasions that it prefers, and the weight of the others. */
+  preferredShares: [0.25, 0.5, 1],
+  otherWeight: 0.03,
+  /** The highest chance of a move at one occasion. */
+  chanceMax: 0.6,
 } as const;
 
 export const stormTuning = {

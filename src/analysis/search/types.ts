@@ -4,6 +4,7 @@ import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import type { SourceNode } from '../../scenario/source.ts';
 import type { Evidence } from '../results/evidence.ts';
+import type { StrategyTally } from './strategies.ts';
 
 /** The scenario to search. */
 export interface SearchSubject {
@@ -49,6 +50,8 @@ export interface SearchTally {
   /** Runs that repeated a corpus. */
   readonly resumedRuns: number;
   readonly events: number;
+  /** How the work was divided, by the name of each strategy. */
+  readonly strategies: Readonly<Record<string, Readonly<StrategyTally>>>;
   readonly situations: number;
   /** Situations that only one run has met. */
   readonly situationsMetOnce: number;

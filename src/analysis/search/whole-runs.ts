@@ -69,6 +69,9 @@ export class WholeRuns {
     return isLate ? this.#runWithControls(withMoreTime(first.scenario), { ...strictness, isAsWritten: false }) : first;
   }
 
+  /** False for bounds on measures, and for properties under `breaks`. */
+  readonly holdsUnderAnyFaults = (property: string): boolean => !this.#onlyAsWritten.has(property);
+
   #isOfLiveness({ class: verdict, property }: Finding): boolean {
     return verdict === 'stalled' || (verdict !== 'crash' && this.#kinds.get(property) === 'eventually');
   }
@@ -110,7 +113,7 @@ export class WholeRuns {
     const execution = await this.#trials.execute(scenario, { ...this.#options, ...watching, quick });
     this.events += execution.events;
 
-    const isHeldTo = (property: string): boolean => isAsWritten || !this.#onlyAsWritten.has(property);
+    const isHeldTo = (property: string): boolean => isAsWritten || this.holdsUnderAnyFaults(property);
     const counts = (finding: Finding): boolean => {
       const { class: verdict, property, at } = finding;
       if (verdict === 'crash' || verdict === 'invalid') return true;

@@ -66,6 +66,11 @@ export class MergedTally {
       unconfirmed: sum(this.#all('unconfirmed')),
       firstUnconfirmed: this.#all('firstUnconfirmed').find((words) => words !== '') ?? '',
       events: sum(this.#all('events')),
+      strategies: joined(this.#all('strategies'), (tallies) => ({
+        runs: sum(tallies.map((tally) => tally.runs)),
+        events: sum(tallies.map((tally) => tally.events)),
+        situations: sum(tallies.map((tally) => tally.situations)),
+      })),
       situations,
       situationsMetOnce: Math.min(sum(this.#all('situationsMetOnce')), situations - this.#sharedSituations),
       curve: [...this.#curve.filter((point) => point.runs < runs), { runs, situations }],

@@ -1,0 +1,84 @@
+/**
+ * Divides the work of a search among its *strategies*. One that has lately met more new situations for its work gets
+ * more of it, but none ever stops: a new situation is only a hint of a bug. Work is counted in events, not in time.
+ */
+import { mixTuning as tuning } from './tuning.ts';
+
+/**
+ * - `seeds`: whole runs from a cold start, with the faults that a hunt of seeds draws.
+ * - `dense seeds`: the same with more faults, whose number and length each run draws.
+ * - `sweeps`: whole runs whose many faults aim at steps and messages.
+ * - `branches`: short runs from a checkpoint at a rare situation.
+ */
+export const strategies = ['seeds', 'branches', 'dense seeds', 'sweeps'] as const;
+export type Strategy = (typeof strategies)[number];
+
+/** What a strategy has done so far. */
+export interface StrategyTally {
+  runs: number;
+  events: number;
+  /** Those that it met first. The situations of `seeds` are not followed. */
+  situations: number;
+}
+
+interface Account {
+  readonly strategy: Strategy;
+  readonly tally: StrategyTally;
+  /** Its work, each part divided by the weight that it had then. The strategy with the least runs next. */
+  weighedWork: number;
+  /** Sums in which earlier runs count less and less. */
+  recentWork: number;
+  recentSituations: number;
+}
+
+/** Chooses the strategy of each run, by stride scheduling with changing weights. */
+export class StrategyMix {
+  readonly #accounts: readonly Account[] = strategies.map((strategy) => ({
+    strategy,
+    tally: { runs: 0, events: 0, situations: 0 },
+    weighedWork: 0,
+    recentWork: 0,
+    recentSituations: 0,
+  }));
+  #work = 0;
+
+  /** The first runs are in the order of `strategies`. */
+  choose(): Strategy {
+    return this.#accounts.reduce((least, one) => (one.weighedWork < least.weighedWork ? one : least)).strategy;
+  }
+
+  /** Books a run that has ended, with the number of situations that were new. */
+  addRun(strategy: Strategy, events: number, situations: number): void {
+    const account = this.#accounts[strategies.indexOf(strategy)]!;
+    account.tally.runs += 1;
+    account.tally.events += events;
+    account.tally.situations += situations;
+
+    const work = events + tuning.eventsPerRun;
+    this.#work += work;
+    const keptShare = this.#work / (this.#work + work / tuning.recentShare);
+    for (const one of this.#accounts) {
+      one.recentWork *= keptShare;
+      one.recentSituations *= keptShare;
+    }
+    account.recentWork += work;
+    account.recentSituations += situations;
+    account.weighedWork += work / this.#weightOf(account);
+  }
+
+  #weightOf({ strategy, recentWork, recentSituations }: Account): number {
+    const { early, late } = tuning.weights[strategy];
+    const weight = late + (early - late) * Math.max(0, 1 - this.#work / tuning.earlyEvents);
+    if (strategy === 'seeds') return weight;
+
+    const followed = this.#accounts.filter((one) => one.strategy !== 'seeds');
+    const sumOf = (key: 'recentWork' | 'recentSituations'): number => followed.reduce((sum, one) => sum + one[key], 0);
+    const expected = (sumOf('recentSituations') * recentWork) / sumOf('recentWork');
+    const merit = (recentSituations + tuning.priorSituations) / (expected + tuning.priorSituations);
+    return weight * Math.min(tuning.meritMax, Math.max(1 / tuning.meritMax, merit));
+  }
+
+  tally(): Record<string, StrategyTally> {
+    return Object.fromEntries(this.#accounts.map(({ strategy, tally }) => [strategy, { ...tally }]));
+  }
+}
