@@ -73,7 +73,7 @@ function parseKillShare(text: string): number {
 const collect = (value: string, values: readonly string[]): readonly string[] => [...values, value];
 
 const searchOption = (): Option =>
-  new Option('--search <kind>', 'run independent seeds, or branch from rare situations')
+  new Option('--search <kind>', 'run independent seeds, or mix them with aimed faults and branches')
     .choices(['seeds', 'guided'])
     .default('seeds');
 
@@ -105,10 +105,6 @@ async function runHunt(named: readonly string[], flags: HuntFlags, surroundings:
   if (flags.mutate !== undefined) {
     const { huntMutants } = await import('./verbs/hunt-mutants.ts');
     return huntMutants(scenarios, flags, surroundings);
-  }
-  if (flags.search === 'guided') {
-    const { huntGuided } = await import('./verbs/hunt-guided.ts');
-    return huntGuided(scenarios, flags, surroundings);
   }
   const { hunt } = await import('./verbs/hunt.ts');
   return hunt(scenarios, flags, surroundings);

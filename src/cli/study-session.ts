@@ -6,6 +6,7 @@
  */
 import { availableParallelism } from 'node:os';
 import type { SystemDefinition } from '../actors/system.ts';
+import { memoryOfOneJob } from '../analysis/hunt/job-memory.ts';
 import type { LedgerEntry } from '../analysis/results/entry.ts';
 import type { Ledger } from '../analysis/results/ledger.ts';
 import { conduct, type Conducted, type StudyProgress } from '../analysis/study/conduct.ts';
@@ -19,7 +20,6 @@ import { problemText } from '../scenario/problems.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import type { StudyFlags } from '../terminal/surroundings.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { memoryOfOneJob } from './hunt-session.ts';
 import { PacedLines } from './paced-lines.ts';
 import { TimeLeft } from './time-left.ts';
 

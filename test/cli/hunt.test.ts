@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { Ledger } from '../../src/analysis/results/ledger.ts';
-import { huntProgressLine } from '../../src/cli/hunt-session.ts';
+import { huntProgressLine } from '../../src/cli/verbs/hunt-seeds.ts';
 import { mischief, writeScenario } from '../analysis/hunt/hunts.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { orrery, RecordingEngine } from './console.ts';

@@ -10,8 +10,8 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { systems } from '../../src/actors/systems.ts';
-import { conductHunt } from '../../src/analysis/hunt/conduct.ts';
 import { planHunt } from '../../src/analysis/hunt/plan.ts';
+import { runSeeds } from '../../src/analysis/hunt/seed-runs.ts';
 import { RunMaker } from '../../src/analysis/processes/make-run.ts';
 import { PreparedSource } from '../../src/analysis/processes/prepared-source.ts';
 import type { LedgerEntry } from '../../src/analysis/results/entry.ts';
@@ -73,7 +73,7 @@ async function hunted({ seeds, jobs, folder, overrides, entries, onEnd }: Huntin
   const ledger = await Ledger.open(join(folder, `${performance.now()}.sqlite`));
   try {
     let done = 0;
-    const conducted = await conductHunt(planned.plan, {
+    const conducted = await runSeeds(planned.plan, {
       ledger,
       jobs,
       dataFolder: undefined,

@@ -9,19 +9,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { lostFigures } from '../processes/lost.ts';
 import { makeRuns, type LostRun, type MadeRun, type OrderedRun } from '../processes/worker-pool.ts';
 import { asNondeterministic, endWordsOf, type LedgerEntry } from '../results/entry.ts';
+import type { HuntSettings } from './conduct.ts';
 import { isFailedRun } from './tally.ts';
 import { huntKey, type HuntPlan, type HuntWork, type RunSink, type WorkSource } from './work.ts';
 
-export interface WorkOptions {
-  /** Number of concurrent processes. */
-  readonly jobs: number;
-  readonly dataFolder: string | undefined;
+/** `signal` ends every process at once. */
+export interface WorkOptions extends Pick<HuntSettings, 'jobs' | 'dataFolder' | 'timeMsMax' | 'signal'> {
   /** Heap of one process. */
   readonly memoryMebibytes: number;
-  /** Wall time after which a run counts as hung. */
-  readonly timeMsMax: number;
-  /** Ends every process at once. */
-  readonly signal: AbortSignal;
 }
 
 /** The phase of a hunt that work belongs to. */

@@ -10,6 +10,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import type { RoleDefinition } from '../../actors/define.ts';
+import { memoryOfOneJob } from '../../analysis/hunt/job-memory.ts';
 import { planHunt } from '../../analysis/hunt/plan.ts';
 import { rolesOfPlan } from '../../analysis/hunt/roles.ts';
 import type { HuntPlan } from '../../analysis/hunt/work.ts';
@@ -27,7 +28,7 @@ import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { HuntFlags, Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
-import { memoryOfOneJob, seedsOf } from '../hunt-session.ts';
+import { seedsOf } from './hunt-seeds.ts';
 
 /** Minimum time between two lines of progress. */
 const intervalMs = 1_000;

@@ -6,6 +6,7 @@
  * returning its batches. The verdicts of the runs do not affect the exit code.
  */
 import { availableParallelism } from 'node:os';
+import { memoryOfOneJob } from '../../analysis/hunt/job-memory.ts';
 import { makeWork } from '../../analysis/hunt/make-work.ts';
 import { LaneWorker } from '../../analysis/queue/lane-worker.ts';
 import { workerName, type QueueLink } from '../../analysis/queue/link.ts';
@@ -17,7 +18,6 @@ import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { HuntWorkerFlags, Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
-import { memoryOfOneJob } from '../hunt-session.ts';
 import { queueAddressOf } from '../queue-address.ts';
 import { withQueue } from '../queue-link.ts';
 

@@ -130,6 +130,7 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
     .map(([name, runs]) => `in ${amount(runs, 'run')}: ${name}`);
   return [
     { label: 'explored', parts: explored },
+    { label: 'strategies', parts: describeStrategies(tally) },
     {
       label: 'bounds',
       parts: [`${tally.areBoundsAssumed ? 'assumed ' : ''}chaos: ${tally.bounds}`],
@@ -146,7 +147,12 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
   ];
 }
 
-/** The kinds of messages that some role handles, and that no node was given in a branch. Whole runs count none. */
+/** The share of each strategy in all events. */
+function describeStrategies({ strategies, events }: SearchTally): string[] {
+  return Object.entries(strategies).map(([name, own]) => `${name} ${Math.round((100 * own.events) / (events || 1))} %`);
+}
+
+/** The kinds of messages that some role handles, and that no node was given in a branch. Cold runs count none. */
 function neverReceived({ subject: { scenario, registry }, tally }: SearchOutcome): string[] {
   const inputs = Object.values(tally.inputs).flatMap((counts) => Object.entries(counts));
   const received = new Set(inputs.filter(([, count]) => count > 0).map(([kind]) => kind));
@@ -217,6 +223,11 @@ function tablesOf(tally: SearchTally): DigestTable[] {
   };
   return [
     { title: 'Search', columns: ['what', 'count'], rows: Object.entries(counts) },
+    {
+      title: 'Strategies',
+      columns: ['strategy', 'runs', 'events', 'new situations'],
+      rows: Object.entries(tally.strategies).map(([name, one]) => [name, one.runs, one.events, one.situations]),
+    },
     { title: 'Failed runs', columns: ['failure', 'runs'], rows: Object.entries(tally.failures) },
     ...listEvidenceTables(tally.evidence),
     { title: 'Sometimes', columns: ['property', 'runs in which it held'], rows: Object.entries(tally.sometimes) },

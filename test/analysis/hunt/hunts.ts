@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
-import { conductHunt, type Conducted, type HuntOptions } from '../../../src/analysis/hunt/conduct.ts';
 import { planHunt } from '../../../src/analysis/hunt/plan.ts';
+import { runSeeds, type Conducted, type HuntOptions } from '../../../src/analysis/hunt/seed-runs.ts';
 import { huntSeeds } from '../../../src/analysis/hunt/seeds.ts';
 import { HuntTallier, type HuntTally } from '../../../src/analysis/hunt/tally.ts';
 import type { HuntPlan } from '../../../src/analysis/hunt/work.ts';
@@ -60,7 +60,7 @@ export interface Hunted extends Conducted {
 export async function huntIn(folder: string, plan: HuntPlan, options: Partial<HuntOptions> = {}): Promise<Hunted> {
   const ledger = await Ledger.open(join(folder, 'ledger.sqlite'));
   try {
-    const conducted = await conductHunt(plan, {
+    const conducted = await runSeeds(plan, {
       ledger,
       jobs: 1,
       dataFolder: undefined,

@@ -6,15 +6,11 @@
 import { assert } from '../../../kernel/assert.ts';
 import { ownModule } from '../../../platform/own-processes.ts';
 import { startMsMax, WorkerProcess } from '../../processes/worker-process.ts';
+import type { HuntSettings } from '../conduct.ts';
 import type { FromLane, LaneNews, LaneOrder, LaneSource, ToLane } from './lane-messages.ts';
 
-export interface LaneOptions {
-  readonly dataFolder: string | undefined;
-  /** Wall time after which a run counts as hung. */
-  readonly timeMsMax: number;
-  /** Ends the run under way. The lane then sends a last report. */
-  readonly signal: AbortSignal;
-}
+/** `signal` ends the run under way. The lane then sends a last report. */
+export type LaneOptions = Pick<HuntSettings, 'dataFolder' | 'timeMsMax' | 'signal'>;
 
 /** The hunt that a lane works for. */
 export interface LaneListener {

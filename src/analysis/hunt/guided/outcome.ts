@@ -5,6 +5,7 @@ import { microsPerSecond } from '../../../kernel/time.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { findUnjudged } from '../../results/evidence.ts';
 import type { SearchSubject, SearchTally } from '../../search/types.ts';
+import type { HuntStop } from '../conduct.ts';
 
 /** Time since the hunt began. Processor time is that of all processes, with their start-up. */
 export interface SpentTime {
@@ -43,7 +44,7 @@ export interface LostLane {
  * Why a search ended: its time or its runs were used up, `--first` met a failure (perhaps in an earlier scenario), it
  * reached the limit of distinct finds, the user interrupted it, or its lanes were lost.
  */
-export type SearchEnd = 'time' | 'runs' | 'first' | 'finds' | 'interrupted' | 'lost';
+export type SearchEnd = HuntStop | 'runs' | 'finds' | 'lost';
 
 export interface SearchOutcome {
   readonly name: string;

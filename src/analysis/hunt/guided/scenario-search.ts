@@ -10,9 +10,10 @@ import { counted } from '../../../kernel/plain-words.ts';
 import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
 import { codeId } from '../../../scenario/identity.ts';
 import type { SearchTally } from '../../search/types.ts';
+import { Conductor, type HuntSettings } from '../conduct.ts';
 import type { Planned } from '../plan.ts';
 import type { LaneFind, LaneNews, LaneOrder } from './lane-messages.ts';
-import { Lane, type LaneListener, type LaneOptions } from './lane.ts';
+import { Lane, type LaneListener } from './lane.ts';
 import { MergedTally } from './merged-tally.ts';
 import {
   ownProcessorSeconds,
@@ -44,19 +45,12 @@ export interface SharedSearch extends LaneListener {
   readonly adopt: (find: LaneFind) => void;
 }
 
-export interface GuidedOptions extends LaneOptions {
+export interface GuidedOptions extends HuntSettings {
   readonly seed: number;
-  /** The number of lanes on this machine. */
-  readonly jobs: number;
   /** This hunt has every `count`th lane, from `index` on. */
   readonly slice: { readonly index: number; readonly count: number };
   /** Runs of each scenario, over all lanes; Infinity for no limit. */
   readonly runsMax: number;
-  /** Wall time of the whole hunt; Infinity for no limit. */
-  readonly timeMsBudget: number;
-  readonly stopsAtFailure: boolean;
-  /** Ignores the corpora of earlier searches. */
-  readonly again: boolean;
   readonly folderOf: (name: string) => string;
   /** Adds the lanes of other machines, until the search has no time left. */
   readonly share?: (search: SharedSearch) => Promise<void>;
@@ -71,22 +65,19 @@ export class GuidedHuntRefused extends Error {
 }
 
 /** Gives one outcome for each scenario. Throws `GuidedHuntRefused` and `FolderRefused`. */
-export async function conductGuidedHunt(
-  scenarios: readonly Planned[],
-  options: GuidedOptions,
-): Promise<SearchOutcome[]> {
+export async function searchScenarios(scenarios: readonly Planned[], options: GuidedOptions): Promise<SearchOutcome[]> {
   void stopIdlePrograms(); // Planning may have started one; each lane starts its own.
-  const fromMs = performance.now();
+  const conductor = new Conductor(options);
   const spent = (): SpentTime => ({
-    wallSeconds: (performance.now() - fromMs) / 1_000,
+    wallSeconds: conductor.wallSeconds,
     processorSeconds: searches.reduce((sum, search) => sum + search.processorSeconds, ownProcessorSeconds()),
   });
-  const searches = scenarios.map((planned) => new ScenarioSearch(planned, options, spent));
+  const searches = scenarios.map((planned) => new ScenarioSearch(planned, options, conductor, spent));
   const outcomes: SearchOutcome[] = [];
   for (const [index, search] of searches.entries()) {
-    const timeMsLeft = fromMs + options.timeMsBudget - performance.now();
-    if (options.stopsAtFailure && searchClass(outcomes) === 'found') search.stop('first');
-    else await search.run(timeMsLeft / (searches.length - index));
+    if (searchClass(outcomes) === 'found') conductor.noteFailure();
+    if (conductor.stop === 'first') search.stop('first');
+    else await search.run(conductor.timeMsLeft / (searches.length - index));
     outcomes.push(search.outcome());
   }
   return outcomes;
@@ -95,6 +86,7 @@ export async function conductGuidedHunt(
 class ScenarioSearch implements SharedSearch {
   readonly planned: Planned;
   readonly #options: GuidedOptions;
+  readonly #conductor: Conductor;
   readonly #spent: () => SpentTime;
   readonly #folder: SearchFolder;
   readonly #merged = new MergedTally();
@@ -114,9 +106,10 @@ class ScenarioSearch implements SharedSearch {
   #untilFirstFailure: SpentTime | null = null;
   #stoppedBy: SearchEnd | undefined;
 
-  constructor(planned: Planned, options: GuidedOptions, spent: () => SpentTime) {
+  constructor(planned: Planned, options: GuidedOptions, conductor: Conductor, spent: () => SpentTime) {
     this.planned = planned;
     this.#options = options;
+    this.#conductor = conductor;
     this.#spent = spent;
     this.#folder = new SearchFolder(options.folderOf(planned.scenario.name), planned, options.seed);
     this.#localLanes = Math.min(options.jobs, options.runsMax);
@@ -217,7 +210,7 @@ class ScenarioSearch implements SharedSearch {
   }
 
   #end(): SearchEnd {
-    if (this.#options.signal.aborted) return 'interrupted';
+    if (this.#conductor.stop === 'interrupted') return 'interrupted';
     if (this.#stoppedBy !== undefined) return this.#stoppedBy;
     if (this.#merged.runs >= this.#options.runsMax) return 'runs';
     return this.timeMsLeft() <= 0 ? 'time' : 'lost';
@@ -269,7 +262,8 @@ class ScenarioSearch implements SharedSearch {
 
   #failed(): void {
     this.#untilFirstFailure ??= this.#spent();
-    if (this.#options.stopsAtFailure) this.stop('first');
+    this.#conductor.noteFailure();
+    if (this.#conductor.stop === 'first') this.stop('first');
     if (this.#finds.size >= limits.searchFindsMax) this.stop('finds');
   }
 
@@ -302,7 +296,7 @@ class ScenarioSearch implements SharedSearch {
     tell(`An earlier find still fails: ${path}`);
     if (!this.#finds.has(failure.cause)) this.#finds.set(failure.cause, { ...failure, path, run: null });
     // A search that does not resume that one is independent of it, and goes on to a failure of its own.
-    if (stopsAtFailure && !again && seed === this.#options.seed) this.stop('first');
+    if (stopsAtFailure === true && !again && seed === this.#options.seed) this.stop('first');
     return false;
   }
 }

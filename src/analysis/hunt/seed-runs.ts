@@ -1,0 +1,229 @@
+/**
+ * Runs the seeds of a hunt: looks up known runs in the ledger, executes and records the rest, and repeats some runs
+ * to check that they are deterministic.
+ *
+ * A run is written to the ledger as soon as it ends, so a stopped hunt resumes where it left off. The outcome does not
+ * depend on the order of execution or the number of processes.
+ */
+import { programFileName } from '../../kernel/programs.ts';
+import type { LedgerEntry } from '../results/entry.ts';
+import type { Ledger } from '../results/ledger.ts';
+import { Conductor, type HuntSettings } from './conduct.ts';
+import { makeWork, type WorkMaker, type WorkOptions, type WorkPhase } from './make-work.ts';
+import { isDrawnForRepeat, repeatedSeeds } from './seeds.ts';
+import { isFailedRun } from './tally.ts';
+import { huntKey, type HuntPlan, type HuntWork, type WorkSource } from './work.ts';
+
+/** The progress of a hunt. */
+export interface HuntProgress {
+  /** Runs with a result, from this hunt or an earlier one. */
+  readonly done: number;
+  readonly all: number;
+  /** How many of the `done` runs were already in the ledger. */
+  readonly known: number;
+  /** Runs repeated so far; `repeats` is the planned total, or 0 until that is known. */
+  readonly repeated: number;
+  readonly repeats: number;
+  /** Failed runs by class. */
+  readonly failed: ReadonlyMap<LedgerEntry['verdict'], number>;
+  /** Virtual time of the runs that this hunt executed. */
+  readonly virtualUs: number;
+  readonly wallSeconds: number;
+}
+
+export interface HuntOptions extends HuntSettings, WorkOptions {
+  readonly ledger: Ledger;
+  /** Called after each run, and once before the first. */
+  readonly onProgress: (progress: HuntProgress) => void;
+  /** Called once for each run, whether it is executed or found in the ledger; not for repeats. */
+  readonly onEntry?: (entry: LedgerEntry) => void;
+  /** Executes the runs; by default in local processes. */
+  readonly makeWork?: WorkMaker;
+}
+
+export interface Conducted {
+  /** Runs that this hunt executed, excluding repeats. */
+  readonly made: number;
+  readonly known: number;
+  /** Runs that were repeated, in fresh processes. */
+  readonly repeated: number;
+  readonly interrupted: boolean;
+  /** Whether time ran out before all seeds were run. */
+  readonly timeIsUp: boolean;
+  /** Calls back with the result of each run, in the order of scenarios and seeds. */
+  readonly eachEntry: (take: (scenario: number, entry: LedgerEntry) => void) => void;
+}
+
+/** Runs a hunt to its end, the end of its time, or its interruption. Throws `LedgerRefused`. */
+export async function runSeeds(plan: HuntPlan, options: HuntOptions): Promise<Conducted> {
+  return new SeedRuns(plan, options).toTheEnd();
+}
+
+/** Scenarios take turns of this many seeds, so that a hunt that runs out of time has tried every scenario. */
+const seedsInTurn = 64;
+
+class SeedRuns {
+  readonly #plan: HuntPlan;
+  readonly #options: HuntOptions;
+  readonly #conductor: Conductor;
+  /** Seeds that this hunt ran, by scenario. */
+  readonly #made: readonly Set<number>[];
+  /** By scenario: seeds that an earlier hunt ran but was stopped before repeating. */
+  readonly #unrepeated: readonly number[][];
+  /** Runs lost in this hunt. They are reported as lost even if an earlier attempt has a result. */
+  readonly #lost = new Map<string, LedgerEntry>();
+  readonly #failed = new Map<LedgerEntry['verdict'], number>();
+  #known = 0;
+  #repeated = 0;
+  #repeats = 0;
+  #virtualUs = 0;
+  #timeIsUp = false;
+
+  constructor(plan: HuntPlan, options: HuntOptions) {
+    this.#plan = plan;
+    this.#options = options;
+    this.#conductor = new Conductor(options);
+    this.#made = plan.scenarios.map(() => new Set());
+    this.#unrepeated = plan.scenarios.map(() => []);
+  }
+
+  async toTheEnd(): Promise<Conducted> {
+    const { signal, jobs, again: repeats } = this.#options;
+    this.#progress();
+    const phase = { repeats, isTimeUp: () => this.#isOver() };
+    await this.#make(this.#work(), (scenario, entry) => this.#ended(scenario, entry), { jobs, ...phase });
+    // A user's program need not be deterministic across processes, so such runs are compared only on request.
+    const again = this.#made.map((seeds, scenario) =>
+      programFileName in this.#plan.scenarios[scenario]!.data
+        ? []
+        : [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed(),
+    );
+    // A failed run was repeated when it was made.
+    this.#repeats = this.#conductor.stop === 'first' ? 0 : again.flat().length;
+    if (!signal.aborted && this.#repeats > 0) {
+      const works = again.map((seeds, scenario) => ({ scenario, seeds })).toReversed();
+      const phaseOfRepeats = { repeats: true, isTimeUp: () => false };
+      await this.#make(works.values(), (_, entry) => this.#endedAgain(entry), {
+        jobs: Math.min(jobs, this.#repeats),
+        ...phaseOfRepeats,
+      });
+    }
+    return {
+      made: this.#runsMade,
+      known: this.#known,
+      repeated: this.#repeated,
+      interrupted: signal.aborted,
+      timeIsUp: this.#timeIsUp,
+      eachEntry: (take) => this.#eachEntry(take),
+    };
+  }
+
+  async #make(
+    works: Iterator<HuntWork>,
+    ended: (scenario: number, entry: LedgerEntry) => void,
+    phase: WorkPhase & Pick<WorkOptions, 'jobs'>,
+  ): Promise<void> {
+    const { code, scenarios } = this.#plan;
+    const places = new Map(scenarios.map(({ digest }, place) => [digest, place]));
+    const source: WorkSource = { take: async () => works.next().value as HuntWork | undefined };
+    const sink = { ended: async (entry: LedgerEntry) => ended(places.get(entry.scenario)!, entry) };
+    const make = this.#options.makeWork ?? makeWork;
+    await make({ code, scenarios }, source, sink, { ...this.#options, ...phase });
+  }
+
+  /** Yields the missing seeds, alternating between scenarios, until none are left or time is up. */
+  *#work(): Generator<HuntWork> {
+    const { scenarios, seeds } = this.#plan;
+    for (let from = 0; from < seeds.length; from += seedsInTurn) {
+      for (const scenario of scenarios.keys()) {
+        const missing = seeds.slice(from, from + seedsInTurn).filter((seed) => !this.#isKnown(scenario, seed));
+        for (const seed of missing) {
+          if (this.#isOver()) return;
+          yield { scenario, seeds: [seed] };
+        }
+      }
+    }
+  }
+
+  /** Whether no further run is to be begun. */
+  #isOver(): boolean {
+    const { stop } = this.#conductor;
+    this.#timeIsUp ||= stop === 'time';
+    return stop !== undefined;
+  }
+
+  /** Earlier results are reused; lost runs are retried. */
+  #isKnown(scenario: number, seed: number): boolean {
+    if (this.#options.again) return false;
+    const entry = this.#options.ledger.find(huntKey(this.#plan, scenario, seed));
+    if (entry === undefined || entry.verdict === 'lost') return false;
+    this.#known += 1;
+    this.#count(entry);
+    this.#options.onEntry?.(entry);
+    if (entry.attempts === 1 && isDrawnForRepeat(seed)) this.#unrepeated[scenario]!.push(seed);
+    return true;
+  }
+
+  #ended(scenario: number, entry: LedgerEntry): void {
+    const standing = this.#options.ledger.record(entry);
+    if (entry.verdict === 'lost') this.#lost.set(keyText(entry), entry);
+    this.#made[scenario]!.add(entry.seed);
+    this.#virtualUs += entry.virtualUs;
+    const result = entry.verdict === 'lost' ? entry : standing;
+    this.#count(result);
+    this.#options.onEntry?.(result);
+    this.#progress();
+  }
+
+  /**
+   * The ledger marks the entry nondeterministic if the repeat has another trace. A lost repeat is treated like a lost
+   * first run.
+   */
+  #endedAgain(entry: LedgerEntry): void {
+    const before = this.#options.ledger.find(entry);
+    const standing = this.#options.ledger.record(entry);
+    this.#repeated += 1;
+    const told = entry.verdict === 'lost' ? entry : standing;
+    if (entry.verdict === 'lost') this.#lost.set(keyText(entry), entry);
+    const isNews = told.verdict === 'lost' || told.verdict === 'nondeterministic';
+    if (isNews && told.verdict !== before?.verdict) this.#count(told);
+    this.#progress();
+  }
+
+  get #runsMade(): number {
+    return this.#made.reduce((sum, seeds) => sum + seeds.size, 0);
+  }
+
+  #count(entry: LedgerEntry): void {
+    if (!isFailedRun(entry)) return;
+    this.#conductor.noteFailure();
+    this.#failed.set(entry.verdict, (this.#failed.get(entry.verdict) ?? 0) + 1);
+  }
+
+  #eachEntry(take: (scenario: number, entry: LedgerEntry) => void): void {
+    for (const scenario of this.#plan.scenarios.keys()) {
+      for (const seed of this.#plan.seeds) {
+        const key = huntKey(this.#plan, scenario, seed);
+        // A run lost in an earlier hunt has no result to report.
+        const lost = this.#lost.get(keyText(key));
+        const entry = lost ?? this.#options.ledger.find(key);
+        if (entry !== undefined && (entry === lost || entry.verdict !== 'lost')) take(scenario, entry);
+      }
+    }
+  }
+
+  #progress(): void {
+    this.#options.onProgress({
+      done: this.#runsMade + this.#known,
+      all: this.#plan.scenarios.length * this.#plan.seeds.length,
+      known: this.#known,
+      repeated: this.#repeated,
+      repeats: this.#repeats,
+      failed: this.#failed,
+      virtualUs: this.#virtualUs,
+      wallSeconds: this.#conductor.wallSeconds,
+    });
+  }
+}
+
+const keyText = ({ scenario, seed }: Pick<LedgerEntry, 'scenario' | 'seed'>): string => `${scenario} ${seed}`;
