@@ -19,7 +19,7 @@ import { hashOfName, mix, type Choices } from './choices.ts';
 import { families } from './families.ts';
 import { Frequencies, Timeouts } from './habits.ts';
 import type { Mover, MoverParts } from './moves.ts';
-import { healedAt, type Path, type Point } from './paths.ts';
+import { beginOf, healedAt, type Path, type Point } from './paths.ts';
 import { RestartTrap } from './restart-trap.ts';
 import { openMoves, Schedule, type Delayed } from './schedule.ts';
 import { settle } from './settling.ts';
@@ -43,6 +43,8 @@ interface Checkpoint {
 const checkpointBytesMax = 160 * 1024 * 1024;
 /** Events between two chances for the caller to look at its clock. */
 const batchEvents = 500;
+/** A path through all the time of faults has so many waypoints. */
+const waypointsMax = 10;
 const eventsPerRunMax = 20_000;
 
 export class Brancher {
@@ -61,6 +63,7 @@ export class Brancher {
   readonly #stages = new Map<number, Stage>();
   /** The least recently used first. */
   readonly #checkpoints = new Map<Point, Checkpoint>();
+  readonly #waypoints = new WeakMap<Path, Point[]>();
   readonly #steps = new Frequencies();
   readonly #sends = new Frequencies();
   #checkpointBytes = 0;
@@ -207,7 +210,7 @@ export class Brancher {
   *#checkpointAt(point: Point): Working<Checkpoint> {
     let checkpoint = this.#checkpoints.get(point);
     if (checkpoint === undefined) {
-      const schedule = yield* this.#enter(point.path, point.atUs);
+      const schedule = yield* this.#enter(this.#lastStretchTo(point), point.atUs);
       yield* this.#advance(point.atUs, true);
       const open = new Set(openMoves(point.path, point.atUs, this.#bounds).map(({ fault }) => fault.id));
       const delayed = schedule.delayed.filter(({ fault }) => open.has(fault));
@@ -227,6 +230,20 @@ export class Brancher {
       this.#checkpointBytes -= bytes;
     }
     return checkpoint;
+  }
+
+  /** The path of a point, from its last waypoint on. The many points of a long path share the checkpoints of those. */
+  #lastStretchTo({ path, atUs }: Point): Path {
+    const fromUs = path.from?.atUs ?? 0;
+    const spacingUs = Math.ceil(this.#bounds.untilUs / waypointsMax);
+    const index = Math.floor((atUs - fromUs - 1) / spacingUs);
+    if (index < 1) return path;
+
+    const waypoints = this.#waypoints.get(path) ?? [];
+    this.#waypoints.set(path, waypoints);
+    const from = (waypoints[index] ??= { path, atUs: fromUs + index * spacingUs });
+    const later = path.moves.filter((move) => beginOf(move) >= from.atUs);
+    return { ...path, from, salt: undefined, moves: [...openMoves(path, from.atUs, this.#bounds), ...later] };
   }
 
   *#advance(beforeUs: Micros, isRepeating: boolean, events = eventsPerRunMax): Working {

@@ -8,7 +8,7 @@ import { isRecord } from '../../kernel/rich-values.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import type { Archive, Situation } from './archive.ts';
 import { SearchRefused } from './bounds.ts';
-import type { Move, Path, Point } from './paths.ts';
+import { beginOf, type Move, type Path, type Point } from './paths.ts';
 
 const format = 1;
 
@@ -40,11 +40,14 @@ export const digestOf = (value: unknown): string => toHex(sha256Node(new TextEnc
 
 export function corpusText(archive: Archive, head: Pick<Body, 'setting' | 'version' | 'runs'>): string {
   const indexes = new Map<Path, number>();
+  /** By path, the time of its last stored point. */
+  const neededUs = new Map<Path, number>();
   const paths: Body['paths'][number][] = [];
   const stored = (point: Point | undefined): StoredPoint => {
     if (point === undefined) return null;
     const { path, atUs } = point;
     if (!indexes.has(path)) indexes.set(path, paths.push({ ...path, from: stored(path.from) }) - 1);
+    neededUs.set(path, Math.max(atUs, neededUs.get(path) ?? 0));
     return [indexes.get(path)!, atUs];
   };
   const kept: number[] = [];
@@ -54,6 +57,10 @@ export function corpusText(archive: Archive, head: Pick<Body, 'setting' | 'versi
       kept[family] = (kept[family] ?? 0) + (earliest === undefined ? 0 : 1);
       return [family, key, runs, tries, kept[family] > pointsPerFamilyMax ? null : stored(earliest)] as const;
     });
+
+  // Most moves of a sweep come after its points.
+  for (const [path, index] of indexes)
+    paths[index]!.moves = path.moves.filter((move) => beginOf(move) <= neededUs.get(path)!);
   const body: Body = { ...head, paths, situations };
   return JSON.stringify({ corpus: format, sha256: digestOf(body), body });
 }

@@ -75,8 +75,6 @@ export class GuidedSearch {
   #seedEventsMax = 0;
   /** The latest dense seed, whose stage is still there. */
   #denseSeed = 0;
-  /** Whether no invariant has applied yet during the time of faults, so that only the end of a run shows anything. */
-  #isBlind = true;
   #run: Working | undefined;
 
   /** Throws `SearchRefused`. */
@@ -253,7 +251,7 @@ export class GuidedSearch {
   /** A branch without recent progress is the likeliest to stall, and one with news to have done hidden damage. */
   #isWorthFinishing({ atUs }: Point, { progressUs }: Stage): boolean {
     if (this.#brancher.endReason !== undefined) return true;
-    const share = this.#isBlind ? tuning.blindTailShare : tuning.tailShare;
+    const share = this.#mix.isBlind ? tuning.blindTailShare : tuning.tailShare;
     if (this.#tailEvents >= share * this.#mix.tally()['branches']!.events) return false;
 
     const isStuck = atUs - progressUs > tuning.stuckTimeouts * this.#brancher.timeouts.usualUs;
@@ -330,7 +328,7 @@ export class GuidedSearch {
   #judgeSafety({ judge, observations, world }: Stage): Finding | undefined {
     const summary = judge.judge(observations);
     this.#counts.addProperties(summary, judge.names);
-    if (world.now < this.#bounds.untilUs) this.#isBlind &&= !judge.hasApplied(summary);
+    if (world.now < this.#bounds.untilUs) this.#mix.isBlind &&= !judge.hasApplied(summary);
     const failures = summary.findings.filter((finding) => ['fail', 'crash', 'bounded'].includes(finding.class));
     return failures.find((finding) => !this.#shapes.has(causeOf(finding))) ?? failures[0];
   }
@@ -365,7 +363,7 @@ export class GuidedSearch {
       const find = await this.#whole.findOf(run, cause, this.#counts.runs + 1);
       if (this.#options.signal?.aborted === true) return run;
       this.#shapes.set(cause, find.shape);
-      this.#finds.push({ ...find, strategy: this.#began.strategy }); //DEBUG
+      this.#finds.push(find);
     }
     this.#countFailure(this.#shapes.get(cause)!);
     return run;

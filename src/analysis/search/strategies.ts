@@ -33,6 +33,8 @@ interface Account {
 
 /** Chooses the strategy of each run, by stride scheduling with changing weights. */
 export class StrategyMix {
+  /** Whether no invariant has applied yet during the time of faults. Short runs then show nothing. */
+  isBlind = true;
   readonly #accounts: readonly Account[] = strategies.map((strategy) => ({
     strategy,
     tally: { runs: 0, events: 0, situations: 0 },
@@ -67,8 +69,8 @@ export class StrategyMix {
   }
 
   #weightOf({ strategy, recentWork, recentSituations }: Account): number {
-    const { early, late } = tuning.weights[strategy];
-    const weight = late + (early - late) * Math.max(0, 1 - this.#work / tuning.earlyEvents);
+    const { early, late, blind } = tuning.weights[strategy];
+    const weight = this.isBlind ? blind : late + (early - late) * Math.max(0, 1 - this.#work / tuning.earlyEvents);
     if (strategy === 'seeds') return weight;
 
     const followed = this.#accounts.filter((one) => one.strategy !== 'seeds');

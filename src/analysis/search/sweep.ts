@@ -13,18 +13,27 @@ import { sweepTuning as tuning } from './tuning.ts';
 
 /** `spanUs` is the part of the time of faults in which the system works. */
 export function createSweep(parts: MoverParts, spanUs: Micros): Mover {
-  const { choices, bounds, kinds, timeoutUs } = parts;
-  const crashes = kinds.filter(stopsNodes);
+  const { choices, bounds, timeoutUs } = parts;
   const strikes = Math.min(bounds.strikesMax, choices.pick(tuning.strikes));
   const drawn = {
     ...parts,
-    kinds: crashes.length > 0 && choices.chance(tuning.onlyCrashesChance) ? crashes : kinds,
+    kinds: drawKinds(parts),
     timeoutUs: Math.ceil(timeoutUs * choices.pick(tuning.timeScales)),
   };
   return new Storm(drawn, {
     node: createPace(parts, strikes, spanUs),
     link: createPace(parts, choices.pick(tuning.linkFaults), spanUs),
   });
+}
+
+function drawKinds({ choices, kinds }: MoverParts): MoverParts['kinds'] {
+  const crashes = kinds.filter(stopsNodes);
+  const manner = choices.pick(tuning.kinds);
+  if (manner === 'usual' || crashes.length === 0) return kinds;
+  if (manner === 'crashes') return crashes;
+
+  const distinct = [...new Set(kinds)];
+  return [choices.pick(crashes), choices.pick(distinct), choices.pick(distinct)];
 }
 
 /** Spreads about `count` moves over a span. It may prefer a few occasions, so that one trick is tried again and again. */

@@ -44,7 +44,7 @@ export const tuning = {
   // Which branches go on to the end.
 
   /** The share of the events of branches that this takes; and the same while no short branch has had anything to judge. */
-  tailShare: 0.15,
+  tailShare: 0.1,
   blindTailShare: 0.75,
   /** A branch may go on if it has met a new situation, or made no progress for so long. Of the others, one in so many. */
   stuckTimeouts: 4,
@@ -52,16 +52,19 @@ export const tuning = {
 } as const;
 
 export const mixTuning = {
-  /** Whole runs find shallow bugs soonest, so the weights move from `early` to `late` during `earlyEvents`. */
+  /**
+   * Whole runs find shallow bugs soonest, so the weights move from `early` to `late` during `earlyEvents`. See
+   * `StrategyMix.isBlind` for `blind`.
+   */
   weights: {
-    seeds: { early: 5, late: 3 },
-    'dense seeds': { early: 15, late: 9 },
-    sweeps: { early: 45, late: 28 },
-    branches: { early: 35, late: 60 },
+    seeds: { early: 4, late: 2, blind: 4 },
+    'dense seeds': { early: 24, late: 9, blind: 36 },
+    sweeps: { early: 40, late: 20, blind: 40 },
+    branches: { early: 32, late: 69, blind: 20 },
   },
-  earlyEvents: 200_000,
+  earlyEvents: 100_000,
   /** New situations multiply or divide a weight by at most this. */
-  meritMax: 2,
+  meritMax: 1.5,
   /** About this share of all work so far counts as recent. */
   recentShare: 0.25,
   /** Added to what a strategy has met and to what it should have, so that a few situations decide nothing. */
@@ -82,11 +85,12 @@ export const sweepTuning = {
   /** The faults of a sweep from the start. */
   strikes: [3, 8, 16, 32],
   linkFaults: [0, 6, 12, 24],
-  onlyCrashesChance: 0.3,
+  /** Its kinds: mostly crashes and partitions as in a storm, crashes alone, or a crash and two others with equal weights. */
+  kinds: ['usual', 'crashes', 'few'],
   crashlessChance: 0.1,
   actorChance: 0.75,
   /** Multiply the length of its faults. */
-  timeScales: [0.3, 1, 1],
+  timeScales: [0.3, 1, 1, 3],
   /** The share of occasions that it prefers, and the weight of the others. */
   preferredShares: [0.25, 0.5, 1],
   otherWeight: 0.03,

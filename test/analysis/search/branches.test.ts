@@ -1,4 +1,4 @@
-/** Branches of branches are ordinary scenarios: a cold run does the same, within the bounds of chaos. */
+/** Sweeps, and branches of branches, are ordinary scenarios: a cold run does the same, within the bounds of chaos. */
 import { expect, test } from 'vitest';
 import { Archive } from '../../../src/analysis/search/archive.ts';
 import { boundsOf, type Bounds } from '../../../src/analysis/search/bounds.ts';
@@ -84,7 +84,7 @@ async function checkBranches({ root, registry, files }: SearchSubject, limits: L
       moves: open,
       lastNumber: from?.path.lastNumber ?? 0,
     };
-    for (const awaited of brancher.explore(path)) await awaited;
+    for (const awaited of run % 14 === 2 ? brancher.sweep(path) : brancher.explore(path)) await awaited;
     archive.keep(path, stage.progressUs);
     const point = brancher.point!;
     const moves = movesBefore(point);
