@@ -1,4 +1,4 @@
-/** The published bugs: each BUG.yaml in a folder of canaries/published. */
+/** The bugs of the benchmark: each BUG.yaml in a folder of canaries/published or canaries/small. */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,13 +11,18 @@ export interface PublishedBug {
   readonly witness: string;
   /** The setting of its sound twin. */
   readonly healthy: string;
-  /** Whether a comment line `# Held out` says that the bug was written after the search was tuned. */
+  /** Whether a comment line `# Held out` says that the search was not tuned on the bug. */
   readonly isHeldOut: boolean;
 }
 
-const folder = fileURLToPath(new URL('../../canaries/published', import.meta.url));
+/** Deep bugs from papers and bug reports, most of them in consensus. */
+export const publishedBugs = (): PublishedBug[] => bugsIn('published');
 
-export function publishedBugs(): PublishedBug[] {
+/** Bugs that were planted in small systems of other families. */
+export const smallBugs = (): PublishedBug[] => bugsIn('small');
+
+function bugsIn(collection: string): PublishedBug[] {
+  const folder = fileURLToPath(new URL(`../../canaries/${collection}`, import.meta.url));
   const paths = globSync('*/*.yaml', { cwd: folder }).filter((path) => !path.endsWith('.witness.yaml'));
   return paths.sort().map((path) => {
     const name = `${dirname(path)}/${basename(path, '.yaml')}`;

@@ -22,7 +22,7 @@ import {
 } from './comparison.ts';
 import type { Figure } from './figure.ts';
 import { figures } from './figures.ts';
-import { firstFailureNames, measureFirstFailures } from './first-failure.ts';
+import { firstFailureNames, measureFirstFailures, type HuntPlan } from './first-failure.ts';
 import { huntRunName, measureHuntRun } from './hunt-run.ts';
 import { describeWorkload, measure, type WorkloadFigures } from './measure.ts';
 import { spreadText } from './spread.ts';
@@ -178,12 +178,19 @@ async function measureHunts(repeat: number, flags: Flags): Promise<Figure[]> {
   }
   const plan = { bugs: flags.bug, budgetSeconds, repeats: { guided: repeat, seeds }, print };
   const taken: Figure[] = [];
-  for (const name of flags.only.filter((wanted) => firstFailureNames.includes(wanted))) {
-    for await (const figure of measureFirstFailures(name, plan)) {
-      print(describeFigure(figure));
-      taken.push(figure);
+  const wanted = flags.only.filter((name) => firstFailureNames.includes(name));
+  const measureEach = async (hunts: HuntPlan): Promise<void> => {
+    for (const name of wanted) {
+      for await (const figure of measureFirstFailures(name, hunts)) {
+        print(describeFigure(figure));
+        taken.push(figure);
+      }
     }
-  }
+  };
+
+  const revision = wanted.length === 0 ? undefined : revisionOf(flags);
+  if (revision === undefined) await measureEach(plan);
+  else await withRevision(root, revision, (checkout) => measureEach({ ...plan, other: { revision, root: checkout } }));
   return taken;
 }
 

@@ -1,4 +1,5 @@
 /** How the times of single hunts become the figures of the first failure. */
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Figure } from '../../../tools/bench/figure.ts';
 import {
@@ -8,6 +9,7 @@ import {
   type Hunter,
   type HuntPlan,
 } from '../../../tools/bench/first-failure.ts';
+import { smallBugs } from '../../support/published-bugs.ts';
 
 const plan: HuntPlan = { bugs: [], budgetSeconds: 64, repeats: { guided: 3, seeds: 1 }, print: () => {} };
 const bug = (name: string, isHeldOut = false) => ({ name, file: name, healthy: `${name}.bug=none`, isHeldOut });
@@ -22,9 +24,10 @@ async function mediansOf(figures: AsyncIterable<Figure>): Promise<Record<string,
 
 test('a miss never favours the guided search, and held-out bugs have their own mean', async () => {
   const hunts: Record<string, ReturnType<typeof found>[]> = {
-    a: [found(1), found(9), found(2), missed(70)],
-    b: [found(8), missed(64), found(3), found(16)],
-    c: [missed(30), missed(30), found(1), missed(32)],
+    // The first turn is of guided, seeds and dense seeds.
+    a: [found(1), missed(70), found(4), found(9), found(2)],
+    b: [found(8), found(16), found(4), missed(64), found(3)],
+    c: [missed(30), missed(32), found(16), missed(30), found(1)],
   };
   const hunt: Hunter = async ([file]) => hunts[file!]!.shift()!;
   expect(await mediansOf(measureBugs('bugs', [bug('a'), bug('c', true), bug('b')], plan, hunt))).toMatchObject({
@@ -33,6 +36,19 @@ test('a miss never favours the guided search, and held-out bugs have their own m
     'bugs guided, geometric mean of 2': 4,
     'bugs seeds / guided, geometric mean of 2': 8,
     'bugs (held out) seeds / guided, geometric mean of 1': 0.5,
+  });
+});
+
+test('dense seeds get more strikes, and another revision hunts its own copy of a bug', async () => {
+  const [small] = smallBugs();
+  const other = { revision: 'v1', root: 'elsewhere' };
+  const hunt: Hunter = async (parameters, root) => {
+    if (root === other.root && parameters[0]!.startsWith(join(root, 'canaries'))) return found(18);
+    return found(parameters.includes('chaos.strikes=20..40') ? 4 : 6);
+  };
+  expect(await mediansOf(measureBugs('bugs', [small!], { ...plan, other }, hunt))).toMatchObject({
+    'bugs guided at v1 / guided, geometric mean of 1': 3,
+    'bugs guided / the best other, by bug': 1.5,
   });
 });
 
