@@ -27,7 +27,7 @@ describe.for([
       'only errs': [serve, `${serve} return void response.writeHead(500).end();`],
       'stops after its first fault': [
         'await recover();',
-        `await recover(); await open('lock', 'wx').catch(() => (flushing = new Promise(() => {}))); await recover();`,
+        `await recover(); await open('lock', 'wx').catch(() => void (flushing = new Promise(() => {}))); await recover();`,
       ],
     },
   },
@@ -42,7 +42,9 @@ describe.for([
     writeFileSync(source, readFileSync(source, 'utf8').replace(before, after));
 
     const faults = [{ id: 'early', at: '300ms', restart: { [victims]: 1 } }];
-    return runScenario(join(folder, `scenarios/${name}.yaml`), { set: { faults, 'limits.stalledAfter': '15s' } });
+    return runScenario(join(folder, `scenarios/${name}.yaml`), {
+      set: { faults, 'limits.virtualTime': template === 'program' ? '2m' : '20s' },
+    });
   }
 
   test('passes', async () => expect((await run([])).findings).toEqual([]));

@@ -17,3 +17,4 @@ expect:
   - always: a deposit is credited once
   - sometimes: confirmed
   - eventually: recovers # After the faults, every customer finishes.
+limits: { virtualTime: 1m } # Replicas never rest, so a run that hangs ends here.
