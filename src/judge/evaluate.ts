@@ -152,6 +152,7 @@ export class Evaluation {
       const { because, isInconclusive = false } = outcome;
       if ((property.kind !== 'always' && !isInconclusive) || because === undefined) return;
       slot.standing = { because, facts: [], isInconclusive };
+      // Written calls pass with a remark. `applied` stays as it is, so a hunt does not count the run as judged.
       if (isInconclusive && property.kind === 'always' && !this.#hasWorkload) slot.held += 1;
       return;
     }

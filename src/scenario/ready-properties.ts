@@ -34,6 +34,7 @@ export interface ReadyModule {
   listFinalReads?(request: ReadyRequest): FinalRead[];
 }
 
+/** A row of `readyProperties`. */
 export interface ReadyProperty {
   readonly phrase: string;
   readonly kind: PropertyKind;
@@ -47,6 +48,7 @@ export interface ReadyProperty {
 
 const Texts = Schema.Array(Schema.String);
 
+/** `with` of `eventually: recovers`. */
 export const RecoversOptions = Schema.Struct({
   progress: described(
     Schema.optionalKey(Schema.Union([Schema.String, Schema.Record(Schema.String, Schema.String)])),
@@ -70,6 +72,7 @@ export const recovers: ReadyProperty = {
 
 const SomeTexts = Texts.check(Schema.isMinLength(1));
 
+/** `with` of `eventually: converges`. */
 export const ConvergesOptions = Schema.Struct({
   reads: described(
     Schema.optionalKey(SomeTexts),

@@ -60,12 +60,12 @@ const callKinds = ['world-operation-called', 'world-operation-ended'] as const;
 const endingKinds = ['world-settled', 'world-verified'] as const;
 type Watched = ObservationOf<unknown, (typeof callKinds | typeof endingKinds)[number]>;
 
-/** The lines of `operate` follow each other, so they count as one client. */
+/** The lines of `operate`, the final calls and the probes count as one client. */
 const scriptClient = 'script';
 
 const vacuous = (because: string): Outcome => ({ applies: false, holds: true, because });
 
-/** A mended system may leave the one write of a shrunk file open. With an answered read, that file must pass. */
+/** A mended system may leave the one write of a shrunk file open. With an answered call, that file must pass. */
 const idleOutcome = (because: string, hasAnswer: boolean): Outcome => ({
   ...vacuous(because),
   ...(hasAnswer && { isInconclusive: true }),
@@ -172,7 +172,7 @@ class HistoryJudge<Data, Reading> {
     const checker = this.#checker;
     const { data, pendingWrites } = state.keys.get(call.key)!;
     const result = fromPlain(observation.data.result ?? null);
-    if (outcome === 'answered') call.status = isInconclusive(call, result) ? 'open' : 'acknowledged';
+    if (outcome === 'answered') call.status = reportsFailure(call, result) ? 'open' : 'acknowledged';
     else call.status = outcome === 'declined' ? 'declined' : 'open';
     const hasRead = call.status === 'acknowledged' && isReading(call.verb);
     call.endTick = state.tick;
@@ -214,7 +214,7 @@ class HistoryJudge<Data, Reading> {
 }
 
 /** Whether an answer reports a failure in place of declining the call. That of a dequeue may mean `empty`. */
-function isInconclusive({ verb }: Call, result: unknown): boolean {
+function reportsFailure({ verb }: Call, result: unknown): boolean {
   if (!isReading(verb)) return isNegative(verb, result);
   return verb !== 'dequeue' && isError(result);
 }

@@ -21,6 +21,7 @@ const pauseAfterFailureUs = 100 * microsPerMs;
 /** While `watching`, the run only goes on, so that nodes can show their progress. */
 type Phase = 'faulty' | 'settling' | 'verifying' | 'probing' | 'watching' | 'over';
 
+/** What a checkpoint keeps of an `Ending`. */
 export type SavedEnding = {
   readonly phase: Phase;
   readonly finalCalls: SavedFinalCalls;
@@ -35,6 +36,7 @@ export interface EndingDriver {
   call(call: NextCall): void;
 }
 
+/** The state machine of the phases. The driver calls `advance` at each `endingMoment`. */
 export class Ending {
   readonly #plan: EndingPlan;
   readonly #world: CallWorld;

@@ -39,10 +39,12 @@ type Position = {
   readonly failures: number;
 };
 
+/** What a checkpoint keeps of `FinalCalls`. */
 export type SavedFinalCalls = { readonly reads: readonly Read[]; readonly position: Position };
 
 const identityOf = ({ role, name, input }: Read): string => JSON.stringify([role, name, input]);
 
+/** A cursor over the final calls: each `next` is followed by one `noteEnd`. */
 export class FinalCalls {
   readonly #world: CallWorld;
   /** Undefined if the default reads are made. */
@@ -78,6 +80,7 @@ export class FinalCalls {
     }
   }
 
+  /** Sets the nodes to call. A scenario without ordinary calls gets the reads that need no input. */
   begin(living: readonly NodeId[]): void {
     this.#position = { ...this.#position, living };
     if (this.#hasOrdinaryCalls) return;
@@ -115,6 +118,7 @@ export class FinalCalls {
     });
   }
 
+  /** Moves on to the next node, unless the call has to be repeated. */
   noteEnd(end: CallEnd): void {
     const before = this.#position;
     const node = present(before.nodes[0], 'the node of a final call');

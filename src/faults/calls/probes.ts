@@ -41,6 +41,7 @@ type Probe = Target & { readonly tries: number; readonly timeouts: number };
 
 type ProbeResult = WorldData['world-probed'];
 
+/** What a checkpoint keeps of `Probes`. */
 export type SavedProbes = {
   readonly generated: readonly (readonly [string, ValueMap])[];
   readonly queue: readonly Probe[];
@@ -48,6 +49,7 @@ export type SavedProbes = {
   readonly result: ProbeResult;
 };
 
+/** The queue of probes: each `next` is followed by one `noteEnd`. */
 export class Probes {
   readonly #plan: CallPlan;
   readonly #world: CallWorld;
@@ -65,12 +67,14 @@ export class Probes {
     this.#clients = clients;
   }
 
+  /** Keeps the input of a generator's call, for a probe to repeat. */
   noteCall({ id, name, input }: NextCall): void {
     const workload = this.#clients.workloadOf(id);
     if (workload === undefined || this.#plan.workloads[workload]!.generator === undefined) return;
     this.#generated.set(`${workload} ${name}`, input);
   }
 
+  /** Queues one probe for each node and operation. A workload's input replaces that of a written call. */
   begin(living: readonly NodeId[]): void {
     const { ignore } = present(this.#plan.ending?.probes, 'the plan of the probes');
     const targets = [...this.#writtenTargets(living), ...this.#workloadTargets(living)];

@@ -48,6 +48,7 @@ type State = {
 
 const { isKind } = observing<WorldData>();
 
+/** A `stall` gives the verdict `stalled`, and a `failure` the verdict `fail`. */
 const stall = (because: string): Outcome => ({ applies: true, holds: false, because });
 const failure = (because: string): Outcome => ({ ...stall(because), expired: true, facts: [] });
 

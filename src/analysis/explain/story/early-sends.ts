@@ -47,12 +47,8 @@ export function findEarlySends(history: ValueHistory, blamed: ReadonlySet<FullSt
     .filter((step) => blamed.has(step))
     .flatMap((restart) => {
       const earlier = steps.filter(({ node, sequence }) => node === restart.node && sequence < restart.sequence);
-      const incarnation = earlier.slice(
-        Math.max(
-          0,
-          earlier.findLastIndex(({ isRestart }) => isRestart),
-        ),
-      );
+      const previousRestart = earlier.findLastIndex(({ isRestart }) => isRestart);
+      const incarnation = earlier.slice(Math.max(0, previousRestart));
 
       const ofValues = (losses.get(restart) ?? []).flatMap((loss) => remarkOnLostValue(loss, incarnation, history));
       if (ofValues.length > 0) return ofValues;

@@ -126,6 +126,7 @@ export class Drive {
     if (clock.countsAllWork) machine.block();
     else machine.flush();
     machine.issue(saveAll([], blockingTicket));
+    // Not `spend`, because the blocking save already makes the world wait.
     clock.monoUs += this.state.saveUs;
     this.isBlocked = true;
     synced();
