@@ -102,6 +102,7 @@ export class FaultInjector {
   /** The zero point of scenario time: the moment when all nodes were up. */
   #origin: Micros = 0;
   #hasBegun = false;
+  #unfinishedAtClose: NodeId[] | undefined;
   #isOver = false;
 
   constructor(options: InjectorOptions) {
@@ -156,9 +157,9 @@ export class FaultInjector {
     return this.#ended.promise;
   }
 
-  /** Nodes whose end is still awaited. */
+  /** Nodes whose end is still awaited, or was at `close`: the shutdown after that finishes no node's work. */
   unfinished(): NodeId[] {
-    return this.#options.concluding.filter((id) => this.#isExpected(id));
+    return this.#unfinishedAtClose ?? this.#options.concluding.filter((id) => this.#isExpected(id));
   }
 
   /** For whom the nodes had been waiting when the run ended. */
@@ -477,6 +478,7 @@ export class FaultInjector {
 
   /** Stops injecting faults and starting nodes. */
   close(): void {
+    this.#unfinishedAtClose = this.unfinished();
     this.#isOver = true;
     for (const callOff of this.#awaited) callOff();
     this.#awaited.clear();
