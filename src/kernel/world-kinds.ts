@@ -76,7 +76,8 @@ export type WorldData = {
   /** `living` lists the honest nodes that are up. */
   'world-settled': { living: readonly NodeId[] };
   'world-thief-tried': { period: string; read: boolean };
-  'world-verified': {};
+  /** `isIncomplete`: there were too many keys to read them all. */
+  'world-verified': { isIncomplete?: true };
 };
 
 export const worldKinds: Readonly<Record<string, string>> = {

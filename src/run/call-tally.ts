@@ -58,6 +58,7 @@ export class CallTally {
   readonly #latenciesUs: Micros[] = [];
   /** Whether the scenario has final checks that the run has not reached the end of. */
   #isUnverified: boolean;
+  #hasUnreadKeys = false;
   #calls = 0;
   #declined = 0;
 
@@ -78,7 +79,10 @@ export class CallTally {
   }
 
   observe(observation: Observation): void {
-    if (observation.kind === 'world-verified') this.#isUnverified = false;
+    if (isKind(observation, 'world-verified')) {
+      this.#isUnverified = false;
+      this.#hasUnreadKeys = observation.data.isIncomplete === true;
+    }
     if (isKind(observation, calledKind)) {
       this.#calls += 1;
       this.#openSince.set(observation.data.call, observation.at);
@@ -159,6 +163,9 @@ export class CallTally {
     }
     if (this.#isUnverified) {
       add('vacuous', 'the final checks are made', 'the run ended before them: raise its `limits`');
+    }
+    if (this.#hasUnreadKeys) {
+      add('vacuous', 'every key gets a final read', 'there are too many: use fewer keys, or write `finally.verify`');
     }
     for (const id of this.#unmade) add('vacuous', ...this.#whyUnmade(this.#written.get(id)!));
     for (const [group, end] of this.#unanswered) {

@@ -163,7 +163,7 @@ function noteState(run: RunState, { node, sequence, at, data }: Observation<stri
   for (const field of changed) changes[field] = step;
   run.nodes[node] = { state, step, changes };
   run.isDue = true;
-  run.hasChanged ||= known !== undefined;
+  run.hasChanged ||= Boolean(known); // The first state of an incarnation is no change.
 }
 
 function judgeStates(bound: BoundCheck, run: RunState, memory: unknown, observation: Observation): Outcome {

@@ -1,3 +1,4 @@
+import { isProbe } from '../../faults/calls/plan.ts';
 /**
  * Makes a property of a checker: follows the calls of a run, and hands those of each key to the checker.
  *
@@ -60,8 +61,8 @@ const callKinds = ['world-operation-called', 'world-operation-ended'] as const;
 const endingKinds = ['world-settled', 'world-verified'] as const;
 type Watched = ObservationOf<unknown, (typeof callKinds | typeof endingKinds)[number]>;
 
-/** The lines of `operate`, the final calls and the probes count as one client. */
-const scriptClient = 'script';
+/** The lines of `operate` and the final calls count as one client, and the probes as one for each node. */
+const nameScriptClient = (call: string, node: string): string => (isProbe(call) ? `probe of ${node}` : 'script');
 
 const vacuous = (because: string): Outcome => ({ applies: false, holds: true, because });
 
@@ -143,7 +144,7 @@ class HistoryJudge<Data, Reading> {
     const value = valueField === undefined ? '' : this.#reader.tokenOf(written);
     const call: Call = {
       index: state.calls.length,
-      client: client === id ? scriptClient : client,
+      client: client === id ? nameScriptClient(id, observation.node) : client,
       node: observation.node,
       verb,
       key,
@@ -208,9 +209,18 @@ class HistoryJudge<Data, Reading> {
     }
 
     const hasAnswer = state.calls.some(({ status }) => status === 'acknowledged');
+    const silentNode = isChecked && unreadKey === undefined ? findSilentNode(state) : undefined;
+    if (silentNode !== undefined) return vacuous(`${silentNode} answered no final read, so it may have lost anything`);
     if (unreadKey === undefined) return isChecked ? satisfied : idleOutcome(idle, hasAnswer);
     return vacuous(`${unreadKey === '' ? '' : `for the key ${tokenWords(unreadKey)}, `}${unread}`);
   }
+}
+
+/** A node that left all of its final calls open. */
+function findSilentNode({ calls, settledTick }: History): string | undefined {
+  const finalCalls = calls.filter(({ beginTick }) => beginTick > settledTick);
+  const responsive = new Set(finalCalls.filter(({ status }) => status !== 'open').map(({ node }) => node));
+  return finalCalls.find(({ node }) => !responsive.has(node))?.node;
 }
 
 /** Whether an answer reports a failure in place of declining the call. That of a dequeue may mean `empty`. */

@@ -1,3 +1,4 @@
+import { findReportedError } from '../../faults/calls/expected-ends.ts';
 /** Reads items, lists and numbers from the results of calls, which may wrap them or give them as text. */
 import { isRecord, isTypedArray } from '../../kernel/rich-values.ts';
 import { HistoryRefused } from '../history/calls.ts';
@@ -11,8 +12,7 @@ const successFlags = ['ok', 'success', 'accepted', 'added', 'removed', 'deleted'
 
 /** Whether a call was answered with `{ error }` or `{ ok: false, error }`, in place of being declined. */
 export function isError(result: unknown): boolean {
-  const answer = parseText(result);
-  return isRecord(answer) && Boolean(answer['error']) && (answer['ok'] === false || Object.keys(answer).length === 1);
+  return findReportedError(parseText(result)) !== undefined;
 }
 
 /** Whether a compare-and-set has swapped; undefined if its answer does not say. */

@@ -125,7 +125,7 @@ export class Ending {
     if (call !== undefined) return this.#driver.call(call);
 
     this.#phase = this.#plan.probes === undefined ? 'over' : 'probing';
-    this.#world.observe('', 'world-verified', {});
+    this.#world.observe('', 'world-verified', this.#finalCalls.isIncomplete ? { isIncomplete: true } : {});
     if (this.isOver) return;
     this.#probes.begin(this.#living());
     this.#probe();

@@ -54,3 +54,16 @@ function isSame(actual: unknown, meant: unknown): boolean {
   }
   return true;
 }
+
+/** The error of a result such as `{ error }` or `{ ok: false, error }`; undefined for any other result. */
+export function findReportedError(result: unknown): string | undefined {
+  if (!isRecord(result) || !result['error']) return undefined;
+  if (result['ok'] !== false && Object.keys(result).length > 1) return undefined;
+  return typeof result['error'] === 'string' ? result['error'] : 'error';
+}
+
+/** The same end, but an answer that only reports an error becomes a decline. */
+export function withErrorAsDecline(end: CallEnd): CallEnd {
+  const reason = findReportedError(end.result);
+  return reason === undefined ? end : { call: end.call, name: end.name, outcome: 'declined', reason };
+}

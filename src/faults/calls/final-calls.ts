@@ -46,7 +46,7 @@ const identityOf = ({ role, name, input }: Read): string => JSON.stringify([role
 
 /** A cursor over the final calls: each `next` is followed by one `noteEnd`. */
 export class FinalCalls {
-  readonly #world: CallWorld;
+  readonly #world: Pick<CallWorld, 'roleOf' | 'nodesInState'>;
   /** Undefined if the default reads are made. */
   readonly #lines: readonly FinalCall[] | undefined;
   readonly #hasOrdinaryCalls: boolean;
@@ -55,21 +55,33 @@ export class FinalCalls {
   #knownReads = new Set<string>();
   #position: Position = { living: [], line: -1, nodes: [], callsOfLine: 0, callsAtNode: 0, failures: 0 };
 
-  constructor(plan: CallPlan, world: CallWorld, finalReads: readonly FinalRead[] = []) {
+  constructor(
+    plan: CallPlan,
+    world: Pick<CallWorld, 'roleOf' | 'nodesInState'>,
+    finalReads: readonly FinalRead[] = [],
+  ) {
     this.#finalReads = new Map(finalReads.map((read) => [read.name, read]));
     this.#world = world;
     this.#lines = plan.ending?.verify;
     this.#hasOrdinaryCalls = hasOrdinaryCalls(plan);
   }
 
+  /** Whether the calls named more keys than the default reads cover. */
+  get isIncomplete(): boolean {
+    return this.#reads.length > readsMax;
+  }
+
   /** Collects each read whose input is a part of this call's input: `get({ key })` for `put({ key, value })`. */
-  noteCall({ node, input: given, timeoutUs }: Pick<NextCall, 'node' | 'input' | 'timeoutUs'>): void {
+  noteCall({ node, name: called, input: given, timeoutUs }: Omit<NextCall, 'id'>): void {
     if (this.#lines !== undefined) return;
     const role = this.#world.roleOf(node);
+    // A read would show in the trace what the call kept private.
+    const privateFields = operationOf(role, called)?.privateFields ?? [];
+    const isPublic = (field: string): boolean => Object.hasOwn(given, field) && !privateFields.includes(field);
     for (const [name, operation] of Object.entries(operationsOf(role))) {
       const isRead = !operation.changes || this.#finalReads.has(name);
-      if (!isRead || operation.privateFields?.length || this.#reads.length >= readsMax) continue;
-      const fields = Object.keys(operation.input.fields).filter((field) => Object.hasOwn(given, field));
+      if (!isRead || operation.privateFields?.length || this.isIncomplete) continue;
+      const fields = Object.keys(operation.input.fields).filter(isPublic);
       const input = Object.fromEntries(fields.map((field) => [field, given[field]!]));
       const read = { role: role.name, name, input, timeoutUs };
 
@@ -84,7 +96,7 @@ export class FinalCalls {
   begin(living: readonly NodeId[]): void {
     this.#position = { ...this.#position, living };
     if (this.#hasOrdinaryCalls) return;
-    for (const node of living) this.noteCall({ node, input: {}, timeoutUs: writtenTimeoutDefaultUs });
+    for (const node of living) this.noteCall({ node, name: '', input: {}, timeoutUs: writtenTimeoutDefaultUs });
   }
 
   /** The next call; undefined after the last one. */

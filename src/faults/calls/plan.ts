@@ -97,6 +97,9 @@ export const probeId = (index: number): string => `probe:${index + 1}`;
 /** Whether a call was made after the system had settled: a final call or a probe. */
 export const isFinalCall = (id: string): boolean => id.includes(':');
 
+/** Whether a call is a probe of `recovers`. */
+export const isProbe = (id: string): boolean => id.startsWith('probe:');
+
 /** Whether a scenario has `operate` or `workload`, and not only `finally`. */
 export const hasOrdinaryCalls = (plan: CallPlan | undefined): boolean =>
   plan !== undefined && plan.written.length + plan.workloads.length > 0;

@@ -13,6 +13,7 @@ import type { Selection } from '../faults.ts';
 import { isObserver } from '../selector-words.ts';
 import type { CallWorld } from './call-world.ts';
 import type { Clients } from './clients.ts';
+import { withErrorAsDecline } from './expected-ends.ts';
 import {
   expectsAnswer,
   operationOf,
@@ -131,7 +132,7 @@ export class Probes {
   noteEnd(end: CallEnd): void {
     const probe = present(this.#queue.shift(), 'the probe that has ended');
     const { node, name, workload, input } = probe;
-    const { outcome, reason = '' } = end;
+    const { outcome, reason = '' } = withErrorAsDecline(end);
     const { answered } = this.#result;
     if (outcome === 'answered') {
       if (workload !== null) this.#clients.noteProbe(workload, node, { ...end, input });

@@ -105,7 +105,10 @@ export function recreate(scenario: ResolvedScenario, source: RecordedSource): Re
   return {
     ...recreated,
     scenario: { ...recreated.scenario, calls: { ...calls, ending }, virtualTimeMaxUs },
-    notes: [...notes, 'The final calls and probes are made anew, so from there on the run may leave its recording.'],
+    notes: [
+      ...notes,
+      'The final calls are made anew, and probes repeat recorded inputs, so the end of the run may differ.',
+    ],
   };
 }
 

@@ -39,6 +39,7 @@ export type ReadLog = {
   answeredWrites: number;
   /** Whether a final call may have written. The nodes have had no time to agree on the reads after it. */
   isDisturbed: boolean;
+  hasFinalCalls: boolean;
 };
 
 /** How `converges` treats the operations. It ignores one that is in neither set. */
@@ -59,6 +60,7 @@ export const emptyReadLog = (): ReadLog => ({
   written: [],
   answeredWrites: 0,
   isDisturbed: false,
+  hasFinalCalls: false,
 });
 
 /** A read as a call in code: `list()`, or `get({"key":"a"})`. */
@@ -74,8 +76,9 @@ export function noteCallEnd(
 ): void {
   const input = log.inputs[call] ?? {};
   delete log.inputs[call];
+  log.hasFinalCalls ||= isFinalCall(call);
   if (rules.writes.has(name) && outcome !== 'declined') {
-    log.isDisturbed ||= isFinalCall(call);
+    log.isDisturbed ||= log.hasFinalCalls;
     if (outcome === 'answered') log.answeredWrites += 1;
     for (const word of wordsIn(input).slice(0, writtenMax - log.written.length)) log.written.push(word);
   }

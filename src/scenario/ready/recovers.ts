@@ -1,12 +1,14 @@
 /**
  * `eventually: recovers`. Once the faults are over and the system has settled, all of these must hold:
  *
+ * - no node ignores a final call;
  * - every probe succeeds (faults/calls/probes.ts makes them);
  * - the observations under `progress` are made again;
  * - the nodes whose role `concludes` finish.
  */
 import * as Schema from 'effect/Schema';
-import { expectsAnswer, isFinalCall, operationsOf } from '../../faults/calls/plan.ts';
+import { withErrorAsDecline } from '../../faults/calls/expected-ends.ts';
+import { expectsAnswer, isFinalCall, isProbe, lineOf, operationsOf } from '../../faults/calls/plan.ts';
 import { present } from '../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { abridged, printable } from '../../kernel/plain-words.ts';
@@ -35,6 +37,10 @@ type State = {
   awaited: Awaited[];
   /** The latest final call or probe that was not answered. */
   lastFailure: { readonly name: string; readonly isDeclined: boolean; readonly fact: Readonly<Fact> } | null;
+  /** The operations that some node has answered at some time. */
+  answeredNames: string[];
+  /** By line and node, the final calls whose last try got no response. */
+  ignoredCalls: Record<string, { readonly name: string; readonly fact: Readonly<Fact> }>;
   /** Whether a probe was answered, or an awaited observation was made. */
   hasWorked: boolean;
   /** The kinds under `progress` that no node has observed in the whole run. */
@@ -51,6 +57,7 @@ const { isKind } = observing<WorldData>();
 /** A `stall` gives the verdict `stalled`, and a `failure` the verdict `fail`. */
 const stall = (because: string): Outcome => ({ applies: true, holds: false, because });
 const failure = (because: string): Outcome => ({ ...stall(because), expired: true, facts: [] });
+const failureAt = (fact: Fact, because: string): Outcome => ({ ...failure(because), facts: [fact], failedAt: fact });
 
 const kindsOf = ({ progress = {} }: Options): string[] =>
   typeof progress === 'string' ? [progress] : Object.values(progress);
@@ -60,6 +67,9 @@ export function makeProperty(request: ReadyRequest): Property<State> {
   const options = Schema.decodeUnknownSync(RecoversOptions)(request.options);
   const roles = [...request.vocabulary.roles.values()].filter(({ name }) => request.scenario.nodes[name]?.length);
   const concluding = new Set(roles.filter(({ concludes }) => concludes === true).map(({ name }) => name));
+  const mayStayOpen =
+    request.scenario.calls?.ending?.verify?.filter((line) => !expectsAnswer(line) || line.until === 'unknown') ?? [];
+  const excused = [...(options.ignore ?? []), ...mayStayOpen.map(({ name }) => name)];
   checkOptions(options, request);
   if (concluding.size === 0) checkEvidence(options, request);
 
@@ -78,6 +88,8 @@ export function makeProperty(request: ReadyRequest): Property<State> {
     start: () => ({
       awaited: [],
       lastFailure: null,
+      answeredNames: [],
+      ignoredCalls: {},
       hasWorked: false,
       unseenKinds: kindsOf(options),
       leaving: [],
@@ -85,8 +97,10 @@ export function makeProperty(request: ReadyRequest): Property<State> {
       isProbed: false,
     }),
     observe(state, observation) {
-      if (isKind(observation, 'world-probed')) return judgeProbes(state, observation.data);
-      if (isKind(observation, 'world-run-ended')) return judgeEnd(state, observation.data);
+      if (isKind(observation, 'world-probed')) {
+        return judgeProbes(state, observation.data) ?? judgeResponses(state, excused);
+      }
+      if (isKind(observation, 'world-run-ended')) return judgeEnd(state, observation.data, concluding.size > 0);
 
       if (isKind(observation, 'world-settled')) state.awaited = listAwaited(options, observation.data.living);
       else if (isKind(observation, 'world-operation-ended')) noteCallEnd(state, observation, observation.data);
@@ -151,26 +165,46 @@ function noteProgress(state: State, { node, kind }: Observation): void {
 }
 
 function noteCallEnd(state: State, observation: Observation, end: WorldData['world-operation-ended']): void {
-  const { call, name, outcome, reason = '' } = end;
+  const { call, name, outcome, reason = '' } = withErrorAsDecline(end);
+  const lineAtNode = `${lineOf(call)} ${observation.node}`;
+  delete state.ignoredCalls[lineAtNode];
+  if (outcome === 'answered' && !state.answeredNames.includes(name)) state.answeredNames.push(name);
   if (outcome === 'answered' || !isFinalCall(call)) return;
   const isDeclined = outcome === 'declined';
   const words = printable(`${name} was ${isDeclined ? 'declined' : 'left open'} (${abridged(reason, 200)})`);
   state.lastFailure = { name, isDeclined, fact: factOf(observation, words) };
+
+  // The client of a program that does not listen declines the call itself.
+  const hasResponded = isDeclined && !reason.startsWith('ECONNREFUSED');
+  if (!hasResponded && !isProbe(call)) state.ignoredCalls[lineAtNode] = state.lastFailure;
 }
 
-function judgeProbes(state: State, { answered, failed }: WorldData['world-probed']): Outcome {
+/** An operation that no node ever answered is excused, because it may wait on purpose, as a long poll does. */
+function judgeResponses({ ignoredCalls, answeredNames }: State, excused: readonly string[]): Outcome {
+  const [ignored] = Object.values(ignoredCalls)
+    .filter(({ name }) => answeredNames.includes(name) && !excused.includes(name))
+    .sort((a, b) => a.fact.at - b.fact.at);
+  if (ignored === undefined) return irrelevant;
+  return failureAt(ignored.fact, `${ignored.fact.node} does not answer a final ${ignored.name} after the faults`);
+}
+
+function judgeProbes(state: State, { answered, failed }: WorldData['world-probed']): Outcome | undefined {
   state.isProbed = true;
   state.hasWorked ||= answered.length > 0;
-  if (failed === undefined) return irrelevant;
+  if (failed === undefined) return undefined;
 
   const { name, isDeclined, fact } = present(state.lastFailure ?? undefined, 'the probe that failed');
   const mayBeSound = isDeclined && answered.includes(name);
   const advice = mayBeSound ? '; if a sound node may say so, list the reason under `with: { declines: […] }`' : '';
   const because = `${fact.node} does not serve ${name} after the faults: ${failed.tries} tries failed${advice}`;
-  return { ...failure(because), facts: [fact], failedAt: fact };
+  return failureAt(fact, because);
 }
 
-function judgeEnd(state: State, { complete, finished, unfinished = [] }: WorldData['world-run-ended']): Outcome {
+function judgeEnd(
+  state: State,
+  { complete, finished, unfinished = [] }: WorldData['world-run-ended'],
+  mustFinish: boolean,
+): Outcome {
   if (!complete) return irrelevant;
   if (!state.isProbed) {
     return { ...failure('the run ended before its recovery was checked: raise its `limits`'), isUndecided: true };
@@ -183,6 +217,9 @@ function judgeEnd(state: State, { complete, finished, unfinished = [] }: WorldDa
   if (isDone && state.finished === 'before the checks') return satisfied;
 
   const [first, ...others] = state.awaited;
+  if (first === undefined && !state.hasWorked && !mustFinish) {
+    return { ...irrelevant, isInconclusive: true, because: 'no living node was left to probe or to make progress' };
+  }
   if (first === undefined) return isDone || state.hasWorked ? satisfied : stall('no work succeeded after the faults');
   if (first.node === '') return failure(`no node observed ${first.kind} after the system had settled`);
   const rest = others.length === 0 ? '' : `, and ${others.length} more made no progress`;

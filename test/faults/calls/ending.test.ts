@@ -1,5 +1,6 @@
 import { runScenario, type ScenarioRun } from 'orrery/testing';
 import { expect, test } from 'vitest';
+import { FinalCalls } from '../../../src/faults/calls/final-calls.ts';
 import { toYaml } from '../../../src/scenario/write.ts';
 import { crash, register, runRegisters } from './flawed-register.ts';
 import { get, put } from './scenarios.ts';
@@ -72,6 +73,30 @@ test('a final call with `until` is repeated', async () => {
 test('a run that ends before its final calls does not pass', async () => {
   const run = await runRegisters({ workload: { calls: 9, every: '1s' }, finally: {}, limits: { virtualTime: '11s' } });
   expect(run.findings).toMatchObject([{ class: 'vacuous', property: 'the final checks are made' }]);
+});
+
+function noteFinalReads(privateFields: string[], keys: string[]) {
+  const operations = { ...register.operations, put: { ...register.operations!['put']!, privateFields } };
+  const calls = new FinalCalls(
+    { written: [], workloads: [], endsAfterUs: 0 },
+    { roleOf: () => ({ ...register, operations }), nodesInState: () => [] },
+  );
+  for (const key of keys) calls.noteCall({ node: second.id, name: 'put', input: { key, value: '' }, timeoutUs: 1 });
+  calls.begin([second.id]);
+  return calls;
+}
+
+test('a final read does not repeat a private field', () => {
+  expect(noteFinalReads([], ['secret']).next()?.input).toEqual({ key: 'secret' });
+  expect(noteFinalReads(['key'], ['secret']).next()).toBeUndefined();
+});
+
+test('final reads say when there are too many keys', () => {
+  const keys = Array.from({ length: 10_001 }, (_, index) => String(index));
+  expect([noteFinalReads([], keys.slice(1)).isIncomplete, noteFinalReads([], keys).isIncomplete]).toEqual([
+    false,
+    true,
+  ]);
 });
 
 test('the resolved file gives the same run', async () => {

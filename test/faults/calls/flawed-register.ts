@@ -15,7 +15,7 @@ export const register = role('register', {
   state: { data: new Map<string, string>(), flaw: 'none' },
   disk: { data: new Map<string, string>(), hasRun: false },
   operations: {
-    put: { input: { key, value: Schema.String }, result: Schema.Null },
+    put: { input: { key, value: Schema.String }, result: Schema.NullOr(Schema.Struct({ error: Schema.String })) },
     get: { input: { key }, result: Schema.NullOr(Schema.String), changes: false },
   },
   start(node, { data, hasRun }) {
@@ -43,6 +43,7 @@ export const register = role('register', {
     put(input, node) {
       const { flaw } = node.state;
       if (flaw === 'silent') return;
+      if (flaw === 'complaining') return node.answer(node.call, { error: 'locked' });
       if (flaw !== 'none' && flaw !== 'forgetful') return node.decline(node.call, flaw);
       node.draft.data.set(input.key, input.value);
       node.save('data', node.draft.data).thenAnswer(node.call, null);

@@ -51,6 +51,14 @@ test.each(['set', 'counter', 'queue'] as const)('%s is vacuous if the role stops
   expect(await judge(phrase, 'stops')).toMatch(/^vacuous: for the key .* final/u);
 });
 
+test('a node that answers no final read leaves a set unchecked, although another one has every item', async () => {
+  const operate = [{ at: '100ms', node: 'all', name: 'store', input: { key: 'a', value: 1 } }];
+  const faults = [{ id: 'crash', at: '1s', restart: { id: 'keeper-01' } }];
+  const words = { nodes: { keeper: 2 }, workload: [], operate, faults };
+  expect(await judge('set', 'none', words)).toBe('pass');
+  expect(await judge('set', 'stops', words)).toMatch(/^vacuous: keeper-01 answered no final read/u);
+});
+
 test('read-your-writes holds for a role that stops after a fault, which is for recovers to find', async () => {
   const lines = [...scenarioFor('read-your-writes', 'stops').expect, { eventually: 'recovers' }];
   expect(await judge('read-your-writes', 'stops', { expect: lines })).toBe('fail');

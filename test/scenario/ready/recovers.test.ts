@@ -30,10 +30,13 @@ describe.for([
     expect((await run({ flaw, isInborn: true })).findings[0]).toMatchObject({ class: 'fail', property: 'recovers' });
   });
 
-  test.for(['silent', 'erring', 'readOnly'])('one node that is %s after its restart is named', async (flaw) => {
-    const { findings } = await run({ flaw });
-    expect(findings).toMatchObject([{ class: 'fail', message: expect.stringContaining('register-01') }]);
-  });
+  test.for(['silent', 'erring', 'readOnly', 'complaining'])(
+    'one node that is %s after its restart is named',
+    async (flaw) => {
+      const { findings } = await run({ flaw });
+      expect(findings).toMatchObject([{ class: 'fail', message: expect.stringContaining('register-01') }]);
+    },
+  );
 
   test('a system that needs longer than `settle` does not', async () => {
     expect((await run({ flaw: 'slow' }, { finally: { settle: '100ms' } })).verdict).toBe('fail');
@@ -54,6 +57,39 @@ test.for([
   ['readOnly', { ignore: ['put'], progress: 'worked' }, 'pass'],
 ] as const)('a node that says %s, with %j: %s', async ([flaw, options, verdict]) => {
   expect((await runRegisters({ ...loaded(options), register: { flaw } })).verdict).toBe(verdict);
+});
+
+test('a node that no client called must still answer the final reads', async () => {
+  const { findings } = await runRegisters({ ...recovers(), operate: [put], register: { flaw: 'silent' } });
+  expect(findings).toMatchObject([{ message: 'register-01 does not answer a final get after the faults' }]);
+});
+
+test('a run whose only called node stays dead is vacuous', async () => {
+  const faults = [{ id: 'dead', at: '2s', kill: { id: 'register-00' } }];
+  expect((await runRegisters({ ...recovers(), operate: [put], faults })).verdict).toBe('vacuous');
+});
+
+test('probes at several nodes are no client that must read its writes', async () => {
+  const workload = ['register-00', 'register-01'].map((nodes) => ({ nodes, calls: 12, clients: 1, keys: 1 }));
+  const lines = [{ always: 'read-your-writes' }, { eventually: 'recovers' }];
+  expect((await runRegisters({ workload, expect: lines })).findings).toEqual([]);
+});
+
+test.for([
+  ['serve();', undefined],
+  ['process.exit(0);', 'web-01 does not answer a final get after the faults'],
+  ['setInterval(() => {}, 1000);', 'web-01 does not answer a final get after the faults'],
+] as const)('a program that restarts with `%s`', async ([restarted, message]) => {
+  const folder = temporaryFolder();
+  const code = `
+    const serve = () => require('http').createServer((_, response) => response.end('x')).listen(80);
+    if (require('fs').mkdirSync('lock', { recursive: true })) serve(); else ${restarted}`;
+  writeFileSync(join(folder, 'web.cjs'), code);
+  const roles = { web: { program: './web.cjs', http: { port: 80, operations: { get: 'GET /' } } } };
+  const words = { ...recovers(), faults: [{ ...crash, kill: { id: 'web-01' } }], operate: [{ name: 'get' }] };
+
+  const { findings } = await runScenario({ name: 'web', roles, nodes: { web: 2 }, ...words }, { folder });
+  expect(findings[0]?.message).toBe(message);
 });
 
 test('probes write values that no other call has', async () => {

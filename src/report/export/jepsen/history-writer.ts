@@ -1,3 +1,4 @@
+import { isProbe } from '../../../faults/calls/plan.ts';
 /** Exports the calls and faults of a run as a history of Jepsen: one EDN map in each line, like its history.edn. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { fromPlain } from '../../../kernel/rich-values.ts';
@@ -29,12 +30,15 @@ export class JepsenWriter implements FormatWriter {
   /** A fault that hits many messages is written once for each node. */
   readonly #writtenHits = new Set<string>();
   readonly #startedNodes = new Set<NodeId>();
+  /** Jepsen takes an item for lost if it is added after the final read, as the probes of `recovers` do. */
+  readonly #omitsProbes: boolean;
   #processCount = 0;
   #index = 0;
   #nowUs: Micros = 0;
 
   constructor({ scenario }: RunAbout, plan: TranslationPlan) {
     this.#translation = new Translation(plan);
+    this.#omitsProbes = plan.model === 'set' || plan.model === 'queue';
     this.#faultKinds = new Map(scenario.faults.map(({ id, effect }) => [id, effect.kind]));
   }
 
@@ -55,6 +59,7 @@ export class JepsenWriter implements FormatWriter {
   }
 
   #invoke({ name: kind, node, data }: TracedObservation): void {
+    if (this.#omitsProbes && isProbe(String(data['call']))) return;
     const input = inputOfCall({ kind, data });
     const invocation = input && this.#translation.invoke(String(data['name']), input);
     if (invocation === undefined) return;

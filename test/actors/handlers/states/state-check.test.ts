@@ -52,8 +52,9 @@ test('it is judged once for each change, with typed states, and changes no trace
   expect(judged.observations).toEqual(plain.observations);
 });
 
-test('`always` is vacuous in a system that does nothing', async () => {
-  const { findings } = await runScenario(file, { set: { 'counting.last': 0 } });
+test('`always` is vacuous in a system that does nothing but restart', async () => {
+  const faults = [{ id: 'again', at: '100ms', restart: 'all' }];
+  const { findings } = await runScenario(file, { set: { 'counting.last': 0, faults } });
   const finding = findings.find(({ property }) => property === 'no backup is ahead');
   expect(finding).toMatchObject({ class: 'vacuous', message: 'no state that it reads ever changed' });
 });
