@@ -36,6 +36,14 @@ test('a round closes after its only aggregator has restarted with a slow disk', 
   expect(messagesOf(await projectWith(faults).simulate())).toBe('');
 });
 
+test('a round under the median is committed although its restarted leader has lost the updates', async () => {
+  // The only follower has the entry, and has yet to fetch the updates from which it would recompute the model.
+  const at = { observe: 'round-proposed', where: { round: 2 }, after: '200ms' };
+  const faults = [{ at, kill: { aggregator: 'leader' }, restart: '200ms' }];
+  const nodes = { bootstrap: 1, aggregator: 2, worker: 4, client: 1 };
+  expect(messagesOf(await projectWith(faults, { aggregate: 'median' }, { nodes }).simulate())).toBe('');
+});
+
 test('disks that are full for ten seconds cost a masked training no round', async () => {
   const full = { at: 'round 2', for: '10s', disk: { nodes: { worker: 'all' }, full: true } };
   const run = await projectWith([full], masks).simulate();

@@ -50,12 +50,14 @@ function forgiveOwnPause(draft: Draft): void {
   patch(draft, { workers: mapRows(workers, resumed), watched: mapRows(watched, resumed) });
 }
 
-/** Drops a committed entry that still lacks updates for its recomputation; the leader resends it with its model. */
-function skipDecided(draft: Draft): void {
-  const { agreement } = draft.context;
+/** Drops an entry that still lacks updates for its recomputation, if the leader would resend it with its model. */
+function dropUnverifiable(draft: Draft): void {
+  const { agreement, lacking } = draft.context;
   const evidence = toVerify(agreement)?.evidence;
   if (evidence?.kind !== 'updates' || heldUpdates(draft.context, evidence.updates) !== undefined) return;
-  settle(draft, forgetUnverified(agreement));
+
+  const leaderLacksUpdates = lacking.some(({ node }) => node === agreement.leader);
+  settle(draft, forgetUnverified(agreement, leaderLacksUpdates));
 }
 
 /**
@@ -83,7 +85,7 @@ export const lookAround = step((draft) => {
   dropRemovedWorkers(draft);
   cutShares(draft);
   readCohort(draft);
-  skipDecided(draft);
+  dropUnverifiable(draft);
   fetchAgain(draft);
   if (isLarge(draft.context)) tendLargeTraining(draft);
 });

@@ -213,13 +213,17 @@ export function dispute(state: RoundCommitState, index: number, term: number, re
  * Drops a committed entry that the application lacks the inputs to recompute, and all later entries, as if their frame
  * had been lost. This is safe because they were never acknowledged. The leader notices and resends the committed entry
  * with the model itself.
+ *
+ * With `leaderLacksInputs`, an uncommitted entry of an earlier term is dropped too. A leader that has restarted holds
+ * only its model, and may need this member to commit it.
  */
-export function forgetUnverified(state: RoundCommitState): Outcome {
+export function forgetUnverified(state: RoundCommitState, leaderLacksInputs: boolean = false): Outcome {
   return turnOf(state, (turn) => {
     const entry = firstUnverified(state);
-    if (entry === undefined || entry.disputed || entry.index > state.knownCommitted || state.standing === 'leader') {
-      return;
-    }
+    if (entry === undefined || entry.disputed || state.standing === 'leader') return;
+    const comesWithModel = entry.index <= state.knownCommitted || (leaderLacksInputs && entry.term < state.term);
+    if (!comesWithModel) return;
+
     const agreedIndex = Math.min(state.agreedIndex, entry.index - 1);
     change(turn, { log: state.log.filter(({ index }) => index < entry.index), agreedIndex });
   });
