@@ -208,8 +208,9 @@ export async function* measureFirstFailures(name: string, plan: HuntPlan): Async
     throw new Error(`--bug ${unknown} matches none of ${all.map((bug) => bug.name).join(', ')}`);
   }
   const bugs = all.filter((bug) => plan.bugs.length === 0 || plan.bugs.some((part) => bug.name.includes(part)));
-  if (plan.other !== undefined)
+  if (plan.other !== undefined) {
     cpSync(join(ownRoot, 'canaries'), join(plan.other.root, 'canaries'), { recursive: true });
+  }
 
   // One short, uncounted hunt of each kind fills the caches of compiled code.
   for (const one of contestantsOf(plan)) await huntCold(parametersOf(bugs[0]!, one, 1, 1), one.root);

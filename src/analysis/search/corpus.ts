@@ -59,8 +59,9 @@ export function corpusText(archive: Archive, head: Pick<Body, 'setting' | 'versi
     });
 
   // Most moves of a sweep come after its points.
-  for (const [path, index] of indexes)
+  for (const [path, index] of indexes) {
     paths[index]!.moves = path.moves.filter((move) => beginOf(move) <= neededUs.get(path)!);
+  }
   const body: Body = { ...head, paths, situations };
   return JSON.stringify({ corpus: format, sha256: digestOf(body), body });
 }

@@ -123,6 +123,7 @@ export class GuidedSearch {
     const ofSeed = new Choices(seed, 0, 0);
     this.#starts = Array.from({ length: startsMax }, () => ofSeed.between(1, seedMax));
     for (const corpus of corpora) this.#resume(corpus);
+    this.#mix.beginWith(this.#archive.seen.size);
     this.#counts.beginWith(this.#archive.seen.size);
   }
 

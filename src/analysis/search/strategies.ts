@@ -43,6 +43,12 @@ export class StrategyMix {
     recentSituations: 0,
   }));
   #work = 0;
+  #situations = 0;
+
+  /** Counts the situations of a corpus. */
+  beginWith(situations: number): void {
+    this.#situations = situations;
+  }
 
   /** The first runs are in the order of `strategies`. */
   choose(): Strategy {
@@ -58,6 +64,7 @@ export class StrategyMix {
 
     const work = events + tuning.eventsPerRun;
     this.#work += work;
+    this.#situations += situations;
     const keptShare = this.#work / (this.#work + work / tuning.recentShare);
     for (const one of this.#accounts) {
       one.recentWork *= keptShare;
@@ -68,9 +75,15 @@ export class StrategyMix {
     account.weighedWork += work / this.#weightOf(account);
   }
 
+  /** From 0 for the early weights to 1 for the late ones. */
+  #lateness(): number {
+    const { min, max } = tuning.earlySituations;
+    return Math.min(1, this.#work / tuning.earlyEvents + Math.max(0, this.#situations - min) / (max - min));
+  }
+
   #weightOf({ strategy, recentWork, recentSituations }: Account): number {
     const { early, late, blind } = tuning.weights[strategy];
-    const weight = this.isBlind ? blind : late + (early - late) * Math.max(0, 1 - this.#work / tuning.earlyEvents);
+    const weight = this.isBlind ? blind : early + (late - early) * this.#lateness();
     if (strategy === 'seeds') return weight;
 
     const followed = this.#accounts.filter((one) => one.strategy !== 'seeds');

@@ -53,16 +53,18 @@ export const tuning = {
 
 export const mixTuning = {
   /**
-   * Whole runs find shallow bugs soonest, so the weights move from `early` to `late` during `earlyEvents`. See
+   * Whole runs find shallow bugs soonest, and branches need many situations to choose from. So the weights move from
+   * `early` to `late` during `earlyEvents`, and as the situations grow through `earlySituations`. See
    * `StrategyMix.isBlind` for `blind`.
    */
   weights: {
     seeds: { early: 4, late: 2, blind: 4 },
-    'dense seeds': { early: 24, late: 9, blind: 36 },
-    sweeps: { early: 40, late: 20, blind: 40 },
-    branches: { early: 32, late: 69, blind: 20 },
+    'dense seeds': { early: 24, late: 7, blind: 36 },
+    sweeps: { early: 40, late: 15, blind: 40 },
+    branches: { early: 32, late: 76, blind: 20 },
   },
-  earlyEvents: 100_000,
+  earlyEvents: 400_000,
+  earlySituations: { min: 1_000, max: 3_500 },
   /** New situations multiply or divide a weight by at most this. */
   meritMax: 1.5,
   /** About this share of all work so far counts as recent. */
@@ -182,7 +184,7 @@ export const settlingTuning = {
 
 export const restartTuning = {
   /** That a node which restarts is struck again, and how many of its steps that save come before that. */
-  chances: [0, 0, 0.3, 1],
+  chances: [0, 0, 0, 0.3, 1],
   sparedSaves: [0, 0, 1, 1, 2, 3],
   /** That its disk is delayed, in place of a second crash. */
   diskChance: 0.7,

@@ -88,8 +88,9 @@ export class WholeRuns {
     for (const property of new Set(run.failures.map((finding) => finding.property))) {
       const call = run.log.callOf(property);
       if (call === undefined || (await this.#isExcused(run, property))) continue;
-      if (isFinalCall(call.line) || call.fromUs >= (strictness.calmFromUs ?? Infinity))
+      if (isFinalCall(call.line) || call.fromUs >= (strictness.calmFromUs ?? Infinity)) {
         return keepingCall(run, property);
+      }
 
       const later = await this.#run(withCallPostponed(scenario, call), strictness, true);
       if (hasFailed(later, property) && !(await this.#isExcused(later, property))) return keepingCall(later, property);

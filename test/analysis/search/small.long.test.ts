@@ -8,8 +8,9 @@ import { subjectOf } from './subject.ts';
 async function findFailure(file: string, overrides: readonly string[], runsMax: number): Promise<Find | undefined> {
   const search = await GuidedSearch.open(await subjectOf(file, overrides), { seed: 1, lane: 0 });
   let find: Find | undefined;
-  while (find === undefined && search.tally().runs < runsMax)
+  while (find === undefined && search.tally().runs < runsMax) {
     find = await search.advance(runsMax - search.tally().runs);
+  }
   expect(search.tally().unconfirmed).toBe(0);
   return find;
 }

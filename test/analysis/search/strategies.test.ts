@@ -12,7 +12,7 @@ function divideRuns(fruitful: Strategy | undefined, isBlind = false): Record<str
   mix.isBlind = isBlind;
   for (let run = 0; run < 2_000; run += 1) {
     const strategy = mix.choose();
-    mix.addRun(strategy, 200, strategy === fruitful ? 5 : 0);
+    mix.addRun(strategy, 200, strategy === fruitful ? 1 : 0);
   }
   return Object.fromEntries(Object.entries(mix.tally()).map(([name, { runs }]) => [name, runs]));
 }
