@@ -45,7 +45,7 @@ async function load(request: Omit<LoadRequest, 'systems'>): Promise<Subject> {
   return { root, scenario, registry, files: data.files };
 }
 
-async function coldRun({ scenario, registry, files }: Subject): Promise<WholeRun> {
+async function coldRun({ scenario, registry, files }: Subject): Promise<Omit<WholeRun, 'isHeldTo'>> {
   const execution = await new TrialRunner().execute(scenario, { registry, files, quick: true });
   const failures = trialEnd(execution).findings.filter((finding) => isFailedRun({ verdict: finding.class }));
   return { scenario, execution, failures };
