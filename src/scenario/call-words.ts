@@ -100,6 +100,7 @@ function workloadWords({ who }: SelectorSchemas) {
 
 function endingWords(selectors: SelectorSchemas) {
   const { id: _id, at: _at, ...fields } = callWords(selectors).fields;
+  const node = described(fields.node, 'An id or a selector. By default all nodes for a read, and else the first.');
   const until = described(fields.expect, 'Repeats the call at each node until it ends so, as when a queue is drained.');
   return Schema.Struct({
     heal: described(
@@ -108,7 +109,7 @@ function endingWords(selectors: SelectorSchemas) {
     ),
     settle: described(optional(DurationUs), 'The time without faults and calls before `verify`; 10s by default.'),
     verify: described(
-      optional(Schema.Array(Schema.Struct({ ...fields, until }))),
+      optional(Schema.Array(Schema.Struct({ ...fields, node, until }))),
       'The final calls, one after another. By default every key that a call has named is read at every living node.',
     ),
   });

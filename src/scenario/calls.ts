@@ -212,10 +212,15 @@ class CallReader {
   finalLines(lines: NonNullable<EndingWords['verify']>, path: KeyPath): FinalCall[] {
     const trigger: Trigger = { kind: 'record', record: 'world-settled', where: {}, offsetUs: 0 };
     return lines.map((words, index) => {
+      const line = this.#line(finalCallId(index), words, undefined, [...path, index]);
+      const isRead = rolesIn(line.who).some((role) => this.#operationsOf(role)[line.name]?.changes === false);
+      const who: Selection =
+        words.node === undefined && isRead ? { kind: 'nodes', nodes: this.#nodesWith([line.name], path) } : line.who;
       const until = this.#expectation(words.until, [...path, index, 'until']);
       if (typeof until === 'object' && 'result' in until) this.#expanded(until.result, [...path, index, 'until']);
       return {
-        ...this.#line(finalCallId(index), words, undefined, [...path, index]),
+        ...line,
+        who,
         trigger,
         ...(until && { until }),
       };

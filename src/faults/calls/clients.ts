@@ -145,10 +145,20 @@ export class Clients {
   }
 
   /** Draws the input of a probe, with values that no client has used. `number` counts the probes from 1. */
-  drawProbe(workload: number, { id, node, name }: Pick<NextCall, 'id' | 'node' | 'name'>, number: number): ValueMap {
+  drawProbe(
+    workload: number,
+    { id, node, name }: Pick<NextCall, 'id' | 'node' | 'name'>,
+    number: number,
+    keyIndex: number,
+  ): ValueMap {
     const callsPerClient = Math.max(...[...this.#clients.values()].map(({ state }) => state.number));
     const serial = callsPerClient * this.#clients.size + number;
-    return this.#drawnCallsOf(workload).drawInput(this.#world.roleOf(node), name, serial, this.#randomOf(id));
+    return this.#drawnCallsOf(workload).drawInput(this.#world.roleOf(node), name, serial, this.#randomOf(id), keyIndex);
+  }
+
+  /** How many keys a workload draws for an operation. */
+  countKeys(workload: number, node: NodeId, name: string): number {
+    return this.#drawnCallsOf(workload).countKeys(this.#world.roleOf(node), name);
   }
 
   /** Notes what a probe has written, which a later compare-and-set must expect. */

@@ -104,19 +104,36 @@ export class DrawnCalls {
     return { name, input: this.drawInput(role, name, serial, random) };
   }
 
+  /** How many values the first key of an operation takes; 1 if it has no key. */
+  countKeys(role: RoleDefinition, name: string): number {
+    const [first] = this.#fieldsOf(role, operationOf(role, name)!);
+    if (first?.use !== 'key') return 1;
+    const choice = this.#choiceOf(name, first);
+    if (choice === undefined || 'size' in choice) return this.#workload.keys ?? keysDefault;
+    return 'min' in choice ? choice.max - choice.min + 1 : choice.length;
+  }
+
+  #choiceOf(operation: string, { name }: Field): FieldChoice | undefined {
+    const { fields: choices = {} } = this.#workload;
+    const chosen = [`${operation}.${name}`, name].find((key) => Object.hasOwn(choices, key));
+    return chosen === undefined ? undefined : choices[chosen];
+  }
+
   #fieldsOf(role: RoleDefinition, definition: OperationDefinition): readonly Field[] {
     let fields = this.#fields.get(definition);
     if (fields === undefined) this.#fields.set(definition, (fields = fieldsOf(definition, operationsOf(role))));
     return fields;
   }
 
-  drawInput(role: RoleDefinition, name: string, serial: number, random: () => number): ValueMap {
+  drawInput(role: RoleDefinition, name: string, serial: number, random: () => number, keyIndex?: number): ValueMap {
     const definition = operationOf(role, name)!;
     const fields = this.#fieldsOf(role, definition);
     const drawing = { random, number: serial, isKey: false, nodes: this.#among.nodes };
+    // A constant in place of the random number picks the key of this index, unless the schema refuses that key.
+    const keyShare = keyIndex === undefined ? undefined : (keyIndex + 0.5) / this.countKeys(role, name);
     let refusal: string | undefined;
     for (let tries = 0; tries < triesMax; tries += 1) {
-      const drawn = this.#draw(name, fields, drawing);
+      const drawn = this.#draw(name, fields, drawing, tries < triesMax / 2 ? keyShare : undefined);
       const input = typeof drawn === 'string' ? drawn : admitted(definition, drawn);
       if (typeof input !== 'string') return input;
       refusal = input;
@@ -126,17 +143,18 @@ export class DrawnCalls {
   }
 
   /** An input, or which field could not be drawn. */
-  #draw(operation: string, fields: readonly Field[], drawing: Drawing): ValueMap | string {
-    const { fields: choices = {} } = this.#workload;
+  #draw(operation: string, fields: readonly Field[], free: Drawing, keyShare?: number): ValueMap | string {
     const input: Record<string, Value> = {};
     for (const field of fields) {
-      const chosen = [`${operation}.${field.name}`, field.name].find((key) => Object.hasOwn(choices, key));
+      const isFixed = keyShare !== undefined && field === fields[0] && field.use === 'key';
+      const drawing = isFixed ? { ...free, random: () => keyShare } : free;
+      const chosen = this.#choiceOf(operation, field);
       if (chosen === undefined && field.ast.context?.isOptional === true && drawing.random() < 0.5) continue;
       try {
         input[field.name] =
           chosen === undefined
             ? this.#byUse(field, () => keyOf(fields, input), drawing)
-            : this.#byChoice(field, choices[chosen]!, drawing);
+            : this.#byChoice(field, chosen, drawing);
       } catch (error) {
         if (error instanceof NotDrawn) return `no drawn value fits the field ${field.name}`;
         throw error;

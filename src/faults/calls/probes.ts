@@ -1,5 +1,6 @@
 /**
- * Chooses the probes of `recovers`: a call of each operation that the scenario uses, at each living node that it calls.
+ * Chooses the probes of `recovers`: a call of each operation that the scenario uses, at each living node that it calls,
+ * and for each key that a workload draws.
  *
  * A probe that fails goes to the end of the queue, because it may need another one first, as a withdrawal needs a
  * deposit.
@@ -28,6 +29,8 @@ import { readInput } from './written-values.ts';
 /** A drawn input may be declined by chance, so a probe has many tries. Few of them may wait for a time-out. */
 const triesMax = 20;
 const timeoutsMax = 3;
+/** The most keys of one operation that are probed. */
+const keysMax = 32;
 
 type Target = {
   readonly node: NodeId;
@@ -38,7 +41,7 @@ type Target = {
   readonly input: ValueMap;
 };
 
-type Probe = Target & { readonly tries: number; readonly timeouts: number };
+type Probe = Target & { readonly keyIndex: number; readonly tries: number; readonly timeouts: number };
 
 type ProbeResult = WorldData['world-probed'];
 
@@ -46,6 +49,7 @@ type ProbeResult = WorldData['world-probed'];
 export type SavedProbes = {
   readonly generated: readonly (readonly [string, ValueMap])[];
   readonly queue: readonly Probe[];
+  readonly served: readonly string[];
   readonly made: number;
   readonly result: ProbeResult;
 };
@@ -59,6 +63,8 @@ export class Probes {
   #generated = new Map<string, ValueMap>();
   /** The probes that have yet to succeed. The first is the current one. */
   #queue: Probe[] = [];
+  /** What probes have shown to work: `NODE OPERATION`, and `NODE #KEY` for a key that was changed. */
+  #served = new Set<string>();
   #made = 0;
   #result: ProbeResult = { answered: [] };
 
@@ -82,7 +88,12 @@ export class Probes {
     const lastOfEach = new Map(targets.map((target) => [`${target.node} ${target.name}`, target]));
     this.#queue = [...lastOfEach.values()]
       .filter(({ name }) => !ignore.includes(name))
-      .map((target) => ({ ...target, tries: 0, timeouts: 0 }));
+      .flatMap((target) => {
+        const { workload, node, name } = target;
+        const length = workload === null ? 1 : Math.min(keysMax, this.#clients.countKeys(workload, node, name));
+        return Array.from({ length }, (_, keyIndex) => ({ ...target, keyIndex, tries: 0, timeouts: 0 }));
+      })
+      .sort((a, b) => a.keyIndex - b.keyIndex);
   }
 
   *#writtenTargets(living: readonly NodeId[]): Generator<Target> {
@@ -124,7 +135,10 @@ export class Probes {
     const { node, name, timeoutUs, workload } = probe;
     const id = probeId(this.#made);
     this.#made += 1;
-    const input = workload === null ? probe.input : this.#clients.drawProbe(workload, { id, node, name }, this.#made);
+    const input =
+      workload === null
+        ? probe.input
+        : this.#clients.drawProbe(workload, { id, node, name }, this.#made, probe.keyIndex);
     this.#queue[0] = { ...probe, input };
     return { id, node, name, input, timeoutUs };
   }
@@ -134,11 +148,17 @@ export class Probes {
     const { node, name, workload, input } = probe;
     const { outcome, reason = '' } = withErrorAsDecline(end);
     const { answered } = this.#result;
+    const changes = operationOf(this.#world.roleOf(node), name)?.changes === true;
+    const proofs = [`${node} ${name}`, ...(changes ? [`${node} #${probe.keyIndex}`] : [])];
     if (outcome === 'answered') {
+      for (const proof of proofs) this.#served.add(proof);
       if (workload !== null) this.#clients.noteProbe(workload, node, { ...end, input });
       if (!answered.includes(name)) this.#result = { answered: [...answered, name] };
       return;
     }
+
+    // A key may rightly refuse one operation, as a free lock refuses its release, but not every change.
+    if (outcome === 'declined' && proofs.every((proof) => this.#served.has(proof))) return;
 
     // A node may refer its clients elsewhere, but only if some node does answer.
     const { declines } = present(this.#plan.ending?.probes, 'the plan of the probes');
@@ -147,7 +167,9 @@ export class Probes {
     const tries = probe.tries + 1;
     const timeouts = probe.timeouts + (reason === 'timedOut' ? 1 : 0);
     if (tries < triesMax && timeouts < timeoutsMax) {
-      this.#queue.push({ ...probe, tries, timeouts });
+      // A time-out is tried again before the next key, so that a silent node does not cost one for every key.
+      const place = reason === 'timedOut' ? this.#queue.findIndex(({ keyIndex }) => keyIndex !== probe.keyIndex) : -1;
+      this.#queue.splice(place < 0 ? this.#queue.length : place, 0, { ...probe, tries, timeouts });
       return;
     }
     this.#result = { answered, failed: { call: end.call, tries } };
@@ -159,12 +181,19 @@ export class Probes {
   }
 
   save(): SavedProbes {
-    return { generated: [...this.#generated], queue: [...this.#queue], made: this.#made, result: this.#result };
+    return {
+      generated: [...this.#generated],
+      queue: [...this.#queue],
+      served: [...this.#served],
+      made: this.#made,
+      result: this.#result,
+    };
   }
 
-  load({ generated, queue, made, result }: SavedProbes): void {
+  load({ generated, queue, served, made, result }: SavedProbes): void {
     this.#generated = new Map(generated);
     this.#queue = [...queue];
+    this.#served = new Set(served);
     this.#made = made;
     this.#result = result;
   }

@@ -9,6 +9,7 @@
 import * as Schema from 'effect/Schema';
 import { withErrorAsDecline } from '../../faults/calls/expected-ends.ts';
 import { expectsAnswer, isFinalCall, isProbe, lineOf, operationsOf } from '../../faults/calls/plan.ts';
+import { valueText } from '../../judge/first-difference.ts';
 import { present } from '../../kernel/assert.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { abridged, printable } from '../../kernel/plain-words.ts';
@@ -35,6 +36,8 @@ type Awaited = { readonly node: NodeId; readonly kind: string };
 
 type State = {
   awaited: Awaited[];
+  /** The open final call or probe, as in `put({"key":"a"})`. */
+  callText: string;
   /** The latest final call or probe that was not answered. */
   lastFailure: { readonly name: string; readonly isDeclined: boolean; readonly fact: Readonly<Fact> } | null;
   /** The operations that some node has answered at some time. */
@@ -78,6 +81,7 @@ export function makeProperty(request: ReadyRequest): Property<State> {
     kind: 'eventually',
     watches: [
       'world-settled',
+      'world-operation-called',
       'world-operation-ended',
       'world-fault-hit',
       'world-left',
@@ -87,6 +91,7 @@ export function makeProperty(request: ReadyRequest): Property<State> {
     ],
     start: () => ({
       awaited: [],
+      callText: '',
       lastFailure: null,
       answeredNames: [],
       ignoredCalls: {},
@@ -103,6 +108,7 @@ export function makeProperty(request: ReadyRequest): Property<State> {
       if (isKind(observation, 'world-run-ended')) return judgeEnd(state, observation.data, concluding.size > 0);
 
       if (isKind(observation, 'world-settled')) state.awaited = listAwaited(options, observation.data.living);
+      else if (isKind(observation, 'world-operation-called')) noteCall(state, observation.data);
       else if (isKind(observation, 'world-operation-ended')) noteCallEnd(state, observation, observation.data);
       else if (!isWorldKind(observation.kind)) noteProgress(state, observation);
       else if (concluding.has(observation.role)) noteDeparture(state, observation);
@@ -164,6 +170,10 @@ function noteProgress(state: State, { node, kind }: Observation): void {
   state.hasWorked = true;
 }
 
+function noteCall(state: State, { call, name, input }: WorldData['world-operation-called']): void {
+  if (isFinalCall(call)) state.callText = `${name}(${valueText(input)})`;
+}
+
 function noteCallEnd(state: State, observation: Observation, end: WorldData['world-operation-ended']): void {
   const { call, name, outcome, reason = '' } = withErrorAsDecline(end);
   const lineAtNode = `${lineOf(call)} ${observation.node}`;
@@ -171,7 +181,7 @@ function noteCallEnd(state: State, observation: Observation, end: WorldData['wor
   if (outcome === 'answered' && !state.answeredNames.includes(name)) state.answeredNames.push(name);
   if (outcome === 'answered' || !isFinalCall(call)) return;
   const isDeclined = outcome === 'declined';
-  const words = printable(`${name} was ${isDeclined ? 'declined' : 'left open'} (${abridged(reason, 200)})`);
+  const words = printable(`${state.callText} was ${isDeclined ? 'declined' : 'left open'} (${abridged(reason, 200)})`);
   state.lastFailure = { name, isDeclined, fact: factOf(observation, words) };
 
   // The client of a program that does not listen declines the call itself.
@@ -194,8 +204,8 @@ function judgeProbes(state: State, { answered, failed }: WorldData['world-probed
   if (failed === undefined) return undefined;
 
   const { name, isDeclined, fact } = present(state.lastFailure ?? undefined, 'the probe that failed');
-  const mayBeSound = isDeclined && answered.includes(name);
-  const advice = mayBeSound ? '; if a sound node may say so, list the reason under `with: { declines: […] }`' : '';
+  const option = answered.includes(name) ? 'declines: [REASON]' : `ignore: [${name}]`;
+  const advice = isDeclined ? `; if a sound node may decline that input, add \`with: { ${option} }\`` : '';
   const because = `${fact.node} does not serve ${name} after the faults: ${failed.tries} tries failed${advice}`;
   return failureAt(fact, because);
 }

@@ -56,7 +56,7 @@ test('the default final reads find a lost write that no client read', async () =
 });
 
 test('final calls go to the living nodes, and their results are judged', async () => {
-  const words = { operate: [put], finally: { verify: [{ ...get, node: 'all', expect: { result: 'x' } }] } };
+  const words = { operate: [put], finally: { verify: [{ ...get, expect: { result: 'x' } }] } };
   expect((await runRegisters(words)).findings).toMatchObject([{ class: 'fail', node: 'register-01' }]);
 
   const withDead = (kill: unknown) => runRegisters({ ...words, faults: [{ id: 'dead', at: '2s', kill }] });
@@ -65,7 +65,7 @@ test('final calls go to the living nodes, and their results are judged', async (
 });
 
 test('a final call with `until` is repeated', async () => {
-  const ending = { settle: '2850ms', verify: [{ ...put, node: second, until: 'answered' }] };
+  const ending = { settle: '8850ms', verify: [{ ...put, node: second, until: 'answered' }] };
   const run = await runRegisters({ faults: [crash], register: { flaw: 'slow' }, finally: ending });
   expect(run.calls.map(({ outcome }) => outcome)).toEqual(['declined', 'declined', 'answered']);
 });

@@ -9,6 +9,8 @@ export const register = role('register', {
   knows: ['register'],
   options: {
     flaw: withDefault(Schema.String, 'none'),
+    /** The prefix of the keys whose writes have the flaw. */
+    flawedKeys: withDefault(Schema.String, ''),
     /** Whether the flaw shows from the start, and not only after a restart. */
     isInborn: withDefault(Schema.Boolean, false),
   },
@@ -23,7 +25,7 @@ export const register = role('register', {
     node.set({ flaw, data: new Map(flaw === 'forgetful' ? [] : data) });
     node.save('hasRun', true);
     node.every('100ms', 'beat');
-    if (flaw === 'slow') node.after('3s', 'ready');
+    if (flaw === 'slow') node.after('9s', 'ready');
   },
   timers: {
     beat: (node) =>
@@ -41,7 +43,7 @@ export const register = role('register', {
   },
   serve: {
     put(input, node) {
-      const { flaw } = node.state;
+      const flaw = input.key.startsWith(node.options.flawedKeys) ? node.state.flaw : 'none';
       if (flaw === 'silent') return;
       if (flaw === 'complaining') return node.answer(node.call, { error: 'locked' });
       if (flaw !== 'none' && flaw !== 'forgetful') return node.decline(node.call, flaw);

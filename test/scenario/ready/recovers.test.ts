@@ -92,10 +92,19 @@ test.for([
   expect(findings[0]?.message).toBe(message);
 });
 
+test.for([
+  ['c', {}],
+  ['z', { fields: { key: ['w', 'x', 'y', 'z'] } }],
+] as const)('the one key %s that takes no more writes is found', async ([key, more]) => {
+  const register = { flaw: 'locked', flawedKeys: key };
+  const { findings } = await runRegisters({ ...recovers(), workload: { calls: 4, ...more }, register });
+  expect(findings).toMatchObject([{ node: 'register-01', facts: [{ words: expect.stringContaining(`"${key}"`) }] }]);
+});
+
 test('probes write values that no other call has', async () => {
   const { calls } = await runRegisters(loaded());
   const values = calls.filter(({ name }) => name === 'put').map(({ input }) => input['value']);
-  expect(calls.filter(({ call }) => call.startsWith('probe:'))).toHaveLength(4);
+  expect(calls.filter(({ call }) => call.startsWith('probe:'))).toHaveLength(2 * 2 * 3);
   expect(new Set(values).size).toBe(values.length);
 });
 
