@@ -24,7 +24,7 @@ import { ScenarioFailed, type ScenarioPropertyOptions } from './scenario-propert
 export interface ScenarioSearchOptions extends RunOptions {
   /** Decides every choice of the search; 1 where it is left out. */
   readonly seed?: number;
-  /** The most runs to make; 1,000 where it is left out. Most are short branches. */
+  /** The most runs to make; 1,000 where it is left out. Many are short branches. */
   readonly runs?: number;
 }
 

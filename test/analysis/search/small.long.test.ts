@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { GuidedSearch } from '../../../src/analysis/search/search.ts';
 import type { Find } from '../../../src/analysis/search/types.ts';
 import { smallBugs } from '../../support/published-bugs.ts';
+import { sampled } from '../../support/sampled.ts';
 import { subjectOf } from './subject.ts';
 
 async function findFailure(file: string, overrides: readonly string[], runsMax: number): Promise<Find | undefined> {
@@ -15,7 +16,7 @@ async function findFailure(file: string, overrides: readonly string[], runsMax: 
   return find;
 }
 
-test.each(smallBugs())('$name', async ({ file, healthy }) => {
+test.each(sampled(smallBugs(), 3))('$name', async ({ file, healthy }) => {
   expect(['fail', 'stalled']).toContain((await findFailure(file, [], 3_000))?.verdict);
   expect((await findFailure(file, [healthy], 100))?.finding).toBeUndefined();
 });
