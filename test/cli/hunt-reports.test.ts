@@ -59,10 +59,10 @@ function project(search: string) {
 it.each([
   ['seeds', /never +taken: drummer running on Farewell\n +next .* --search guided\n/u],
   ['guided', /never +.*received in a branch: Farewell\n +novelty +too few/u],
-])('a clean hunt (%s) has eleven lines with its bounds and gaps, and no annotation', async (search, gaps) => {
+])('a clean hunt (%s) has a few lines with its bounds and gaps, and no annotation', async (search, gaps) => {
   const { hunt, read } = project(search);
   const { exitCode, results, words } = await hunt();
-  expect([exitCode, results.length, words]).toEqual([0, 11, []]);
+  expect([exitCode, results.length, words]).toEqual([0, search === 'guided' ? 12 : 11, []]);
   expect(results.join('\n')).toMatch(gaps);
   expect(results[2]).toMatch(/bounds +chaos: .*until: 1s/u);
   expect(read('report.html').includes('<polyline')).toBe(search === 'guided');

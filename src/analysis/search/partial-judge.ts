@@ -1,5 +1,5 @@
-import { builtInInvariants } from '../../judge/built-in-invariants.ts';
 /** Judges a run that stops in the middle, with faults in force: by safety properties alone. */
+import { builtInInvariants } from '../../judge/built-in-invariants.ts';
 import { Evaluation, type EvaluationOptions, type EvaluationSummary } from '../../judge/evaluate.ts';
 import { runEndedKind } from '../../judge/measures.ts';
 import type { Observation, Property } from '../../kernel/properties.ts';

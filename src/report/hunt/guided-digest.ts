@@ -130,12 +130,12 @@ function factsOf(outcome: SearchOutcome): DigestFact[] {
     .map(([name, runs]) => `in ${amount(runs, 'run')}: ${name}`);
   return [
     { label: 'explored', parts: explored },
-    { label: 'strategies', parts: describeStrategies(tally) },
     {
       label: 'bounds',
       parts: [`${tally.areBoundsAssumed ? 'assumed ' : ''}chaos: ${tally.bounds}`],
       isAssumed: tally.areBoundsAssumed,
     },
+    { label: 'strategies', parts: describeStrategies(tally) },
     { label: 'faults hit', parts: hits.length === 0 ? ['none'] : hits },
     ...listEvidenceFacts(tally.evidence),
     ...(sometimes.length === 0 ? [] : [{ label: 'sometimes', parts: sometimes }]),
