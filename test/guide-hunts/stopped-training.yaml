@@ -21,6 +21,7 @@ chaos:
   lasting: 100ms..6s
   atOnce: { bootstrap: all, aggregator: all, worker: all, client: all }
   at: [round-opened, update-sent, round-closed, leader-elected]
+finally: { settle: 10s }
 limits: { virtualTime: 5m }
 expect:
   - eventually: every site has the model
