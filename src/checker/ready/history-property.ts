@@ -1,10 +1,10 @@
-import { isProbe } from '../../faults/calls/plan.ts';
 /**
  * Makes a property of a checker: follows the calls of a run, and hands those of each key to the checker.
  *
  * A read is judged as soon as it ends, because a branch of a guided search has no end. A pending write may explain it,
  * so it is judged again if that write is declined. That costs at most one more look for each client.
  */
+import { isProbe } from '../../faults/calls/plan.ts';
 import { assert } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
 import { grouped } from '../../kernel/plain-words.ts';

@@ -1,5 +1,5 @@
-import { findReportedError } from '../../faults/calls/expected-ends.ts';
 /** Reads items, lists and numbers from the results of calls, which may wrap them or give them as text. */
+import { findReportedError } from '../../faults/calls/expected-ends.ts';
 import { isRecord, isTypedArray } from '../../kernel/rich-values.ts';
 import { HistoryRefused } from '../history/calls.ts';
 import { tokenOf, tokenWords } from '../history/tokens.ts';

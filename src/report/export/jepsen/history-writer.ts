@@ -1,5 +1,5 @@
-import { isProbe } from '../../../faults/calls/plan.ts';
 /** Exports the calls and faults of a run as a history of Jepsen: one EDN map in each line, like its history.edn. */
+import { isProbe } from '../../../faults/calls/plan.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { fromPlain } from '../../../kernel/rich-values.ts';
 import type { Micros } from '../../../kernel/time.ts';
