@@ -218,6 +218,8 @@ it('sections may take none of the keys of the house, but for one that came later
       'linearizable',
       'operate',
       'workload',
+      'finally',
+      'properties',
     ].sort(),
   );
 });
