@@ -17,7 +17,8 @@ export function withCorruptionRemark(
     (draws ?? 1) < 3 && earlier.some(({ drawn }) => drawn)
       ? '(after chaos corrupted a datagram; with "draws: 3" it corrupts none)'
       : '(after a fault corrupted a datagram)';
-  return withRemark(finding, remark);
+  // Failures without a property are grouped by their first line, so that line stays as it is.
+  return withRemark(finding, `${finding.property === '' ? '\n' : ' '}${remark}`);
 }
 
 /** Says where the latest kills before a failure fell inside file calls. `interruptions` has the time of each. */
@@ -27,14 +28,13 @@ export function withInterruptionRemark(
 ): Finding {
   const earlier = [...interruptions].filter(([, atUs]) => atUs <= finding.at).sort(([, a], [, b]) => a - b);
   const remarks = earlier.slice(-interruptionsToldMax).map(([words, atUs]) => `at ${toSecondsText(atUs)} s, ${words}`);
-  return remarks.length === 0 ? finding : withRemark(finding, `(${remarks.join('; ')})`);
+  // The nodes that a first line names are part of a failure's shape, which must not depend on the number of kills.
+  return remarks.length === 0 ? finding : withRemark(finding, `\n(${remarks.join('; ')})`);
 }
 
 function withRemark(finding: Finding, remark: string): Finding {
   if (!['fail', 'crash', 'stalled'].includes(finding.class)) return finding;
 
-  // Failures without a property are grouped by their first line, so that line stays as it is.
   const [first, ...others] = finding.message.split('\n');
-  const separator = finding.property === '' ? '\n' : ' ';
-  return { ...finding, message: [`${first}${separator}${remark}`, ...others].join('\n') };
+  return { ...finding, message: [`${first}${remark}`, ...others].join('\n') };
 }

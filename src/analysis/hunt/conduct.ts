@@ -1,7 +1,7 @@
 /**
  * Conducts a hunt of either kind: keeps its time, and decides when it ends and why.
  *
- * seed-runs.ts makes the runs of given seeds under a conductor, and guided/scenario-search.ts those of a search.
+ * seed-runs.ts makes the runs of given seeds under its control, and guided/scenario-search.ts those of a search.
  */
 
 /** What hunts of both kinds are given. */
@@ -25,7 +25,7 @@ export interface HuntSettings {
 export type HuntStop = 'interrupted' | 'first' | 'time';
 
 /** The clock and the end of one hunt. Its time counts from its construction. */
-export class Conductor {
+export class HuntControl {
   readonly #settings: HuntSettings;
   readonly #fromMs = performance.now();
   #hasFailure = false;

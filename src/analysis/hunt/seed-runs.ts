@@ -8,7 +8,7 @@
 import { programFileName } from '../../kernel/programs.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import type { Ledger } from '../results/ledger.ts';
-import { Conductor, type HuntSettings } from './conduct.ts';
+import { HuntControl, type HuntSettings } from './conduct.ts';
 import { makeWork, type WorkMaker, type WorkOptions, type WorkPhase } from './make-work.ts';
 import { isDrawnForRepeat, repeatedSeeds } from './seeds.ts';
 import { isFailedRun } from './tally.ts';
@@ -65,7 +65,7 @@ const seedsInTurn = 64;
 class SeedRuns {
   readonly #plan: HuntPlan;
   readonly #options: HuntOptions;
-  readonly #conductor: Conductor;
+  readonly #control: HuntControl;
   /** Seeds that this hunt ran, by scenario. */
   readonly #made: readonly Set<number>[];
   /** By scenario: seeds that an earlier hunt ran but was stopped before repeating. */
@@ -82,7 +82,7 @@ class SeedRuns {
   constructor(plan: HuntPlan, options: HuntOptions) {
     this.#plan = plan;
     this.#options = options;
-    this.#conductor = new Conductor(options);
+    this.#control = new HuntControl(options);
     this.#made = plan.scenarios.map(() => new Set());
     this.#unrepeated = plan.scenarios.map(() => []);
   }
@@ -99,7 +99,7 @@ class SeedRuns {
         : [...this.#unrepeated[scenario]!, ...repeatedSeeds([...seeds])].toReversed(),
     );
     // A failed run was repeated when it was made.
-    this.#repeats = this.#conductor.stop === 'first' ? 0 : again.flat().length;
+    this.#repeats = this.#control.stop === 'first' ? 0 : again.flat().length;
     if (!signal.aborted && this.#repeats > 0) {
       const works = again.map((seeds, scenario) => ({ scenario, seeds })).toReversed();
       const phaseOfRepeats = { repeats: true, isTimeUp: () => false };
@@ -147,7 +147,7 @@ class SeedRuns {
 
   /** Whether no further run is to be begun. */
   #isOver(): boolean {
-    const { stop } = this.#conductor;
+    const { stop } = this.#control;
     this.#timeIsUp ||= stop === 'time';
     return stop !== undefined;
   }
@@ -196,7 +196,7 @@ class SeedRuns {
 
   #count(entry: LedgerEntry): void {
     if (!isFailedRun(entry)) return;
-    this.#conductor.noteFailure();
+    this.#control.noteFailure();
     this.#failed.set(entry.verdict, (this.#failed.get(entry.verdict) ?? 0) + 1);
   }
 
@@ -221,7 +221,7 @@ class SeedRuns {
       repeats: this.#repeats,
       failed: this.#failed,
       virtualUs: this.#virtualUs,
-      wallSeconds: this.#conductor.wallSeconds,
+      wallSeconds: this.#control.wallSeconds,
     });
   }
 }

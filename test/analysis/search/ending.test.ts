@@ -13,7 +13,7 @@ finally: { heal: 2s, settle: 1s, verify: [{ name: total, expect: { result: 10 } 
 
 test('the assumed faults end by heal, and final calls are judged', async () => {
   const { failure } = await search(`${verified}\ntill: { atomic: false }`);
-  expect(failure?.message).toContain('total was answered with 9');
+  expect(failure?.message).toMatch(/total was answered with \d, and had to be answered with 10/u);
   expect(healedUs(failure!.scenario)).toBeLessThanOrEqual(2e6);
   expect((await search(verified, 40)).hunt).toBe('clean');
 });

@@ -10,7 +10,7 @@ import { counted } from '../../../kernel/plain-words.ts';
 import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
 import { codeId } from '../../../scenario/identity.ts';
 import type { SearchTally } from '../../search/types.ts';
-import { Conductor, type HuntSettings } from '../conduct.ts';
+import { HuntControl, type HuntSettings } from '../conduct.ts';
 import type { Planned } from '../plan.ts';
 import type { LaneFind, LaneNews, LaneOrder } from './lane-messages.ts';
 import { Lane, type LaneListener } from './lane.ts';
@@ -67,17 +67,17 @@ export class GuidedHuntRefused extends Error {
 /** Gives one outcome for each scenario. Throws `GuidedHuntRefused` and `FolderRefused`. */
 export async function searchScenarios(scenarios: readonly Planned[], options: GuidedOptions): Promise<SearchOutcome[]> {
   void stopIdlePrograms(); // Planning may have started one; each lane starts its own.
-  const conductor = new Conductor(options);
+  const control = new HuntControl(options);
   const spent = (): SpentTime => ({
-    wallSeconds: conductor.wallSeconds,
+    wallSeconds: control.wallSeconds,
     processorSeconds: searches.reduce((sum, search) => sum + search.processorSeconds, ownProcessorSeconds()),
   });
-  const searches = scenarios.map((planned) => new ScenarioSearch(planned, options, conductor, spent));
+  const searches = scenarios.map((planned) => new ScenarioSearch(planned, options, control, spent));
   const outcomes: SearchOutcome[] = [];
   for (const [index, search] of searches.entries()) {
-    if (searchClass(outcomes) === 'found') conductor.noteFailure();
-    if (conductor.stop === 'first') search.stop('first');
-    else await search.run(conductor.timeMsLeft / (searches.length - index));
+    if (searchClass(outcomes) === 'found') control.noteFailure();
+    if (control.stop === 'first') search.stop('first');
+    else await search.run(control.timeMsLeft / (searches.length - index));
     outcomes.push(search.outcome());
   }
   return outcomes;
@@ -86,7 +86,7 @@ export async function searchScenarios(scenarios: readonly Planned[], options: Gu
 class ScenarioSearch implements SharedSearch {
   readonly planned: Planned;
   readonly #options: GuidedOptions;
-  readonly #conductor: Conductor;
+  readonly #control: HuntControl;
   readonly #spent: () => SpentTime;
   readonly #folder: SearchFolder;
   readonly #merged = new MergedTally();
@@ -106,10 +106,10 @@ class ScenarioSearch implements SharedSearch {
   #untilFirstFailure: SpentTime | null = null;
   #stoppedBy: SearchEnd | undefined;
 
-  constructor(planned: Planned, options: GuidedOptions, conductor: Conductor, spent: () => SpentTime) {
+  constructor(planned: Planned, options: GuidedOptions, control: HuntControl, spent: () => SpentTime) {
     this.planned = planned;
     this.#options = options;
-    this.#conductor = conductor;
+    this.#control = control;
     this.#spent = spent;
     this.#folder = new SearchFolder(options.folderOf(planned.scenario.name), planned, options.seed);
     this.#localLanes = Math.min(options.jobs, options.runsMax);
@@ -210,7 +210,7 @@ class ScenarioSearch implements SharedSearch {
   }
 
   #end(): SearchEnd {
-    if (this.#conductor.stop === 'interrupted') return 'interrupted';
+    if (this.#control.stop === 'interrupted') return 'interrupted';
     if (this.#stoppedBy !== undefined) return this.#stoppedBy;
     if (this.#merged.runs >= this.#options.runsMax) return 'runs';
     return this.timeMsLeft() <= 0 ? 'time' : 'lost';
@@ -262,8 +262,8 @@ class ScenarioSearch implements SharedSearch {
 
   #failed(): void {
     this.#untilFirstFailure ??= this.#spent();
-    this.#conductor.noteFailure();
-    if (this.#conductor.stop === 'first') this.stop('first');
+    this.#control.noteFailure();
+    if (this.#control.stop === 'first') this.stop('first');
     if (this.#finds.size >= limits.searchFindsMax) this.stop('finds');
   }
 
