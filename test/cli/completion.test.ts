@@ -24,7 +24,7 @@ COMP_WORDS=(${words.map((word) => `'${word}'`).join(' ')}); COMP_CWORD=${words.l
 it.each([
   ['orrery ex', ['export']],
   ['orrery export latest --fo', ['--format']],
-  ['orrery export --format ', ['perfetto', 'shiviz', 'otel', 'jsonl', 'csv', 'tensorboard']],
+  ['orrery export --format ', ['perfetto', 'shiviz', 'otel', 'jsonl', 'csv', 'tensorboard', 'jepsen']],
   ['orrery run a.yaml --world ', ['sim', 'memory', 'tcp']],
   ['orrery data f', ['fetch']],
   ['orrery data show digits --part', ['--partition', '--partition-by']],

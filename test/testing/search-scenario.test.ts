@@ -48,5 +48,5 @@ chaos: { until: 2s, atOnce: { leaky: 1 }, kinds: [pause] }
 limits: { virtualTime: 3s }
 expect: [{ sometimes: agreed }]
 `;
-  await expect(assertSearch(scenario, { roles: [leaky], runs: 60 })).rejects.toThrow(/nondeterministic.*cold start/u);
+  await expect(assertSearch(scenario, { roles: [leaky], runs: 200 })).rejects.toThrow(/nondeterministic.*cold start/u);
 });

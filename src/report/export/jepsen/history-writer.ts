@@ -1,5 +1,5 @@
 /** Exports the calls and faults of a run as a history of Jepsen: one EDN map in each line, like its history.edn. */
-import { isProbe } from '../../../faults/calls/plan.ts';
+import { clientOf, isProbe } from '../../../faults/calls/plan.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { fromPlain } from '../../../kernel/rich-values.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -64,7 +64,8 @@ export class JepsenWriter implements FormatWriter {
     const invocation = input && this.#translation.invoke(String(data['name']), input);
     if (invocation === undefined) return;
 
-    const [call, client] = [String(data['call']), String(data['client'])];
+    const call = String(data['call']);
+    const client = clientOf(call);
     const process = this.#idleProcesses.get(client) ?? this.#processCount;
     if (!this.#idleProcesses.delete(client)) this.#processCount += 1;
     this.#pending.set(call, { invocation, client, process, node });
