@@ -1,7 +1,7 @@
 /**
- * Conducts a hunt of either kind: keeps its time, and decides when it ends and why.
+ * What hunts of both kinds share: their settings, their clock, and the decision to end.
  *
- * seed-runs.ts makes the runs of given seeds under its control, and guided/scenario-search.ts those of a search.
+ * seed-runs.ts makes the runs of given seeds under a `HuntControl`, and guided/scenario-search.ts those of a search.
  */
 
 /** What hunts of both kinds are given. */

@@ -4,7 +4,16 @@
  * A sound store returns nothing for a key whose `put` met a crash. So the calls of a failed run are made again without
  * those faults, in *control runs*. If the expectation fails there too, the faults have only changed what was asked.
  */
-import { calledKind, endedKind, isFinalCall, lineOf, type CallEnd, type WrittenCall } from '../../faults/calls/plan.ts';
+import {
+  calledKind,
+  endedKind,
+  isFinalCall,
+  lineOf,
+  writtenTimeoutDefaultUs,
+  type CallEnd,
+  type WrittenCall,
+} from '../../faults/calls/plan.ts';
+import { writtenInput } from '../../faults/calls/written-values.ts';
 import { present } from '../../kernel/assert.ts';
 import { limits } from '../../kernel/limits.ts';
 import { observing, type Observation } from '../../kernel/properties.ts';
@@ -17,6 +26,8 @@ import { earliestUs, isPermanent } from './fault-spans.ts';
 /** A call of a run. If its line selects several nodes, it stands for all of those calls. */
 export interface LoggedCall {
   readonly line: string;
+  /** The call as a line of `operate` would have it. */
+  readonly written: Pick<WrittenCall, 'who' | 'name' | 'input'>;
   readonly fromUs: Micros;
   /** Infinity if it never ended. */
   toUs: Micros;
@@ -25,7 +36,7 @@ export interface LoggedCall {
 
 /** The least time that a system gets to recover, before a call that its scenario has not put after the faults. */
 const recoveryUsMin = 10 * microsPerSecond;
-/** So many calls without an answer are also left out one at a time. */
+/** So many calls without an answer are also left out one at a time, and with all after them. */
 const singleOmissionsMax = 8;
 
 const { isKind } = observing<WorldData>();
@@ -39,7 +50,9 @@ export class CallLog {
     if (isKind(observation, calledKind)) {
       const line = lineOf(observation.data.call);
       if (this.calls.has(line)) return;
-      this.calls.set(line, { line, fromUs: observation.at, toUs: Infinity, outcome: 'unknown' });
+      const { name, input } = observation.data;
+      const written = { who: { kind: 'nodes', nodes: [observation.node] }, name, input: writtenInput(input) } as const;
+      this.calls.set(line, { line, written, fromUs: observation.at, toUs: Infinity, outcome: 'unknown' });
     } else if (isKind(observation, endedKind)) {
       const call = present(this.calls.get(lineOf(observation.data.call)), 'the call that has ended');
       if (call.toUs === Infinity || call.outcome === 'answered') call.outcome = observation.data.outcome;
@@ -93,20 +106,35 @@ export function* controlsOf(scenario: ResolvedScenario, log: CallLog, missed: Lo
     if (call.fromUs >= missed.fromUs) return call.fromUs;
     return call.outcome === 'answered' ? call.toUs : Math.max(call.fromUs, lastAnswerUs + 1);
   };
-  const without = (omitted: readonly LoggedCall[], workloads = plan.workloads): ResolvedScenario => {
+  /** `drawn` are written calls that take the place of the workloads. */
+  const without = (omitted: readonly LoggedCall[], drawn?: readonly WrittenCall[]): ResolvedScenario => {
     const written = plan.written.flatMap((line) => {
       const call = log.calls.get(line.id);
       const isOmitted =
         call === undefined || omitted.includes(call) || (call !== missed && call.outcome === 'declined');
       return isOmitted ? [] : [movedTo(line, timeOf(call))];
     });
-    return { ...scenario, faults, calls: { ...plan, written, workloads } };
+    const calls = drawn === undefined ? { written } : { written: [...written, ...drawn], workloads: [] };
+    return { ...scenario, faults, calls: { ...plan, ...calls } };
   };
 
-  const ofLines = unanswered.filter(({ line }) => plan.written.some(({ id }) => id === line));
+  const lines = new Set(plan.written.map(({ id }) => id));
+  const ofLines = unanswered.filter(({ line }) => lines.has(line));
   const open = ofLines.filter(({ outcome }) => outcome === 'unknown');
   yield without(open);
-  if (plan.workloads.length > 0 && ofLines.length < unanswered.length) yield without(open, []);
+  if (plan.workloads.length > 0 && ofLines.length < unanswered.length) {
+    const answered = earlier.filter(({ line, outcome }) => outcome === 'answered' && !lines.has(line));
+    yield without(open, answered.map(writeOutAtItsEnd));
+  }
   if (open.length > 0) yield without([]);
-  if (open.length > 1) for (const call of open.slice(-singleOmissionsMax)) yield without([call]);
+  if (open.length < 2) return;
+  for (const call of open.slice(-singleOmissionsMax)) {
+    const rest = open.slice(open.indexOf(call));
+    yield without([call]);
+    if (rest.length > 1 && rest.length < open.length) yield without(rest);
+  }
+}
+
+function writeOutAtItsEnd({ line, written, toUs }: LoggedCall): WrittenCall {
+  return { ...written, id: line, trigger: { kind: 'time', atUs: toUs }, timeoutUs: writtenTimeoutDefaultUs };
 }

@@ -42,7 +42,7 @@ export { SearchRefused };
 const startsMax = 6;
 const seedMax = 0x7fff_ffff;
 const sliceMs = 100;
-/** A run gets so many events to reach its end, and as many more as so many of the longest seed. */
+/** To reach its end, a run gets `tailEventsMin` events, plus `tailSeedsMax` times those of the longest seed. */
 const tailEventsMin = 2_000;
 const tailSeedsMax = 3;
 
@@ -268,6 +268,7 @@ export class GuidedSearch {
     this.#countFaults(point, stage);
 
     const { endReason } = this.#brancher;
+    let finalViolation: Finding | undefined;
     if (endReason !== undefined && stage.world.unfinished().length === 0) {
       const judged = stage.judgeEnd(scenarioTo(point, stage.scenario), endReason);
       const isHeldTo = this.#whole.holdsUnderAnyFaults;
@@ -275,9 +276,12 @@ export class GuidedSearch {
         this.#counts.addWholeRun({ execution: { ...judged, complete: true }, failures: [], isHeldTo });
         return true;
       }
+      finalViolation = judged.summary.findings.find(
+        (one) => one.class === 'fail' && stage.judge.names.has(one.property),
+      );
     }
 
-    const failure = this.#judgeSafety(stage);
+    const failure = this.#judgeSafety(stage) ?? finalViolation;
     yield failure === undefined ? this.#runToEnd(point) : this.#confirm(point, failure);
     return failure === undefined;
   }

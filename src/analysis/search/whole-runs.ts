@@ -48,6 +48,8 @@ export class WholeRuns {
   readonly #kinds = new Map<string, PropertyKind>();
   /** The bounds on measures, and the properties under `breaks`. */
   readonly #onlyAsWritten = new Set<string>();
+  /** The properties that are judged after the system has settled. They may date a failure back to its cause. */
+  readonly #finalChecks = new Set<string>();
 
   constructor(scenario: ResolvedScenario, trials: TrialRunner, options: TrialOptions) {
     this.#trials = trials;
@@ -55,6 +57,7 @@ export class WholeRuns {
     const { invariants, expectations } = evaluationOptions(scenario, options.registry);
     for (const { name, kind } of invariants) this.#kinds.set(name, kind);
     for (const [index, { property, breaks }] of expectations.entries()) {
+      if (property.watches.includes('world-settled')) this.#finalChecks.add(property.name);
       if (breaks) this.#kinds.delete(property.name);
       if (breaks || 'measure' in scenario.expect[index]!) this.#onlyAsWritten.add(property.name);
       else this.#kinds.set(property.name, property.kind);
@@ -92,6 +95,8 @@ export class WholeRuns {
         return keepingCall(run, property);
       }
 
+      // The postponed run lacks the later faults, and so what they have broken.
+      if (keepingCall(run).failures.some((finding) => !this.#isOfLiveness(finding))) break;
       const later = await this.#run(withCallPostponed(scenario, call), strictness, true);
       if (hasFailed(later, property) && !(await this.#isExcused(later, property))) return keepingCall(later, property);
     }
@@ -120,6 +125,7 @@ export class WholeRuns {
       if (verdict === 'crash' || verdict === 'invalid') return true;
       if (verdict !== 'fail' && verdict !== 'stalled' && verdict !== 'bounded') return false;
       if (!isHeldTo(property)) return false;
+      if (this.#finalChecks.has(property)) return true;
       // A deadline that passed while faults were in force says nothing.
       return verdict === 'stalled' || !this.#isOfLiveness(finding) || !isDisturbed(scenario, at, at);
     };

@@ -4,6 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../actors/system.ts';
 import { endedKind, hasOrdinaryCalls, type CallPlan } from '../../faults/calls/plan.ts';
+import { rolesReadBy } from '../../kernel/node-states.ts';
 import { counted, printableJson, shellWord } from '../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../kernel/units.ts';
 import { JournalRefused } from '../../live/node/storage/refused.ts';
@@ -146,6 +147,9 @@ async function networkOf(
     );
   }
   for (const note of unappliedKeyNotes(loaded, 'soak')) terminal.words(note);
+  for (const { property } of registry.properties.values()) {
+    if (rolesReadBy(property).length > 0) terminal.words(`"${property.name}" is not judged: a soak records no states.`);
+  }
   const reading = { fresh: true, signal: terminal.interrupted, tell: terminal.words };
   const data = await readDataFiles(scenario, registry, loaded.place, dataFoldersOf(terminal.environment), reading);
   if (data.kind === 'refused') throw refused(data.problems);

@@ -107,7 +107,7 @@ export function recreate(scenario: ResolvedScenario, source: RecordedSource): Re
     scenario: { ...recreated.scenario, calls: { ...calls, ending }, virtualTimeMaxUs },
     notes: [
       ...notes,
-      'The final calls are made anew, and probes repeat recorded inputs, so the end of the run may differ.',
+      'The final calls are made again, and probes repeat recorded inputs, so the end of the run may differ.',
     ],
   };
 }
