@@ -27,6 +27,7 @@ const needed = {
   cc: '',
   'c++': '',
   chromium: 'exit 0',
+  clojure: '',
   initdb: 'exit 0',
   nft: 'exit 0',
   tor: 'exit 0',

@@ -5,9 +5,9 @@ import { HospitalProject } from '../../support/hospital-project.ts';
 const last = { id: 'worker-03' };
 const delay = { id: 'delay', at: { record: 'worker-admitted' }, pause: last, for: '1s' };
 
-async function expectDeparture(project: HospitalProject): Promise<void> {
+async function expectDeparture(project: HospitalProject, findings: object[] = []): Promise<void> {
   const story = await project.simulate();
-  expect(story.findings).toEqual([]);
+  expect(story.findings).toMatchObject(findings);
   expect(story.of('round-proposed')[0]).toMatchObject({ complete: true, updates: { length: 3 } });
   expect(story.of('worker-removed')[0]).toMatchObject({ worker: last.id });
 }
@@ -17,7 +17,7 @@ const slowDisks = { disk: { save: '30ms' } };
 test('the site is refused', async () => {
   const project = new HospitalProject({}, { ...slowDisks, faults: [delay] });
   project.write('sites/site-3/train.csv', 'other,columns\n1,2');
-  await expectDeparture(project);
+  await expectDeparture(project, [{ message: expect.stringContaining('no model has reached worker-03 (refused)') }]);
 });
 
 test('the site is removed from the roster', async () => {

@@ -33,6 +33,7 @@ const appliedEverywhere = [
   'nodes',
   'roles',
   'wrap',
+  'properties',
   'machines',
   'carry',
   'strategies',
@@ -57,7 +58,7 @@ const appliedInSoak = [
 const applied = {
   deployment: appliedEverywhere,
   soak: appliedInSoak,
-  run: [...appliedInSoak, 'limits.virtualTime', 'limits.afterCalls'],
+  run: [...appliedInSoak, 'finally', 'limits.virtualTime', 'limits.afterCalls'],
 };
 const refusedEverywhere = { reseed: '{ at: 1s, salt: 2 }' };
 const refusedWithoutNeighbours = { radio: '{}' };
@@ -94,10 +95,9 @@ const learnerNodes = {
   'gossip-averaging': '{ gossip-learner: 3 }',
 };
 
-const withCalls = shelfScenario(`${script}workload: { mix: { put: 1 } }\nlimits: { afterCalls: 1s }`).replace(
-  /^faults:\n(?: .*\n)+/mu,
-  '',
-);
+const withCalls = shelfScenario(
+  `${script}workload: { mix: { put: 1 } }\nlimits: { afterCalls: 1s }\nfinally: { settle: 1s }`,
+).replace(/^faults:\n(?: .*\n)+/mu, '');
 
 const withRadio =
   'name: keys\nnodes: { phone: 2 }\nmesh: { neighbours: line }\nradio: { loss: 1% }\nexpect: [sometimes: mesh-sent]';
