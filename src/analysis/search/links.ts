@@ -52,7 +52,8 @@ export class Links {
     return !stage.parts.faults.rules.some((rule) => concerns(rule, frame));
   }
 
-  hinder(frame: Frame, hindrance: Hindrance, origin: Origin): void {
+  /** Returns what happens to the frame; undefined if the bounds leave no room. */
+  hinder(frame: Frame, hindrance: Hindrance, origin: Origin): LinkFault | undefined {
     const { bounds, schedule } = this.#parts;
     const { from } = hindrance;
     const isOfAllKinds = hindrance.isOfAllKinds && bounds.field.transports.size === 1;
@@ -65,9 +66,10 @@ export class Links {
     );
     const to = hindrance.to.filter((node) => gone.every((sent) => !reach([node]).includes(sent.to)));
     const harm = this.#harmOf(frame, hindrance);
-    if (!to.includes(frame.to) || harm === undefined || harm.forUs < 2) return;
+    if (!to.includes(frame.to) || harm === undefined || harm.forUs < 2) return undefined;
     const kinds = isOfAllKinds ? {} : { messages: [frame.kind] };
     schedule.hinder({ kind: 'link', from: only(from), to: only(to), ...harm, ...kinds }, origin);
+    return harm.link;
   }
 
   #harmOf({ transport }: Frame, wanted: Hindrance): { link: LinkFault; forUs: Micros } | undefined {

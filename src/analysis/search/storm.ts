@@ -9,6 +9,7 @@ import { microsPerMs, type Micros } from '../../kernel/time.ts';
 import { stopsNodes } from '../../scenario/chaos/read.ts';
 import type { ChaosKind } from '../../scenario/chaos/words.ts';
 import type { SimNode } from '../../simulator/sim-node.ts';
+import { ArrivalTrap } from './arrival-trap.ts';
 import { Choices, hashOfName, mix } from './choices.ts';
 import { Links, type Hindrance } from './links.ts';
 import { drawSpanUs, peersOf, type Mover, type MoverParts } from './moves.ts';
@@ -29,12 +30,13 @@ function interestOf({ event, effects }: Step, rarity: number): number {
 
 /** Decides whether to move at an occasion. */
 export type Pace = (occasion: number, rarity: number) => boolean;
-type Paces = { readonly node: Pace; readonly link: Pace };
+type Paces = { readonly node: Pace; readonly link: Pace; readonly noise: Pace };
 
 export class Storm implements Mover {
   readonly busyUntilUs: Micros;
   readonly #kinds: readonly ChaosKind[];
   readonly #links: Links;
+  readonly #arrivals: ArrivalTrap | undefined;
   readonly #parts: MoverParts;
   readonly #paces: Paces | undefined;
   readonly #rates: { readonly node: number; readonly link: number; readonly heal: number; readonly repeat: number };
@@ -46,6 +48,7 @@ export class Storm implements Mover {
   #isFirstStep: boolean;
   readonly #isNoisy: boolean;
   readonly #delayChance: number;
+  readonly #duplicateChance: number;
   readonly #quickChance: number;
   #moves = 0;
   #noise = 0;
@@ -59,20 +62,23 @@ export class Storm implements Mover {
     const { choices, schedule, bounds, kinds, timeoutUs } = (this.#parts = parts);
     const { from } = schedule.path;
     const spanUs = from === undefined && choices.chance(0.25) ? bounds.untilUs : tuning.timeoutsMax * timeoutUs;
-    const isCrashless = choices.chance((paces === undefined ? tuning : sweepTuning).crashlessChance);
+    const { crashlessChance, healRates } = paces === undefined ? tuning : sweepTuning;
+    const isCrashless = choices.chance(crashlessChance);
     this.#paces = paces;
     this.busyUntilUs = paces === undefined ? schedule.soonUs + choices.between(spanUs / 3, spanUs) : bounds.untilUs;
     this.#kinds = isCrashless ? kinds.filter((kind) => !stopsNodes(kind)) : kinds;
     this.#rates = {
       node: choices.pick(tuning.nodeRates),
       link: choices.pick(tuning.linkRates),
-      heal: choices.pick(tuning.healRates),
+      heal: choices.pick(healRates),
       repeat: choices.pick(tuning.repeatRates),
     };
-    this.#isNoisy = choices.chance(tuning.noiseChance);
+    this.#isNoisy = paces === undefined && choices.chance(tuning.noiseChance);
+    this.#duplicateChance = choices.pick(tuning.duplicateChances);
     this.#delayChance = choices.pick(tuning.delayChances);
     this.#quickChance = choices.pick(tuning.quickRestartChances);
     this.#links = new Links(parts);
+    this.#arrivals = paces && new ArrivalTrap({ ...parts, kinds: this.#kinds });
     this.#isFirstStep = from !== undefined;
     const recent = from === undefined || this.#rates.repeat === 0 ? [] : movesBefore(from).slice(-8);
     for (const { origin } of recent) if (choices.chance(0.25)) this.#earlier.set(origin.occasion, origin.salt);
@@ -105,7 +111,10 @@ export class Storm implements Mover {
   }
 
   sending(_step: Step, frame: Frame, occasion: number, rarity: number): void {
-    if (this.#isNoisy && !this.#isFirstStep && frame.transport === 'datagram') this.#addNoise(frame, occasion);
+    const mayBeNoise = !this.#isFirstStep && frame.transport === 'datagram';
+    if (mayBeNoise && this.#isNoisy) {
+      if (this.#noise < noiseMax && this.#parts.choices.chance(tuning.noiseShare)) this.#addNoise(frame, occasion);
+    } else if (mayBeNoise && this.#paces?.noise(occasion, rarity) === true) this.#addNoise(frame, occasion);
     else {
       const rate = this.#rates.link * Math.max(tuning.linkRarityMin, rarity);
       const link = mix(frame.sender!, frame.receiver!);
@@ -121,10 +130,10 @@ export class Storm implements Mover {
 
   #addNoise(frame: Frame, occasion: number): void {
     const { choices } = this.#parts;
-    if (this.#noise >= noiseMax || !choices.chance(tuning.noiseShare) || !this.#links.mayHinder(frame)) return;
+    if (!this.#links.mayHinder(frame)) return;
     this.#noise += 1;
     const single = { from: [frame.from], to: [frame.to], isOfAllKinds: false, forUs: microsPerMs };
-    this.#links.hinder(frame, { ...single, ...this.#harm(frame, choices) }, { occasion, salt: choices.salt() });
+    this.#apply(frame, { ...single, ...this.#harm(frame, choices) }, { occasion, salt: choices.salt() });
   }
 
   #hinder(frame: Frame, origin: Origin): void {
@@ -139,7 +148,12 @@ export class Storm implements Mover {
       ...this.#harm(frame, choices),
     };
     this.#moves += 1;
-    this.#links.hinder(frame, hindrance, origin);
+    this.#apply(frame, hindrance, origin);
+  }
+
+  #apply(frame: Frame, hindrance: Hindrance, origin: Origin): void {
+    const delayUs = this.#links.hinder(frame, hindrance, origin)?.delayUs;
+    if (delayUs !== undefined) this.#arrivals?.noteDelay(frame.to, delayUs);
   }
 
   #linksOf({ from, to }: Frame, scope: (typeof tuning.scopes)[number]): Pick<Hindrance, 'from' | 'to'> {
@@ -154,7 +168,7 @@ export class Storm implements Mover {
     if (transport === 'stream') return { harm: choices.chance(0.3) ? 'loss' : 'delay', delayUs: 0 };
     const delayUs = choices.chance(tuning.longDelayChance) ? Infinity : Math.ceil(drawSpanUs(this.#parts, choices) / 2);
     if (choices.chance(this.#delayChance)) return { harm: 'delay', delayUs };
-    return { harm: choices.chance(0.1) ? 'duplicate' : 'loss', delayUs };
+    return { harm: choices.chance(this.#duplicateChance) ? 'duplicate' : 'loss', delayUs };
   }
 
   stepped(step: Step, occasion: number, rarity: number): void {
@@ -170,6 +184,7 @@ export class Storm implements Mover {
     const { actorChance } = this.#paces === undefined ? tuning : sweepTuning;
     if (this.#fatal !== undefined) this.#strike(node, this.#fatal, kinds.filter(stopsNodes), 1);
     else if (origin !== undefined) this.#strike(node, origin, kinds, actorChance);
+    this.#arrivals?.stepped();
     this.#broadcast = this.#fatal = undefined;
     this.#isFirstStep = false;
   }

@@ -1,7 +1,7 @@
 /** Faults that strike one node, within the bounds. */
 import { withMates, type StrikeDraws } from '../../faults/drawn-kind.ts';
 import { effectOf } from '../../faults/effects.ts';
-import type { Selection } from '../../faults/faults.ts';
+import type { DiskFault, Selection } from '../../faults/faults.ts';
 import { isMemberKind } from '../../faults/registry.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -35,8 +35,8 @@ export function strikingKinds({ kinds }: Bounds): ChaosKind[] {
     .flatMap((kind) => Array.from({ length: weights[kind.name] ?? 1 }, () => kind));
 }
 
-/** That a delayed disk is slow, and does not stall. */
-const slowDiskChance = 0.2;
+/** For how long a save may stall before its node crashes. The longest lets a timer pass on what is not yet saved. */
+const stallTimeouts = [0.5, 0.5, 2];
 
 /** The nearest length of a strike that the bounds allow. It is below `strikeUsMin` if no time is left. */
 const spanWithin = ({ strikeUsMin, lastingUs, untilUs }: Bounds, atUs: Micros, wantedUs: Micros): Micros =>
@@ -81,7 +81,7 @@ export function interruptSave(parts: MoverParts, node: SimNode, kind: ChaosKind,
   const choices = new Choices(origin.salt, 3);
   const stalls = permits(bounds, 'disk') && bounds.field.struck.includes(node.id) && choices.chance(0.6);
   const waitUs = stalls
-    ? choices.between(2 + timeoutUs / 10, 2 + timeoutUs / 2)
+    ? choices.between(2 + timeoutUs / 10, 2 + timeoutUs * choices.pick(stallTimeouts))
     : choices.between(1, node.disk.busyUntil - schedule.soonUs);
   const atUs = schedule.soonUs + waitUs;
   if (stalls && atUs + bounds.strikeUsMin < bounds.untilUs) {
@@ -96,14 +96,18 @@ export function interruptSave(parts: MoverParts, node: SimNode, kind: ChaosKind,
   strike(parts, { kind, victim: node.id, atUs, forUs }, origin);
 }
 
-/** Stalls the disk of a node, and with it the saves under way, or makes it as slow as the bounds allow. */
-export function delayDisk({ bounds, schedule }: MoverParts, victim: NodeId, wantedUs: Micros, origin: Origin): void {
+/** Gives the disk of a node a fault from now on, if the bounds allow it. A stall also holds the saves under way. */
+export function strikeDisk(
+  { bounds, schedule }: MoverParts,
+  victim: NodeId,
+  disk: DiskFault,
+  wantedUs: Micros,
+  origin: Origin,
+): void {
   const atUs = schedule.soonUs + 1;
   const forUs = spanWithin(bounds, atUs, wantedUs);
   if (forUs < bounds.strikeUsMin || !bounds.field.struck.includes(victim)) return;
 
-  const isSlow = new Choices(origin.salt, 5).chance(slowDiskChance);
-  const disk = isSlow ? { slowFactor: bounds.strength.slowDisk } : { stall: true };
   schedule.strike(victim, atUs, { kind: 'disk', who: only([victim]), disk, forUs }, origin);
 }
 

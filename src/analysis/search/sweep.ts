@@ -23,6 +23,7 @@ export function createSweep(parts: MoverParts, spanUs: Micros): Mover {
   return new Storm(drawn, {
     node: createPace(parts, strikes, spanUs),
     link: createPace(parts, choices.pick(tuning.linkFaults), spanUs),
+    noise: createPace(parts, choices.pick(tuning.noiseFaults), spanUs),
   });
 }
 
@@ -33,6 +34,9 @@ function drawKinds({ choices, kinds }: MoverParts): MoverParts['kinds'] {
   if (manner === 'crashes') return crashes;
 
   const distinct = [...new Set(kinds)];
+  if (manner === 'disks') {
+    return [choices.pick(crashes), distinct.find(({ name }) => name === 'disk') ?? choices.pick(distinct)];
+  }
   return [choices.pick(crashes), choices.pick(distinct), choices.pick(distinct)];
 }
 

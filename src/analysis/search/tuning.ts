@@ -85,14 +85,17 @@ export const sweepTuning = {
   /** That a sweep begins at a rare situation, and not at the start. */
   fromPointChance: 0.3,
   /** The faults of a sweep from the start. */
-  strikes: [3, 8, 16, 32],
-  linkFaults: [0, 6, 12, 24],
+  strikes: [4, 12, 24, 40],
+  linkFaults: [2, 12, 24, 36],
+  /** Single datagrams that it hinders beside those. */
+  noiseFaults: [0, 0, 24, 64],
   /** Its kinds: mostly crashes and partitions as in a storm, crashes alone, or a crash and two others with equal weights. */
-  kinds: ['usual', 'crashes', 'few'],
+  kinds: ['usual', 'crashes', 'few', 'disks'],
   crashlessChance: 0.1,
   actorChance: 0.75,
+  healRates: [0, 0, 0.03],
   /** Multiply the length of its faults. */
-  timeScales: [0.3, 1, 1, 3],
+  timeScales: [0.3, 1, 1, 1, 3, 3],
   /** The share of occasions that it prefers, and the weight of the others. */
   preferredShares: [0.25, 0.5, 1],
   otherWeight: 0.03,
@@ -134,6 +137,8 @@ export const stormTuning = {
   /** Of a delay in place of a loss, and of the longest delay. */
   delayChances: [0.1, 0.6, 0.6, 1],
   longDelayChance: 0.2,
+  /** Of a duplicate in place of a loss. */
+  duplicateChances: [0, 0.05, 0.1, 0.6],
   /** That the sender of a hindered frame crashes after its step. */
   fatalChance: 0.12,
   /** That a strike aims at the node that has just acted. */
@@ -182,10 +187,19 @@ export const settlingTuning = {
   observations: 6,
 } as const;
 
+export const arrivalTuning = {
+  /** That the receiver of a delayed message restarts, and how long before the arrival it is up again. */
+  chances: [0, 0.3, 1],
+  startUpTimeoutsMax: 0.2,
+} as const;
+
 export const restartTuning = {
   /** That a node which restarts is struck again, and how many of its steps that save come before that. */
   chances: [0, 0, 0, 0.3, 1],
   sparedSaves: [0, 0, 1, 1, 2, 3],
-  /** That its disk is delayed, in place of a second crash. */
+  /** That it finds its disk full instead. */
+  fullDiskChance: 0.3,
+  /** That its disk is delayed, in place of a second crash; and that it is then slow, and does not stall. */
   diskChance: 0.7,
+  slowDiskChance: 0.2,
 } as const;
