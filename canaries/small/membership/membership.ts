@@ -59,7 +59,7 @@ export const member = role('member', {
         const known = node.state.rumours[index]!;
         if (epoch < known.epoch || (epoch === known.epoch && !isDead)) continue;
         if (node.known.member[index] !== node.self) node.draft.rumours[index] = { epoch, isDead };
-        // The bug assumes that nobody knows a higher epoch of this member, although a crash may have lost its save.
+        // The bug assumes that no peer knows a higher epoch of this member, although a crash may have lost its save.
         else if (node.options.bug === 'none' || epoch === known.epoch) {
           node.draft.rumours[index] = { epoch: epoch + 1, isDead: false };
           node.save('epoch', epoch + 1);

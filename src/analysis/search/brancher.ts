@@ -210,7 +210,7 @@ export class Brancher {
   *#checkpointAt(point: Point): Working<Checkpoint> {
     let checkpoint = this.#checkpoints.get(point);
     if (checkpoint === undefined) {
-      const schedule = yield* this.#enter(this.#lastStretchTo(point), point.atUs);
+      const schedule = yield* this.#enter(this.#pathFromWaypoint(point), point.atUs);
       yield* this.#advance(point.atUs, true);
       const open = new Set(openMoves(point.path, point.atUs, this.#bounds).map(({ fault }) => fault.id));
       const delayed = schedule.delayed.filter(({ fault }) => open.has(fault));
@@ -233,7 +233,7 @@ export class Brancher {
   }
 
   /** The path of a point, from its last waypoint on. The many points of a long path share the checkpoints of those. */
-  #lastStretchTo({ path, atUs }: Point): Path {
+  #pathFromWaypoint({ path, atUs }: Point): Path {
     const fromUs = path.from?.atUs ?? 0;
     const spacingUs = Math.ceil(this.#bounds.untilUs / waypointsMax);
     const index = Math.floor((atUs - fromUs - 1) / spacingUs);

@@ -105,10 +105,10 @@ export class Schedule {
       (effect.kind === 'disk' ? healedAt(move) : overAt(move, this.#bounds)) >= atUs &&
       (isCrash(move) || move.fault.effect.kind === effect.kind);
     // A crash may wait for the writes of the recovery from an earlier one.
-    const precedesWait = (move: Move): boolean =>
+    const mayOverlap = (move: Move): boolean =>
       waitsForWrite(effect) && !waitsForWrite(move.fault.effect) && beginOf(move) < atUs;
     if (!this.#stage.nodes.get(victim)!.up) return false;
-    if (this.path.moves.some((move) => isAlike(move) && !precedesWait(move))) return false;
+    if (this.path.moves.some((move) => isAlike(move) && !mayOverlap(move))) return false;
     if (strikesMax < Infinity && this.#strikes() >= strikesMax) return false;
     const struck = roles.filter(({ nodes }) => machine.some((node) => nodes.includes(node)));
     if (!struck.every((role) => this.#makeRoom(role, machine, atUs))) return false;

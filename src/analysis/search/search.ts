@@ -252,7 +252,7 @@ export class GuidedSearch {
   /** A branch without recent progress is the likeliest to stall, and one with news to have done hidden damage. */
   #isWorthFinishing({ atUs }: Point, { progressUs }: Stage): boolean {
     if (this.#brancher.endReason !== undefined) return true;
-    const share = this.#mix.isBlind ? tuning.blindTailShare : tuning.tailShare;
+    const share = this.#mix.isJudgedOnlyAtEnd ? tuning.endJudgedTailShare : tuning.tailShare;
     if (this.#tailEvents >= share * this.#mix.tally()['branches']!.events) return false;
 
     const isStuck = atUs - progressUs > tuning.stuckTimeouts * this.#brancher.timeouts.usualUs;
@@ -333,7 +333,7 @@ export class GuidedSearch {
   #judgeSafety({ judge, observations, world }: Stage): Finding | undefined {
     const summary = judge.judge(observations);
     this.#counts.addProperties(summary, judge.names);
-    if (world.now < this.#bounds.untilUs) this.#mix.isBlind &&= !judge.hasApplied(summary);
+    if (world.now < this.#bounds.untilUs) this.#mix.isJudgedOnlyAtEnd &&= !judge.hasApplied(summary);
     const failures = summary.findings.filter((finding) => ['fail', 'crash', 'bounded'].includes(finding.class));
     return failures.find((finding) => !this.#shapes.has(causeOf(finding))) ?? failures[0];
   }

@@ -45,7 +45,7 @@ export const tuning = {
 
   /** The share of the events of branches that this takes; and the same while no short branch has had anything to judge. */
   tailShare: 0.1,
-  blindTailShare: 0.75,
+  endJudgedTailShare: 0.75,
   /** A branch may go on if it has met a new situation, or made no progress for so long. Of the others, one in so many. */
   stuckTimeouts: 4,
   unstuckEvery: 8,
@@ -55,13 +55,13 @@ export const mixTuning = {
   /**
    * Whole runs find shallow bugs soonest, and branches need many situations to choose from. So the weights move from
    * `early` to `late` during `earlyEvents`, and as the situations grow through `earlySituations`. See
-   * `StrategyMix.isBlind` for `blind`.
+   * `StrategyMix.isJudgedOnlyAtEnd` for `endJudged`.
    */
   weights: {
-    seeds: { early: 4, late: 2, blind: 4 },
-    'dense seeds': { early: 24, late: 7, blind: 36 },
-    sweeps: { early: 40, late: 15, blind: 40 },
-    branches: { early: 32, late: 76, blind: 20 },
+    seeds: { early: 4, late: 2, endJudged: 4 },
+    'dense seeds': { early: 28, late: 7, endJudged: 36 },
+    sweeps: { early: 44, late: 15, endJudged: 40 },
+    branches: { early: 24, late: 76, endJudged: 20 },
   },
   earlyEvents: 400_000,
   earlySituations: { min: 1_000, max: 3_500 },
@@ -89,7 +89,7 @@ export const sweepTuning = {
   linkFaults: [2, 12, 24, 36],
   /** Single datagrams that it hinders beside those. */
   noiseFaults: [0, 0, 24, 64],
-  /** Its kinds: mostly crashes and partitions as in a storm, crashes alone, or a crash and two others with equal weights. */
+  /** Its kinds: as in a storm; crashes alone; a crash and any two others; or a crash and faults of disks. */
   kinds: ['usual', 'crashes', 'few', 'disks'],
   crashlessChance: 0.1,
   actorChance: 0.75,

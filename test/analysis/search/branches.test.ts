@@ -1,6 +1,7 @@
 /** Sweeps, and branches of branches, are ordinary scenarios: a cold run does the same, within the bounds of chaos. */
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import { Archive } from '../../../src/analysis/search/archive.ts';
+import { ArrivalTrap } from '../../../src/analysis/search/arrival-trap.ts';
 import { boundsOf, type Bounds } from '../../../src/analysis/search/bounds.ts';
 import { Brancher } from '../../../src/analysis/search/brancher.ts';
 import { Choices } from '../../../src/analysis/search/choices.ts';
@@ -62,8 +63,7 @@ function excessesOf(move: Move, moves: readonly Move[], limits: Limits, bounds: 
   return Object.entries(excesses).flatMap(([key, isBeyond]) => (isBeyond ? `${key}: ${JSON.stringify(move)}` : []));
 }
 
-/** Returns the most moves of a branch. */
-async function checkBranches({ root, registry, files }: SearchSubject, limits: Limits): Promise<number> {
+async function setUp({ root, registry, files }: SearchSubject) {
   const bounds = boundsOf(root, registry);
   const [trials, choices] = [new TrialRunner(), new Choices(1)];
   const archive = new Archive(choices, bounds.untilUs);
@@ -72,7 +72,13 @@ async function checkBranches({ root, registry, files }: SearchSubject, limits: L
   const base = bounds.baseOf(1);
   const calls = base.calls && (await ownerFor(base.calls, base, registry, { pure: false }));
   brancher.addStage(base, { registry, machine, calls });
-  const stage = brancher.stageOf(1)!;
+  return { bounds, trials, archive, brancher, stage: brancher.stageOf(1)! };
+}
+
+/** Returns the most moves of a branch. */
+async function checkBranches(subject: SearchSubject, limits: Limits): Promise<number> {
+  const { registry, files } = subject;
+  const { bounds, trials, archive, brancher, stage } = await setUp(subject);
   let movesMax = 0;
   for (let run = 1; run <= 40; run += 1) {
     const from: Point | undefined = archive.choose();
@@ -146,4 +152,25 @@ expect: [{ sometimes: heard }]
 `;
   const subject = await subjectOfText(text, [chatterOver(transport, transport)]);
   expect(await checkBranches(subject, usualLimits)).toBeGreaterThan(1);
+});
+
+test('the receiver of a delayed message is up again just before it arrives', async () => {
+  const text =
+    'name: late\ndraws: 3\nnodes: { chatter: 3 }\nchaos: { until: 3s, atOnce: { chatter: 1 } }\nexpect: [sometimes: heard]';
+  const { brancher } = await setUp(await subjectOfText(text, [chatterOver('datagram', 'datagram')]));
+  const prefix = { seed: 1, from: undefined, salt: undefined, moves: [], lastNumber: 0 };
+  const arrivalUs = 1_080_000;
+
+  const restarts = Array.from({ length: 12 }).flatMap(() => {
+    const begun = brancher.begin({ ...prefix, from: { path: prefix, atUs: 1_000_000 }, moves: [] }).next();
+    assert(begun.done);
+    const trap = new ArrivalTrap(begun.value);
+    trap.noteDelay('chatter-01', 80_000);
+    trap.stepped();
+    return begun.value.schedule.path.moves;
+  });
+
+  expect(new Set(restarts.map(({ victim }) => victim))).toEqual(new Set(['chatter-01']));
+  expect(Math.max(...restarts.map(healedAt))).toBeLessThan(arrivalUs);
+  expect(Math.min(...restarts.map(healedAt))).toBeGreaterThan(arrivalUs - 22_000);
 });

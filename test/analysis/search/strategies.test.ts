@@ -7,9 +7,9 @@ import { subjectOfText } from './subject.ts';
 import { till } from './till.ts';
 
 /** The runs that each strategy gets of 2,000, if only one meets new situations. */
-function divideRuns(fruitful: Strategy | undefined, isBlind = false): Record<string, number> {
+function divideRuns(fruitful: Strategy | undefined, isJudgedOnlyAtEnd = false): Record<string, number> {
   const mix = new StrategyMix();
-  mix.isBlind = isBlind;
+  mix.isJudgedOnlyAtEnd = isJudgedOnlyAtEnd;
   for (let run = 0; run < 2_000; run += 1) {
     const strategy = mix.choose();
     mix.addRun(strategy, 200, strategy === fruitful ? 1 : 0);
