@@ -106,8 +106,16 @@ async function runHunt(named: readonly string[], flags: HuntFlags, surroundings:
     const { huntMutants } = await import('./verbs/hunt-mutants.ts');
     return huntMutants(scenarios, flags, surroundings);
   }
-  const { hunt } = await import('./verbs/hunt.ts');
-  return hunt(scenarios, flags, surroundings);
+
+  // The first lane loads its modules while this process loads its own and plans. Known seeds need no process.
+  const needsLane = flags.search === 'guided' && flags.jobs !== 0;
+  const endSpare = needsLane ? (await import('../analysis/hunt/guided/lane.ts')).startSpareLane() : undefined;
+  try {
+    const { hunt } = await import('./verbs/hunt.ts');
+    return await hunt(scenarios, flags, surroundings);
+  } finally {
+    await endSpare?.();
+  }
 }
 
 /** Declares `orrery hunt`. */

@@ -4,9 +4,14 @@
  * A terminal sends SIGINT and SIGHUP to the whole process group, and `timeout` does the same with SIGTERM. This process
  * ignores them: the parent decides how to react, and would count a worker that exits by itself as a lost run.
  */
+import { installNodeTripwires } from '../../platform/tripwires.ts';
+import { logToParent } from '../../platform/user-logs.ts';
 
-/** `answer` gives undefined for a message that needs none. */
+/** Prepares this process for users' code. `answer` gives undefined for a message that needs none. */
 export function answerParent<Question>(answer: (message: Question) => Promise<object | undefined>): void {
+  installNodeTripwires();
+  logToParent('pool');
+
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
   process.on('disconnect', () => process.exit(0));
   process.on('message', (message: Question) => void answer(message).then(reply).catch(exitWith));

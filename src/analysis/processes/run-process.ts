@@ -6,8 +6,6 @@
  */
 import { startBackends } from '../../compute/backends.ts';
 import { assert, present } from '../../kernel/assert.ts';
-import { installNodeTripwires } from '../../platform/tripwires.ts';
-import { logToParent } from '../../platform/user-logs.ts';
 import { answerParent } from './answer-parent.ts';
 import { RunMaker } from './make-run.ts';
 import { PreparedSource } from './prepared-source.ts';
@@ -22,8 +20,6 @@ const maker = new RunMaker();
 let ready: Promise<Ready> | undefined;
 
 async function prepareProcess(setup: ProcessSetup): Promise<Ready> {
-  installNodeTripwires();
-  logToParent('pool');
   const sources = await Promise.all(
     setup.scenarios.map((source) => PreparedSource.load(source, setup.dataFolder ?? undefined)),
   );

@@ -11,65 +11,133 @@ export interface LostRun {
   readonly wallSeconds: number;
 }
 
-export interface ProcessOptions {
+/** A message to or from a worker process. */
+export interface WorkerMessage {
+  readonly kind: string;
+}
+
+/** What a process is started with. */
+export interface WorkerProgram {
   /** A module that calls `answerParent`. */
   readonly entry: URL;
   /** Heap of the process. */
   readonly memoryMebibytes: number;
-  /** Ends the process at once, if it is working. */
+}
+
+export interface ProcessOptions<Question> {
+  readonly program: WorkerProgram;
+  /** The first question to each new process. */
+  readonly setup: Question;
+  /** Ends the process, if it is working. */
   readonly signal: AbortSignal;
 }
 
 /** Wall time in which a process must be ready for its first run: far more than slow machines need. */
 export const startMsMax = 120_000;
 
+/** How long a process may take for its last answers after it was told to stop. */
+const stopMsMax = 10_000;
+
 /**
- * Semi-space size of the young generation. Most objects of a run are short-lived; with V8's 16 MiB a run costs 10 %
- * more.
+ * Most objects of a run are short-lived: with V8's semi-space of 16 MiB a run costs 10 % more, and growing to the full
+ * size costs about as much in the first seconds. Unlike most flags of V8, these two keep the stored bytecode valid.
  */
-const youngMebibytes = 32;
+const youngGenerationFlags = ['--min-semi-space-size=32', '--max-semi-space-size=32'];
 
 /** Number of characters kept from the end of a process's standard error. */
 const wordsMax = 2_000;
 
 const isOver = ({ exitCode, signalCode }: ChildProcess): boolean => exitCode !== null || signalCode !== null;
 
-/** One process at a time. A question starts it, or replaces one that gave no answer. */
-export class WorkerProcess<Question extends object, Answer extends { readonly kind: string }> {
-  readonly #options: ProcessOptions;
+/** Processes that were started ahead, and that no worker has taken yet. */
+const spares = new Map<WorkerProgram, ChildProcess>();
+
+/**
+ * Starts a process for the next worker of `program`, so that it loads its modules while the caller is busy. The
+ * returned function kills it unless a worker has taken it.
+ */
+export function startSpare(program: WorkerProgram): () => Promise<void> {
+  if (!spares.has(program)) spares.set(program, startProcess(program));
+  return () => killProcess(takeSpare(program));
+}
+
+function takeSpare(program: WorkerProgram): ChildProcess | undefined {
+  const spare = spares.get(program);
+  spares.delete(program);
+  return spare?.connected === true ? spare : undefined;
+}
+
+function startProcess({ entry, memoryMebibytes }: WorkerProgram): ChildProcess {
+  const child = forkOwn(entry, [], {
+    execArgv: [`--max-old-space-size=${memoryMebibytes}`, ...youngGenerationFlags],
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+  });
+  child.on('exit', guardProcess(child.pid));
+  forwardLogs(child);
+  // Without a listener, an error between two runs would end this process.
+  return child.on('error', () => {});
+}
+
+async function killProcess(child: ChildProcess | undefined): Promise<void> {
+  if (child === undefined || isOver(child)) return;
+  const ended = new Promise((settle) => child.once('exit', settle));
+  child.kill('SIGKILL');
+  await ended;
+}
+
+/** One process at a time. A question starts it and sets it up, or replaces one that gave no answer. */
+export class WorkerProcess<Question extends WorkerMessage, Answer extends WorkerMessage> {
+  readonly #options: ProcessOptions<Question>;
   #process: ChildProcess | undefined;
   #words = '';
+  /** When a process that was told to stop is killed. */
+  #killAtMs: number | undefined;
 
-  constructor(options: ProcessOptions) {
+  constructor(options: ProcessOptions<Question>) {
     this.#options = options;
   }
 
-  get isStarted(): boolean {
-    return this.#process !== undefined;
-  }
+  /**
+   * Waits for the answer, the exit, the timeout or the abort signal. The process is kept only if it answers, and its
+   * set-up does not count towards `timeMsMax`. With `stop`, the signal sends that message, and leaves time to answer.
+   */
+  async ask(question: Question, timeMsMax: number, stop?: Question): Promise<Answer | LostRun | 'aborted'> {
+    if (this.#options.signal.aborted && stop === undefined) return 'aborted';
+    let child = this.#process;
+    if (child === undefined) {
+      child = this.#start();
+      this.#process = child;
+      const ready = await this.ask(this.#options.setup, startMsMax);
+      if (ready === 'aborted' || 'lost' in ready) return ready;
+    }
 
-  /** Waits for the answer, the exit, the timeout or the abort signal. The process is kept only if it answers. */
-  async ask(question: Question, timeMsMax: number): Promise<Answer | LostRun | 'aborted'> {
-    if (this.#options.signal.aborted) return 'aborted';
-    this.#process ??= this.#start();
-    const outcome = await this.#answerOf(this.#process, question, timeMsMax);
-    if (outcome === 'aborted' || 'lost' in outcome) await this.#kill();
+    const outcome = await this.#answerOf(child, question, timeMsMax, stop);
+    if (outcome === 'aborted' || 'lost' in outcome) {
+      this.#process = undefined;
+      await killProcess(child);
+    }
     return outcome;
   }
 
-  /** Sends a message that has no answer. If the process is gone, `ask` reports that. */
-  notify(message: Question): void {
-    this.#process?.send(message, () => {});
-  }
-
-  async #answerOf(child: ChildProcess, question: Question, timeMsMax: number): Promise<Answer | LostRun | 'aborted'> {
+  async #answerOf(
+    child: ChildProcess,
+    question: Question,
+    timeMsMax: number,
+    stop?: Question,
+  ): Promise<Answer | LostRun | 'aborted'> {
     const { signal } = this.#options;
     const from = performance.now();
     let clean = (): void => {};
     const outcome = await new Promise<Answer | LostRun | 'aborted'>((settle) => {
       const lose = (lost: string): void => settle({ lost, wallSeconds: (performance.now() - from) / 1_000 });
       const hung = setTimeout(() => lose(`did not end within ${timeMsMax / 1_000} s`), timeMsMax);
-      const aborted = (): void => settle('aborted');
+      let stopping: NodeJS.Timeout | undefined;
+      const aborted = (): void => {
+        if (stop === undefined) return settle('aborted');
+        child.send(stop, () => {});
+        this.#killAtMs ??= performance.now() + stopMsMax;
+        stopping = setTimeout(() => settle('aborted'), Math.max(0, this.#killAtMs - performance.now()));
+      };
       const answered = (answer: Answer): void => settle(answer);
       const exited = (code: number | null, by: NodeJS.Signals | null): void => {
         // Its last output may not have been read yet.
@@ -77,9 +145,11 @@ export class WorkerProcess<Question extends object, Answer extends { readonly ki
       };
       const failed = (error: Error): void => lose(`could not be reached: ${error.message}`);
       child.once('message', answered).once('exit', exited).once('error', failed);
-      signal.addEventListener('abort', aborted, { once: true });
+      if (signal.aborted) aborted();
+      else signal.addEventListener('abort', aborted, { once: true });
       clean = () => {
         clearTimeout(hung);
+        clearTimeout(stopping);
         signal.removeEventListener('abort', aborted);
         child.off('message', answered).off('exit', exited).off('error', failed);
       };
@@ -95,38 +165,21 @@ export class WorkerProcess<Question extends object, Answer extends { readonly ki
   }
 
   #start(): ChildProcess {
-    const { entry, memoryMebibytes } = this.#options;
-    const child = forkOwn(entry, [], {
-      execArgv: [`--max-old-space-size=${memoryMebibytes}`, `--max-semi-space-size=${youngMebibytes}`],
-      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-    });
-    child.on('exit', guardProcess(child.pid));
+    const child = takeSpare(this.#options.program) ?? startProcess(this.#options.program);
     this.#words = '';
-    forwardLogs(child);
     child
       .stderr!.setEncoding('utf8')
       .on('data', (text: string) => (this.#words = (this.#words + text).slice(-wordsMax)));
-    // Without a listener, an error between two runs would end this process.
-    child.on('error', () => {});
     return child;
   }
 
   #deathWords(code: number | null, by: NodeJS.Signals | null): string {
     if (this.#words.includes('heap out of memory')) {
-      return `ran out of memory: its heap has ${this.#options.memoryMebibytes} MiB`;
+      return `ran out of memory: its heap has ${this.#options.program.memoryMebibytes} MiB`;
     }
     const last = this.#words.trim().split('\n')[0] ?? '';
     const how = by === null ? `ended with code ${code}` : `was ended by ${by}`;
     return last === '' ? how : `${how}: ${last}`;
-  }
-
-  async #kill(): Promise<void> {
-    const child = this.#process;
-    this.#process = undefined;
-    if (child === undefined || isOver(child)) return;
-    const ended = new Promise((settle) => child.once('exit', settle));
-    child.kill('SIGKILL');
-    await ended;
   }
 
   /** Disconnects from the process, which then ends by itself. */

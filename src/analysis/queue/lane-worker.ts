@@ -5,7 +5,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LaneNews } from '../hunt/guided/lane-messages.ts';
-import { Lane, type LaneOptions } from '../hunt/guided/lane.ts';
+import { laneProcessOptions, searchInLane, type Lane, type LaneOptions } from '../hunt/guided/lane.ts';
+import { WorkerProcess } from '../processes/worker-process.ts';
 import { heartbeatMs } from './batch-queue.ts';
 import type { QueueLink } from './link.ts';
 import type { ServingOptions } from './served-work.ts';
@@ -79,7 +80,8 @@ export class LaneWorker {
     tell(`Searching lane ${order.lane} of ${work.name}.`);
     this.#lanes += 1;
     const unwanted = new AbortController();
-    const lane = new Lane({ ...this.#options, signal: AbortSignal.any([signal, unwanted.signal]) });
+    const options = { ...this.#options, signal: AbortSignal.any([signal, unwanted.signal]) };
+    const lane: Lane = new WorkerProcess(laneProcessOptions(options));
     const beat = async (): Promise<void> => {
       const isTakenOver = (await lanes.keepAlive([taken])).length > 0;
       if (isTakenOver || !(await searches.isWanted(search))) unwanted.abort();
@@ -94,7 +96,7 @@ export class LaneWorker {
     };
     try {
       const timeMsLeft = (): number => (isOver() ? 0 : Infinity);
-      await lane.search(plan.scenarios[0]!, { ...order, seed: seeds[0]! }, { hear, timeMsLeft });
+      await searchInLane(lane, plan.scenarios[0]!, { ...order, seed: seeds[0]! }, { hear, timeMsLeft }, options);
     } finally {
       clearInterval(heartbeat);
       this.#runs += runs;

@@ -2,8 +2,6 @@
 import { startBackends } from '../../../compute/backends.ts';
 import { failureShape, shapeDepth, shapeText } from '../../../judge/failure-shape.ts';
 import { present } from '../../../kernel/assert.ts';
-import { installNodeTripwires } from '../../../platform/tripwires.ts';
-import { logToParent } from '../../../platform/user-logs.ts';
 import { SectionRefused } from '../../../protocols/define.ts';
 import { trialEnd, TrialRunner } from '../../../run/trial.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
@@ -113,8 +111,6 @@ async function advance(lane: OpenLane, request: Extract<ToLane, { kind: 'advance
 async function answer(message: ToLane): Promise<FromLane | undefined> {
   switch (message.kind) {
     case 'setup':
-      installNodeTripwires();
-      logToParent('pool');
       ({ dataFolder } = message);
       return { kind: 'ready' };
     case 'repeat':

@@ -4,16 +4,15 @@
  * Finds and corpora are written as they arrive. The finds of earlier searches are run first, so that a hunt is not
  * clean while one of them fails.
  */
-import { setMaxListeners } from 'node:events';
 import { limits } from '../../../kernel/limits.ts';
 import { counted } from '../../../kernel/plain-words.ts';
-import { stopIdlePrograms } from '../../../platform/programs/program-pool.ts';
 import { codeId } from '../../../scenario/identity.ts';
+import { superviseWorkers } from '../../processes/supervise.ts';
 import type { SearchTally } from '../../search/types.ts';
 import { HuntControl, type HuntSettings } from '../conduct.ts';
 import type { Planned } from '../plan.ts';
-import type { LaneFind, LaneNews, LaneOrder } from './lane-messages.ts';
-import { Lane, type LaneListener } from './lane.ts';
+import type { FromLane, LaneFind, LaneNews, LaneOrder, ToLane } from './lane-messages.ts';
+import { laneProcessOptions, searchInLane, type Lane, type LaneListener } from './lane.ts';
 import { MergedTally } from './merged-tally.ts';
 import {
   ownProcessorSeconds,
@@ -66,7 +65,6 @@ export class GuidedHuntRefused extends Error {
 
 /** Gives one outcome for each scenario. Throws `GuidedHuntRefused` and `FolderRefused`. */
 export async function searchScenarios(scenarios: readonly Planned[], options: GuidedOptions): Promise<SearchOutcome[]> {
-  void stopIdlePrograms(); // Planning may have started one; each lane starts its own.
   const control = new HuntControl(options);
   const spent = (): SpentTime => ({
     wallSeconds: control.wallSeconds,
@@ -96,7 +94,8 @@ class ScenarioSearch implements SharedSearch {
   readonly #causes = new Map<string, string>();
   readonly #lost: LostLane[] = [];
   readonly #stop = new AbortController();
-  readonly #signal: AbortSignal;
+  /** Aborts when the search is stopped or interrupted, or one of its lanes throws. */
+  #signal: AbortSignal;
   readonly #localLanes: number;
   /** The lanes that were given a corpus and have not reported yet. */
   readonly #resuming = new Set<number>();
@@ -114,7 +113,6 @@ class ScenarioSearch implements SharedSearch {
     this.#folder = new SearchFolder(options.folderOf(planned.scenario.name), planned, options.seed);
     this.#localLanes = Math.min(options.jobs, options.runsMax);
     this.#signal = AbortSignal.any([options.signal, this.#stop.signal]);
-    setMaxListeners(0, this.#signal); // Each lane listens.
   }
 
   get processorSeconds(): number {
@@ -123,24 +121,24 @@ class ScenarioSearch implements SharedSearch {
 
   async run(timeMs: number): Promise<void> {
     const { share, tell } = this.#options;
-    const options = { ...this.#options, signal: this.#signal };
     const orders = Array.from({ length: this.#localLanes }, () => this.nextOrder());
     // Earlier finds need a process even if all lanes are on other machines.
-    const lanes = Array.from({ length: Math.max(1, orders.length) }, () => new Lane(options));
-    try {
+    const processes = { ...laneProcessOptions(this.#options), signal: this.#signal, jobs: Math.max(1, orders.length) };
+
+    await superviseWorkers<ToLane, FromLane>(processes, async (lanes, signal) => {
+      this.#signal = signal;
       await this.#repeatEarlierFinds(lanes[0]!);
-      if (this.#signal.aborted) return;
+      if (signal.aborted) return [];
+
       if (this.#resuming.size > 0) tell(`Resuming from ${this.#folder.corpusFolder}; --again ignores it.`);
       this.#fromMs = performance.now();
       this.#untilMs = this.#fromMs + timeMs;
-      const parts = orders.map((order, index) => lanes[index]!.search(this.planned.scenario, order, this));
-      if (share !== undefined) parts.push(share(this));
-      // An error of one part ends the others, and is thrown once they have stored what they have.
-      await Promise.all(parts.map((part) => part.catch(() => this.#stop.abort())));
-      await Promise.all(parts);
-    } finally {
-      await Promise.all(lanes.map((lane) => lane.end()));
-    }
+      const options = { ...this.#options, signal };
+      const local = orders.map((order, index) =>
+        searchInLane(lanes[index]!, this.planned.scenario, order, this, options),
+      );
+      return share === undefined ? local : [...local, share(this)];
+    });
   }
 
   stop(reason: SearchEnd): void {
@@ -283,10 +281,14 @@ class ScenarioSearch implements SharedSearch {
   }
 
   async #passesNow({ path, seed, causeKey }: EarlierFind, lane: Lane): Promise<boolean> {
-    const { tell, warn, stopsAtFailure, again, slice } = this.#options;
-    const answer = await lane.repeat(path, causeKey);
+    const { tell, warn, stopsAtFailure, again, slice, timeMsMax } = this.#options;
+    const answer = await lane.ask({ kind: 'repeat', file: path, causeKey }, timeMsMax);
+    if (answer === 'aborted') return false;
+    if ('lost' in answer) {
+      this.#lose(slice.index, `the process that ran ${path} ${answer.lost}`);
+      return false;
+    }
     if (answer.kind === 'refused') warn(`the earlier find ${path} cannot be run: ${answer.message}`);
-    if (answer.kind === 'lost') this.#lose(slice.index, `the process that ran ${path} ${answer.lost}`);
     if (answer.kind !== 'repeated') return false;
     const { failure, isExcused } = answer;
     if (isExcused) {
