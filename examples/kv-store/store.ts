@@ -39,7 +39,7 @@ export const replication = protocol('replication', {
     compacted: { index: Count },
     'snapshot-installed': { index: Count },
     'members-changed': { members: Schema.Array(NodeId) },
-    'disk-damaged': { records: Count },
+    'disk-damaged': { records: Count, warning: Schema.String },
   },
 });
 
@@ -47,7 +47,10 @@ export const replication = protocol('replication', {
 type Progress = { next: number; match: number; awaited: number };
 type Reply = { to: NodeId; term: number; appended: { serial: number; match: number } | null };
 type Head = { term: number; votedFor: NodeId | null; snapshotIndex: number };
-type Changes = Map<`log/${number}` | `data/${string}`, Entry | string | null>;
+type RecordKey = `log/${number}` | `data/${string}`;
+type Changes = Map<RecordKey, Entry | string | null>;
+/** One save, and the replies that wait for it. */
+type Batch = { changes: ReadonlyMap<RecordKey, Entry | string | null>; head: Head; owed: readonly Reply[] };
 
 const parts = {
   protocol: replication,
@@ -57,6 +60,8 @@ const parts = {
     founders: withDefault(Count, 3),
     electionTimeout: withDefault(Duration, '1s'),
     snapshotEvery: withDefault(Count, 1_000),
+    /** Saves each batch to a journal first, from which a torn write is repaired. */
+    doubleWrite: Schema.optionalKey(Schema.Boolean),
     /** The planted bug: a leader answers reads from its own data, although it may have been replaced. */
     localReads: withDefault(Schema.Boolean, false),
   },
@@ -77,8 +82,15 @@ const parts = {
     unsaved: null as Changes | null,
     saving: null as Changes | null,
     owed: [] as Reply[],
+    /** A journal that exists is kept up to date, because every start replays it. */
+    hasJournal: false,
   },
-  disk: { head: { term: 0, votedFor: null, snapshotIndex: 0 } as Head, log: records<Entry>(), data: records<string>() },
+  disk: {
+    head: { term: 0, votedFor: null, snapshotIndex: 0 } as Head,
+    log: records<Entry>(),
+    data: records<string>(),
+    journal: null as Batch | null,
+  },
   operations: {
     get: { input: { key: Key }, result: Stored, changes: false },
     put: { input: { key: Key, value: Schema.String }, result: Schema.Null },
@@ -110,9 +122,26 @@ function unsaved(node: Node): Changes {
 
 function save(node: Node): void {
   const { term, votedFor, snapshot, unsaved: changes, owed } = node.state;
-  const saved = node.save([...changes!, ['head', { term, votedFor, snapshotIndex: snapshot.index }]]);
-  for (const reply of owed) sendReply(reply, saved.thenSend);
+  const batch = { changes: changes!, head: { term, votedFor, snapshotIndex: snapshot.index }, owed };
+  if (node.state.hasJournal) node.save('journal', batch);
+  else write(node, batch);
   node.set({ saving: changes, unsaved: null, owed: [] });
+}
+
+function write(node: Node, { changes, head, owed }: Batch): void {
+  const saved = node.save([...changes, ['head', head]]);
+  for (const reply of owed) sendReply(reply, saved.thenSend);
+}
+
+/** The records of one table after the changes of the journal. */
+function replay<Item>(table: ReadonlyMap<string, Item>, prefix: string, changes: Changes): Map<string, Item> {
+  const items = new Map(table);
+  for (const [key, item] of changes) {
+    if (!key.startsWith(prefix)) continue;
+    if (item === null) items.delete(key.slice(prefix.length));
+    else items.set(key.slice(prefix.length), item as Item);
+  }
+  return items;
 }
 
 /** A vote or an acknowledgement is a promise, so it leaves only when all that it rests on is durable (§3.8). */
@@ -299,15 +328,31 @@ function membersAfter({ members }: Entry, command: Request['command']): readonly
 export const store = role('store', {
   ...parts,
   labels: { leader: ({ seat }) => seat === 'leader' },
-  start(node, { head: { term, votedFor, snapshotIndex: index }, log, data }, damaged) {
-    node.set({ term, votedFor, data, log: [...log.values()], commit: index, snapshot: { index, charactersSince: 0 } });
-    if (damaged.length > 0) {
-      // It may have forgotten a promise, so it takes no part any more: add another node in its place.
+  start(node, disk, damaged) {
+    const { journal } = disk;
+    const { head } = journal ?? disk;
+    const { term, votedFor, snapshotIndex: index } = head;
+    const changes: Changes = new Map(journal?.changes);
+    const log = [...replay(disk.log, 'log/', changes).values()].sort((a, b) => a.index - b.index);
+    const data = replay(disk.data, 'data/', changes);
+    const hasJournal = journal !== null || node.options.doubleWrite === true;
+    node.set({ term, votedFor, data, log, commit: index, snapshot: { index, charactersSince: 0 }, hasJournal });
+
+    // A torn write damages either the journal, on which no promise rests, or the records that the journal repeats.
+    const repairable = new Set<string>(journal === null ? ['journal'] : ['head', ...changes.keys()]);
+    if (damaged.some((key) => !repairable.has(key))) {
+      // It may have forgotten a promise.
       node.set({ seat: 'damaged', term: 0 });
-      return node.observe('disk-damaged', { records: damaged.length });
+      const warning = `${node.self} has damaged records and takes no part any more: remove it, and add another node`;
+      return node.observe('disk-damaged', { records: damaged.length, warning });
     }
+    if (journal !== null) {
+      node.set({ saving: changes });
+      write(node, { changes, head, owed: [] });
+    }
+
     const members = node.known.store.slice(0, node.options.founders);
-    if (log.size === 0) append(node, { index: 0, term: 0, members, request: null });
+    if (log.length === 0) append(node, { index: 0, term: 0, members, request: null });
     awaitLeader(node);
   },
   serve: {
@@ -319,6 +364,7 @@ export const store = role('store', {
   },
   timers: {
     save,
+    rewrite: (node, head: Head) => write(node, { changes: node.state.saving!, head, owed: [] }),
     election: campaign,
     heartbeat: replicate,
     silence: (node) => node.set({ leader: null }),
@@ -402,13 +448,16 @@ export const store = role('store', {
       node.cancel(`expire/${call}`);
       node.decline(call, reason);
     },
-    saved({ key }, node) {
+    saved({ key, value }, node) {
+      if (key === 'journal') write(node, value as Batch);
       if (key !== 'head') return;
       node.set({ saving: null });
       if (node.state.unsaved !== null) save(node);
     },
-    saveFailed({ key }, node) {
-      if (key !== 'head') return;
+    saveFailed({ key, value }, node) {
+      if (key !== 'head' && key !== 'journal') return;
+      // The journal may be the only whole copy, so it stays until its batch is written.
+      if (key === 'head' && node.state.hasJournal) return node.after('200ms', 'rewrite', value as Head);
       node.set({ unsaved: new Map([...node.state.saving!, ...(node.state.unsaved ?? [])]), saving: null });
       node.after('200ms', 'save');
     },

@@ -49,3 +49,34 @@ test.each([1, 2, 3])('it stays linearizable while drawn members come and go: see
   expect(findings).toEqual([]);
   expect(new Set(observations.map(({ data }) => String(data['members']))).size).toBeGreaterThan(1);
 });
+
+test.each([
+  ['the only copy', false, '5050ms', 'head', false],
+  ['the journal', true, '5050ms', 'journal', true],
+  ['the second copy', true, '5150ms', 'head', true],
+])('a sole member whose write of %s is torn', async (_, doubleWrite, at, tornKey, survives) => {
+  const { calls, observations } = await runScenario(
+    {
+      name: 'torn',
+      draws: 4,
+      roles: { store: './examples/kv-store/store.ts' },
+      nodes: { store: 1 },
+      store: { snapshotEvery: 2, doubleWrite },
+      disk: { save: '100ms' },
+      faults: [
+        { id: 'tear', at: '1s', disk: { nodes: { store: 1 }, tornWrites: true } },
+        { id: 'crash', at, powerOff: { store: 1 }, restart: '1s' },
+      ],
+      operate: [
+        { at: '3s', name: 'put', input: { key: 'a', value: 'kept' }, expect: 'answered' },
+        { at: '5s', name: 'put', input: { key: 'b', value: 'open' } },
+        { at: '12s', name: 'get', input: { key: 'a' } },
+      ],
+    },
+    { seed: 1, records: ['world-restored', 'disk-damaged'] },
+  );
+
+  expect(observations.find(({ kind }) => kind === 'world-restored')?.data['damaged']).toContain(tornKey);
+  expect(observations.some(({ kind }) => kind === 'disk-damaged')).toBe(!survives);
+  expect(calls.at(-1)).toMatchObject(survives ? { result: 'kept' } : { reason: 'noLeader' });
+});

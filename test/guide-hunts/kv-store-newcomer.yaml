@@ -4,7 +4,7 @@ about: >-
 draws: 4
 roles: { store: ../../examples/kv-store/store.ts }
 nodes: { store: 4 }
-store: { snapshotEvery: 10 }
+store: { snapshotEvery: 10, doubleWrite: true }
 workload: { clients: 3, every: 200ms, from: 4s, until: 30s, timeout: 2s, mix: { get: 1, put: 1 } }
 linearizable: { model: key-value, ignore: [add, remove] }
 operate:
@@ -19,8 +19,6 @@ chaos:
   strikes: 8..32
   lasting: 100ms..6s
   atOnce: { store: all }
-  # No torn writes: a member with a damaged record waits for its operator, as the guide says.
-  kinds: [kill, powerOff, pause, slow, partition, gate, link, disk, clock]
 finally: { settle: 10s }
 expect:
   - eventually: recovers

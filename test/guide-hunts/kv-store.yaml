@@ -4,7 +4,7 @@ about: >-
 draws: 4
 roles: { store: ../../examples/kv-store/store.ts }
 nodes: { store: 3 }
-store: { snapshotEvery: 20 }
+store: { snapshotEvery: 20, doubleWrite: true }
 workload: { clients: 6, every: 300ms, from: 2s, until: 30s, timeout: 2s, mix: { get: 4, put: 3, delete: 1 } }
 linearizable: { model: key-value, ignore: [add, remove] }
 disk: { save: 50ms }
@@ -13,8 +13,6 @@ chaos:
   strikes: 8..32
   lasting: 100ms..6s
   atOnce: { store: all }
-  # No torn writes: a member with a damaged record waits for its operator, as the guide says.
-  kinds: [kill, powerOff, pause, slow, partition, gate, link, disk, clock]
   dead: { store: 1 }
 finally: { settle: 10s }
 expect:
