@@ -8,7 +8,8 @@ training:
   label: outcome
   model: softmax
   rounds: 10
-  privacy: { mechanism: dp-sgd, epsilon: 4, noiseMultiplier: 4, samplingRate: 50% }
+  # A worker that restarts while it trains pays for the round again, so the budget must outlast the chaos.
+  privacy: { mechanism: dp-sgd, epsilon: 4, noiseMultiplier: 12, samplingRate: 50% }
   consent: { purpose: triage, withdrawals: [{ round: 3, persons: 20%, delete: true }] }
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }

@@ -1,9 +1,14 @@
 name: one-aggregator
 about: >-
-  The first training of start/from-flower.md, with a built-in model in the place of its trainer.
+  The first training of start/from-flower.md, and of learning/trainers.md, with a small external trainer.
 draws: 4
 nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
-training: { dataset: "csv:patients.csv", label: outcome, model: softmax, strategy: fedprox, rounds: 6, clientMetrics: true }
+training:
+  trainer: node ../compatibility/stored/1f64f5b0/scenarios/trainer.mjs
+  dataset: csv:patients.csv
+  label: outcome
+  rounds: 6
+  clientMetrics: true
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }
 chaos:

@@ -15,7 +15,8 @@ training:
   quorum: 60%
   secureAggregation: { protocol: secagg }
   siteMetrics: local
-  privacy: { mechanism: dp-sgd, epsilon: 8, noiseMultiplier: 3, samplingRate: 50% }
+  # A site that restarts while it trains pays for the round again, so the budget must outlast the chaos.
+  privacy: { mechanism: dp-sgd, epsilon: 8, noiseMultiplier: 7, samplingRate: 50% }
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }
 chaos:
