@@ -82,6 +82,8 @@ export class HostedNode implements ChartPosition {
   readonly #ports: HostPorts;
   readonly vocabulary: Vocabulary;
   readonly #destinations: Destinations;
+  /** Whether `restored` may have `isDiskUnused`. Earlier versions of draws keep their traces without it. */
+  readonly asksIfDiskIsUnused: boolean;
   readonly #pure: boolean;
   /** Whether its code may change data in place, so that it must share none with its world. */
   readonly #isolated: boolean;
@@ -108,6 +110,7 @@ export class HostedNode implements ChartPosition {
     this.#ports = ports;
     this.vocabulary = Vocabulary.of(specification.role);
     this.#destinations = new Destinations(specification.id, root, specification.draws);
+    this.asksIfDiskIsUnused = this.role.recovery?.asksIfDiskIsUnused === true && (specification.draws ?? 1) >= 4;
     this.#pure = pure;
     this.#isolated = specification.isOwn === true && this.role.immutable !== true;
     this.#runsOnlyHandlers = this.honest && handlerCharts.has(this.role.machine);

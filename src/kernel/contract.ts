@@ -31,7 +31,13 @@ export type Message = { readonly kind: string } & ValueMap;
  * with `from` and `message`.
  */
 export type HostEvent =
-  | { readonly type: 'restored'; readonly records: ValueMap; readonly damaged: readonly string[] }
+  | {
+      readonly type: 'restored';
+      readonly records: ValueMap;
+      readonly damaged: readonly string[];
+      /** The disk is empty because no save has reached it. See `RecoveryRule.asksIfDiskIsUnused`. */
+      readonly isDiskUnused?: true;
+    }
   | { readonly type: 'saved'; readonly key: string; readonly ticket: string }
   | { readonly type: 'saveFailed'; readonly key: string; readonly ticket: string; readonly reason: string }
   | { readonly type: 'computed'; readonly task: string; readonly key: string; readonly result: Value }

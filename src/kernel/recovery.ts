@@ -32,6 +32,11 @@ export interface RecoveryRule {
    * one network from another.
    */
   readonly folderFiles?: readonly string[];
+  /**
+   * Whether `restored` tells a disk that was never written from one that was lost, after a restart under `draws: 4`.
+   * Only for a role that never removes its last record.
+   */
+  readonly asksIfDiskIsUnused?: boolean;
   readonly amend?: (stored: Stored, restoring: Restoring) => Stored;
 }
 

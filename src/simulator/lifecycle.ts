@@ -146,9 +146,10 @@ export class Lifecycle {
     recorder.lifeChanging(node);
     node.start(key, timeline.now, serviceUs, playback?.begin(id, incarnation, timeline.now)?.stamp);
     if (!node.up) return; // a fault struck while it started
+    const unused = incarnation > 0 && node.hosted.asksIfDiskIsUnused && node.disk.isUnused && { isDiskUnused: true };
     (told ?? intake).inform(
       node,
-      { type: 'restored', records, damaged, ...boot, ...diskStateOf(node, timeline.now) },
+      { type: 'restored', records, damaged, ...boot, ...unused, ...diskStateOf(node, timeline.now) },
       chance.ofNode(id, incarnation, 'restored', 0),
     );
     if (devices !== undefined) devices.tell(node);

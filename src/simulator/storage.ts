@@ -94,6 +94,8 @@ export class Disk {
   backups: { readonly [fault: string]: Stored } = {};
   /** Set from a restore until the next start. */
   fromBackup: FromBackup | null = null;
+  /** Whether this is the node's first disk, and no save has reached it whole. */
+  isUnused = true;
 
   constructor(environment: DiskEnvironment, hasVault: boolean = false) {
     this.#vaultKey = hasVault ? vaultRecord : undefined;
@@ -193,6 +195,7 @@ export class Disk {
 
   #write({ key, value, sizeBytes }: Write, revision: number): void {
     this.#usedBytes += sizeBytes - (this.#records.get(key)?.sizeBytes ?? 0);
+    this.isUnused = false;
     this.#damaged.delete(key);
     this.#lost.delete(key);
     this.#liveRecords += Number(value !== null) - Number(this.#isLive(key));
@@ -279,6 +282,7 @@ export class Disk {
   /** Makes these the only records of a disk that has crashed. */
   replace(records: ValueMap): void {
     for (const key of this.#records.keys()) this.#tear(key);
+    this.isUnused = false;
     this.#damaged.clear();
     this.#lost.clear();
     for (const record of Object.entries(records)) {
@@ -315,6 +319,7 @@ export class Disk {
       liveRecords: this.#liveRecords,
       backups: this.backups,
       fromBackup: this.fromBackup,
+      isUnused: this.isUnused,
     };
   }
 
@@ -332,6 +337,7 @@ export class Disk {
       liveRecords: number;
       backups: Disk['backups'];
       fromBackup: FromBackup | null;
+      isUnused?: boolean;
     };
     this.#records = new Map(
       state.records.map(({ key, value, revision, sizeBytes }) => [key, { value, revision, sizeBytes }]),
@@ -349,6 +355,7 @@ export class Disk {
     this.#liveRecords = state.liveRecords;
     this.backups = state.backups;
     this.fromBackup = state.fromBackup;
+    this.isUnused = state.isUnused === true;
   }
 }
 

@@ -3,12 +3,10 @@ about: >-
   An aggregator is replaced, as in operate/recovery.md and systems/learning/README.md.
 draws: 4
 nodes: { bootstrap: 1, aggregator: 4, worker: 2, client: 1 }
-training: { model: bowl, dimensions: 8, rounds: 14 }
+training: { model: bowl, dimensions: 8, rounds: 8 }
 faults:
-  # A member that restarts before its first save cannot vote until both others have answered it. A live registrar
-  # refuses a removal until then, but a simulated one does not, so this one comes late.
-  - { id: removal, at: 12s, leave: { id: aggregator-01 }, roster: true }
-  - { id: replacement, at: 14s, join: { id: aggregator-03 }, roster: true }
+  - { id: removal, at: 4s, leave: { id: aggregator-01 }, roster: true }
+  - { id: replacement, at: 6s, join: { id: aggregator-03 }, roster: true }
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }
 chaos:

@@ -16,6 +16,7 @@ import { revocationOperations, revokeSubject } from '../../protocols/personal-da
 import { defineRole, raise } from '../define.ts';
 import { presencePoints, presenceRegion } from './presence.ts';
 import { workerTasks } from './tasks.ts';
+import { describeWait } from './worker/actions.ts';
 import { firstContext, workerSection, type WorkerContext, type WorkerEvent } from './worker/context.ts';
 import { workerSetup } from './worker/setup.ts';
 import { errandTransitions } from './worker/site-errands.ts';
@@ -302,6 +303,7 @@ export const worker = defineRole({
   protocols: [membershipProtocol, trainingProtocol, privateTrainingProtocol],
   knows: ['bootstrap'],
   recovery: workerRecovery,
+  describeWait: (context) => describeWait(context as WorkerContext),
   ticks: true,
   tasks: workerTasks,
   acts: [...workerActs, revokeSubject],

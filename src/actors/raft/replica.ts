@@ -122,8 +122,9 @@ function actionsOf<Command extends Value, State extends Value, Asked extends Mes
     (step) => applyCommitted(replica, step),
   );
   return actions({
-    restoreSeat(step, { records, damaged }: EventOf<'restored'>) {
-      adopt(step, raft.restoreMember(step.state.member, records, damaged, step.state.options, step.mono));
+    restoreSeat(step, { records, damaged, isDiskUnused }: EventOf<'restored'>) {
+      const { member, options } = step.state;
+      adopt(step, raft.restoreMember(member, records, damaged, { ...options, isDiskUnused }, step.mono));
     },
     hearCommittee(step, { from, message }: EventOf<RaftMessage['kind'], RaftMessage>) {
       adopt(step, raft.receive(step.state.member, from, message, step.state.options, step.mono));

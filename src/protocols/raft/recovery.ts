@@ -9,6 +9,7 @@ import { majorityOf } from './rules.ts';
 export const raftRecovery: RecoveryRule = {
   about: 'neither votes nor acknowledges until the other members have told it their terms and logs',
   atOnceMax: (members) => members - majorityOf(members),
+  asksIfDiskIsUnused: true,
   amend({ records, vault }) {
     const votes = Object.entries(records).filter(([key]) => isVoteKey(key));
     // Without any record of this protocol, a member that has run before is returning too.

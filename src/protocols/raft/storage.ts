@@ -24,6 +24,9 @@ import { payStandings } from './returning.ts';
 import { acknowledgedIndex, heldIndex, voteIsStored } from './rules.ts';
 import { change, note, store, type Turn } from './turn.ts';
 
+/** What a member may assume of its disk. `isDiskUnused` is the host's word that it is empty and has lost nothing. */
+type DiskTrust = Pick<RaftOptions, 'trustDisk'> & { readonly isDiskUnused?: boolean | undefined };
+
 /**
  * Restores the state saved by earlier incarnations. If that may be less than what was promised, the member is
  * `returning` afterwards. `choose` selects one of the complete checkpoints.
@@ -32,7 +35,7 @@ export function restoreMember(
   turn: Turn,
   records: ValueMap,
   damaged: readonly string[],
-  options: Pick<RaftOptions, 'trustDisk'>,
+  options: DiskTrust,
   nowUs: Micros,
   choose: (found: readonly StoredCheckpoint[]) => StoredCheckpoint | undefined = newestCheckpoint,
 ): void {
@@ -92,8 +95,11 @@ function mayHaveForgotten(
   state: RaftState,
   records: ValueMap,
   damaged: readonly string[],
-  { trustDisk }: Pick<RaftOptions, 'trustDisk'>,
+  { trustDisk, isDiskUnused }: DiskTrust,
 ): boolean {
+  // Every promise follows a save, so a member that has never saved has promised nothing.
+  if (trustDisk && isDiskUnused === true) return false;
+
   const kept = Object.keys(records).filter(ownsKey);
   return state.life > 0 && (!trustDisk || kept.length === 0 || !isOnlyTorn(state, kept, damaged.filter(ownsKey)));
 }

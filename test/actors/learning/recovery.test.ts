@@ -76,9 +76,39 @@ test.each([
   expect(messagesOf(await projectWith([fault], training).simulate()).split('\n')).toContain(sentence);
 });
 
-test('an aggregator that has lost rounds says that its workers are ahead', async () => {
-  const restore = { at: 'round 2', for: '2s', restore: { nodes: hub, down: '1s' } };
-  expect(messagesOf(await projectWith([restore], { rounds: 20 }).simulate())).toContain('worker-00 (already in round');
+describe('a sole aggregator that has lost rounds', () => {
+  const restore = { at: 'round 2', for: '6s', restore: { nodes: hub, down: '1s' } };
+
+  test('says that its workers are ahead, and what to do', async () => {
+    const run = await projectWith([restore], { rounds: 40 }).simulate();
+    expect(messagesOf(run)).toMatch(/worker-00 \(already in round.*begin another training/u);
+  });
+
+  test('is reported by workers that have restarted too', async () => {
+    const restart = { at: { observe: 'member-returned' }, kill: { worker: 'all' }, restart: '1s' };
+    const run = await projectWith([restore, restart], { rounds: 40 }).simulate();
+    expect(messagesOf(run)).toMatch(/worker-00 is asked for round \d, .*begin another training/u);
+  });
+});
+
+describe('one of three aggregators is lost, and another restarts with an empty disk', () => {
+  const nodes = { bootstrap: 1, aggregator: 3, worker: 4, client: 1 };
+  const loss = { at: '200ms', kill: { id: 'aggregator-02' } };
+  const restart = { at: '200ms', kill: { id: 'aggregator-01' }, restart: '100ms' };
+  const restore = { at: '200ms', for: '3s', restore: { nodes: { id: 'aggregator-01' } } };
+
+  test('the training finishes if that disk was never written', async () => {
+    expect((await projectWith([loss, restart], {}, { nodes, draws: 4 }).simulate()).verdict).toBe('pass');
+  });
+
+  test.each([
+    ['comes from a backup', restore, true],
+    ['is not trusted', restart, false],
+  ])('it does not vote, and says why, if the disk %s', async (_, fault, trustDisk) => {
+    const words = { nodes, draws: 4, committee: { trustDisk }, limits: { virtualTime: '10s' } };
+    const run = await projectWith([loss, fault], { rounds: 20 }, words).simulate();
+    expect(messagesOf(run)).toMatch(/aggregator-01 may have lost records.* waits for aggregator-02\. Start/u);
+  });
 });
 
 describe('every site has the model', () => {

@@ -192,7 +192,8 @@ export function isProposed(
 export const restoreSeat = step((draft, event) => {
   if (event.type !== 'restored') return;
   const { agreement, committee } = draft.context;
-  settle(draft, restoreMember(agreement, event.records, event.damaged, committee, draft.nowUs));
+  const { records, damaged, isDiskUnused } = event;
+  settle(draft, restoreMember(agreement, records, damaged, { ...committee, isDiskUnused }, draft.nowUs));
 });
 
 /** A message of another member. */

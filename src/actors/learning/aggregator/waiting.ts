@@ -1,6 +1,7 @@
 /** Says for whom an aggregator waits: in the log and status of a live node, and in the message of a stalled run. */
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { countTakingPart, openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
+import { lostRoundsAdvice } from '../../../protocols/learning/training/rules.ts';
 import { heldIndex } from '../../../protocols/raft/rules.ts';
 import { rowsIn } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
@@ -14,6 +15,29 @@ const namedNodesMax = 8;
 
 /** A sentence such as "round 3 waits for an update from worker-01"; undefined if this member waits for no node. */
 export function describeWait(context: AggregatorContext): string | undefined {
+  if (context.agreement.standing === 'returning') return describeRecovery(context);
+
+  const awaited = describeAwaited(context);
+  return awaited && hasWorkersAhead(context) ? `${awaited}. ${lostRoundsAdvice}` : awaited;
+}
+
+/** A follower or a leader with an uncommitted entry may only lag behind its workers. */
+function hasWorkersAhead(context: AggregatorContext): boolean {
+  const { agreement, ledger, workers } = context;
+  const isUpToDate = leads(context) && heldIndex(agreement) === ledger.index;
+  return isUpToDate && workers.rows.some(({ knownRound }) => knownRound > ledger.round + 1);
+}
+
+/** Names the members that a recovering one still needs (protocols/raft/returning.ts). */
+function describeRecovery(context: AggregatorContext): string {
+  const { self, members, told } = context.agreement;
+  const unheard = members.filter((member) => member !== self && !told.some(({ node }) => node === member));
+  const awaited = listNodes(context, unheard) ?? 'the members that were added or removed';
+  const advice = 'Start them, restore them from backups, or begin another training';
+  return `${self} may have lost records, and votes only after other members answer: it waits for ${awaited}. ${advice}`;
+}
+
+function describeAwaited(context: AggregatorContext): string | undefined {
   const { round, model } = context.ledger;
   const ofSites = describeErrandWait(context);
   if (isOver(context) && errandOf(context)?.purpose !== 'evaluate') return ofSites;

@@ -4,7 +4,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import { choose } from '../../../kernel/draws.ts';
 import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
-import { rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
+import { lostRoundsAdvice, rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import { act, compute, record, reject, save, send, stampOf, type Effects, type IssuedCommand } from '../../define.ts';
@@ -270,6 +270,17 @@ export const sayGoodbye = act<WorkerContext, WorkerEvent>(({ context }): Effects
   return { commands };
 });
 
-export const refuseStale = act<WorkerContext, WorkerEvent>(({ event }) =>
-  'from' in event ? { commands: [reject(`stale${event.type}`, { from: event.from })] } : {},
-);
+export const refuseStale = act<WorkerContext, WorkerEvent>(({ context, event }): Effects<WorkerContext> => {
+  if (!('from' in event)) return {};
+  const commands = [reject(`stale${event.type}`, { from: event.from })];
+  if (event.type !== 'RoundOpened' || context.round > 0) return { commands };
+
+  const { round } = event.message;
+  return round < (context.trained?.round ?? 0) ? { context: { refusedRound: round }, commands } : { commands };
+});
+
+/** A restarted worker reports round 0 in its heartbeats, so only it can say that it is ahead of its aggregator. */
+export function describeWait({ presence, round, refusedRound }: WorkerContext): string | undefined {
+  if (round > 0 || refusedRound === undefined) return undefined;
+  return `${presence.self} is asked for round ${refusedRound}, and waits for a later one. ${lostRoundsAdvice}`;
+}

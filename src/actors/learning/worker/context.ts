@@ -127,6 +127,8 @@ export interface WorkerContext extends WithPresence, HostSettings {
   /** The newest round in which its update was acknowledged. */
   readonly answered: number;
   readonly heartbeats: number;
+  /** The last round that it refused while `round` was 0, because its disk knows a later one. */
+  readonly refusedRound?: number;
   /** Only with `selection.devices`. */
   readonly device?: DeviceReport;
   /** Only where rounds wait for workers that compute. */

@@ -279,7 +279,8 @@ export class LiveNode {
     );
     const { folder, report, now } = this.#options;
     this.#clock.restart(now());
-    const restored = this.#records.restore(this.#hosted.incarnation + 1, this.#options.standing.fromBackup);
+    const { incarnation, asksIfDiskIsUnused } = this.#hosted;
+    const restored = this.#records.restore(incarnation + 1, this.#options.standing.fromBackup, asksIfDiskIsUnused);
     this.#journal.flush(); // The fault injector may end the node as soon as it sees the start, and the judge needs both.
     report({ kind: 'started', incarnation: folder.lives - 1, addresses: this.#transport.addresses });
     void this.#mailbox.put({ kind: 'start' });

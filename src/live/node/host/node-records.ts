@@ -55,7 +55,7 @@ export class NodeRecords {
   }
 
   /** The records from the disk, as the first input after the start. */
-  restore(incarnation: number, fromBackup?: FromBackup): InputEvent {
+  restore(incarnation: number, fromBackup?: FromBackup, asksIfDiskIsUnused: boolean = false): InputEvent {
     const { blobs, journal } = this.#parts;
     const lost: string[] = [];
     this.#store.bitRot = (key) => !isHostRecord(key) && this.#rots(key, incarnation) && lost.push(actorKeyOf(key)) > 0;
@@ -79,7 +79,10 @@ export class NodeRecords {
       journal.observed('world-restored', { incarnation, revisions, removed, damaged, lost, ...fromBackup });
     }
     this.#forget(Object.keys(removed));
-    return { type: 'restored', records, damaged };
+
+    const isUnused = this.#parts.store.isOriginal === true && this.#revision === 0 && damaged.length === 0;
+    const unused = incarnation > 0 && asksIfDiskIsUnused && isUnused && { isDiskUnused: true };
+    return { type: 'restored', records, damaged, ...unused };
   }
 
   /** Whether a disk fault damages a record at this life's start. */

@@ -77,6 +77,8 @@ export function blobsNamedBy(changes: readonly RecordChange[], readBlob: ReadBlo
 }
 
 export interface RecordStore {
+  /** Whether the store is known to have taken every save of its node: it is no restored copy and no replacement. */
+  readonly isOriginal?: boolean;
   /** Returns all records; `putBlob` receives the blobs that they name. */
   restore(putBlob: (bytes: Uint8Array) => void): Restored;
   /**

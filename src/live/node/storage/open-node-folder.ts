@@ -75,6 +75,7 @@ class OpenNodeFolder implements NodeFolder {
     this.records = new SqliteRecords(join(path, 'records.sqlite'), {
       bytesMax: options.diskBytesMax ?? limits.diskBytesMax,
       hasLived,
+      isOriginal: !hasLived,
     });
   }
 

@@ -48,11 +48,22 @@ const settings = `
 /** How long SQLite waits for another tool that has the file open; the folder's lock excludes other nodes. */
 const busyMs = 2_000;
 
-/**
- * Opens the file, or makes it. A node that `hasLived` had records, so an empty file is a damaged one. Throws
- * `RecordsRefused`.
- */
-export function openRecordsFile(path: string, bytesMax: number, hasLived: boolean): DatabaseSync {
+/** How a file of records is opened. */
+export interface RecordsFileOptions {
+  readonly bytesMax: number;
+  /** A node that has lived had records, so an empty file is a damaged one. */
+  readonly hasLived: boolean;
+  /** Whether a file that is made now is the first for its node and training, and so replaces no lost one. */
+  readonly isOriginal?: boolean;
+}
+
+/** Whether the file was made with `isOriginal`. The mark is a view, which backups and earlier releases leave aside. */
+export function isOriginalFile(database: DatabaseSync): boolean {
+  return database.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'original'").get() !== undefined;
+}
+
+/** Opens the file, or makes it. Throws `RecordsRefused`. */
+export function openRecordsFile(path: string, { bytesMax, hasLived, isOriginal }: RecordsFileOptions): DatabaseSync {
   const size = orRefuseAs(RecordsRefused, 'look at', path, () => statSync(path, { throwIfNoEntry: false })?.size);
   if (size === 0 && hasLived) throw damagedFile(path, 'it is empty, though the node has run here before');
   const isNew = size === undefined || size === 0 || !holdsRecords(path);
@@ -66,6 +77,8 @@ export function openRecordsFile(path: string, bytesMax: number, hasLived: boolea
     if (isNew) {
       // Moves the tables from the log into the file itself, so that later readers recognize it.
       database.exec(`BEGIN IMMEDIATE; ${tables} COMMIT; PRAGMA wal_checkpoint(TRUNCATE)`);
+      // The mark goes into the log with the first records, so a file that loses that log loses the mark too.
+      if (isOriginal === true) database.exec('CREATE VIEW original AS SELECT 1');
       syncFolder(dirname(path));
     }
     limitSize(database, bytesMax);

@@ -16,7 +16,7 @@ import { sha256Node } from '../../../platform/sha256.ts';
 import { chunksOf, freeChunks, isKeptInChunks, joinChunks, surveyBlobs, type BlobRow } from './blob-chunks.ts';
 import { checksumOf } from './checksum.ts';
 import { blobsNamedBy, type ReadBlob, type RecordStore, type Restored } from './node-folder.ts';
-import { damagedFile, limitSize, openRecordsFile } from './records-file.ts';
+import { damagedFile, isOriginalFile, limitSize, openRecordsFile, type RecordsFileOptions } from './records-file.ts';
 import { SaveFailed } from './save-failed.ts';
 
 interface Write {
@@ -46,6 +46,7 @@ const keepingBlob = `
 const noBlobs: Write['blobs'] = new Map();
 
 export class SqliteRecords implements RecordStore {
+  readonly isOriginal: boolean;
   readonly #path: string;
   readonly #database: DatabaseSync;
   readonly #write: (write: Write) => number;
@@ -57,12 +58,13 @@ export class SqliteRecords implements RecordStore {
   #isOpen = true;
 
   /** Opens or makes the file. Throws `RecordsRefused`. */
-  constructor(path: string, { bytesMax, hasLived }: { readonly bytesMax: number; readonly hasLived: boolean }) {
+  constructor(path: string, options: RecordsFileOptions) {
     this.#path = path;
-    this.#database = openRecordsFile(path, bytesMax, hasLived);
+    this.#database = openRecordsFile(path, options);
+    this.isOriginal = isOriginalFile(this.#database);
     this.#write = writerOf(this.#database);
     this.#recordCount = Number(this.#database.prepare('SELECT count(*) AS records FROM records').get()!['records']);
-    this.#bytesMax = bytesMax;
+    this.#bytesMax = options.bytesMax;
     const { largestBytes, hasChunks } = surveyBlobs(this.#database);
     this.#hasChunks = hasChunks;
     this.#makeRoomFor(largestBytes);

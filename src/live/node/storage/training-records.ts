@@ -29,14 +29,17 @@ export function trainingOfRecords(folder: string): number {
   return Number((decode(bytes) as ValueMap)['value']);
 }
 
-/** Replaces the records by none, for a later training. A kill leaves the old or the new. Throws `NodeFolderRefused`. */
-export async function beginRecords(folder: string, training: number): Promise<void> {
+/**
+ * Replaces the records by none, for a later training. `isOriginal` says that the node has never run that training.
+ * A kill leaves the old or the new. Throws `NodeFolderRefused`.
+ */
+export async function beginRecords(folder: string, training: number, isOriginal: boolean = false): Promise<void> {
   const path = join(folder, 'records.sqlite');
   const draft = `${path}.new`;
   const unlock = lockFolder(folder);
   try {
     for (const suffix of ['', '-wal', '-shm']) rmSync(draft + suffix, { force: true });
-    const store = new SqliteRecords(draft, { bytesMax: limits.diskBytesMax, hasLived: false });
+    const store = new SqliteRecords(draft, { bytesMax: limits.diskBytesMax, hasLived: false, isOriginal });
     const saved = store.save(trainingKey, { revision: 0, value: training }, () => undefined);
     store.close();
     await saved.catch((error: unknown) => {

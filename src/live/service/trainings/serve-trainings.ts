@@ -137,7 +137,7 @@ class TrainingsProcess {
     if (recorded > turn) return recorded;
     if (recorded < turn) {
       this.#files.stageResults(recorded);
-      await beginRecords(data, turn);
+      await beginRecords(data, turn, this.#hasNeverRun(turn));
     }
     this.#files.dropEndedInputs(this.#list.trainings);
     this.#delivery.reach(turn);
@@ -186,15 +186,18 @@ class TrainingsProcess {
     return loaded;
   }
 
+  /** Whether no earlier process of this node can have run a training. Otherwise empty records may be lost ones. */
+  #hasNeverRun(number: number): boolean {
+    return this.#isNew || this.#exchange.sawBeforeItBegan(number);
+  }
+
   /** Tells the actor and its host which training this is. */
   #boundTo({ number, id, decliners }: TrainingEntry, loaded: LoadedNode): LoadedNode {
     const { network, specification } = loaded;
     const committee = foundersOf(network.scenario).filter(
       (node) => roleOf(node) === this.#participant.duties?.committee,
     );
-    // Otherwise empty records may mean that the node has lost them.
-    const hasNeverRunIt = this.#isNew || this.#exchange.sawBeforeItBegan(number);
-    const start = hasNeverRunIt && { firstIncarnation: countLives(this.#options.configuration.data) };
+    const start = this.#hasNeverRun(number) && { firstIncarnation: countLives(this.#options.configuration.data) };
     const config = { ...specification.config, trainingRun: { number, id, committee, decliners, ...start } };
     return { ...loaded, network: { ...network, trainingId: id }, specification: { ...specification, config } };
   }

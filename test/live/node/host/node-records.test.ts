@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
@@ -6,7 +7,11 @@ import { seedKey } from '../../../../src/kernel/draws.ts';
 import { limits } from '../../../../src/kernel/limits.ts';
 import { NodeJournal } from '../../../../src/live/node/host/node-journal.ts';
 import { NodeRecords } from '../../../../src/live/node/host/node-records.ts';
+import { beginJournal } from '../../../../src/live/node/storage/journals.ts';
+import { copyStorage, replaceStorage } from '../../../../src/live/node/storage/node-copy.ts';
+import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';
 import { SqliteRecords } from '../../../../src/live/node/storage/records.ts';
+import { beginRecords } from '../../../../src/live/node/storage/training-records.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { lowerLimit } from '../../../support/lower-limit.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -86,4 +91,37 @@ test('a disk that has no room for the journal any more ends the node in order, a
     records.save({ type: 'save', key: `log ${index}`, value: null, ticket: `${index}` }, cause);
   }
   expect(await ended).toBe(full);
+});
+
+async function saveVote(path: string): Promise<void> {
+  const folder = openNodeFolder(path);
+  await folder.records.save('vote', { revision: 1, value: 1 }, () => undefined);
+  folder.close();
+}
+
+test.each<[string, boolean, (path: string) => unknown]>([
+  ['a plain restart', true, () => {}],
+  ['the start of a training that it has never run', true, (path) => beginRecords(path, 2, true)],
+  ['the start of one that it may have run', false, (path) => beginRecords(path, 2, false)],
+  ['a save', false, saveVote],
+  ['the loss of the records', false, (path) => rmSync(join(path, 'records.sqlite'))],
+  ['a restore', false, (path) => replaceStorage(path, copyStorage(path))],
+])('after %s, a node is told that its disk is unused: %s', async (_, isUnused, change) => {
+  const path = temporaryFolder();
+  openNodeFolder(path).close();
+  beginJournal(path, 0, false).close();
+  await change(path);
+
+  const folder = openNodeFolder(path);
+  onTestFinished(() => folder.close());
+  const records = new NodeRecords({
+    store: folder.records,
+    journal: new NodeJournal({ append: () => {}, flush: () => {}, close: () => {} }, () => 0, life),
+    root: seedKey(1, 0),
+    saveMs: 0,
+    blobs: new BlobStore(sha256Node),
+    inform: () => {},
+    failed: () => {},
+  });
+  expect(records.restore(1, undefined, true)['isDiskUnused'] === true).toBe(isUnused);
 });
