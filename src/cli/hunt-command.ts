@@ -106,16 +106,8 @@ async function runHunt(named: readonly string[], flags: HuntFlags, surroundings:
     const { huntMutants } = await import('./verbs/hunt-mutants.ts');
     return huntMutants(scenarios, flags, surroundings);
   }
-
-  // The first lane loads its modules while this process loads its own and plans. Known seeds need no process.
-  const needsLane = flags.search === 'guided' && flags.jobs !== 0;
-  const endSpare = needsLane ? (await import('../analysis/hunt/guided/lane.ts')).startSpareLane() : undefined;
-  try {
-    const { hunt } = await import('./verbs/hunt.ts');
-    return await hunt(scenarios, flags, surroundings);
-  } finally {
-    await endSpare?.();
-  }
+  const { hunt } = await import('./verbs/hunt.ts');
+  return hunt(scenarios, flags, surroundings);
 }
 
 /** Declares `orrery hunt`. */
@@ -183,6 +175,10 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
       ),
     )
     .action(async (named: readonly string[], flags: HuntFlags, command: Command) => {
-      end(await runHunt(named, await fittedFlags(flags, command, surroundings), surroundings));
+      const fitted = await fittedFlags(flags, command, surroundings);
+      // The first lane loads its modules while this process plans. A hunt of seeds may need no process at all.
+      const needsLane = flags.search === 'guided' && flags.jobs !== 0;
+      const endSpare = needsLane ? (await import('../analysis/hunt/guided/lane.ts')).startSpareLane() : undefined;
+      end(await runHunt(named, fitted, surroundings).finally(endSpare));
     });
 }

@@ -6,6 +6,7 @@ import type { HuntPlan } from '../analysis/hunt/work.ts';
 import type { QueueLink } from '../analysis/queue/link.ts';
 import type { ServingOptions } from '../analysis/queue/served-work.ts';
 import type { ScenarioDigest } from '../report/hunt/digest.ts';
+import type { PacedLines } from './paced-lines.ts';
 
 /** A hunt that is planned and ready to run. */
 export interface HuntSession {
@@ -15,6 +16,7 @@ export interface HuntSession {
   readonly systems: readonly SystemDefinition[];
   /** Prints a sentence on standard error, unless the hunt is quiet. */
   readonly tell: (sentence: string) => void;
+  readonly progressLines: PacedLines;
   /** Present if other machines help. */
   readonly queue?: {
     readonly link: QueueLink;
@@ -41,6 +43,6 @@ export interface HuntKind {
   readonly duringOutage: string;
   /** The beginning of the hunt's first line, for the names of its scenarios. */
   readonly describe: (names: string) => string;
-  /** Makes the runs, and writes the files of this kind. Throws `CommandRefused` and `FolderRefused`. */
+  /** Makes the runs, and writes the files of this kind. Throws the refusals that main.ts reports. */
   readonly conduct: (session: HuntSession) => Promise<HuntReport>;
 }

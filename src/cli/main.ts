@@ -61,6 +61,9 @@ function oneLine(text: string): string {
   return `orrery: ${withoutPasswords(line)}`;
 }
 
+/** These errors are known by their names, because importing them would load more modules for --help. */
+const refusalNames: ReadonlySet<string> = new Set(['FolderRefused', 'LedgerRefused', 'GuidedHuntRefused']);
+
 /** Reports an error to the user and returns its exit code. */
 export function exitCodeOf(error: unknown, argv: readonly string[], terminal: Terminal): number {
   if (!(error instanceof Error)) return internalError(new Error(String(error)), terminal);
@@ -70,8 +73,7 @@ export function exitCodeOf(error: unknown, argv: readonly string[], terminal: Te
     endUsage(argv, oneLine(error.message), terminal);
     return exitCodes.invalid;
   }
-  // FolderRefused is known by its name, because importing it would load more modules for --help.
-  const isRefusal = error instanceof CommandRefused || error.name === 'FolderRefused' || 'isUserMistake' in error;
+  const isRefusal = error instanceof CommandRefused || refusalNames.has(error.name) || 'isUserMistake' in error;
   const reason = isRefusal ? error.message : diskErrorWords(error);
   if (reason === undefined) return internalError(error, terminal);
   terminal.words(`orrery: ${reason}`);

@@ -26,6 +26,12 @@ export class PacedLines {
   }
 }
 
+/** `9.80 runs/s`, or `410 runs/s`. */
+export function formatPace(runs: number, wallSeconds: number): string {
+  const pace = runs / wallSeconds;
+  return `${pace.toFixed(pace < 10 ? 2 : 0)} runs/s`;
+}
+
 /**
  * Progress lines for a command that reads the trace of a stored run twice, each time from its beginning:
  * `exported 34 % of the run · 12.5 s`.

@@ -20,7 +20,7 @@ import { problemText } from '../scenario/problems.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import type { StudyFlags } from '../terminal/surroundings.ts';
 import type { Terminal } from '../terminal/terminal.ts';
-import { PacedLines } from './paced-lines.ts';
+import { formatPace, PacedLines } from './paced-lines.ts';
 import { TimeLeft } from './time-left.ts';
 
 /** The result of a study: its summary, or the reason why there is none. */
@@ -156,8 +156,7 @@ export function studyProgressLine(
   if (known > 0) parts.push(`${known} cached`);
   if (failed > 0) parts.push(`${failed} failed`);
   if (made > 0 && wallSeconds > 0) {
-    const pace = made / wallSeconds;
-    parts.push(`${pace.toFixed(pace < 10 ? 2 : 0)} runs/s`);
+    parts.push(formatPace(made, wallSeconds));
     if (secondsLeft !== undefined) parts.push(`about ${secondsLeft} s left`);
   }
   return parts.join(' · ');

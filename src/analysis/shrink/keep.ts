@@ -18,7 +18,8 @@ import { TrialRunner, trialEnd } from '../../run/trial.ts';
 import { loadScenario, withRolesSeenFrom } from '../../scenario/load.ts';
 import type { OpenedRun } from './failing-run.ts';
 import type { Shrunk } from './shrink.ts';
-import { cutShort, slugOf, storyOf, withStory, type Origin } from './story.ts';
+import { slugOf } from './slug.ts';
+import { cutShort, storyOf, withStory, type Origin } from './story.ts';
 import { tell, withModulesInPlace } from './tell.ts';
 
 /** The folder of failures that are kept under version control. */

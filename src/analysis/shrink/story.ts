@@ -11,8 +11,6 @@ import type { ScenarioSize, Shrunk } from './shrink.ts';
 
 /** Letters of a scenario's name. */
 const nameMax = 80;
-/** Letters of a property's name in the name of a file. */
-const slugMax = 60;
 
 /** Where the failure was found. */
 export interface Origin {
@@ -20,16 +18,6 @@ export interface Origin {
   readonly line: string;
   readonly scenario: string;
   readonly seed: number;
-}
-
-/** A failure in a few letters for names of files: `one-model-per-round`, or its class where no property is broken. */
-export function slugOf({ shape }: Pick<Shrunk, 'shape'>): string {
-  const words = shape.property === '' ? shape.class : shape.property;
-  const slug = words
-    .toLowerCase()
-    .replaceAll(/[^a-z0-9]+/gu, '-')
-    .replaceAll(/^-|-$/gu, '');
-  return slug.slice(0, slugMax).replace(/-$/u, '') || shape.class;
 }
 
 /** The scenario under a name of its own, saying what it is about. */

@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import type { SearchOutcome } from '../../analysis/hunt/guided/outcome.ts';
 import {
-  GuidedHuntRefused,
   searchScenarios,
   type GuidedOptions,
   type SearchProgress,
@@ -20,9 +19,9 @@ import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { HuntFlags } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import type { HuntKind, HuntReport, HuntSession } from '../hunt-session.ts';
-import { PacedLines } from '../paced-lines.ts';
+import { formatPace } from '../paced-lines.ts';
 
-type OwnOptions = Omit<GuidedOptions, keyof HuntSession['settings'] | 'tell'>;
+type OwnOptions = Omit<GuidedOptions, keyof HuntSession['settings'] | 'tell' | 'onProgress'>;
 
 /** The guided hunt that the flags ask for. Throws `CommandRefused`. */
 export function createHunt(flags: HuntFlags, terminal: Terminal): HuntKind {
@@ -34,13 +33,11 @@ export function createHunt(flags: HuntFlags, terminal: Terminal): HuntKind {
   if (minutes < Infinity) budgets.push(`${Math.round(minutes * 60_000) / 1_000} s`);
   if (runs !== undefined) budgets.push(counted(runs, 'run'));
 
-  const lines = new PacedLines(terminal, flags.quiet === true, true);
   const options: OwnOptions = {
     seed,
     slice,
     runsMax: runs ?? Infinity,
     folderOf: (name) => flags.out ?? join('hunts', name),
-    onProgress: (progress) => lines.show(() => progressLine(progress), false),
     warn: (sentence) => terminal.words(`warning: ${inertLine(sentence)}`),
   };
   return {
@@ -52,23 +49,21 @@ export function createHunt(flags: HuntFlags, terminal: Terminal): HuntKind {
   };
 }
 
-async function conduct({ plan, planned, settings, queue, tell }: HuntSession, own: OwnOptions): Promise<HuntReport> {
+async function conduct(session: HuntSession, own: OwnOptions): Promise<HuntReport> {
+  const { plan, planned, settings, queue, tell, progressLines } = session;
   for (const folder of plan.scenarios.map(({ name }) => own.folderOf(name))) {
     refuseForeignFile(join(folder, 'hunt.json'), guidedJsonKind);
     refuseForeignFile(join(folder, 'report.html'), pageKind);
   }
 
-  let options: GuidedOptions = { ...settings, ...own, tell };
+  const onProgress = (progress: SearchProgress): void => progressLines.show(() => progressLine(progress), false);
+  let options: GuidedOptions = { ...settings, ...own, tell, onProgress };
   if (queue !== undefined) {
     const { shareSearch } = await import('../../analysis/queue/shared-search.ts');
     options = { ...options, share: (search) => shareSearch(search, { ...queue, signal: settings.signal }) };
   }
 
-  try {
-    return writeResults(await searchScenarios(planned, options), plan.code);
-  } catch (error) {
-    throw error instanceof GuidedHuntRefused ? new CommandRefused(error.message) : error;
-  }
+  return writeResults(await searchScenarios(planned, options), plan.code);
 }
 
 function writeResults(outcomes: readonly SearchOutcome[], code: string): HuntReport {
@@ -89,10 +84,9 @@ function writeResults(outcomes: readonly SearchOutcome[], code: string): HuntRep
 
 /** `ids: 3,700 runs · 410 runs/s · 1,250 situations · no failure · 51 s left` */
 function progressLine({ name, runs, situations, failures, wallSeconds, secondsLeft }: SearchProgress): string {
-  const pace = runs / wallSeconds;
   const parts = [
     counted(runs, 'run'),
-    `${pace.toFixed(pace < 10 ? 2 : 0)} runs/s`,
+    formatPace(runs, wallSeconds),
     counted(situations, 'situation'),
     failures === 0 ? 'no failure' : counted(failures, 'distinct failure'),
   ];

@@ -10,7 +10,6 @@ import { sliceOf } from '../../analysis/hunt/slice.ts';
 import { HuntTallier } from '../../analysis/hunt/tally.ts';
 import type { HuntPlan } from '../../analysis/hunt/work.ts';
 import { Ledger } from '../../analysis/results/ledger.ts';
-import { LedgerRefused } from '../../analysis/results/sqlite.ts';
 import { IntentTally } from '../../host/intent.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { FolderRefused } from '../../platform/refused.ts';
@@ -27,7 +26,7 @@ import { CommandRefused } from '../../terminal/command-refused.ts';
 import type { HuntFlags } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import type { HuntKind, HuntReport, HuntSession } from '../hunt-session.ts';
-import { PacedLines } from '../paced-lines.ts';
+import { formatPace } from '../paced-lines.ts';
 import { pasteLine } from '../paste-line.ts';
 import { TimeLeft } from '../time-left.ts';
 
@@ -50,26 +49,28 @@ export function createHunt(flags: HuntFlags, terminal: Terminal): HuntKind {
 }
 
 async function conduct(session: HuntSession, flags: HuntFlags, terminal: Terminal): Promise<HuntReport> {
-  const { plan, settings, systems, queue, tell } = session;
+  const { plan, settings, systems, queue, tell, progressLines } = session;
+  const timeLeft = new TimeLeft();
   const fromMs = terminal.nowMs();
-  let ledger: Ledger | undefined;
+  const ledger = await Ledger.open(flags.ledger);
   try {
-    ledger = await Ledger.open(flags.ledger);
     const conducted = await runSeeds(plan, {
       ...settings,
       ...(queue && { makeWork: await createQueuedWorkMaker(queue) }),
       ledger,
       memoryMebibytes: memoryOfOneJob(settings.jobs),
-      onProgress: new HuntProgressWriter(terminal, flags.quiet === true).show,
+      onProgress: (progress) => {
+        const secondsLeft = timeLeft.update(progress);
+        const isLast = progress.done === progress.all && progress.repeated === progress.repeats;
+        progressLines.show(() => huntProgressLine(progress, secondsLeft), isLast);
+      },
     });
 
     const results = resultsOf(plan, conducted, await rolesOfPlan(plan, systems), (terminal.nowMs() - fromMs) / 1_000);
     for (const sentence of earlyEndMessages(results)) tell(sentence);
     return await writeResults(results, conducted, flags, terminal);
-  } catch (error) {
-    throw error instanceof LedgerRefused ? new CommandRefused(error.message) : error;
   } finally {
-    ledger?.close();
+    ledger.close();
   }
 }
 
@@ -178,24 +179,6 @@ function earlyEndMessages({ interrupted, timeIsUp, plan, tallies }: HuntResults)
   return timeIsUp && runs < all ? [`Time is up: ${rest}`] : [];
 }
 
-// Progress of a hunt on standard error: a line at once, then at most one a second, and one at the end.
-
-class HuntProgressWriter {
-  readonly #lines: PacedLines;
-  readonly #timeLeft = new TimeLeft();
-
-  constructor(terminal: Terminal, quiet: boolean) {
-    this.#lines = new PacedLines(terminal, quiet);
-  }
-
-  /** Shows the progress of a hunt, unless a line was shown less than a second ago. */
-  readonly show = (progress: HuntProgress): void => {
-    const secondsLeft = this.#timeLeft.update(progress);
-    const isLast = progress.done === progress.all && progress.repeated === progress.repeats;
-    this.#lines.show(() => huntProgressLine(progress, secondsLeft), isLast);
-  };
-}
-
 /** `370 of 1000 runs · 12 cached · 9.8 runs/s · 6.2 virtual hours · 2 fail, 1 lost · about 65 s left` */
 export function huntProgressLine(progress: HuntProgress, secondsLeft?: number): string {
   const { done, all, known, repeated, repeats, failed, virtualUs, wallSeconds } = progress;
@@ -203,8 +186,7 @@ export function huntProgressLine(progress: HuntProgress, secondsLeft?: number): 
   const parts = [`${done} of ${all} runs`];
   if (known > 0) parts.push(`${known} cached`);
   if (made > 0 && wallSeconds > 0) {
-    const pace = made / wallSeconds;
-    if (repeats === 0) parts.push(`${pace.toFixed(pace < 10 ? 2 : 0)} runs/s`);
+    if (repeats === 0) parts.push(formatPace(made, wallSeconds));
     parts.push(`${(virtualUs / microsPerSecond / 3_600).toFixed(1)} virtual hours`);
     parts.push(failureWords(failed));
     if (secondsLeft !== undefined && repeats === 0) parts.push(`about ${secondsLeft} s left`);

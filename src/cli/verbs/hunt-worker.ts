@@ -12,7 +12,6 @@ import { LaneWorker } from '../../analysis/queue/lane-worker.ts';
 import { workerName, type QueueLink } from '../../analysis/queue/link.ts';
 import { Worker, type WorkerEnd } from '../../analysis/queue/worker.ts';
 import { Ledger } from '../../analysis/results/ledger.ts';
-import { LedgerRefused } from '../../analysis/results/sqlite.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
@@ -31,7 +30,7 @@ export async function huntWorker(flags: HuntWorkerFlags, { terminal, engine }: S
   const fromMs = terminal.nowMs();
   const meanwhile = `results are kept in ${flags.ledger}`;
   const ended = await withQueue({ address, meanwhile, connectWithin: flags.connectWithin }, terminal, async (link) => {
-    const ledger = await openLedger(flags.ledger);
+    const ledger = await Ledger.open(flags.ledger);
     try {
       return await work(flags, terminal, { link, ledger, systems });
     } finally {
@@ -39,15 +38,6 @@ export async function huntWorker(flags: HuntWorkerFlags, { terminal, engine }: S
     }
   });
   return endWorker(ended, (terminal.nowMs() - fromMs) / 1_000, flags, terminal);
-}
-
-async function openLedger(path: string): Promise<Ledger> {
-  try {
-    return await Ledger.open(path);
-  } catch (error) {
-    if (error instanceof LedgerRefused) throw new CommandRefused(error.message);
-    throw error;
-  }
 }
 
 interface WorkerParts {

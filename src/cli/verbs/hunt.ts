@@ -13,6 +13,7 @@ import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { HuntFlags, Surroundings } from '../../terminal/surroundings.ts';
 import { refuseJunit, reportInvalidToCi, reportToCi } from '../hunt-ci.ts';
 import type { HuntKind, HuntReport, HuntSession } from '../hunt-session.ts';
+import { PacedLines } from '../paced-lines.ts';
 import { queueOfHunt } from '../queue-address.ts';
 import { invalidHuntLine } from '../usage-end.ts';
 
@@ -54,6 +55,7 @@ async function planAndConduct(
   flags: HuntFlags,
   { terminal, engine }: Surroundings,
 ): Promise<HuntReport | undefined> {
+  const progressLines = new PacedLines(terminal, flags.quiet === true, flags.search === 'guided');
   const address = queueOfHunt(flags, terminal);
   const { systems } = await engine();
   const variables = terminal.environment;
@@ -81,7 +83,7 @@ async function planAndConduct(
     again: flags.again === true,
     signal: terminal.interrupted,
   };
-  const session: HuntSession = { ...planned, settings, systems, tell };
+  const session: HuntSession = { ...planned, settings, systems, tell, progressLines };
   if (address === undefined) return kind.conduct(session);
 
   const { withQueue } = await import('../queue-link.ts');

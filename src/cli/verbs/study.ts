@@ -8,7 +8,6 @@
  */
 import { join } from 'node:path';
 import { Ledger } from '../../analysis/results/ledger.ts';
-import { LedgerRefused } from '../../analysis/results/sqlite.ts';
 import { studyMeasures } from '../../analysis/study/measures/registry.ts';
 import type { StudyPlan } from '../../analysis/study/plan.ts';
 import type { StudySummary } from '../../analysis/study/summary.ts';
@@ -39,18 +38,14 @@ export async function study(
     return exitCodes.pass;
   }
   refuseContradictions(files, flags);
-  let ledger: Ledger | undefined;
+  const ledger = await Ledger.open(flags.ledger);
   try {
-    ledger = await Ledger.open(flags.ledger);
     const session = new StudySession(flags, terminal, ledger, systems);
     return flags.gallery === undefined
       ? await makeEach(files, flags, session, terminal)
       : await makeGallery(files, { ...flags, gallery: flags.gallery }, session, terminal);
-  } catch (error) {
-    if (error instanceof LedgerRefused) throw new CommandRefused(error.message);
-    throw error;
   } finally {
-    ledger?.close();
+    ledger.close();
   }
 }
 

@@ -15,7 +15,7 @@ import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { createFile } from '../../../platform/whole-file.ts';
 import { withRolesSeenFrom } from '../../../scenario/load.ts';
 import { plainValue } from '../../../scenario/source.ts';
-import { slugOf } from '../../shrink/story.ts';
+import { slugOf } from '../../shrink/slug.ts';
 import { tell } from '../../shrink/tell.ts';
 import type { Planned } from '../plan.ts';
 import { keyOf } from './keys.ts';
