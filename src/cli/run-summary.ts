@@ -68,14 +68,15 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
   }
   return [
     plain('expected:'),
-    ...listed.map(({ kind, name, status, checks }) => {
+    ...listed.map(({ kind, name, status, checks, isOnlyBeforeFaults }) => {
       const reason = status === 'undecided' ? undefined : reasons.get(name);
       const [mark, style, usualRemark] = marks[reason === undefined ? status : 'unexercised'];
       const remark = reason === undefined ? usualRemark : ` (${reason})`;
       // The name of a bound on a measure begins with its kind.
       const title = name.startsWith(`${kind} `) ? name.slice(kind.length + 1) : name;
       const times = checks === undefined ? '' : ` (checked ${counted(checks, 'time')})`;
-      return { text: `  ${mark} ${kind}: ${title}${remark}${times}`, style };
+      const when = isOnlyBeforeFaults === true ? ' (applied only before the first fault)' : '';
+      return { text: `  ${mark} ${kind}: ${title}${remark}${times}${when}`, style };
     }),
   ];
 }

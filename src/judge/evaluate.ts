@@ -68,6 +68,8 @@ export interface Judgement {
   readonly isJudged: boolean;
   /** Why it was not judged; empty if it was, or gave no reason. */
   readonly because: string;
+  /** Of an `always` in a complete run in which a fault hit: whether it applied after the first one. */
+  readonly isJudgedAfterFault?: boolean;
 }
 
 type SlotState = {
@@ -242,7 +244,7 @@ export class Evaluation {
   /** Ends the run and returns its findings; the caller merges them with findings from other sources. */
   finish(end: RunEnd): EvaluationSummary {
     const { sequence, at } = end;
-    const finished = end.because === concludedWords && end.stopped === undefined;
+    const finished = end.because === concludedWords && (end.stopped === undefined || end.isStopRequested === true);
     const data = { complete: end.complete, finished, unfinished: end.unfinished ?? [] };
     this.observe({ sequence, at, node: '', role: '', honest: true, kind: runEndedKind, data });
     return {

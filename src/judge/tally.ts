@@ -39,6 +39,8 @@ export interface RunEnd {
   readonly because: string;
   /** What ended the work of its nodes early, where something did. */
   readonly stopped?: Fact;
+  /** Whether a user asked for that stop. */
+  readonly isStopRequested?: boolean;
   /** The nodes whose end the run awaited in vain. */
   readonly unfinished?: readonly string[];
 }

@@ -9,7 +9,7 @@ import type { CallTimeline } from './call-timeline.ts';
 import type { Value, ValueMap } from './codec.ts';
 import type { NodeId } from './ids.ts';
 import type { Micros } from './time.ts';
-import { callUser, isPromise, UserMistake, valueWords } from './user-calls.ts';
+import { callUser, isPromise, UserMistake, valueWords, warnOnce } from './user-calls.ts';
 import type { WorldData } from './world-kinds.ts';
 
 /** One fact that a node or the world observed. */
@@ -214,6 +214,8 @@ let isObserving = false;
 let unreadViolations: Set<Outcome> | undefined;
 /** The first violation that other code has made since `forgetStrayViolation`, unless its `holds` was read. */
 let strayViolation: Outcome | undefined;
+/** Whether the code under way runs inside `tolerateStrayViolations`. */
+let isTolerant = false;
 
 /**
  * A violated `always`, with the facts that conflict. Return it: a property that makes one and drops it is wrong.
@@ -257,7 +259,31 @@ export function refuseStrayViolation(what: string, remedy: string): void {
   if (strayViolation === undefined) return;
   const { because } = strayViolation;
   strayViolation = undefined;
+  if (isTolerant) return warnOnce(`${what} called violated(…), which has no effect there: ${remedy}`);
   throw new UserMistake(`${what} called violated(${valueWords(because)}), which has no effect there: ${remedy}`);
+}
+
+/** Runs a step in which a stray violation is only a warning: a deployed node must not stop for one. */
+export function tolerateStrayViolations(step: () => void): void {
+  const wasTolerant = isTolerant;
+  isTolerant = true;
+  try {
+    step();
+  } finally {
+    isTolerant = wasTolerant;
+  }
+}
+
+/**
+ * Warns if the module that defines these handlers has made a violation in advance, and they may drop it. No run can
+ * tell, because testing an object for truth calls none of its code.
+ */
+export function warnOfConstantViolation(owner: string, handlers: readonly unknown[]): void {
+  if (strayViolation === undefined || !handlers.some((one) => /\.(?:every|forEach)\(/u.test(String(one)))) return;
+  warnOnce(
+    `violated(${valueWords(strayViolation.because)}) was called outside of a handler, and every(…) or forEach(…) in ` +
+      `${owner} would lose it unnoticed: call violated(…) where you return it`,
+  );
 }
 
 /** A property that threw, or gave no outcome: a mistake in its code. `cause` is what it threw. */

@@ -406,8 +406,8 @@ export interface RunOutcome {
   readonly checkpoints?: CheckpointDefinition;
   /** Whether a scenario is refused if another of its protocols also has an outcome. */
   readonly isExclusive?: boolean;
-  /** The observation kind that reports an early stop, and a function that describes it. */
-  readonly stopped?: { readonly kind: string; readonly words: (data: ValueMap) => string };
+  /** The observation kind that reports an early stop, its description, and whether a user asked for it. */
+  readonly stopped?: { readonly kind: string; words(data: ValueMap): string; isRequested?(data: ValueMap): boolean };
   /** An observation kind whose field `warning` the summary of a run repeats, because the run may pass in spite of it. */
   readonly warned?: string;
 }

@@ -15,7 +15,14 @@ export function expectationResults(
   const unstated = ofPrograms.filter((name) => stated.every((line) => line.name !== name));
   return [...stated, ...unstated.map((name) => invariantResult(name, run))].map((line) => {
     const isCounted = line.kind === 'always' && line.status === 'met' && ofPrograms.includes(line.name);
-    return isCounted ? { ...line, checks: run.timesApplied?.get(line.name) ?? 0 } : line;
+    const judgement = run.evidence.expectations.find(({ name }) => name === line.name);
+    const isOnlyBeforeFaults =
+      line.status === 'met' && judgement?.isJudged === true && judgement.isJudgedAfterFault === false;
+    return {
+      ...line,
+      ...(isCounted && { checks: run.timesApplied?.get(line.name) ?? 0 }),
+      ...(isOnlyBeforeFaults && { isOnlyBeforeFaults }),
+    };
   });
 }
 

@@ -1,6 +1,8 @@
-/** Tells the reader of a failure about earlier damage that the failure's own message cannot show. */
+/** Tells the reader of a failure what its own message cannot show: earlier damage, or why a trigger never fired. */
 import type { Finding } from '../judge/verdict.ts';
+import type { Observation } from '../kernel/properties.ts';
 import { toSecondsText, type Micros } from '../kernel/time.ts';
+import { warnOnce } from '../kernel/user-calls.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 const interruptionsToldMax = 3;
@@ -37,4 +39,35 @@ function withRemark(finding: Finding, remark: string): Finding {
 
   const [first, ...others] = finding.message.split('\n');
   return { ...finding, message: [`${first}${remark}`, ...others].join('\n') };
+}
+
+/** Finds misspelt fields under `where`. Only a run can, because charts and programs do not declare their fields. */
+export class TriggerFields {
+  readonly #awaited: readonly { readonly id: string; readonly kind: string; readonly field: string }[];
+  /** By awaited kind, the fields that its observations had; null before the first one. */
+  readonly #seen: Map<string, Set<string> | null>;
+
+  constructor({ faults, calls }: ResolvedScenario) {
+    this.#awaited = [...faults.filter(({ drawn }) => !drawn), ...(calls?.written ?? [])].flatMap(({ id, trigger }) =>
+      trigger.kind === 'record' ? Object.keys(trigger.where).map((field) => ({ id, kind: trigger.record, field })) : [],
+    );
+    this.#seen = new Map(this.#awaited.map(({ kind }) => [kind, null]));
+  }
+
+  observe({ kind, data }: Observation): void {
+    if (!this.#seen.has(kind)) return;
+    const fields = this.#seen.get(kind) ?? new Set<string>();
+    for (const field of Object.keys(data)) fields.add(field);
+    this.#seen.set(kind, fields);
+  }
+
+  /** Warns of each awaited field that no observation of its kind had. */
+  warnOfUnseen(): void {
+    for (const { id, kind, field } of this.#awaited) {
+      const fields = this.#seen.get(kind);
+      if (!fields || fields.has(field)) continue;
+      const known = [...fields].join(', ') || 'none';
+      warnOnce(`\`where\` of ${id} names the field "${field}", which no ${kind} of this run had: they had ${known}`);
+    }
+  }
 }

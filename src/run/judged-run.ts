@@ -32,6 +32,7 @@ import { bothWitnesses } from './both-witnesses.ts';
 import { CallOutcomeCounter } from './call-outcomes.ts';
 import { CallTally, type CallCounts } from './call-tally.ts';
 import type { RunEvidence } from './evidence.ts';
+import { TriggerFields } from './fault-remarks.ts';
 import { OutcomeWatch, type Outcome } from './outcome.ts';
 import type { RunRecorder } from './recorder.ts';
 import type { RunProgress } from './result.ts';
@@ -122,6 +123,9 @@ export class JudgedRun {
   readonly #faultIds: ReadonlySet<unknown>;
   readonly #awaitsNodes: boolean;
   #dueAfterFault: RunEvidence['dueAfterFault'] = null;
+  /** How often each property had applied when the first fault hit. */
+  #appliedBeforeFault: ReadonlyMap<string, number> | undefined;
+  readonly #triggerFields: TriggerFields;
 
   constructor(scenario: ResolvedScenario, registry: Registry, prepared: Prepared, ports: JudgedRunPorts) {
     const { recorder, sha256, blobs } = ports;
@@ -148,6 +152,7 @@ export class JudgedRun {
     this.#modelled = scenario.linearizable && linearizablePhrase(vocabulary);
     this.#faultIds = new Set(scenario.faults.map(({ id }) => id));
     this.#awaitsNodes = prepared.specifications.some((node) => isAwaited(node, scenario.calls !== undefined));
+    this.#triggerFields = new TriggerFields(scenario);
     this.watcher = this.#makeWatcher();
   }
 
@@ -193,10 +198,12 @@ export class JudgedRun {
     }
 
     this.#kinds.observe(observation);
+    this.#triggerFields.observe(observation);
     this.#calls?.observe(observation);
     this.#callOutcomes?.observe(observation);
     if (observation.kind === 'world-fault-hit' && this.#faultIds.has(observation.data['fault'])) {
       this.#dueAfterFault ??= this.#listPending();
+      this.#appliedBeforeFault ??= this.#evaluation.timesApplied();
     }
     this.#evaluation.observe(observation);
     this.#outcome.observe(observation);
@@ -242,7 +249,7 @@ export class JudgedRun {
 
   /** Closes trace and properties; `blobs` have the final model. */
   finish(blobs: BlobStore, end: JudgedEnd): Judged {
-    const { stopped } = this.#outcome;
+    const { stopped, isStopRequested } = this.#outcome;
     const calls = this.#calls?.counts();
     if (calls !== undefined) {
       const ofWorld = { sequence: this.lastEvent, at: end.at, node: '', role: '', honest: true };
@@ -251,11 +258,12 @@ export class JudgedRun {
         part.observe({ ...ofWorld, kind: 'world-operations-counted', data: calls });
       }
     }
+    if (end.complete) this.#triggerFields.warnOfUnseen();
     const missing = end.complete ? (this.#calls?.missing(end.at, this.lastEvent) ?? []) : [];
     const judged = this.#evaluation.finish({
       sequence: this.lastEvent,
       ...end,
-      ...(stopped === undefined ? {} : { stopped }),
+      ...(stopped === undefined ? {} : { stopped, isStopRequested }),
     });
     const summary = { ...judged, findings: [...this.#found(), ...missing, ...judged.findings] };
     this.#writeCheckpoint(false);
@@ -284,8 +292,13 @@ export class JudgedRun {
 
   /** `missing` are the findings on what the calls did not show. */
   #collectEvidence({ complete }: JudgedEnd, missing: readonly Finding[]): RunEvidence {
+    const [before, atEnd] = [this.#appliedBeforeFault, this.#evaluation.timesApplied()];
     const ofProperties = this.#evaluation
       .listJudgements(complete)
+      .map((judgement) => {
+        if (!complete || before === undefined || judgement.kind !== 'always') return judgement;
+        return { ...judgement, isJudgedAfterFault: atEnd.get(judgement.name) !== before.get(judgement.name) };
+      })
       .map((judgement) => (judgement.name === this.#modelled ? { ...judgement, isRequired: true } : judgement))
       .filter(({ name, isRequired }) => isRequired || this.#programInvariants.includes(name));
     const shortfalls = missing.filter((finding) => finding.class === 'vacuous');

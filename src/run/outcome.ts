@@ -72,6 +72,7 @@ export class OutcomeWatch {
   #finished: number | null = null;
   #model: string | null = null;
   #stopped: Fact | undefined;
+  #isStopRequested = false;
 
   constructor(scenario: ResolvedScenario, registry: Registry, prepared: Readonly<Record<string, ValueMap>>) {
     const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
@@ -122,7 +123,10 @@ export class OutcomeWatch {
       if (typeof round === 'number') this.#opened = Math.max(this.#opened ?? 0, round);
     }
     const outcome = this.#protocol?.outcome;
-    if (outcome?.stopped?.kind === kind) this.#stopped ??= factOf(observation, outcome.stopped.words(data));
+    if (outcome?.stopped?.kind === kind && this.#stopped === undefined) {
+      this.#stopped = factOf(observation, outcome.stopped.words(data));
+      this.#isStopRequested = outcome.stopped.isRequested?.(data) === true;
+    }
     if (outcome?.warned === kind && this.#warnings.size < warningsMax) {
       this.#warnings.add(`warning: ${String(data['warning'])}.`);
     }
@@ -142,6 +146,11 @@ export class OutcomeWatch {
   /** What ended the rounds before the last one, where something did. */
   get stopped(): Fact | undefined {
     return this.#stopped;
+  }
+
+  /** Whether a user asked for that stop. */
+  get isStopRequested(): boolean {
+    return this.#isStopRequested;
   }
 
   /** Begins to follow the run for checkpoints, where its protocol has them. */

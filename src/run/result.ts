@@ -105,6 +105,8 @@ export interface ExpectationResult {
   readonly status: 'met' | 'failed' | 'unexercised' | 'undecided';
   /** For an `always` of programs that has held: how many observations it has judged. */
   readonly checks?: number;
+  /** Set for an `always` that has held, but did not apply after the first fault. */
+  readonly isOnlyBeforeFaults?: boolean;
 }
 
 export interface RunResult {

@@ -86,10 +86,12 @@ export function resolveCalls(
   const calmFromUs = ending?.heal ?? Math.max(chaosUntilUs ?? 0, ...run.faults.map(endOf));
   const restUs = ending === undefined ? endsAfterDefaultUs : 0;
   const byDefault = virtualTime === undefined ? restUs : null;
+  // A re-created run writes out the calls of its workloads, which then only draw probes.
+  const isWrittenOut = words.recording !== undefined && loads.every(({ until }) => until === 0);
   const plan = {
-    written: reader.lines(lines, youngerKey('operate', registry), loads.length > 0),
+    written: reader.lines(lines, youngerKey('operate', registry), loads.length > 0 && !isWrittenOut),
     workloads: loads.map((load, index) =>
-      reader.workload(load, Array.isArray(words[key]) ? [key, index] : [key], calmFromUs),
+      reader.workload(load, Array.isArray(words[key]) ? [key, index] : [key], calmFromUs, isWrittenOut),
     ),
     endsAfterUs: afterCalls === undefined ? byDefault : afterCalls,
   };
@@ -278,7 +280,7 @@ class CallReader {
   }
 
   /** `calmFromUs` is when the faults are over, as far as the file says. */
-  workload(words: WorkloadWords, path: KeyPath, calmFromUs: Micros): Workload {
+  workload(words: WorkloadWords, path: KeyPath, calmFromUs: Micros, isWrittenOut: boolean): Workload {
     const defaults = workloadDefaults;
     const { nodes, clients = defaults.clients, every, from, until, timeout = defaults.timeoutUs, ...rest } = words;
     const mixed = Object.keys(rest.mix ?? {}).filter((name) => rest.mix![name]! > 0);
@@ -287,7 +289,7 @@ class CallReader {
         ? { kind: 'nodes', nodes: this.#nodesWith(mixed, path) }
         : this.#select(nodes, [...path, 'nodes'], path.join(' '));
     const fromUs = from ?? Math.min(firstCallUs, Math.floor(Math.min(until ?? Infinity, this.#endUs) / 2));
-    if (fromUs >= Math.min(until ?? Infinity, this.#endUs)) {
+    if (!isWrittenOut && fromUs >= Math.min(until ?? Infinity, this.#endUs)) {
       this.#report([...path, 'from'], 'must be earlier than "until" and limits.virtualTime');
     }
     const isCounted = rest.calls !== undefined;

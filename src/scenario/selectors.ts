@@ -95,6 +95,13 @@ function stateSelection(words: SelectorKeys, path: KeyPath, context: ResolveCont
   }
   if (rolesNodes(role, [...path, role], context).length === 0) return noNodes;
   const states = statesOf(role, context);
+  if (state === 'observer' && !states.has(state)) {
+    context.report(
+      [...path, role],
+      `for the node that made the observation, write \`observer\` in place of { ${role}: observer }`,
+    );
+    return noNodes;
+  }
   if (!states.has(state)) {
     const labels = new Set(versionsOf(context.vocabulary, role).flatMap((version) => version.labels ?? []));
     const noun = labels.size === 0 ? 'state or tag' : 'label or state';

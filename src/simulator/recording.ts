@@ -7,7 +7,7 @@
  * as it was. Everything is plain data. `orrery check` records its paths in the same form.
  */
 import { frameIdentityText } from '../host/frames.ts';
-import { decode } from '../kernel/codec.ts';
+import { decode, encode, type Value } from '../kernel/codec.ts';
 import type { InputEvent, Message, Stamp } from '../kernel/contract.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -59,6 +59,9 @@ export interface UnheardInput {
 
 /** Under this name the recording of a re-created run stands among its data files; no other one can have it. */
 export const recordingName = '/recording';
+
+/** The content of a recording's file. */
+export const encodeRecording = (recording: Recording): Uint8Array => encode(recording as unknown as Value);
 
 /** The recording that some bytes hold; undefined where they hold none of this version. */
 export function decodeRecording(bytes: Uint8Array): Recording | undefined {

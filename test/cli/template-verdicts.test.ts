@@ -54,3 +54,23 @@ describe.for([
     expect(findings.find(({ property }) => property === 'recovers')?.class).toMatch(/^(?:fail|stalled)$/u);
   });
 });
+
+describe('the template lora, with a surrogate for its language model', () => {
+  function run(fault: object) {
+    const set = { training: { model: 'bowl', rounds: 3 }, faults: [{ id: 'it', ...fault }], finally: { heal: '5s' } };
+    return runScenario(join(repositoryRoot, 'assets/templates/lora/lora.yaml'), {
+      set: { ...set, 'limits.virtualTime': '2m' },
+    });
+  }
+
+  test('passes', async () => expect((await run({ at: 'round 2', restart: { worker: 1 } })).findings).toEqual([]));
+
+  test.for([
+    ['does nothing', { at: '1ms', kill: { aggregator: 1 } }],
+    ['loses all its workers', { at: 'round 1', leave: { worker: 'all' } }],
+    ['stops after its first fault', { at: 'round 2', kill: { aggregator: 1 } }],
+  ] as const)('does not recover if it %s', async ([, fault]) => {
+    const { findings } = await run(fault);
+    expect(findings.find(({ property }) => property === 'recovers')?.class).toBe('stalled');
+  });
+});

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { canBeSaid } from '../../src/analysis/shrink/trials.ts';
 import { tagged } from '../scenario/ready/copies.ts';
 import { resumeAt } from '../support/branch-stage.ts';
+import { capturePrinted } from '../support/printed.ts';
 
 const base = { ...tagged, limits: { virtualTime: '1s' } };
 const second = { observe: 'added', occurrence: 2 };
@@ -50,4 +51,20 @@ test('a checkpoint between the observation and its effect remembers the observer
   const faults = [{ id: 'it', at: { ...second, after: '50ms' }, kill: 'observer' }];
   const { observed } = await resumeAt(await runScenario({ ...base, operate, faults }), 120_000);
   expect(observed).toEqual(expect.arrayContaining(['copy-01 world-operation-called', 'copy-02 world-killed']));
+});
+
+test('the observer is no state of a role', async () => {
+  const faults = [{ id: 'it', at: second, kill: { copy: 'observer' } }];
+  await expect(scenarioOf({ ...base, faults })).rejects.toThrow('write `observer` in place of { copy: observer }');
+});
+
+test('a misspelt field under `where` is named', async () => {
+  const printed = capturePrinted();
+  const run = (where: object) =>
+    runScenario({ ...base, faults: [{ id: 'it', at: { observe: 'world-operation-ended', where }, kill: 'observer' }] });
+  expect((await run({ name: 'add' })).verdict).toBe('pass');
+  expect((await run({ nmae: 'add' })).verdict).toBe('vacuous');
+  expect(printed().trim().split('\n')).toEqual([
+    expect.stringMatching(/of it names the field "nmae".*they had call, name/u),
+  ]);
 });

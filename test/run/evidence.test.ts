@@ -1,13 +1,16 @@
 /** What a run says about its calls and about the expectations that it could not judge. */
-import type { ScenarioRun } from 'orrery/testing';
+import { always } from 'orrery';
+import { runScenario, type ScenarioRun } from 'orrery/testing';
 import { expect, test } from 'vitest';
+import { countEvidence, sumEvidence } from '../../src/analysis/results/evidence.ts';
 import { summaryLines } from '../../src/cli/run-summary.ts';
+import { listGapFacts } from '../../src/report/hunt/evidence.ts';
 import { CallOutcomeCounter } from '../../src/run/call-outcomes.ts';
 import { expectationResults } from '../../src/run/expectation-results.ts';
 import { parseVerdictFile } from '../../src/run/folder/verdict-file.ts';
 import { verdictFileOf } from '../../src/run/verdict-of.ts';
 import type { RunFlags } from '../../src/terminal/surroundings.ts';
-import { crash, runRegisters } from '../faults/calls/flawed-register.ts';
+import { crash, register, runRegisters } from '../faults/calls/flawed-register.ts';
 
 const node = { id: 'register-01' };
 const reads = ['1s', '2200ms', '4s'].map((at) => ({ at, node, name: 'get', input: { key: 'a' }, timeout: '100ms' }));
@@ -70,3 +73,20 @@ test.for([{ expect: [{ always: 'linearizable' }] }, { linearizable: 'key-value' 
     expect([drawn, written, sound].map((run) => remark.test(summarize(run)))).toEqual([true, true, false]);
   },
 );
+
+test('a run and a hunt tell of an invariant that applied only before the first fault', async () => {
+  const roles = [{ ...register, invariants: [always('work is good', { on: { worked: () => true } })] }];
+  const faults = [{ ...crash, kill: 'all' }];
+  const words = { name: 'early', nodes: { register: 2 }, operate: reads, faults, expect: [{ always: 'work is good' }] };
+  const stopping = await runScenario({ ...words, register: { flaw: 'idle' } }, { roles });
+  const sound = await runScenario(words, { roles });
+  expect(summarize(stopping)).toMatch(/PASS.*work is good \(applied only before the first fault\)/su);
+  expect(summarize(sound)).not.toContain('only before');
+
+  const listGaps = (...runs: ScenarioRun[]) =>
+    listGapFacts(sumEvidence(runs.map(({ execution }) => countEvidence(execution))), [], {}).flatMap(
+      ({ parts }) => parts,
+    );
+  expect(listGaps(stopping, stopping)).toEqual(['applied after a fault, in a run that reached its end: work is good']);
+  expect(listGaps(stopping, sound)).toEqual([]);
+});

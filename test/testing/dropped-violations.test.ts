@@ -1,9 +1,12 @@
 /** A violation that is made outside of a property, where nothing would judge it, is no pass. */
 import * as fc from 'fast-check';
-import { protocol, role, violated } from 'orrery';
+import { always, protocol, role, Schema, violated } from 'orrery';
+import { startNode } from 'orrery/live';
 import { actorHarness, assertScenario, modelTest, runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { checkedModel } from '../../src/checker/checked-model.ts';
+import { forgetStrayViolation } from '../../src/kernel/properties.ts';
+import { capturePrinted } from '../support/printed.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 type Check = () => boolean;
@@ -62,4 +65,32 @@ test.for(Object.entries(sites))('a violation in %s is reported', async ([, runWi
 
   violated('a constant of some module, for its properties to return');
   await runBalances(3, 5);
+});
+
+test('a deployed node only warns, and goes on', async () => {
+  const printed = capturePrinted();
+  const teller = role('teller', {
+    protocol: protocol('telling', { messages: {} }),
+    operations: { ask: { input: {}, result: Schema.Boolean } },
+    serve: { ask: (_, node) => node.answer(node.call, violated('overdrawn').applies) },
+  });
+  const node = await startNode(teller, { id: 'teller-00', folder: temporaryFolder() });
+  try {
+    expect([await node.call('ask', {}), await node.call('ask', {})]).toEqual([true, true]);
+  } finally {
+    await node.stop();
+  }
+  expect(printed().trim().split('\n')).toEqual([expect.stringContaining('a step called violated(…)')]);
+});
+
+test('a constant violation gets a warning only where a handler could drop it', () => {
+  const printed = capturePrinted();
+  const balances = [3, -5];
+  forgetStrayViolation();
+  always('has no constant', { on: { closed: () => balances.every((balance) => balance >= 0) } });
+  const negative = violated('a balance is negative');
+  always('returns it', { on: { closed: () => Math.min(...balances) >= 0 || negative } });
+  always('drops it', { on: { closed: () => balances.every((balance) => balance >= 0 || negative) } });
+  forgetStrayViolation();
+  expect(printed().trim().split('\n')).toEqual([expect.stringMatching(/a balance is negative.*"drops it"/u)]);
 });

@@ -14,3 +14,4 @@ training:
 expect:
   - always: one model per round
   - eventually: training finished
+  - eventually: recovers # After any faults that you add, the client still gets its model.

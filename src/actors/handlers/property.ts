@@ -6,6 +6,7 @@ import { partedFields } from '../../kernel/program-lines.ts';
 import {
   factOf,
   satisfied,
+  warnOfConstantViolation,
   type Fact,
   type Observation,
   type Outcome,
@@ -125,6 +126,8 @@ const makerOf =
       ...Object.keys(worldKinds),
     ]);
     checkHandlers(owner, on);
+    const handlers = [on, parts.called, parts.answered].flatMap((table): unknown[] => Object.values(table ?? {}));
+    warnOfConstantViolation(owner, [...handlers, parts.states]);
     if (Object.keys(on).length === 0 && !watchesCalls && !watchesStates) {
       throw new Error(`${owner} watches nothing: give \`on\` a handler for a kind of observation`);
     }

@@ -20,6 +20,8 @@ export const Evidence = Schema.Struct({
       runs: Count,
       /** The runs that missed it, but under faults that a search does not hold against it. */
       excusedRuns: Count,
+      /** Of an `always`: whether it applied after a fault in some complete run. Absent if none had a fault. */
+      isJudgedAfterFault: Schema.optionalKey(Schema.Boolean),
       /** Why one of the other runs could not judge it; empty if none gave a reason. */
       because: Schema.String,
     }),
@@ -85,6 +87,9 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
     ...group[0]!,
     runs: sum(group, 'runs'),
     excusedRuns: sum(group, 'excusedRuns'),
+    ...(group.some((one) => one.isJudgedAfterFault !== undefined) && {
+      isJudgedAfterFault: group.some((one) => one.isJudgedAfterFault === true),
+    }),
     because: chooseReason(group),
   }));
   const shortfalls = groupByName(parts.flatMap((part) => part.shortfalls)).map((group) => ({

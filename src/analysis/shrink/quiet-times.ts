@@ -31,6 +31,9 @@ interface QuietTime {
   readonly followsAllFaults: boolean;
 }
 
+/** An operation, and the time of its last call. */
+type LastCall = readonly [name: string, atUs: Micros];
+
 /** The quiet times of a failing run, against which the runs of smaller scenarios are checked. */
 export class QuietTimes {
   /** By the id of a call. */
@@ -49,8 +52,9 @@ export class QuietTimes {
       clientOf(id) === id ? atUs : (startsUs.get(clientOf(id)) ?? 0),
     );
     byChosenTime.delete(0);
-    for (const [atUs, calls] of byChosenTime) {
-      const quiet = measureQuietTime(atUs, notes.calls, spans);
+    const findLastCalls = this.#sweepCalls(notes.calls);
+    for (const [atUs, calls] of [...byChosenTime].sort(([a], [b]) => a - b)) {
+      const quiet = measureQuietTime(atUs, findLastCalls(atUs), spans);
       for (const { id } of calls) this.#byCall.set(id, quiet);
     }
   }
@@ -65,18 +69,31 @@ export class QuietTimes {
     // Workloads that are not written out draw other times in each run.
     const timed = calls?.workloads.length === 0 ? notes.calls : notes.calls.filter(({ id }) => clientOf(id) === id);
 
-    return [...byQuietTime].every(([quiet, [first]]) => {
-      if (quiet === undefined) return true;
-      const { id, atUs } = first!;
-      return isClearOfFaults(atUs, quiet, spans) && (waiting.has(id) || this.#isClearOfCalls(atUs, quiet, timed));
+    const findLastCalls = this.#sweepCalls(timed);
+    const quietTimes = [...byQuietTime.keys()].filter((quiet) => quiet !== undefined).sort((a, b) => a.atUs - b.atUs);
+    return quietTimes.every((quiet) => {
+      const { id, atUs } = byQuietTime.get(quiet)![0]!;
+      const isLongAgo = ([name, lastUs]: LastCall): boolean => atUs - lastUs >= (quiet.afterCallsUs.get(name) ?? 0);
+      return isClearOfFaults(atUs, quiet, spans) && (waiting.has(id) || findLastCalls(quiet.atUs).every(isLongAgo));
     });
   }
 
-  #isClearOfCalls(atUs: Micros, quiet: QuietTime, calls: readonly MadeCall[]): boolean {
-    return calls.every((call) => {
-      const cameBefore = (this.#calledAtUs.get(call.id) ?? Infinity) < quiet.atUs;
-      return !cameBefore || atUs - call.atUs >= (quiet.afterCallsUs.get(call.name) ?? 0);
-    });
+  /**
+   * Returns a function that finds each operation's last call, among those that the failing run made before a moment.
+   * The moments must ascend, so that each call is looked at once.
+   */
+  #sweepCalls(calls: readonly MadeCall[]): (beforeUs: Micros) => LastCall[] {
+    const originalUs = ({ id }: MadeCall): Micros => this.#calledAtUs.get(id) ?? Number.MAX_SAFE_INTEGER;
+    const latestFirst = calls.toSorted((a, b) => originalUs(b) - originalUs(a));
+    const lastUs = new Map<string, Micros>();
+
+    return (beforeUs) => {
+      while (latestFirst.length > 0 && originalUs(latestFirst.at(-1)!) < beforeUs) {
+        const { name, atUs } = latestFirst.pop()!;
+        lastUs.set(name, Math.max(atUs, lastUs.get(name) ?? 0));
+      }
+      return [...lastUs];
+    };
   }
 }
 
@@ -89,13 +106,13 @@ export function listFaultSpans(faults: readonly Fault[], { firstHits }: RunNotes
   });
 }
 
-function measureQuietTime(atUs: Micros, calls: readonly MadeCall[], spans: readonly FaultSpan[]): QuietTime {
+function measureQuietTime(atUs: Micros, lastCalls: readonly LastCall[], spans: readonly FaultSpan[]): QuietTime {
   const begun = spans.filter(({ fromUs }) => fromUs < atUs);
   const endsUs = begun.map(({ toUs }) => toUs).filter((toUs) => toUs <= atUs);
 
   return {
     atUs,
-    afterCallsUs: new Map(calls.filter((call) => call.atUs < atUs).map((call) => [call.name, atUs - call.atUs])),
+    afterCallsUs: new Map(lastCalls.map(([name, lastUs]) => [name, atUs - lastUs])),
     afterFaultsUs: endsUs.length === 0 ? undefined : atUs - Math.max(...endsUs),
     activeFamilies: new Set(begun.filter(({ toUs }) => toUs > atUs).map(({ family }) => family)),
     followsAllFaults: begun.length === spans.length,

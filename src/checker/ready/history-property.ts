@@ -4,10 +4,13 @@
  * A read is judged as soon as it ends, because a branch of a guided search has no end. A pending write may explain it,
  * so it is judged again if that write is declined. That costs at most one more look for each client.
  */
+import { classifyDecline, withErrorAsDecline } from '../../faults/calls/expected-ends.ts';
 import { isProbe } from '../../faults/calls/plan.ts';
 import { assert } from '../../kernel/assert.ts';
+import type { ValueMap } from '../../kernel/codec.ts';
+import type { NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
-import { grouped } from '../../kernel/plain-words.ts';
+import { abridged, grouped, printable } from '../../kernel/plain-words.ts';
 import {
   factOf,
   irrelevant,
@@ -20,7 +23,7 @@ import { fromPlain } from '../../kernel/rich-values.ts';
 import { HistoryRefused } from '../history/calls.ts';
 import { tokenOf, tokenWords } from '../history/tokens.ts';
 import { reportAnomaly } from './anomalies.ts';
-import { ensureEntry, type Anomaly, type Call, type CallIndex, type History, type Tick } from './calls.ts';
+import { ensureEntry, isFinal, type Anomaly, type Call, type CallIndex, type History, type Tick } from './calls.ts';
 import { isReading, type Mapping } from './mapping.ts';
 import { isError, isNegative, type ResultReader } from './results.ts';
 
@@ -46,6 +49,8 @@ interface KeyState<Data, Reading> {
   readonly data: Data;
   /** Each pending write, with the reads that have ended since it began. */
   readonly pendingWrites: Map<CallIndex, [CallIndex, Reading][]>;
+  /** For each node that got a final read, why it has answered none; null if it has, or need not. */
+  readonly finalFailures: Map<NodeId, string | null>;
 }
 
 interface State<Data, Reading> extends History {
@@ -80,23 +85,20 @@ export function checkerProperty<Data, Reading>(
   reader: ResultReader,
 ): Property {
   const judge = new HistoryJudge(checker, mapping, reader);
-  const property = {
+  // The state holds Maps, which checkpoints convert but the type `Value` lacks.
+  const property: Property<State<Data, Reading> & ValueMap> = {
     name,
     kind: 'always',
     watches: checker.vacuous.unread === undefined ? callKinds : [...callKinds, ...endingKinds],
-    start: (): State<Data, Reading> => ({
-      calls: [],
-      settledTick: 0,
-      keys: new Map(),
-      pending: new Map(),
-      tick: 0,
-      isOver: false,
-    }),
-    observe: (state: State<Data, Reading>, observation: Watched) => judge.observe(state, observation),
+    start: () => startHistory<Data, Reading>() as State<Data, Reading> & ValueMap,
+    observe: (state, observation) => judge.observe(state, observation as Watched),
     stateText: ({ calls }: History) => calls.map(({ called, status }) => `${called.words} ${status}`).join(', '),
   };
-  // The state holds Maps, which checkpoints convert but the type `Value` lacks.
-  return property as unknown as Property;
+  return property;
+}
+
+function startHistory<Data, Reading>(): State<Data, Reading> {
+  return { calls: [], settledTick: 0, keys: new Map(), pending: new Map(), tick: 0, isOver: false };
 }
 
 class HistoryJudge<Data, Reading> {
@@ -158,7 +160,11 @@ class HistoryJudge<Data, Reading> {
     state.calls.push(call);
     state.pending.set(id, call.index);
 
-    const ofKey = ensureEntry(state.keys, key, () => ({ data: this.#checker.start(), pendingWrites: new Map() }));
+    const ofKey = ensureEntry(state.keys, key, () => ({
+      data: this.#checker.start(),
+      pendingWrites: new Map(),
+      finalFailures: new Map(),
+    }));
     if (!isReading(verb)) ofKey.pendingWrites.set(call.index, []);
     this.#checker.begin(ofKey.data, call, state, written);
   }
@@ -171,7 +177,7 @@ class HistoryJudge<Data, Reading> {
     state.pending.delete(id);
 
     const checker = this.#checker;
-    const { data, pendingWrites } = state.keys.get(call.key)!;
+    const { data, pendingWrites, finalFailures } = state.keys.get(call.key)!;
     const result = fromPlain(observation.data.result ?? null);
     if (outcome === 'answered') call.status = reportsFailure(call, result) ? 'open' : 'acknowledged';
     else call.status = outcome === 'declined' ? 'declined' : 'open';
@@ -179,6 +185,9 @@ class HistoryJudge<Data, Reading> {
     call.endTick = state.tick;
     call.ended = factOf(observation, hasRead ? tokenWords(tokenOf(result)) : '');
     checker.end?.(data, call, state, reason);
+    if (isFinal(call, state) && isReading(call.verb) && finalFailures.get(call.node) !== null) {
+      finalFailures.set(call.node, hasRead ? null : explainUnread(call, withErrorAsDecline(observation.data).reason));
+    }
 
     const due = call.status === 'declined' ? (pendingWrites.get(call.index) ?? []) : [];
     pendingWrites.delete(call.index);
@@ -200,27 +209,35 @@ class HistoryJudge<Data, Reading> {
   #conclude(state: State<Data, Reading>): Outcome {
     const { idle, unread } = this.#checker.vacuous;
     let unreadKey: string | undefined;
+    let unreadNode: string | undefined;
     let isChecked = false;
-    for (const [key, { data }] of state.keys) {
+    for (const [key, { data, finalFailures }] of state.keys) {
       const conclusion = this.#checker.conclude(data, state);
       if (typeof conclusion === 'object') return reportAnomaly(conclusion);
       if (conclusion === 'unread') unreadKey ??= key;
       if (conclusion === 'checked') isChecked = true;
+
+      // A node that times out gets no reads of further keys, so that counts even for a key with nothing to lose.
+      for (const [node, reason] of finalFailures) {
+        if (reason === null || (conclusion === 'idle' && reason !== 'timedOut')) continue;
+        const ofKey = key === '' ? '' : ` of ${tokenWords(key)}`;
+        unreadNode ??= `${node} answered no final read${ofKey} (${printable(abridged(reason, 200))})`;
+      }
     }
 
     const hasAnswer = state.calls.some(({ status }) => status === 'acknowledged');
-    const silentNode = isChecked && unreadKey === undefined ? findSilentNode(state) : undefined;
-    if (silentNode !== undefined) return vacuous(`${silentNode} answered no final read, so it may have lost anything`);
+    if (isChecked && unreadKey === undefined && unreadNode !== undefined) {
+      return vacuous(`${unreadNode}, which may hide a loss: if it holds no copy, leave it out of \`finally.verify\``);
+    }
     if (unreadKey === undefined) return isChecked ? satisfied : idleOutcome(idle, hasAnswer);
     return vacuous(`${unreadKey === '' ? '' : `for the key ${tokenWords(unreadKey)}, `}${unread}`);
   }
 }
 
-/** A node that left all of its final calls open. */
-function findSilentNode({ calls, settledTick }: History): string | undefined {
-  const finalCalls = calls.filter(({ beginTick }) => beginTick > settledTick);
-  const responsive = new Set(finalCalls.filter(({ status }) => status !== 'open').map(({ node }) => node));
-  return finalCalls.find(({ node }) => !responsive.has(node))?.node;
+/** The reason for which a final read showed nothing; null for a redirect, and for a dequeue that found nothing. */
+function explainUnread({ verb }: Call, reason = 'error'): string | null {
+  const meaning = classifyDecline(reason);
+  return meaning === 'redirect' || (meaning === 'absence' && verb === 'dequeue') ? null : reason;
 }
 
 /** Whether an answer reports a failure in place of declining the call. That of a dequeue may mean `empty`. */

@@ -44,11 +44,17 @@ export class Clients {
   readonly #clients = new Map<string, Client>();
   /** By key, the value that was written last, which a drawn compare-and-set mostly expects. */
   readonly #latest = new Map<string, Value>();
+  /** The highest number among the calls of clients that are written out, as in a re-created run. */
+  readonly #lastWrittenNumber: number;
 
   constructor(world: CallWorld, options: CallOptions, schedule: (at: Micros, call: string) => void) {
     this.#world = world;
     this.#schedule = schedule;
-    const { workloads } = options.plan;
+    const { workloads, written } = options.plan;
+    this.#lastWrittenNumber = written.reduce(
+      (last, { id }) => Math.max(last, Number(id.slice(clientOf(id).length + 1))),
+      0,
+    );
     this.#sources = workloads.map((workload, index) =>
       this.#sourceOf(workload, workloads.length > 1 ? ['workload', String(index)] : ['workload'], options),
     );
@@ -151,7 +157,10 @@ export class Clients {
     number: number,
     keyIndex: number,
   ): ValueMap {
-    const callsPerClient = Math.max(...[...this.#clients.values()].map(({ state }) => state.number));
+    const callsPerClient = Math.max(
+      this.#lastWrittenNumber + 1,
+      ...[...this.#clients.values()].map(({ state }) => state.number),
+    );
     const serial = callsPerClient * this.#clients.size + number;
     return this.#drawnCallsOf(workload).drawInput(this.#world.roleOf(node), name, serial, this.#randomOf(id), keyIndex);
   }

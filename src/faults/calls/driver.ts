@@ -256,8 +256,8 @@ export class CallDriver {
     const shown = { call, name, ...how };
     const end = revealed === undefined ? shown : { ...shown, result: revealed };
     const written = this.#written.get(lineOf(call));
-    if (isFinalCall(call)) this.#ending!.noteEnd(end);
-    else if (written === undefined) this.#clients.ended(end);
+    this.#ending?.noteEnd(end);
+    if (written === undefined && !isFinalCall(call)) this.#clients.ended(end);
     const isExpected = written?.expect === undefined || isAsExpected(end, written.expect, this.#definitionOf(open));
     this.#observe(node, endedKind, isExpected ? shown : { ...shown, isUnexpected: true });
   }

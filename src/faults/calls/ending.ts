@@ -9,7 +9,7 @@ import { microsPerMs, type Micros } from '../../kernel/time.ts';
 import type { CallOptions, CallWorld } from './call-world.ts';
 import type { Clients } from './clients.ts';
 import { FinalCalls, type SavedFinalCalls } from './final-calls.ts';
-import type { CallEnd, EndingPlan, NextCall } from './plan.ts';
+import { isFinalCall, isProbe, type CallEnd, type EndingPlan, type NextCall } from './plan.ts';
 import { Probes, type SavedProbes } from './probes.ts';
 
 /** The name under which an ending schedules its next step. */
@@ -64,15 +64,17 @@ export class Ending {
     this.#world.schedule(this.#plan.healAtUs + 1, endingMoment);
   }
 
-  /** Takes note of a valid ordinary call, from which final reads and probes get their inputs. */
+  /** Takes note of a valid call, from which final reads and probes get their inputs. */
   noteCall(call: NextCall): void {
-    if (this.#phase !== 'faulty' && this.#phase !== 'settling') return;
-    this.#finalCalls.noteCall(call);
-    this.#probes.noteCall(call);
+    if (this.#phase === 'faulty' || this.#phase === 'settling') this.#finalCalls.noteCall(call);
+    if (!isProbe(call.id)) this.#probes.noteCall(call);
   }
 
-  /** Takes the end of a final call or a probe. */
+  /** Takes the end of any call. */
   noteEnd(end: CallEnd): void {
+    if (!isProbe(end.call)) this.#probes.noteOtherEnd(end);
+    if (!isFinalCall(end.call)) return;
+
     (this.#phase === 'verifying' ? this.#finalCalls : this.#probes).noteEnd(end);
     this.#continueAfter(end.outcome === 'answered' ? pauseAfterAnswerUs : pauseAfterFailureUs);
   }

@@ -55,10 +55,13 @@ function isSame(actual: unknown, meant: unknown): boolean {
   return true;
 }
 
-/** The error of a result such as `{ error }` or `{ ok: false, error }`; undefined for any other result. */
+const errorFields: ReadonlySet<string> = new Set(['error', 'code', 'statusCode', 'message', 'reason']);
+
+/** The error of a result such as `{ error, code }` or `{ ok: false, error }`; undefined for any other result. */
 export function findReportedError(result: unknown): string | undefined {
   if (!isRecord(result) || !result['error']) return undefined;
-  if (result['ok'] !== false && Object.keys(result).length > 1) return undefined;
+  const hasData = Object.keys(result).some((field) => !errorFields.has(field));
+  if (hasData && result['ok'] !== false && result['success'] !== false) return undefined;
   return typeof result['error'] === 'string' ? result['error'] : 'error';
 }
 
@@ -66,4 +69,15 @@ export function findReportedError(result: unknown): string | undefined {
 export function withErrorAsDecline(end: CallEnd): CallEnd {
   const reason = findReportedError(end.result);
   return reason === undefined ? end : { call: end.call, name: end.name, outcome: 'declined', reason };
+}
+
+const redirectPattern = /not (?:the )?(?:leader|primary|master)|follower|redirect|\bmoved|wrong (?:node|shard)/u;
+const absencePattern =
+  /not ?(?:found|exist|set)|\bno (?!leader|quorum)|unknown(?! error)|\b(?:miss|absent|empty|expired|deleted|removed|gone|free\b|404)/u;
+
+/** What the reason of a decline says: ask another node (`notLeader`), there is no such thing (`notFound`), or neither. */
+export function classifyDecline(reason: string): 'redirect' | 'absence' | 'failure' {
+  const text = reason.replaceAll(/(?<=[a-z])(?=[A-Z])|[_-]/gu, ' ').toLowerCase();
+  if (redirectPattern.test(text)) return 'redirect';
+  return absencePattern.test(text) ? 'absence' : 'failure';
 }

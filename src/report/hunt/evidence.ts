@@ -62,7 +62,15 @@ export function listGapFacts(
   groups: Readonly<Record<string, readonly string[]>>,
 ): DigestFact[] {
   const { ever, afterFaults } = findUnanswered(evidence.operations);
-  const gaps = Object.entries({ answered: ever, 'answered after the faults': afterFaults, ...groups })
+  const early = evidence.expectations.filter(
+    ({ runs, isJudgedAfterFault }) => runs > 0 && isJudgedAfterFault === false,
+  );
+  const gaps = Object.entries({
+    answered: ever,
+    'answered after the faults': afterFaults,
+    'applied after a fault, in a run that reached its end': early.map(({ name }) => name),
+    ...groups,
+  })
     .filter(([, names]) => names.length > 0)
     .map(([verb, names]) => `${verb}: ${names.join(', ')}`);
 

@@ -66,5 +66,9 @@ export function withRecordedCalls(plan: CallPlan, live: CallPlan, recorded: read
       return { ...call, id: call.id.replace('.', '_'), ...(isJudged && { expect }) };
     });
   const changed = plan.written.filter(({ id }) => !spent.has(id));
-  return { ...plan, written: [...again, ...changed], workloads: hasSameWorkloads ? [] : plan.workloads };
+
+  // A workload that ends at 0 s makes no calls, but still draws the inputs of probes.
+  const ended =
+    plan.ending?.probes === undefined ? [] : plan.workloads.map((one) => ({ ...one, fromUs: 0, untilUs: 0 }));
+  return { ...plan, written: [...again, ...changed], workloads: hasSameWorkloads ? ended : plan.workloads };
 }

@@ -15,6 +15,7 @@ import { encode, type Value } from '../../kernel/codec.ts';
 import { FolderRefused } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { encodeRecording } from '../../simulator/recording.ts';
 import { openRunFolder } from '../folder/open.ts';
 import { runFiles } from '../folder/place.ts';
 import { loadAgain } from '../stored-scenario.ts';
@@ -105,10 +106,7 @@ export function recreate(scenario: ResolvedScenario, source: RecordedSource): Re
   return {
     ...recreated,
     scenario: { ...recreated.scenario, calls: { ...calls, ending }, virtualTimeMaxUs },
-    notes: [
-      ...notes,
-      'The final calls are made again, and probes repeat recorded inputs, so the end of the run may differ.',
-    ],
+    notes: [...notes, 'The final calls and probes are made anew, so the end of the run may differ.'],
   };
 }
 
@@ -135,7 +133,7 @@ function withRecordedFaults(
   const words = `What ${spent.join(', ')} did is in the recording; the only remaining faults are kills, at their recorded times.`;
   return {
     scenario: { ...scenario, world: 'sim', faults: [...faults, ...own], recording: `./${runFiles.recording}` },
-    recording: encode(recording as unknown as Value),
+    recording: encodeRecording(recording),
     notes: spent.length === 0 ? [] : [words],
   };
 }

@@ -1,4 +1,5 @@
 /** Collects the final reads that `converges` compares, and the evidence that what they read has ever changed. */
+import { classifyDecline, withErrorAsDecline } from '../../faults/calls/expected-ends.ts';
 import { isFinalCall } from '../../faults/calls/plan.ts';
 import { valueText } from '../../judge/first-difference.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -14,6 +15,8 @@ import { identityOf, normalize, type Tolerance } from './value-difference.ts';
 export type NodeValue = {
   readonly outcome: WorldData['world-operation-ended']['outcome'];
   readonly value?: Value;
+  /** Whether a decline says that there is nothing to read. */
+  readonly isAbsent?: boolean;
   readonly fact: Readonly<Fact>;
 };
 
@@ -72,8 +75,9 @@ export function noteCallEnd(
   log: ReadLog,
   rules: ReadRules,
   observation: Observation,
-  { call, name, outcome, result = null, reason = '' }: WorldData['world-operation-ended'],
+  end: WorldData['world-operation-ended'],
 ): void {
+  const { call, name, outcome, result = null, reason = '' } = withErrorAsDecline(end);
   const input = log.inputs[call] ?? {};
   delete log.inputs[call];
   log.hasFinalCalls ||= isFinalCall(call);
@@ -96,7 +100,8 @@ export function noteCallEnd(
 
   const failure = `was ${outcome === 'declined' ? 'declined' : 'left open'} (${printable(abridged(reason, 200))})`;
   const fact = factOf(observation, `${readText(read)} ${value === undefined ? failure : `gave ${valueText(result)}`}`);
-  read.finals[observation.node] = { outcome, fact, ...(value !== undefined && { value }) };
+  const isAbsent = classifyDecline(reason) === 'absence';
+  read.finals[observation.node] = { outcome, fact, isAbsent, ...(value !== undefined && { value }) };
 }
 
 /**

@@ -213,6 +213,13 @@ function judgeReads({ log, living }: State, rules: ReadRules & Options): Outcome
   const answered = compared.filter(({ finals }) => Object.values(finals)[0]!.outcome === 'answered');
   const declined = compared.find(({ name }) => !answered.some((read) => read.name === name));
   if (declined !== undefined) return vacuous(`every node declined every final ${declined.name}`);
+  const unreadable = compared.find(
+    ({ first, finals }) =>
+      first !== undefined && Object.values(finals).some(({ outcome, isAbsent }) => outcome === 'declined' && !isAbsent),
+  );
+  if (unreadable !== undefined) {
+    return vacuous(`every node declined ${readText(unreadable)}, which was answered earlier`);
+  }
 
   const readNodes = new Set(answered.flatMap(({ finals }) => Object.keys(finals)));
   const readRoles = new Set([...rules.roles, ...Array.from(readNodes, (node) => parseNodeId(node)?.role)]);

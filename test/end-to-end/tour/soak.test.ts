@@ -8,10 +8,12 @@ import { Count, always, protocol, role } from 'orrery';
 
 const ticking = protocol('ticking', { messages: {}, observations: { ticked: { left: Count } } });
 
+const unread = always('no state is right', { roles: { all: 'countdown' }, states: () => false });
+
 export const countdown = role('countdown', {
   protocol: ticking,
   concludes: true,
-  properties: [always('a tick is left', { protocol: ticking, on: { ticked: ({ left }) => left > 0 } })],
+  properties: [always('a tick is left', { protocol: ticking, on: { ticked: ({ left }) => left > 0 } }), unread],
   state: { left: 2 },
   start: (node) => node.every('50ms', 'tick'),
   timers: {
@@ -34,14 +36,22 @@ test('soak: the work of a live node is counted, and its broken property is found
       name: 'countdown',
       roles: { countdown: './countdown.ts' },
       nodes: { countdown: 1 },
-      expect: [{ sometimes: 'ticked' }],
+      expect: [{ sometimes: 'ticked' }, { eventually: 'recovers' }],
+      finally: { settle: '1s' },
     }),
   );
   const finding = { class: 'fail', message: expect.stringContaining('"a tick is left"') };
-  expect(await shell.json('soak countdown.yaml --for 10m --fault-every off --seed 1 --out soak', 20)).toMatchObject({
+  const soak = shell.start('soak countdown.yaml --for 10m --fault-every off --seed 1 --out soak --json');
+  expect((await soak.ended).exitCode).toBe(20);
+  expect(JSON.parse(soak.said.stdout)).toMatchObject({
     verdict: 'fail',
     findings: expect.arrayContaining([expect.objectContaining(finding)]),
     networks: [{ nodes: 1, work: [{ kind: 'ticked', count: 3 }] }],
   });
   expect(shell.read('soak/report.html')).toContain('a tick is left');
+
+  // What a soak cannot judge is left out, and the user is told.
+  expect(soak.said.stderr).toMatch(/finally.*"no state is right" is not judged.*"recovers" is not judged/su);
+  expect(JSON.stringify(JSON.parse(soak.said.stdout).findings)).not.toMatch(/no state is right|recovers/u);
+  expect(shell.read('soak/networks/countdown/scenario.resolved.yaml')).not.toMatch(/finally|recovers/u);
 });

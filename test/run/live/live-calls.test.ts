@@ -63,3 +63,19 @@ expect: [{ eventually: recovers }]`;
   const recreated = await runShelf(keys, '--from-journal', ended.run);
   for (const { verdict, words } of [simulated, ended, replayed, recreated]) expect(verdict.verdict, words).toBe(wanted);
 });
+
+test('the probes of a re-created run write new values, also when it is replayed', async () => {
+  const keys = `
+workload: { calls: 4, from: 1ms, every: 1ms, mix: { put: 1 }, timeout: 5m }
+finally: { settle: 50ms }
+expect: [{ eventually: recovers }]`;
+  const ended = await runShelf(keys, ...live);
+  const recreated = await runShelf(keys, '--from-journal', ended.run);
+  const replayed = await command('replay', recreated.run);
+  for (const { verdict, words } of [ended, recreated, replayed]) expect(verdict.verdict, words).toBe('pass');
+
+  const listInputs = (run: string) =>
+    callsOf(run).flatMap(({ call, input }) => (String(call).startsWith('probe:') && input ? [input] : []));
+  expect(listInputs(ended.run)).toHaveLength(3);
+  expect(listInputs(recreated.run)).toEqual(listInputs(ended.run));
+});

@@ -12,9 +12,11 @@ chaos:
   lasting: 100ms..1s
   recovery: 100ms
   kinds: [kill, pause, partition]
-finally: { settle: 3s }
+finally: { settle: 6s }
 expect:
   - always: a deposit is credited once
   - sometimes: confirmed
   - eventually: recovers # After the faults, every customer finishes.
+  - eventually: converges # All replicas end with the same accounts.
+    with: { state: { bank: [applied.state.accounts] } }
 limits: { virtualTime: 1m } # Replicas never rest, so a run that hangs ends here.

@@ -10,7 +10,7 @@ import { timesAtPace, timesOfPath, type PathTimes } from '../../../checker/actor
 import { CheckRefused } from '../../../checker/actors/refused.ts';
 import { faultsOfCrashes, stepsOf, textOf, wordsOfSteps, type PathStep } from '../../../checker/actors/scenario.ts';
 import { followPath, pathNumbers } from '../../../checker/path.ts';
-import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import { shellWord } from '../../../kernel/plain-words.ts';
 import { dimensions, writeQuantity } from '../../../kernel/units.ts';
 import { runFiles } from '../../../run/folder/place.ts';
@@ -21,7 +21,7 @@ import { loadScenario, withRolesSeenFrom } from '../../../scenario/load.ts';
 import { dataFolderKey, vocabularyOf, youngerKey } from '../../../scenario/registry.ts';
 import type { Expectation } from '../../../scenario/resolved.ts';
 import type { Witness } from '../../../simulator/recorder.ts';
-import { recordingName } from '../../../simulator/recording.ts';
+import { encodeRecording, recordingName } from '../../../simulator/recording.ts';
 import type { CheckSummary } from '../check-summary.ts';
 import type { Counterexample, ScenarioFiles } from '../counterexample-files.ts';
 import { budgetsOf, systemOf, type OpenScenario } from './open-scenario.ts';
@@ -84,7 +84,7 @@ export async function failingScenario(
 async function tryRecording(path: FailingPath): Promise<ScenarioFiles> {
   const { open, system, steps } = path;
   const { recording, times } = recordPath(system, steps);
-  const bytes = encode(recording as unknown as Value);
+  const bytes = encodeRecording(recording);
   const words = {
     ...writeWords(path, { times, saveUs: paces[0]!.saveUs }),
     faults: faultsOfCrashes(system, steps, times),

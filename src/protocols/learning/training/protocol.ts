@@ -94,7 +94,11 @@ export const trainingProtocol = defineProtocol({
     checkpoints: trainingCheckpoints,
     artifact: trainingArtifact,
     warned: 'site-refused',
-    stopped: { kind: 'training-stopped', words: stoppedWords },
+    stopped: {
+      kind: 'training-stopped',
+      words: stoppedWords,
+      isRequested: ({ reason }) => /^\S+ asked for it$/u.test(String(reason)),
+    },
     modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingOptions, weights),
     isBest: isBestRound,
     evaluatedKind: 'evaluation-committed',

@@ -19,10 +19,9 @@ import {
   type SystemPath,
 } from '../../../../src/checker/actors/scenario.ts';
 import { randomWalk } from '../../../../src/checker/random-walk.ts';
-import { encode, type Value } from '../../../../src/kernel/codec.ts';
 import { TrialRunner } from '../../../../src/run/trial.ts';
 import { loadScenario } from '../../../../src/scenario/load.ts';
-import { recordingName } from '../../../../src/simulator/recording.ts';
+import { encodeRecording, recordingName } from '../../../../src/simulator/recording.ts';
 import { orrery } from '../../../cli/console.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
@@ -72,7 +71,7 @@ test.each(['canaries/published/raft/stale-vote.yaml', 'examples/kv-store/kv.yaml
     });
     const loaded = await loadScenario({ file, text, overrides: [], systems });
     assert(loaded.kind === 'loaded', JSON.stringify(loaded.kind === 'refused' && loaded.problems));
-    const files = new Map([[recordingName, encode(recording as unknown as Value)]]);
+    const files = new Map([[recordingName, encodeRecording(recording)]]);
     const { recreation } = await new TrialRunner().execute(loaded.scenario, { registry: loaded.registry, files });
 
     expect(recreation!.recorded).toBeGreaterThan(80);
