@@ -150,21 +150,15 @@ test.for([
   await expect(runRegisters(words)).rejects.toThrow(message);
 });
 
-test('a training that its user stops has finished, and one that gives up has not', async () => {
+test('a training that its user stops has finished, and one that diverges has not', async () => {
   const nodes = { bootstrap: 1, aggregator: 1, worker: 3, client: 1 };
   const words = { name: 'stop', nodes, training: { model: 'bowl', rounds: 50 }, expect: [{ eventually: 'recovers' }] };
   const asked = await runScenario({ ...words, client: { stopAfterRound: 1 } });
-  const faults = [{ id: 'gone', at: 'round 2', kill: { worker: 2 } }];
-  const deserted = await runScenario({
-    ...words,
-    training: { ...words.training, secureAggregation: {} },
-    faults,
-    finally: { heal: '10s' },
-  });
+  const diverged = await runScenario({ ...words, training: { ...words.training, rate: 1000 } });
 
-  expect([asked, deserted].map(({ execution }) => execution.stopReason)).toEqual([
+  expect([asked, diverged].map(({ execution }) => execution.stopReason)).toEqual([
     expect.any(String),
     expect.any(String),
   ]);
-  expect([asked.verdict, deserted.verdict]).toEqual(['pass', 'stalled']);
+  expect([asked.verdict, diverged.verdict]).toEqual(['pass', 'stalled']);
 });
