@@ -106,7 +106,7 @@ export function recreate(scenario: ResolvedScenario, source: RecordedSource): Re
   return {
     ...recreated,
     scenario: { ...recreated.scenario, calls: { ...calls, ending }, virtualTimeMaxUs },
-    notes: [...notes, 'The final calls and probes are made anew, so the end of the run may differ.'],
+    notes: [...notes, 'The final calls and probes are made again, so the end of the run may differ.'],
   };
 }
 

@@ -1,3 +1,10 @@
+/**
+ * Runs one life (incarnation) of one node in real time: the hosted actor, and the parts that carry out its commands.
+ *
+ * The host is the same as in the simulator. The environment differs: the clock of the machine, a transport over
+ * libp2p, a folder on disk, threads that compute. Each input is written to the journal before its step is
+ * taken, and the effects of the step follow after it, in order.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { usesVault, type Vault } from '../../../crypto/vault.ts';
 import { NodeClock } from '../../../faults/clocks.ts';
@@ -19,13 +26,6 @@ import type { RosterState, Stamp } from '../../../kernel/contract.ts';
 import type { Dice, DrawKey } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
-/**
- * Runs one life (incarnation) of one node in real time: the hosted actor, and the parts that carry out its commands.
- *
- * The host is the same as in the simulator. The environment differs: the clock of the machine, a transport over
- * libp2p, a folder on disk, threads that compute. Each input is written to the journal before its step is
- * taken, and the effects of the step follow after it, in order.
- */
 import { tolerateStrayViolations } from '../../../kernel/properties.ts';
 import type { TaskDefinition } from '../../../kernel/tasks.ts';
 import type { Micros } from '../../../kernel/time.ts';
