@@ -7,8 +7,7 @@ mesh: { neighbours: line }
 operate:
   - { at: 1s, node: phone-00, name: send, input: { to: phone-02, text: hello } }
   - { at: 10s, node: phone-02, name: send, input: { to: phone-00, text: hello to you } }
-  # A key that was lost on its way comes with the next regular sync.
-  - { at: 45s, node: phone-00, name: send, input: { to: phone-02, text: still there? }, expect: answered }
+  - { at: 21s, node: phone-00, name: send, input: { to: phone-02, text: still there? }, expect: answered }
   - { node: phone-02, name: receive, input: { waitMs: 9000 } }
 disk: { save: 100ms }
 chaos:
@@ -20,5 +19,4 @@ chaos:
 finally: { settle: 2m }
 expect:
   - eventually: recovers
-    with: { ignore: [send] }
   - eventually: every message arrives unless its sender or recipient stops

@@ -20,7 +20,7 @@ chaos:
   strikes: 8..32
   lasting: 100ms..6s
   atOnce: { tunnel-client: all, tunnel-server: all, gateway: all, phone: all }
-  strength: { jump: 5s } # Jumps add up, and phones refuse packets that are dated 2 minutes ahead.
+  strength: { jump: 5m } # Jumps add up, and a ticket needs clocks that agree within an hour.
 finally: { settle: 30s }
 expect:
   - eventually: recovers

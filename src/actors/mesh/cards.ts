@@ -46,22 +46,49 @@ export function receiveCard(step: PhoneStep, from: NodeId, packet: Packet, keep:
   askVault(step, { kind: 'card', from, packet }, keepCard.call({ self, packet, keep }));
 }
 
+/** Only the first replacement is sent at once, so that two phones with one node key cannot flood each other. */
+function replaceOwnCard(step: PhoneStep, card: Card): void {
+  const { cards, neighbours, hasReplacedCard } = step.state;
+  const index = cards!.findIndex(({ node }) => node === card.node);
+  if (card.packet.timestampMs <= cards![index]!.packet.timestampMs) return step.reject('formerCard');
+
+  step.set({ cards: cards!.with(index, known(card)), hasReplacedCard: true });
+  const receivers = hasReplacedCard === true ? [] : neighbours.map(({ node }) => node);
+  transmit(step, receivers, card.packet);
+}
+
 export function takeCard(step: PhoneStep, { from, packet }: ErrandOf<'card'>, answer: Answer): void {
   if (answer.type === 'vaultRefused') {
     step.reject(answer.reason);
     return answer.call < 0 ? receiveCard(step, from, packet, 'memory') : undefined;
   }
+  const result = answer.results[0] as NodeId | Card;
+  if (typeof result !== 'string') return replaceOwnCard(step, result);
+
   const { cards, neighbours } = step.state;
-  const card = known({ node: answer.results[0] as NodeId, packet });
+  const card = known({ node: result, packet });
   step.set({ cards: [...cards!.filter(({ node }) => node !== card.node), card] });
   const others = neighbours.map(({ node }) => node).filter((node) => node !== from);
   transmit(step, others, packet);
 }
 
-/** The phone lacks a card that it needs. */
-export function askForCards(step: PhoneStep): void {
+/** Asks the phones within `ttl` links for their cards, unless this one has just asked. */
+export function requestCards(step: PhoneStep, ttl: number): void {
   const { askedAt = -askEveryUs, neighbours } = step.state;
   if (step.mono - askedAt < askEveryUs || neighbours.length === 0) return;
   step.set({ askedAt: step.mono });
-  requestSync(step, neighbours);
+  requestSync(step, neighbours, ttl);
+}
+
+/** A `send` waits for a card. The phone's first request goes to its neighbours, and later ones beyond them. */
+export function askForCards(step: PhoneStep): void {
+  const { askedAt, options } = step.state;
+  requestCards(step, askedAt === undefined ? 1 : options.ttl);
+}
+
+/** Passes on a neighbour's request, if this phone lacks a card too. `takeCard` passes the answer back. */
+export function relayCardRequest(step: PhoneStep, request: Packet): void {
+  const { cards, phones, options } = step.state;
+  const ttl = Math.min(request.ttl, options.ttl) - 1;
+  if (ttl > 0 && cards !== undefined && cards.length < phones!.length) requestCards(step, ttl);
 }

@@ -21,7 +21,7 @@ import {
 } from '../../protocols/mesh/packet.ts';
 import { addressOf, openPiece, sealPiece } from '../../protocols/mesh/pieces.ts';
 import { timerId } from '../alarms.ts';
-import { askForCards } from './cards.ts';
+import { requestCards } from './cards.ts';
 import {
   admits,
   askVault,
@@ -67,7 +67,8 @@ export function sendPiece(step: PhoneStep, id: string, input: ValueMap): void {
 
 export function takeSealed(step: PhoneStep, { id, to }: ErrandOf<'sealed'>, answer: Answer): void {
   if (answer.type === 'vaultRefused') {
-    if (answer.reason === 'unknownKey') askForCards(step);
+    // The carriage repeats the piece, so a card from further away may come with a regular sync.
+    if (answer.reason === 'unknownKey') requestCards(step, 1);
     return step.decline(id, answer.reason);
   }
   const { self, options } = step.state;
@@ -180,7 +181,7 @@ function open(step: PhoneStep, { sender, payload }: Packet): void {
 export function takeOpened(step: PhoneStep, { from }: ErrandOf<'opened'>, answer: Answer): void {
   if (answer.type === 'vaultRefused') {
     // A sender that has lost its vault has new keys.
-    if (step.state.cards !== undefined) askForCards(step);
+    if (step.state.cards !== undefined) requestCards(step, 1);
     return step.reject(answer.reason);
   }
   const { arrived, slot, heardAt } = ferryOf(step);

@@ -208,6 +208,7 @@ export const phone = defineRole({
   acts: [...meshActs, ...inboxActs],
   operations: ownMessageOperations,
   confidential: true,
+  logged: ['phone-clock-differs'],
   carrier: meshCarrier,
   ticks: true,
 });

@@ -12,7 +12,7 @@ import { keepMessage } from '../../protocols/mesh/inbox.ts';
 import { decodePacket, packetId, packetTypes, ttlMax, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf, findSeen, lastShownRecord, withShown } from '../../protocols/mesh/rules.ts';
 import { rememberedByIdentity } from '../../protocols/remembered.ts';
-import { receiveCard } from './cards.ts';
+import { receiveCard, relayCardRequest } from './cards.ts';
 import { carry, handOver, receiptPacket, store, takeReceipt } from './couriers.ts';
 import { receivePiece } from './ferry.ts';
 import { flood, noteDuplicate, onwardTtl, takeFlood } from './flooding.ts';
@@ -31,7 +31,7 @@ import {
   type ErrandOf,
   type PhoneStep,
 } from './step.ts';
-import { answerSync } from './sync.ts';
+import { answerSync, warnOfClock } from './sync.ts';
 
 /** All receivers of one frame share its packet and id. */
 const decoded = rememberedByIdentity(decodePacket);
@@ -54,7 +54,10 @@ export function receiveFrame(step: PhoneStep, from: NodeId, bytes: Uint8Array): 
 
 function receivePacket(step: PhoneStep, from: NodeId, packet: Packet, isFragmented: boolean): void {
   const { type, recipient, payload } = packet;
-  if (type === packetTypes.sync) return answerSync(step, neighbourOf(step, from)!, packet);
+  if (type === packetTypes.sync) {
+    answerSync(step, neighbourOf(step, from)!, packet);
+    return relayCardRequest(step, packet);
+  }
   if (type === packetTypes.card) return receiveCard(step, from, packet);
   if (type === packetTypes.receipt && payload.length !== receiptBytes) return step.reject('badReceipt');
   if (type === packetTypes.receipt && recipient === null) return takeReceipt(step, payload, 'courier');
@@ -76,11 +79,16 @@ function receiveEnvelope(step: PhoneStep, arrival: Arrival): void {
   checkIfTimely(step, arrival);
 }
 
+function rejectForAge(step: PhoneStep, refusal: 'expired' | 'fromTheFuture'): void {
+  step.reject(refusal);
+  if (refusal === 'fromTheFuture') warnOfClock(step, 'a sender', 'ahead of');
+}
+
 function checkIfTimely(step: PhoneStep, arrival: Arrival): void {
   const { packet } = arrival;
   const refusal = ageRefusal(packet.timestampMs, step.wallMs, step.state.options);
   if (refusal === undefined) check(step, arrival, read.call({ packet }));
-  else step.reject(refusal);
+  else rejectForAge(step, refusal);
 }
 
 /** An unsigned flood pays for each frame that its relay takes. */
@@ -145,7 +153,7 @@ function show(step: PhoneStep, opened: Read, arrival: Arrival): void {
   if (state.showing.some((one) => one.read.message === message)) return;
   if (state.shown.messages.some((one) => one.message === message)) return acknowledge(step, opened, arrival);
   const refusal = sentAtMs <= state.shown.floorMs ? 'expired' : ageRefusal(sentAtMs, step.wallMs, state.options);
-  if (refusal !== undefined) return step.reject(refusal);
+  if (refusal !== undefined) return rejectForAge(step, refusal);
   if (state.showing.length >= bounds.showing) return step.reject('diskTooSlow');
   if (opened.isOwners !== true) return saveShown(step, opened, arrival);
   askVault(step, { kind: 'kept', read: opened, arrival }, keepMessage.call({ packet: arrival.packet }));

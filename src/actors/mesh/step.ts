@@ -119,6 +119,8 @@ export interface Phone {
   readonly phones?: readonly NodeId[];
   /** Left out where keys follow from names. */
   cards?: readonly KnownCard[];
+  /** Set once it has given its own card a later date. */
+  hasReplacedCard?: true;
   /** When it last asked its neighbours for a card that it lacks. */
   askedAt?: Micros;
   /** Left out until the first piece. */

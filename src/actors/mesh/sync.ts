@@ -1,13 +1,13 @@
 /**
  * Sync: a phone sends a filter of what it holds, and its neighbour answers with the cards, posts, envelopes and
  * receipts that are not in it. The payload of a request is one byte, 1 if the sender wants an announce, and the filter.
- * The timestamp is the filter's salt.
+ * The timestamp is the filter's salt. A TTL above 1 asks the neighbour to fetch the cards that it lacks itself.
  */
 import { concatBytes } from '../../kernel/bytes.ts';
 import { responseFramesMax } from '../../protocols/mesh/bounds.ts';
 import { buildFilter, readFilter } from '../../protocols/mesh/filter.ts';
 import { packetOf, packetTypes, type Packet } from '../../protocols/mesh/packet.ts';
-import { ageRefusal, dayOf } from '../../protocols/mesh/rules.ts';
+import { ageRefusal, dayOf, skewMsMax } from '../../protocols/mesh/rules.ts';
 import { handOver, receiptPacket } from './couriers.ts';
 import { admits, ownId, transmit, type Neighbour, type PhoneStep } from './step.ts';
 
@@ -21,7 +21,7 @@ export function forgetExpired(step: PhoneStep): void {
   });
 }
 
-export function requestSync(step: PhoneStep, neighbours: readonly Neighbour[]): void {
+export function requestSync(step: PhoneStep, neighbours: readonly Neighbour[], ttl: number = 1): void {
   const { state } = step;
   if (state.options.syncEvery === null || neighbours.length === 0) return;
   const keys = [...state.posts, ...state.carried, ...(state.cards ?? [])].map(({ key }) => key);
@@ -34,9 +34,19 @@ export function requestSync(step: PhoneStep, neighbours: readonly Neighbour[]): 
     transmit(
       step,
       receivers,
-      packetOf(packetTypes.sync, ownId(step), step.wallMs, concatBytes(Uint8Array.of(wants), filter)),
+      packetOf(packetTypes.sync, ownId(step), step.wallMs, concatBytes(Uint8Array.of(wants), filter), { ttl }),
     );
   }
+}
+
+/** Of two phones whose clocks differ too much, the one behind refuses the other's messages. Both tell their owners. */
+export function warnOfClock(step: PhoneStep, other: string, side: 'ahead of' | 'behind'): void {
+  // Phones without fixed neighbours are never live, and have no log.
+  if (step.state.options.neighbours === undefined) return;
+
+  const difference = `over ${skewMsMax / 60_000} minutes ${side} this phone's`;
+  const warning = `the clock of ${other} is ${difference}, so messages are refused: set the clock that is wrong`;
+  step.observe('phone-clock-differs', { warning });
 }
 
 export function answerSync(step: PhoneStep, neighbour: Neighbour, { payload, timestampMs }: Packet): void {
@@ -45,6 +55,10 @@ export function answerSync(step: PhoneStep, neighbour: Neighbour, { payload, tim
   if (!admits(step, neighbour.node, 'syncs')) return;
   const holds = readFilter(payload.subarray(1), timestampMs);
   if (holds === undefined) return step.reject('badFilter');
+
+  const hasMessages = state.outbox.length + state.posts.length > 0;
+  if (hasMessages && step.wallMs - timestampMs > skewMsMax) warnOfClock(step, neighbour.node, 'behind');
+
   forgetExpired(step);
   let frames = payload[0] === 1 ? transmit(step, to, state.announce!) : 0;
   for (const { key, packet } of state.cards ?? []) {

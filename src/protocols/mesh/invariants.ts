@@ -139,23 +139,41 @@ function mostly(
 }
 
 /** `awaited` has, for each message, its sender and the running phones that have yet to show it. */
-type Deliveries = { running: NodeId[]; awaited: Record<string, { from: NodeId; recipients: NodeId[] }> };
+type Deliveries = {
+  running: NodeId[];
+  hasSettled: boolean;
+  awaited: Record<string, { from: NodeId; recipients: NodeId[]; dueAtUs: number }>;
+};
+
+/** A run ends right after its final calls, so a message that they send may be on its way for this long. */
+const finalFlightUs = 2_000_000;
 
 /** For a mesh that is connected in the end. It counts the pairs of phones that both run from the sending on. */
 export const allArrive: Property<Deliveries> = property({
   name: 'every message arrives unless its sender or recipient stops',
   kind: 'eventually',
-  watches: ['phone-started', 'mesh-sent', 'mesh-delivered', 'world-killed', 'world-left', 'world-run-ended'],
-  start: () => ({ running: [], awaited: {} }),
+  watches: [
+    'phone-started',
+    'mesh-sent',
+    'mesh-delivered',
+    'world-killed',
+    'world-left',
+    'world-settled',
+    'world-run-ended',
+  ],
+  start: () => ({ running: [], hasSettled: false, awaited: {} }),
   observe(state, observation) {
     const { kind, node, data } = observation;
     const isOther = (phone: NodeId): boolean => phone !== node;
     if (kind === 'world-run-ended') return judgeDeliveries(state, observation);
     if (kind === 'phone-started') {
       state.running.push(node);
+    } else if (kind === 'world-settled') {
+      state.hasSettled = true;
     } else if (kind === 'mesh-sent') {
       const recipients = state.running.filter((phone) => isOther(phone) && (data.to ?? phone) === phone);
-      state.awaited[data.message] = { from: node, recipients };
+      const dueAtUs = state.hasSettled ? observation.at + finalFlightUs : 0;
+      state.awaited[data.message] = { from: node, recipients, dueAtUs };
     } else if (kind === 'mesh-delivered') {
       const sent = state.awaited[data.message];
       if (sent !== undefined) sent.recipients = sent.recipients.filter(isOther);
@@ -171,8 +189,8 @@ export const allArrive: Property<Deliveries> = property({
 
 function judgeDeliveries({ awaited }: Deliveries, end: Observation): Outcome {
   for (const message of Object.keys(awaited).sort()) {
-    const { from, recipients } = awaited[message]!;
-    if (recipients.length === 0) continue;
+    const { from, recipients, dueAtUs } = awaited[message]!;
+    if (recipients.length === 0 || end.at < dueAtUs) continue;
     const because = `${recipients[0]!} has not shown the message ${message} of ${from}`;
     return { ...unmet, because, facts: [factOf(end, because)] };
   }

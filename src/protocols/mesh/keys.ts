@@ -124,14 +124,30 @@ export const beginWithCards = defineAct(
   },
 );
 
-/** Keeps the card of another node of the roster, unless one with later keys is known. Returns that node. */
+/**
+ * Makes a card of the phone's present keys that others prefer to `rival`, an earlier card of its own. Keys that were lost
+ * have the later date if the clock has gone back since.
+ */
+function supersedeCard(vault: ActContext, self: NodeId, rival: Packet): Card {
+  const { id, madeAtMs } = ownKeys(vault);
+  const dateMs = rival.sender === id ? rival.timestampMs : rival.timestampMs + 1;
+  if (dateMs <= madeAtMs! || !Number.isSafeInteger(dateMs)) throw new ActRefused('formerCard');
+  return { node: self, packet: signed(vault, packetTypes.card, dateMs, ownVoucher(vault, self)) };
+}
+
+/**
+ * Keeps the card of another node of the roster, unless one with later keys is known, and returns that node. For a card
+ * of the phone itself, it returns the card to spread instead.
+ */
 export const keepCard = defineAct(
   'mesh/keep-card',
-  ({ self, packet, keep }: { self: NodeId; packet: Packet; keep: Keep }, vault): NodeId => {
+  ({ self, packet, keep }: { self: NodeId; packet: Packet; keep: Keep }, vault): NodeId | Card => {
     verify(vault, packet);
     const [node] = readVoucher(vault, packet.payload.subarray(0, keysBytes), packet.payload.subarray(keysBytes));
+    if (node === self) return supersedeCard(vault, self, packet);
+
     const before = vault.get(cardPrefix + node) as Packet | undefined;
-    if (node === self || packet.timestampMs <= (before?.timestampMs ?? -1)) throw new ActRefused('formerCard');
+    if (packet.timestampMs <= (before?.timestampMs ?? -1)) throw new ActRefused('formerCard');
     vault.put(cardPrefix + node, packet, keep);
     vault.forget(sharedPrefix + node);
     return node;

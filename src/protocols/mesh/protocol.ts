@@ -30,6 +30,7 @@ export const meshProtocol = defineProtocol({
   records: {
     'phone-started': 'a phone has its keys: its `id`, and its limits `ttl` and `carries`',
     'phone-stores-counted': 'how many entries each store of a phone holds',
+    'phone-clock-differs': 'a phone with fixed neighbours has a `warning` that clocks differ too much for messages',
     'mesh-sent': 'a phone sent a `message` with a `lifetime`; `to` is null for a post',
     'mesh-delivered':
       'a phone showed a `message` of an `author`: `by` what it came, after how many `hops` of a flood, and if in fragments',

@@ -8,7 +8,7 @@ import type { MeshOptions } from './options.ts';
 
 const seenUs = 300_000_000;
 /** How far another phone's clock may be ahead. */
-const skewMsMax = 120_000;
+export const skewMsMax = 120_000;
 
 /** A flooded packet that was taken, with the highest TTL that it came with. */
 export type Seen = { readonly id: string; readonly ttl: number; readonly at: Micros };

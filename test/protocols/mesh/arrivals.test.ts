@@ -1,4 +1,4 @@
-/** The property that messages arrive, on observations written by hand. */
+/** The property that messages arrive, on observations that are written out. */
 import { expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { allArrive } from '../../../src/protocols/mesh/invariants.ts';
@@ -8,6 +8,7 @@ type Line = readonly [node: string, kind: string, data: ValueMap];
 
 const started = (node: string): Line => [node, 'phone-started', {}];
 const killed = (node: string): Line => [node, 'world-killed', {}];
+const settled: Line = ['', 'world-settled', {}];
 const sent = (to: string | null): Line => ['a', 'mesh-sent', { message: 'm', to }];
 const shown = (node: string): Line => [node, 'mesh-delivered', { message: 'm' }];
 
@@ -17,6 +18,8 @@ test.each<[string, boolean, Line[]]>([
   ['the sender stopped', true, [sent('b'), killed('a')]],
   ['the recipient restarted', true, [sent('b'), killed('b'), started('b')]],
   ['the recipient had restarted before', false, [killed('b'), started('b'), sent('b')]],
+  ['a final call has just sent it', true, [settled, sent('b')]],
+  ['it was sent before the final calls', false, [sent('b'), settled]],
   ['a third phone stopped', false, [sent('b'), killed('c')]],
 ])('where %s, it is %s', (_, holds, lines) => {
   const state = allArrive.start();

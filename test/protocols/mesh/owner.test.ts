@@ -96,6 +96,16 @@ it('send says why it declines', () => {
   expect(net.operate(0, 'other', {})()).toEqual({ declined: 'unknownOperation' });
 });
 
+it.each([
+  [100_000, []],
+  [180_000, ['sender is over 2 minutes ahead', 'phone-01 is over 2 minutes behind']],
+])('neighbours whose clocks differ by %i ms warn: %j', (aheadMs, warnings) => {
+  const net = new LinkedPhones(2).with(0, (one) => one.pass(aheadMs)).link(0, 1);
+  net.operate(0, 'send', { to: idOf(1), text: '' });
+  net.link(0, 1);
+  expect(JSON.stringify(net.commands).match(/\S+ is over 2 minutes \w+/gu) ?? []).toEqual(warnings);
+});
+
 describe('cards', () => {
   it('a send waits for the key of its recipient, asks for it, and gives up after eight seconds', () => {
     const net = new LinkedPhones(3);
@@ -107,6 +117,24 @@ describe('cards', () => {
     expect(inboxOf(net.pass(2_000), 1)).toEqual(['phone-00 early']);
     net.pass(5_000);
     expect(far!()).toEqual({ declined: 'unknownKey' });
+  });
+
+  it('a send fetches a key that all phones on the way have missed', () => {
+    const net = new LinkedPhones(5, { neighbours: 'line', syncEvery: '1h' });
+    net.loses = ({ bytes }) => bytes[1] === packetTypes.card;
+    net.link(0, 1, 2, 3, 4);
+    net.loses = () => false;
+
+    net.operate(0, 'send', { to: idOf(4), text: 'far' });
+    expect([inboxOf(net.pass(4_000), 4), net.rejected]).toEqual([['phone-00 far'], []]);
+  });
+
+  it('requests for the key of an absent phone end with the send', () => {
+    const net = new LinkedPhones(4, { neighbours: 'all', syncEvery: '1h' }).link(0, 1, 2, 0);
+    const outcome = net.operate(0, 'send', { to: idOf(3), text: '' });
+    const frames = net.pass(8_000).crossed.length;
+    expect([outcome(), net.rejected]).toEqual([{ declined: 'unknownKey' }, []]);
+    expect(net.pass(8_000).crossed).toHaveLength(frames);
   });
 
   it('keys and cards outlast a restart, and differ from those of a name', () => {
@@ -141,6 +169,20 @@ describe('cards', () => {
     return encodePacket((done.results[0] as Begun).cards[0]!.packet);
   }
 
+  it('new keys replace lost ones whose card has a later date', () => {
+    const net = new LinkedPhones(3).link(0, 1);
+    const lost = cardOf(idOf(2), idOf(2), 60_000);
+    net.with(1, (one) => one.hear(idOf(0), { kind: 'MeshFrame', bytes: lost }));
+    net.with(0, (one) => one.hear(idOf(1), { kind: 'MeshFrame', bytes: lost }));
+
+    net.link(1, 2).operate(0, 'send', { to: idOf(2), text: 'new' });
+    expect(inboxOf(net.pass(1_000), 2)).toEqual(['phone-00 new']);
+
+    net.with(2, (one) => one.restart()).link(1, 2);
+    const refusals = net.rejected.length;
+    expect(net.pass(40_000, 5_000).rejected).toHaveLength(refusals);
+  });
+
   it('a card counts only if its own node has signed it, and no later one is known', () => {
     const receiver = new LinkedPhones(3).phones[0]!.tell({ type: 'linkUp', peer: idOf(1) });
     const cards = [
@@ -148,10 +190,10 @@ describe('cards', () => {
       cardOf(idOf(2), idOf(2), 5),
       cardOf(idOf(2), idOf(2), 9),
       cardOf(idOf(2), idOf(2), 7),
-      cardOf(idOf(0), idOf(0), 9),
+      cardOf(idOf(1), idOf(0), 9),
     ];
     const rejected = cards.map((bytes) => receiver.hear(idOf(1), { kind: 'MeshFrame', bytes }).rejected);
-    expect(rejected).toEqual([['notVouched'], [], [], ['formerCard'], ['formerCard']]);
+    expect(rejected).toEqual([['notVouched'], [], [], ['formerCard'], ['notVouched']]);
     expect(receiver.secrets.find(({ handle }) => handle === 'mesh/card/phone-02')?.value).toEqual(
       decodePacket(cards[2]!),
     );
