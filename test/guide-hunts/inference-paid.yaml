@@ -1,6 +1,6 @@
 name: inference-paid
 about: >-
-  systems/inference/receipts.md: two clients pay two servers on a ledger.
+  systems/inference/receipts.md: two clients pay two servers on a ledger. One client may leave for good.
 draws: 4
 nodes: { validator: 1, layer-server: 2, inference-client: 2 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms }
@@ -17,8 +17,9 @@ chaos:
   strikes: 8..32
   lasting: 100ms..6s
   atOnce: { validator: all, layer-server: all, inference-client: all }
+  dead: { inference-client: 1 }
 finally: { settle: 30s }
 expect:
   - eventually: recovers
   - eventually: every request for tokens is completed
-  - eventually: the ledger pays every receipt that an honest client has countersigned
+  - eventually: no countersigned receipt stays unpaid

@@ -151,6 +151,27 @@ export const allSettled: Property<Sums> = property({
   },
 });
 
+/** The same at the end of a run. `allSettled` is fulfilled at its first moment, which may precede every fault. */
+export const settledInTheEnd: Property<Sums> = {
+  ...allSettled,
+  name: 'no countersigned receipt stays unpaid',
+  watches: [...allSettled.watches, 'world-run-ended'],
+  observe(sums, observation): Outcome {
+    if (observation.kind !== 'world-run-ended') {
+      allSettled.observe(sums, observation);
+      return unmet;
+    }
+
+    const [waiting] = [...keysFrom(sums, 'open '), ...keysFrom(sums, 'unpaid ')].sort();
+    if (waiting === undefined) {
+      return 'receipted' in sums ? satisfied : { ...unmet, because: 'no request has receipts' };
+    }
+
+    const [status, client] = waiting.split(' ');
+    return { ...unmet, because: `a receipt of ${client!} is still ${status!}` };
+  },
+};
+
 export const receiptInvariants: readonly Property[] = [acceptedWorkIsReceipted, convictedIsNotPaid];
 
 export const receiptPhrases: readonly Property[] = [

@@ -1,6 +1,6 @@
 /** Receipts for the work of inference, and their settlement where there is a ledger. */
 import { defineProtocol } from '../../define.ts';
-import { allSettled, paidOnce, receiptInvariants, receiptPhrases } from './invariants.ts';
+import { allSettled, paidOnce, receiptInvariants, receiptPhrases, settledInTheEnd } from './invariants.ts';
 import { receiptMessages } from './messages.ts';
 import { receiptRecords } from './observations.ts';
 import { receiptsSection } from './options.ts';
@@ -35,6 +35,6 @@ export const settlementProtocol = defineProtocol({
   messages: [],
   records: {},
   invariants: [paidOnce],
-  phrases: [allSettled],
+  phrases: [allSettled, settledInTheEnd],
   measures: [],
 });

@@ -16,7 +16,12 @@ import {
   unpaidPositions,
   writeOffSmall,
 } from '../../../../src/protocols/inference/receipts/earnings.ts';
-import { allSettled, paidOnce, receiptInvariants } from '../../../../src/protocols/inference/receipts/invariants.ts';
+import {
+  allSettled,
+  paidOnce,
+  receiptInvariants,
+  settledInTheEnd,
+} from '../../../../src/protocols/inference/receipts/invariants.ts';
 import { serverStatus } from '../../../../src/protocols/inference/receipts/operations.ts';
 import { digestOf } from '../../../../src/protocols/inference/receipts/receipt.ts';
 import { serialsKept } from '../../../../src/protocols/inference/receipts/settlement.ts';
@@ -159,6 +164,20 @@ describe('the property that every receipt is paid', () => {
     pair.observe(client, 'receipt-countersigned', { request: 'next', server, serial: 1, amount: 10 });
     return pair;
   }
+
+  it('has a form for the end of a run, which an earlier paid request does not fulfil', () => {
+    const paid = new Paid();
+    paid.finish();
+
+    const verdicts = [paid, withUnpaidReceipt(), new Paid()].map((pair) => {
+      pair.observe(client, 'world-run-ended', {});
+      const state = settledInTheEnd.start();
+      return pair.observations
+        .filter(({ kind }) => settledInTheEnd.watches.includes(kind))
+        .some((one) => settledInTheEnd.observe(state, one).holds);
+    });
+    expect(verdicts).toEqual([true, false, false]);
+  });
 
   it('does not wait for a request that its client has lost in a crash', () => {
     const pair = withUnpaidReceipt();
