@@ -29,7 +29,7 @@ chaos:
   atOnce: { validator: 1, requester: all, provider: all, auditor: all }
   kinds: [kill, powerOff, pause, slow, partition, gate, link, disk, tornWrites, clock, compute]
   at: [order-signed, effort-spent, lease-checked, dispute-narrowed]
-  strength: { jump: 2m } # jumps add up, and a provider that is over an hour behind declines every job
+  strength: { jump: 2m }
 limits: { virtualTime: 40s }
 expect:
   - always: every honest worker is paid

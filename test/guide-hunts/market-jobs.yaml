@@ -36,7 +36,6 @@ chaos:
   strikes: 20..80
   atOnce: { validator: all, requester: all, provider: all, auditor: all }
   dead: { requester: 2 }
-  strength: { jump: 5m } # Jumps add up, and a provider whose clock is an hour behind declines every job.
 finally: { settle: 270s }
 expect:
   - eventually: recovers

@@ -37,7 +37,6 @@ chaos:
   lasting: 100ms..6s
   atOnce: { validator: all, requester: all, provider: all, auditor: all }
   dead: { auditor: 1 }
-  strength: { jump: 5m } # Jumps add up, and a provider whose clock is an hour behind declines every job.
 finally: { settle: 3m }
 expect:
   - eventually: recovers

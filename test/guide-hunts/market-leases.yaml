@@ -1,9 +1,10 @@
 name: market-leases
 about: >-
-  systems/market/first-job.md, data-leases.md and data-products.md: three requesters lease the rows of a clinic, and
-  two may leave for good. A turn has a tenth of its default blocks, and the idle provider and auditors are left out.
+  systems/market/first-job.md, data-leases.md and data-products.md: three requesters lease the rows of two clinics. One
+  clinic is lost for good, and two requesters may be. A turn has a tenth of its default blocks, and
+  the idle provider and auditors are left out.
 draws: 4
-nodes: { validator: 1, requester: 3, owner: 1 }
+nodes: { validator: 1, requester: 3, owner: 2 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms, steadyBlocks: true }
 chain: { keepBlocks: 2048 }
 ledger:
@@ -22,6 +23,7 @@ ledger:
 market: { jobs: 0, workerStake: 1000000 }
 operate:
   - at: 500ms
+    node: owner-00
     name: market.enrol
     input:
       product: vitals
@@ -29,11 +31,24 @@ operate:
       epsilon: 50
       shape: '{ "label": "outcome", "classes": ["well", "ill"], "columns": { "age": { "mean": 55, "deviation": 15 } } }'
       rows: "subject,age,outcome\nada,69,ill\nbo,33,well\ncy,66,ill\n"
-  - { name: market.offer, input: { product: vitals, price: 100, roundsMin: 2, turnBlocks: 60 } }
+  - { node: owner-00, name: market.offer, input: { product: vitals, price: 100, roundsMin: 2, turnBlocks: 60 } }
+  - at: 2s
+    node: owner-01
+    name: market.enrol
+    input:
+      product: scans
+      madeUp: { purpose: triage, until: '2100-01-01T00:00:00Z' }
+      epsilon: 50
+      shape: '{ "label": "outcome", "classes": ["well", "ill"], "columns": { "age": { "mean": 55, "deviation": 15 } } }'
+      rows: "subject,age,outcome\nada,69,ill\nbo,33,well\ncy,66,ill\n"
+  - { node: owner-01, name: market.offer, input: { product: scans, price: 100, roundsMin: 2, turnBlocks: 60 } }
   - { at: 4s, node: { requester: all }, name: market.lease, input: { product: vitals, training: { rounds: 5 } } }
-  - { at: 15s, name: privacy.revoke, input: { subject: ada } }
+  - { at: 9s, node: { requester: all }, name: market.lease, input: { product: scans, training: { rounds: 5 } } }
+  - { at: 15s, node: owner-00, name: privacy.revoke, input: { subject: ada } }
+  - { at: 22s, node: { requester: all }, name: market.lease, input: { product: scans, training: { rounds: 2 } } }
   # The chaos may have swallowed any call above.
   - at: 25s
+    node: owner-00
     name: market.enrol
     input:
       product: vitals
@@ -41,8 +56,10 @@ operate:
       epsilon: 50
       shape: '{ "label": "outcome", "classes": ["well", "ill"], "columns": { "age": { "mean": 55, "deviation": 15 } } }'
       rows: "subject,age,outcome\ndi,69,ill\ned,33,well\nflo,66,ill\n"
-  - { name: market.offer, input: { product: vitals, price: 100, roundsMin: 2, turnBlocks: 60 } }
+  - { node: owner-00, name: market.offer, input: { product: vitals, price: 100, roundsMin: 2, turnBlocks: 60 } }
   - { at: 70s, node: { requester: all }, name: market.lease, input: { product: vitals, training: { rounds: 2 } } }
+faults:
+  - { id: owner-lost, at: 21s, kill: { id: owner-01 } }
 disk: { save: 100ms }
 chaos:
   until: 20s
@@ -50,8 +67,7 @@ chaos:
   lasting: 100ms..6s
   atOnce: { validator: all, requester: all, owner: all }
   dead: { requester: 2 }
-  strength: { jump: 5m }
-finally: { settle: 30s }
+finally: { settle: 20s }
 expect:
   - eventually: recovers
     with: { ignore: [privacy.revoke] }

@@ -16,7 +16,6 @@ chaos:
   lasting: 100ms..6s
   atOnce: { validator: all, requester: all, provider: all, auditor: all }
   dead: { requester: 1, provider: 1 }
-  strength: { jump: 5m } # Jumps add up, and a provider whose clock is an hour behind declines every job.
 finally: { settle: 2m }
 expect:
   - eventually: recovers

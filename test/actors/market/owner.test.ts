@@ -41,8 +41,8 @@ test('a revocation ends the lease with a refund, and the product goes on without
 });
 
 test.each([
-  ['-5m', ['allRounds', 2, 0]],
-  ['-2h', ['clockSetBack', 1, 100]],
+  ['-3h', ['allRounds', 2, 0]],
+  ['-25h', ['clockSetBack', 1, 100]],
 ])("a lease during which the owner's clock jumps by %s ends as %j", async (jump, end) => {
   const faults = [{ id: 'jump', at: inRound(1), clock: { nodes: { owner: 1 }, jump } }];
   const run = await clinicRun([...offering(), lease()], { faults });
@@ -78,6 +78,16 @@ test.each([
   const opened = run.seen('lease-rows-opened');
   const after = (steps: number) => privacyLoss({ ...(opened[0]!['charge'] as Charge), steps }, 1e-5, 'pld').epsilon;
   expect(opened.map(({ epsilon }) => epsilon)).toEqual([1, 2, 2 + lost, 3 + lost].map(after));
+});
+
+test('an owner that is lost for good gains at most the round that it has delivered', async () => {
+  const faults = [{ id: 'lost', at: { observe: 'data-round-delivered' }, kill: { owner: 1 } }];
+  const run = await clinicRun([...offering(), shortTurns, lease({}, '1500ms'), again(afterEnd)], { faults });
+  expect(run.findings).toEqual([]);
+  expect(run.ends).toEqual([
+    ['notConfirmed', 0, 100],
+    ['ownerSilent', 0, 200],
+  ]);
 });
 
 test('a round whose training outlasts its deadline costs no budget', async () => {

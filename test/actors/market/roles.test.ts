@@ -85,21 +85,30 @@ const jumping = (role: string, jump: string) => ({
 });
 
 test.each([
-  ['provider', '-59m'],
-  ['requester', '59m'],
+  ['provider', '-23h'],
+  ['requester', '23h'],
 ])('a consent is valid although the clock of the %s is off by %s', async (role, jump) => {
   const { seen, fields, seed } = await story(jumping(role, jump));
   expect([seen('offer-declined'), fields('job-concluded', 'status')], seed).toEqual([[], ['settled']]);
 });
 
 test.each([
-  ['expired', jumping('provider', '25h')],
-  ['notYetValid', jumping('provider', '-70m')],
-  ['unavailable', { faults: [cut('requester', 'provider', 'job-drafted')] }],
-])('a provider declines an offer as %s, and is not paused', async (reason, sections) => {
+  ['expired', jumping('provider', '25h'), expect.stringMatching(/ended at 1970-01-0.* If the clock is wrong, set it/u)],
+  ['notYetValid', jumping('provider', '-25h'), expect.stringMatching(/begins only at 1970-01-01.* set it/u)],
+  ['unavailable', { faults: [cut('requester', 'provider', 'job-drafted')] }, undefined],
+])('a provider declines an offer as %s, and is not paused', async (reason, sections, warning) => {
   const { seen, fields, seed } = await story(sections);
   expect(fields('offer-declined', 'reason')[0], seed).toBe(reason);
+  expect(fields('offer-declined', 'warning')[0], seed).toEqual(warning);
   expect([seen('lease-begun'), seen('member-moved')], seed).toEqual([[], []]);
+});
+
+test('a provider takes the job that it has declined, once its clock is set', async () => {
+  const setting = { id: 'set', at: { observe: 'offer-declined' }, clock: { nodes: { provider: 'all' }, jump: '25h' } };
+  const faults = [...jumping('provider', '-25h').faults, setting];
+  const { fields, seed } = await story({ faults }, { set: { 'ledger.market.sweepBlocks': 10 } });
+  expect(fields('offer-declined', 'reason')[0], seed).toBe('notYetValid');
+  expect(fields('job-concluded', 'status'), seed).toEqual(['settled']);
 });
 
 test('after a revocation the running lease is paid, and no other begins', async () => {

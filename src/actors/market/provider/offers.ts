@@ -64,6 +64,20 @@ function objectionTo(at: CaseOf<State>): string | null | undefined {
   return keeps(at, bundleLabel, stateLabel(job.artifact)) ? null : undefined;
 }
 
+/** Advice for the operator, if the provider's clock is why it declines: then it may decline every job. */
+function describeClockFault(at: CaseOf<State>, reason: string): string | undefined {
+  if (reason !== 'notYetValid' && reason !== 'expired') return undefined;
+  const consent = itemOf<ConsentEntry | false>(at, consentLabel(at.job));
+  if (!consent || at.step.height >= consent.until) return undefined;
+
+  const { from, until } = consent.manifest.retention;
+  const fault = reason === 'expired' ? `ended at ${until}` : `begins only at ${from}`;
+  return (
+    `By this machine's clock, the job's consent ${fault}. If the clock is wrong, set it. ` +
+    'Otherwise the requester must check its own clock, and post the job again.'
+  );
+}
+
 /** An offer without an answer pauses the worker, so it declines with a third of the time left. */
 export function answerOf(at: CaseOf<State>): Wish | undefined {
   const {
@@ -81,7 +95,8 @@ export function answerOf(at: CaseOf<State>): Wish | undefined {
   decided(at, label, () => {
     if (objection === undefined && isLate) noteMissedOffer(at);
     const reason = objection ?? 'unavailable';
-    step.observe('offer-declined', { job, offer, reason });
+    const warning = describeClockFault(at, reason);
+    step.observe('offer-declined', { job, offer, reason, ...(warning !== undefined && { warning }) });
     return reason;
   });
   return wishOf(at, { type: 'decline', job, offer });

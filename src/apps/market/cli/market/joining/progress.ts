@@ -24,7 +24,10 @@ function findingWords(isSound: unknown): string {
 
 const sentences = new Map<string, (data: ValueMap) => string>([
   ['training-begun', ({ job }) => `Lease begun in job ${job}.`],
-  ['offer-declined', ({ job, reason }) => `Declined an offer of job ${job}: ${reason}.`],
+  [
+    'offer-declined',
+    ({ job, reason, warning = '' }) => `Declined an offer of job ${job}: ${reason}. ${warning}`.trimEnd(),
+  ],
   ['lease-checked', ({ job, isSound }) => `Checked a lease of job ${job}${findingWords(isSound)}.`],
   ['job-concluded', ({ job, status }) => `Job ${job} has ended: ${status}.`],
   ['lease-round-trained', ({ lease, round }) => `Trained round ${round} of lease ${lease}.`],

@@ -23,8 +23,9 @@ export const reasonWords: Readonly<Record<string, string>> = {
   ...deliveryFaults,
   allRounds: 'all rounds are paid',
   byRequester: 'the requester cancelled it',
-  ownerSilent: 'the owner missed its deadline',
-  notConfirmed: 'the requester did not confirm a round in time, which is paid nevertheless',
+  ownerSilent: 'the owner missed its deadline. If that repeats, it may be gone: lease another product',
+  notConfirmed:
+    'the requester did not confirm a round in time, which is paid nevertheless. It was away, or the owner gave no files',
   deleted: 'the ledger has refunded the rest, and deleted the lease before the requester saw its end',
   unknownProduct: 'the product is not offered: `orrery market jobs` lists those that are',
   priceChanged: 'the owner has changed the price: try again',
