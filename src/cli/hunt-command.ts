@@ -175,10 +175,13 @@ export function addHunt(program: Command, surroundings: Surroundings, end: (exit
       ),
     )
     .action(async (named: readonly string[], flags: HuntFlags, command: Command) => {
-      const fitted = await fittedFlags(flags, command, surroundings);
-      // The first lane loads its modules while this process plans. A hunt of seeds may need no process at all.
-      const needsLane = flags.search === 'guided' && flags.jobs !== 0;
-      const endSpare = needsLane ? (await import('../analysis/hunt/guided/lane.ts')).startSpareLane() : undefined;
-      end(await runHunt(named, fitted, surroundings).finally(endSpare));
+      end(await startHunt(named, await fittedFlags(flags, command, surroundings), surroundings));
     });
+}
+
+/** The first lane loads its modules while this process plans. A hunt of seeds may need no process at all. */
+async function startHunt(named: readonly string[], flags: HuntFlags, surroundings: Surroundings): Promise<number> {
+  const needsLane = flags.search === 'guided' && flags.jobs !== 0;
+  const endSpare = needsLane ? (await import('../analysis/hunt/guided/lane.ts')).startSpareLane() : undefined;
+  return runHunt(named, flags, surroundings).finally(endSpare);
 }

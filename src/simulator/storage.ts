@@ -94,7 +94,7 @@ export class Disk {
   backups: { readonly [fault: string]: Stored } = {};
   /** Set from a restore until the next start. */
   fromBackup: FromBackup | null = null;
-  /** Whether this is the node's first disk, and no save has reached it whole. */
+  /** Whether this is the node's first disk, and it has neither kept nor acknowledged a save. */
   isUnused = true;
 
   constructor(environment: DiskEnvironment, hasVault: boolean = false) {
@@ -179,6 +179,7 @@ export class Disk {
     assert(save !== undefined, () => `save ${revision} is acknowledged but unknown`);
     const { writes, dropsTombstones } = save;
     this.#unsettled.set(revision, { writes, revision, dropsTombstones, acknowledged: true, lie });
+    this.isUnused = false;
     // An honest acknowledgement flushes everything before it.
     if (lie === '') for (const flushed of this.#takeUpTo(revision)) this.#settle(flushed);
     return save;

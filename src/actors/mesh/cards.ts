@@ -88,7 +88,10 @@ export function askForCards(step: PhoneStep): void {
 
 /** Passes on a neighbour's request, if this phone lacks a card too. `takeCard` passes the answer back. */
 export function relayCardRequest(step: PhoneStep, request: Packet): void {
-  const { cards, phones, options } = step.state;
+  const { cards, phones, options, waiting = [] } = step.state;
+  // A waiting `send` asks further than any relay, and must not lose its turn to one.
+  if (waiting.some(({ kind }) => kind === 'send')) return;
+
   const ttl = Math.min(request.ttl, options.ttl) - 1;
   if (ttl > 0 && cards !== undefined && cards.length < phones!.length) requestCards(step, ttl);
 }

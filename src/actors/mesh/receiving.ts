@@ -55,6 +55,7 @@ export function receiveFrame(step: PhoneStep, from: NodeId, bytes: Uint8Array): 
 function receivePacket(step: PhoneStep, from: NodeId, packet: Packet, isFragmented: boolean): void {
   const { type, recipient, payload } = packet;
   if (type === packetTypes.sync) {
+    if (!admits(step, from, 'syncs')) return;
     answerSync(step, neighbourOf(step, from)!, packet);
     return relayCardRequest(step, packet);
   }

@@ -9,7 +9,7 @@ import { buildFilter, readFilter } from '../../protocols/mesh/filter.ts';
 import { packetOf, packetTypes, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf, skewMsMax } from '../../protocols/mesh/rules.ts';
 import { handOver, receiptPacket } from './couriers.ts';
-import { admits, ownId, transmit, type Neighbour, type PhoneStep } from './step.ts';
+import { ownId, transmit, type Neighbour, type PhoneStep } from './step.ts';
 
 export function forgetExpired(step: PhoneStep): void {
   const { state } = step;
@@ -52,7 +52,6 @@ export function warnOfClock(step: PhoneStep, other: string, side: 'ahead of' | '
 export function answerSync(step: PhoneStep, neighbour: Neighbour, { payload, timestampMs }: Packet): void {
   const { state } = step;
   const to = [neighbour.node];
-  if (!admits(step, neighbour.node, 'syncs')) return;
   const holds = readFilter(payload.subarray(1), timestampMs);
   if (holds === undefined) return step.reject('badFilter');
 

@@ -54,7 +54,7 @@ export function makeRuns(take: TakeRun, options: MakingOptions): Promise<void> {
         const outcome = await worker.ask({ kind: 'run', order: run.order }, options.timeMsMax);
         if (outcome === 'aborted') continue;
         assert('lost' in outcome || outcome.kind === 'ended', 'a process answers a run with its figures');
-        await run.ended(outcome);
+        await run.ended(outcome as MadeRun | LostRun);
       }
       await worker.end(); // Frees its memory while the others work on.
     }),

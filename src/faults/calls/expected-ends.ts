@@ -71,13 +71,17 @@ export function withErrorAsDecline(end: CallEnd): CallEnd {
   return reason === undefined ? end : { call: end.call, name: end.name, outcome: 'declined', reason };
 }
 
-const redirectPattern = /not (?:the )?(?:leader|primary|master)|follower|redirect|\bmoved|wrong (?:node|shard)/u;
+const redirectPattern =
+  /not (?:the |a ?)?(?:leader|primary|master|owner)|follower|redirect|\bmoved|wrong (?:node|shard)/u;
 const absencePattern =
-  /not ?(?:found|exist|set)|\bno (?!leader|quorum)|unknown(?! error)|\b(?:miss|absent|empty|expired|deleted|removed|gone|free\b|404)/u;
+  /not ?(?:found|exist|set)|\b(?:no |unknown|miss|absent|empty|expired|deleted|removed|gone|free\b|enoent|404)/u;
+/** What a node needs to work. If that is missing, as in `noQuorum` or `leaderUnknown`, the node has failed. */
+const necessityPattern =
+  /\b(?:leader|primary|master|quorum|majority|replica|peer|backend|connection|route|reply|response|answer|space|memory|disk)s?\b|unknown error/u;
 
 /** What the reason of a decline says: ask another node (`notLeader`), there is no such thing (`notFound`), or neither. */
 export function classifyDecline(reason: string): 'redirect' | 'absence' | 'failure' {
   const text = reason.replaceAll(/(?<=[a-z])(?=[A-Z])|[_-]/gu, ' ').toLowerCase();
   if (redirectPattern.test(text)) return 'redirect';
-  return absencePattern.test(text) ? 'absence' : 'failure';
+  return absencePattern.test(text) && !necessityPattern.test(text) ? 'absence' : 'failure';
 }

@@ -247,7 +247,7 @@ export class Probes {
     const wasAnswered = this.#answeredReads.has(identityOf(probe));
     if (wasAnswered && this.#isFailure(name, reason)) return false;
     if (keyIndex === repeatedRead) return true;
-    if (!wasAnswered && meaning === 'absence' && this.#served.has(`${node} final ${name}`)) return true;
+    if (meaning === 'absence' && this.#served.has(`${node} final ${name}`)) return true;
 
     // A node may refer its clients elsewhere, but only if some node deals with that key.
     if (meaning === 'redirect' && !this.#served.has(`${name} @${keyIndex}`)) return false;

@@ -125,8 +125,8 @@ export const beginWithCards = defineAct(
 );
 
 /**
- * Makes a card of the phone's present keys that others prefer to `rival`, an earlier card of its own. Keys that were lost
- * have the later date if the clock has gone back since.
+ * Makes a card of the phone's present keys that others prefer to `rival`, an earlier card of its own. If the clock
+ * has gone back, the card of lost keys looks newer.
  */
 function supersedeCard(vault: ActContext, self: NodeId, rival: Packet): Card {
   const { id, madeAtMs } = ownKeys(vault);

@@ -40,6 +40,7 @@ test('a revocation ends the lease with a refund, and the product goes on without
   expect(JSON.stringify(run.observations)).not.toMatch(/adalind|61\.234567/u);
 });
 
+// A simulated consent that begins at time 0 counts as a day old (consent-times.ts).
 test.each([
   ['-3h', ['allRounds', 2, 0]],
   ['-25h', ['clockSetBack', 1, 100]],

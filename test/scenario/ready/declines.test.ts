@@ -2,7 +2,7 @@
 import { protocol, role, Schema, withDefault } from 'orrery';
 import { runScenario } from 'orrery/testing';
 import { describe, expect, test } from 'vitest';
-import { findReportedError } from '../../../src/faults/calls/expected-ends.ts';
+import { classifyDecline, findReportedError } from '../../../src/faults/calls/expected-ends.ts';
 
 const key = Schema.String;
 
@@ -101,3 +101,11 @@ test.for([
   [{ job: 7, error: 'full' }, undefined],
   [{ error: null, message: 'saved' }, undefined],
 ])('the answer %j reports the error %s', ([result, error]) => expect(findReportedError(result)).toBe(error));
+
+test.for([
+  ['redirect', ['notLeader', 'notALeader', 'NOT_OWNER', 'MOVED 3999']],
+  ['absence', ['notFound', 'noSuchKey', 'unknownAccount', 'ENOENT']],
+  ['failure', ['noSpace', 'noMajority', 'noConnection', 'leaderUnknown', 'unknown error', 'corrupt']],
+] as const)('the reasons of a %s', ([meaning, reasons]) => {
+  expect(reasons.filter((reason) => classifyDecline(reason) !== meaning)).toEqual([]);
+});

@@ -57,9 +57,14 @@ export interface RecordsFileOptions {
   readonly isOriginal?: boolean;
 }
 
-/** Whether the file was made with `isOriginal`. The mark is a view, which backups and earlier releases leave aside. */
+/** Whether the file was made with `isOriginal`. The mark is a view, which backups omit and earlier releases ignore. */
 export function isOriginalFile(database: DatabaseSync): boolean {
   return database.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'original'").get() !== undefined;
+}
+
+/** Removes the mark from the file itself. Otherwise a file that loses its log would look as if it had no saves. */
+export function removeOriginalMark(database: DatabaseSync): void {
+  database.exec('DROP VIEW IF EXISTS original; PRAGMA wal_checkpoint(FULL)');
 }
 
 /** Opens the file, or makes it. Throws `RecordsRefused`. */

@@ -5,6 +5,7 @@
  * for one record as for a hundred. The commit is synchronous: between a save and its answer the node could do
  * nothing that depends on it anyway. A save for which there is no room fails alone.
  */
+import { existsSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import { assert } from '../../../kernel/assert.ts';
 import { diskBytesFor, namesBlobs } from '../../../kernel/blobs.ts';
@@ -16,7 +17,14 @@ import { sha256Node } from '../../../platform/sha256.ts';
 import { chunksOf, freeChunks, isKeptInChunks, joinChunks, surveyBlobs, type BlobRow } from './blob-chunks.ts';
 import { checksumOf } from './checksum.ts';
 import { blobsNamedBy, type ReadBlob, type RecordStore, type Restored } from './node-folder.ts';
-import { damagedFile, isOriginalFile, limitSize, openRecordsFile, type RecordsFileOptions } from './records-file.ts';
+import {
+  damagedFile,
+  isOriginalFile,
+  limitSize,
+  openRecordsFile,
+  removeOriginalMark,
+  type RecordsFileOptions,
+} from './records-file.ts';
 import { SaveFailed } from './save-failed.ts';
 
 interface Write {
@@ -56,12 +64,16 @@ export class SqliteRecords implements RecordStore {
   #recordCount: number;
   #waiting: WaitingSave[] = [];
   #isOpen = true;
+  /** Whether an earlier close may have moved the mark of `isOriginal` from the log into the file itself. */
+  #hasEarlierMark: boolean;
 
   /** Opens or makes the file. Throws `RecordsRefused`. */
   constructor(path: string, options: RecordsFileOptions) {
     this.#path = path;
+    const existed = existsSync(path);
     this.#database = openRecordsFile(path, options);
     this.isOriginal = isOriginalFile(this.#database);
+    this.#hasEarlierMark = existed && this.isOriginal;
     this.#write = writerOf(this.#database);
     this.#recordCount = Number(this.#database.prepare('SELECT count(*) AS records FROM records').get()!['records']);
     this.#bytesMax = options.bytesMax;
@@ -168,6 +180,9 @@ export class SqliteRecords implements RecordStore {
 
   #commit(saves: readonly WaitingSave[]): void {
     if (saves.every(({ writes }) => writes.length === 0)) return;
+    if (this.#hasEarlierMark) removeOriginalMark(this.#database);
+    this.#hasEarlierMark = false;
+
     let count = this.#recordCount;
     this.#database.exec('BEGIN IMMEDIATE');
     try {

@@ -151,13 +151,16 @@ export const allSettled: Property<Sums> = property({
   },
 });
 
-/** The same at the end of a run. `allSettled` is fulfilled at its first moment, which may precede every fault. */
+/**
+ * The same once the system has settled, or at the end of a run. `allSettled` is fulfilled at its first moment, which may
+ * precede every fault.
+ */
 export const settledInTheEnd: Property<Sums> = {
   ...allSettled,
   name: 'no countersigned receipt stays unpaid',
-  watches: [...allSettled.watches, 'world-run-ended'],
+  watches: [...allSettled.watches, 'world-settled', 'world-run-ended'],
   observe(sums, observation): Outcome {
-    if (observation.kind !== 'world-run-ended') {
+    if (observation.kind !== 'world-settled' && observation.kind !== 'world-run-ended') {
       allSettled.observe(sums, observation);
       return unmet;
     }

@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { BlobStore } from '../../../../src/kernel/blobs.ts';
@@ -99,11 +99,20 @@ async function saveVote(path: string): Promise<void> {
   folder.close();
 }
 
+async function saveVoteAndLoseLog(path: string): Promise<void> {
+  const folder = openNodeFolder(path);
+  await folder.records.save('vote', { revision: 1, value: 1 }, () => undefined);
+  const withoutLog = readFileSync(join(path, 'records.sqlite'));
+  folder.close();
+  writeFileSync(join(path, 'records.sqlite'), withoutLog);
+}
+
 test.each<[string, boolean, (path: string) => unknown]>([
   ['a plain restart', true, () => {}],
   ['the start of a training that it has never run', true, (path) => beginRecords(path, 2, true)],
   ['the start of one that it may have run', false, (path) => beginRecords(path, 2, false)],
   ['a save', false, saveVote],
+  ['a save and the loss of its write-ahead log', false, saveVoteAndLoseLog],
   ['the loss of the records', false, (path) => rmSync(join(path, 'records.sqlite'))],
   ['a restore', false, (path) => replaceStorage(path, copyStorage(path))],
 ])('after %s, a node is told that its disk is unused: %s', async (_, isUnused, change) => {
