@@ -252,7 +252,7 @@ export class GuidedSearch {
   /** A branch without recent progress is the likeliest to stall, and one with news to have done hidden damage. */
   #isWorthFinishing({ atUs }: Point, { progressUs }: Stage): boolean {
     if (this.#brancher.endReason !== undefined) return true;
-    const share = this.#mix.isJudgedOnlyAtEnd ? tuning.endJudgedTailShare : tuning.tailShare;
+    const share = this.#mix.prefersWholeRuns ? tuning.wholeTailShare : tuning.tailShare;
     if (this.#tailEvents >= share * this.#mix.tally()['branches']!.events) return false;
 
     const isStuck = atUs - progressUs > tuning.stuckTimeouts * this.#brancher.timeouts.usualUs;
@@ -333,7 +333,9 @@ export class GuidedSearch {
   #judgeSafety({ judge, observations, world }: Stage): Finding | undefined {
     const summary = judge.judge(observations);
     this.#counts.addProperties(summary, judge.names);
-    if (world.now < this.#bounds.untilUs) this.#mix.isJudgedOnlyAtEnd &&= !judge.hasApplied(summary);
+    if (world.now < this.#bounds.untilUs && !asksOnlyForRecovery(this.#written)) {
+      this.#mix.prefersWholeRuns &&= !judge.hasApplied(summary);
+    }
     const failures = summary.findings.filter((finding) => ['fail', 'crash', 'bounded'].includes(finding.class));
     return failures.find((finding) => !this.#shapes.has(causeOf(finding))) ?? failures[0];
   }
@@ -424,6 +426,11 @@ export class GuidedSearch {
 
 /** Lets the slice end that began a task, because whole runs have a watchdog of their own. */
 const outsideOfSlice = (): Promise<void> => Promise.resolve();
+
+/** Whether a scenario has final checks, and states no invariant. */
+function asksOnlyForRecovery({ calls, expect }: ResolvedScenario): boolean {
+  return calls?.ending !== undefined && expect.every(({ kind }) => kind !== 'always');
+}
 
 /** What the moves of a path rely on. */
 function settingOf({ nodes, faults }: ResolvedScenario, { text }: Bounds, { registry }: TrialOptions): string {

@@ -33,8 +33,8 @@ interface Account {
 
 /** Chooses the strategy of each run, by stride scheduling with changing weights. */
 export class StrategyMix {
-  /** Whether no invariant has applied yet during the time of faults. Short runs then show nothing. */
-  isJudgedOnlyAtEnd = true;
+  /** True while short runs show little: no invariant has applied during the faults, or the scenario asks for recovery. */
+  prefersWholeRuns = true;
   readonly #accounts: readonly Account[] = strategies.map((strategy) => ({
     strategy,
     tally: { runs: 0, events: 0, situations: 0 },
@@ -82,8 +82,8 @@ export class StrategyMix {
   }
 
   #weightOf({ strategy, recentWork, recentSituations }: Account): number {
-    const { early, late, endJudged } = tuning.weights[strategy];
-    const weight = this.isJudgedOnlyAtEnd ? endJudged : early + (late - early) * this.#lateness();
+    const { early, late, whole } = tuning.weights[strategy];
+    const weight = this.prefersWholeRuns ? whole : early + (late - early) * this.#lateness();
     if (strategy === 'seeds') return weight;
 
     const followed = this.#accounts.filter((one) => one.strategy !== 'seeds');

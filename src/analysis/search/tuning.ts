@@ -43,9 +43,9 @@ export const tuning = {
 
   // Which branches go on to the end.
 
-  /** The share of the events of branches that this takes; and the same while no short branch has had anything to judge. */
+  /** The share of the events of branches that this takes; and the same while the mix prefers whole runs. */
   tailShare: 0.1,
-  endJudgedTailShare: 0.75,
+  wholeTailShare: 0.75,
   /** A branch may go on if it has met a new situation, or made no progress for so long. Of the others, one in so many. */
   stuckTimeouts: 4,
   unstuckEvery: 8,
@@ -55,13 +55,13 @@ export const mixTuning = {
   /**
    * Whole runs find shallow bugs soonest, and branches need many situations to choose from. So the weights move from
    * `early` to `late` during `earlyEvents`, and as the situations grow through `earlySituations`. See
-   * `StrategyMix.isJudgedOnlyAtEnd` for `endJudged`.
+   * `StrategyMix.prefersWholeRuns` for `whole`.
    */
   weights: {
-    seeds: { early: 4, late: 2, endJudged: 4 },
-    'dense seeds': { early: 28, late: 7, endJudged: 36 },
-    sweeps: { early: 44, late: 15, endJudged: 40 },
-    branches: { early: 24, late: 76, endJudged: 20 },
+    seeds: { early: 4, late: 2, whole: 4 },
+    'dense seeds': { early: 28, late: 7, whole: 36 },
+    sweeps: { early: 44, late: 15, whole: 40 },
+    branches: { early: 24, late: 76, whole: 20 },
   },
   earlyEvents: 400_000,
   earlySituations: { min: 1_000, max: 3_500 },

@@ -1,15 +1,16 @@
 /** How a search divides its work, and what each part is good for. */
 import { expect, test } from 'vitest';
 import { boundsOf } from '../../../src/analysis/search/bounds.ts';
+import { GuidedSearch } from '../../../src/analysis/search/search.ts';
 import { strategies, StrategyMix, type Strategy } from '../../../src/analysis/search/strategies.ts';
 import { searchScenario } from '../../../src/testing/search-scenario.ts';
-import { subjectOfText } from './subject.ts';
+import { subjectOf, subjectOfText } from './subject.ts';
 import { till } from './till.ts';
 
 /** The runs that each strategy gets of 2,000, if only one meets new situations. */
-function divideRuns(fruitful: Strategy | undefined, isJudgedOnlyAtEnd = false): Record<string, number> {
+function divideRuns(fruitful: Strategy | undefined, prefersWholeRuns = false): Record<string, number> {
   const mix = new StrategyMix();
-  mix.isJudgedOnlyAtEnd = isJudgedOnlyAtEnd;
+  mix.prefersWholeRuns = prefersWholeRuns;
   for (let run = 0; run < 2_000; run += 1) {
     const strategy = mix.choose();
     mix.addRun(strategy, 200, strategy === fruitful ? 1 : 0);
@@ -52,4 +53,15 @@ test('a search with a budget in runs repeats exactly', async () => {
   const first = await search();
   expect(first.situations).toBeGreaterThan(10);
   expect(await search()).toEqual(first);
+});
+
+test('a file with final checks and no `always` gets more of its runs to the end', async () => {
+  const countWholeRuns = async (...more: string[]): Promise<number> => {
+    const settings = ['outbox.bug=none', 'chaos.until=2s', 'limits.virtualTime=4s', 'finally.settle=1s', ...more];
+    const subject = await subjectOf('canaries/small/outbox/forgotten-gap.yaml', settings);
+    const search = await GuidedSearch.open(subject, { seed: 1, lane: 0 });
+    while (search.tally().runs < 40) await search.advance(40 - search.tally().runs);
+    return search.tally().wholeRuns;
+  };
+  expect(await countWholeRuns('expect=[sometimes: booked]')).toBeGreaterThan(1.2 * (await countWholeRuns()));
 });
