@@ -1,4 +1,3 @@
-# Held out
 name: hand-off-deleted-epoch
 about: A server passes a shard on, restarts, and takes the same offer a second time.
 draws: 3

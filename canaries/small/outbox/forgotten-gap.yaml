@@ -1,4 +1,3 @@
-# Held out
 name: outbox-forgotten-gap
 about: A consumer books a payment out of order, restarts, and books it again.
 draws: 3
