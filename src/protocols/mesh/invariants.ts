@@ -16,6 +16,7 @@ import { sometimes } from '../sometimes.ts';
 import { bounds } from './bounds.ts';
 import type { MeshData } from './observations.ts';
 import { emptyHistory, fatesOf, historyKinds, note, type Fate, type History } from './reach.ts';
+import { skewMsMax } from './rules.ts';
 
 const { property } = observing<MeshData>();
 
@@ -141,6 +142,8 @@ function mostly(
 /** `awaited` has, for each message, its sender and the running phones that have yet to show it. */
 type Deliveries = {
   running: NodeId[];
+  /** A phone with a damaged record refuses what is dated before its restart, and a sender's clock may be behind. */
+  mayRefuseUntilUs: Record<NodeId, number>;
   hasSettled: boolean;
   awaited: Record<string, { from: NodeId; recipients: NodeId[]; dueAtUs: number }>;
 };
@@ -158,20 +161,24 @@ export const allArrive: Property<Deliveries> = property({
     'mesh-delivered',
     'world-killed',
     'world-left',
+    'world-restored',
     'world-settled',
     'world-run-ended',
   ],
-  start: () => ({ running: [], hasSettled: false, awaited: {} }),
+  start: () => ({ running: [], mayRefuseUntilUs: {}, hasSettled: false, awaited: {} }),
   observe(state, observation) {
     const { kind, node, data } = observation;
     const isOther = (phone: NodeId): boolean => phone !== node;
     if (kind === 'world-run-ended') return judgeDeliveries(state, observation);
     if (kind === 'phone-started') {
       state.running.push(node);
+    } else if (kind === 'world-restored') {
+      if (data.damaged.length > 0) state.mayRefuseUntilUs[node] = observation.at + skewMsMax * 1_000;
     } else if (kind === 'world-settled') {
       state.hasSettled = true;
     } else if (kind === 'mesh-sent') {
-      const recipients = state.running.filter((phone) => isOther(phone) && (data.to ?? phone) === phone);
+      const accepting = state.running.filter((phone) => observation.at >= (state.mayRefuseUntilUs[phone] ?? 0));
+      const recipients = accepting.filter((phone) => isOther(phone) && (data.to ?? phone) === phone);
       const dueAtUs = state.hasSettled ? observation.at + finalFlightUs : 0;
       state.awaited[data.message] = { from: node, recipients, dueAtUs };
     } else if (kind === 'mesh-delivered') {
