@@ -2,7 +2,7 @@
 import type { Keep } from '../../crypto/acts.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { filterKey } from '../../protocols/mesh/filter.ts';
-import { beginWithCards, keepCard, type Begun, type Card } from '../../protocols/mesh/keys.ts';
+import { beginWithCards, keepCard, saveKeys, type Begun, type Card } from '../../protocols/mesh/keys.ts';
 import { packetId, type Packet } from '../../protocols/mesh/packet.ts';
 import {
   askVault,
@@ -28,15 +28,30 @@ export function makeKeys(step: PhoneStep, keep: Keep): void {
   askVault(step, { kind: 'begun' }, beginWithCards.call({ self: step.state.self, nowMs: step.wallMs, keep }));
 }
 
-/** If the disk fails, the keys last until the phone stops. */
+/** If the disk fails, the keys stay in memory until `retrySavingKeys` succeeds. */
 export function takeBegun(step: PhoneStep, answer: Answer): void {
   if (answer.type === 'vaultRefused') {
     step.reject(answer.reason);
+    step.set({ hasUnsavedKeys: true });
     return makeKeys(step, 'memory');
   }
   const { announce, cards } = answer.results[0] as Begun;
   step.set({ cards: cards.map(known) });
   takeOwnAnnounce(step, announce);
+}
+
+/** Tries the disk again, whenever a neighbour asks for cards. */
+export function retrySavingKeys(step: PhoneStep): void {
+  if (step.state.hasUnsavedKeys === true) askVault(step, { kind: 'keysSaved' }, saveKeys.call({}));
+}
+
+/** Once the keys are on the disk, the neighbours get their card. */
+export function takeKeysSaved(step: PhoneStep, answer: Answer): void {
+  if (answer.type === 'vaultRefused') return step.reject(answer.reason);
+  const { cards, neighbours, self } = step.state;
+  const receivers = neighbours.map(({ node }) => node);
+  step.set({ hasUnsavedKeys: false });
+  transmit(step, receivers, cards!.find(({ node }) => node === self)!.packet);
 }
 
 export function receiveCard(step: PhoneStep, from: NodeId, packet: Packet, keep: Keep = 'disk'): void {

@@ -16,7 +16,7 @@ import { delayUntilMs, repeatingWhile } from '../alarms.ts';
 import { carryReceive, carrySend } from '../carrier.ts';
 import { defineRole, roleSetup, type RoleEvent } from '../define.ts';
 import { stepActions, type EventOf } from '../step-actions.ts';
-import { makeKeys, takeBegun, takeCard } from './cards.ts';
+import { makeKeys, takeBegun, takeCard, takeKeysSaved } from './cards.ts';
 import { retry } from './couriers.ts';
 import { awaitPieces, pace, paceAgain, paceTimer, sendPiece, takeOpened, takeSealed } from './ferry.ts';
 import { meshCarrier } from './figures.ts';
@@ -42,6 +42,8 @@ function finishErrand(step: PhoneStep, errand: Errand, answer: Answer): void {
   switch (errand.kind) {
     case 'begun':
       return takeBegun(step, answer);
+    case 'keysSaved':
+      return takeKeysSaved(step, answer);
     case 'card':
       takeCard(step, errand, answer);
       return reviewWaiting(step);

@@ -12,7 +12,7 @@ import { keepMessage } from '../../protocols/mesh/inbox.ts';
 import { decodePacket, packetId, packetTypes, ttlMax, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf, findSeen, lastShownRecord, withShown } from '../../protocols/mesh/rules.ts';
 import { rememberedByIdentity } from '../../protocols/remembered.ts';
-import { receiveCard, relayCardRequest } from './cards.ts';
+import { receiveCard, relayCardRequest, retrySavingKeys } from './cards.ts';
 import { carry, handOver, receiptPacket, store, takeReceipt } from './couriers.ts';
 import { receivePiece } from './ferry.ts';
 import { flood, noteDuplicate, onwardTtl, takeFlood } from './flooding.ts';
@@ -57,6 +57,7 @@ function receivePacket(step: PhoneStep, from: NodeId, packet: Packet, isFragment
   if (type === packetTypes.sync) {
     if (!admits(step, from, 'syncs')) return;
     answerSync(step, neighbourOf(step, from)!, packet);
+    retrySavingKeys(step);
     return relayCardRequest(step, packet);
   }
   if (type === packetTypes.card) return receiveCard(step, from, packet);

@@ -119,6 +119,8 @@ export interface Phone {
   readonly phones?: readonly NodeId[];
   /** Left out where keys follow from names. */
   cards?: readonly KnownCard[];
+  /** Whether its keys are only in memory, because the disk failed when they were made. */
+  hasUnsavedKeys?: boolean;
   /** Set once it has given its own card a later date. */
   hasReplacedCard?: true;
   /** When it last asked its neighbours for a card that it lacks. */
@@ -176,6 +178,7 @@ export function admits(step: PhoneStep, from: NodeId, bucket: keyof Buckets, cou
 /** A command to the vault whose answer goes to the handler of its `kind` in phone.ts. */
 export type Errand =
   | { readonly kind: 'begun' }
+  | { readonly kind: 'keysSaved' }
   | { readonly kind: 'card'; readonly from: NodeId; readonly packet: Packet }
   | { readonly kind: 'sealed'; readonly id: string; readonly to: NodeId }
   | { readonly kind: 'opened'; readonly from: NodeId }

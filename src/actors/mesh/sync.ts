@@ -9,7 +9,7 @@ import { buildFilter, readFilter } from '../../protocols/mesh/filter.ts';
 import { packetOf, packetTypes, type Packet } from '../../protocols/mesh/packet.ts';
 import { ageRefusal, dayOf, skewMsMax } from '../../protocols/mesh/rules.ts';
 import { handOver, receiptPacket } from './couriers.ts';
-import { ownId, transmit, type Neighbour, type PhoneStep } from './step.ts';
+import { ownId, transmit, type KnownCard, type Neighbour, type PhoneStep } from './step.ts';
 
 export function forgetExpired(step: PhoneStep): void {
   const { state } = step;
@@ -49,6 +49,15 @@ export function warnOfClock(step: PhoneStep, other: string, side: 'ahead of' | '
   step.observe('phone-clock-differs', { warning });
 }
 
+/**
+ * A phone withholds the card of unsaved keys, because a restart would lose all messages that are sealed for them. A
+ * carrier offers it all the same: lost pieces are sent again.
+ */
+function offeredCards({ state }: PhoneStep): readonly KnownCard[] {
+  const { cards = [], self, hasUnsavedKeys, ferry } = state;
+  return hasUnsavedKeys === true && ferry === undefined ? cards.filter(({ node }) => node !== self) : cards;
+}
+
 export function answerSync(step: PhoneStep, neighbour: Neighbour, { payload, timestampMs }: Packet): void {
   const { state } = step;
   const to = [neighbour.node];
@@ -60,7 +69,7 @@ export function answerSync(step: PhoneStep, neighbour: Neighbour, { payload, tim
 
   forgetExpired(step);
   let frames = payload[0] === 1 ? transmit(step, to, state.announce!) : 0;
-  for (const { key, packet } of state.cards ?? []) {
+  for (const { key, packet } of offeredCards(step)) {
     if (frames < responseFramesMax && !holds(key)) frames += transmit(step, to, packet);
   }
   for (const entry of state.carried) {

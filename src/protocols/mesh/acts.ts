@@ -24,6 +24,7 @@ import {
   ownVoucher,
   publicKeysOf,
   readVoucher,
+  saveKeys,
   signed,
   signingKeyIn,
   verify,
@@ -168,4 +169,4 @@ export const read = defineAct('mesh/read', ({ packet }: { packet: Packet }, vaul
   return { ...shown, isOwners: true };
 });
 
-export const meshActs = [begin, beginWithCards, keepCard, write, checkAnnounce, read, sealPiece, openPiece];
+export const meshActs = [begin, beginWithCards, saveKeys, keepCard, write, checkAnnounce, read, sealPiece, openPiece];

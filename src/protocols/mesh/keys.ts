@@ -124,6 +124,12 @@ export const beginWithCards = defineAct(
   },
 );
 
+/** Writes keys to the disk that were made while it failed. */
+export const saveKeys = defineAct('mesh/save-keys', (_: Record<string, never>, vault): null => {
+  vault.put(handle, ownKeys(vault), 'disk');
+  return null;
+});
+
 /**
  * Makes a card of the phone's present keys that others prefer to `rival`, an earlier card of its own. If the clock
  * has gone back, the card of lost keys looks newer.
