@@ -58,7 +58,8 @@ export function receiveCard(step: PhoneStep, from: NodeId, packet: Packet, keep:
   const { cards, self } = step.state;
   if (cards === undefined) return step.reject('unknownType');
   if (findStored(cards, packetId(packet)) !== undefined) return;
-  askVault(step, { kind: 'card', from, packet }, keepCard.call({ self, packet, keep }));
+  const retry = keep === 'memory' && { isRetry: true };
+  askVault(step, { kind: 'card', from, packet, ...retry }, keepCard.call({ self, packet, keep }));
 }
 
 /** Only the first replacement is sent at once, so that two phones with one node key cannot flood each other. */
@@ -72,10 +73,12 @@ function replaceOwnCard(step: PhoneStep, card: Card): void {
   transmit(step, receivers, card.packet);
 }
 
-export function takeCard(step: PhoneStep, { from, packet }: ErrandOf<'card'>, answer: Answer): void {
+export function takeCard(step: PhoneStep, { from, packet, isRetry }: ErrandOf<'card'>, answer: Answer): void {
   if (answer.type === 'vaultRefused') {
     step.reject(answer.reason);
-    return answer.call < 0 ? receiveCard(step, from, packet, 'memory') : undefined;
+    // The retry fails too if it replaces a card on the disk. Sync then brings the card again.
+    if (answer.call < 0 && isRetry !== true) receiveCard(step, from, packet, 'memory');
+    return;
   }
   const result = answer.results[0] as NodeId | Card;
   if (typeof result !== 'string') return replaceOwnCard(step, result);

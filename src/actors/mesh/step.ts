@@ -179,7 +179,7 @@ export function admits(step: PhoneStep, from: NodeId, bucket: keyof Buckets, cou
 export type Errand =
   | { readonly kind: 'begun' }
   | { readonly kind: 'keysSaved' }
-  | { readonly kind: 'card'; readonly from: NodeId; readonly packet: Packet }
+  | { readonly kind: 'card'; readonly from: NodeId; readonly packet: Packet; readonly isRetry?: boolean }
   | { readonly kind: 'sealed'; readonly id: string; readonly to: NodeId }
   | { readonly kind: 'opened'; readonly from: NodeId }
   | { readonly kind: 'written'; readonly id: string; readonly to: NodeId | null }
