@@ -12,7 +12,7 @@ chaos:
   strikes: 8..32
   lasting: 100ms..6s
   atOnce: { swarm-peer: all }
-  dead: { swarm-peer: 2 }
+  dead: { swarm-peer: 1 } # A checkpoint survives the loss of a third of its holders.
   at: [round-opened, group-joined, all-reduce-ended, swarm-stepped]
 limits: { virtualTime: 15m }
 expect:
