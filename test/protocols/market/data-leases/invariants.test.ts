@@ -150,3 +150,25 @@ test.each<[keyof typeof movesTo, number, boolean[]]>([
   });
   expect(holding).toEqual(met);
 });
+
+test.each<[(number | 'begins' | 'ends')[], string]>([
+  [[1, 'begins', 2, 3], 'unmet'],
+  [[1, 'begins', 3], 'inconclusive'],
+  [[1, 'begins', 3, 'ends'], 'met'],
+  [[1, 3, 'begins', 4], 'unmet'],
+])('with the reported blocks and events %j, every goal is %s', (reports, expected) => {
+  const kinds = { begins: ['data-lease-requested', 'lock-opened'], ends: ['data-lease-ended', 'lock-ended'] };
+  const data = { lease, lock: lease, purpose: 'escrow', status: 'settled' };
+  const run = reports.flatMap((report) =>
+    typeof report === 'number'
+      ? [observed(0, 'validator-00', 'block-finalized', { height: report })]
+      : kinds[report].map((kind) => observed(0, 'validator-00', kind, data)),
+  );
+  for (const goal of dataLeaseGoals) {
+    const state = goal.start();
+    for (const one of run) if (goal.watches.includes(one.kind)) goal.observe(state, one);
+    const { holds, isInconclusive = false } = goal.observe(state, observed(0, '', 'world-run-ended'));
+    expect(isInconclusive, goal.name).toBe(expected === 'inconclusive');
+    expect(holds, goal.name).toBe(expected !== 'unmet');
+  }
+});
