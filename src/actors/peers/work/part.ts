@@ -19,7 +19,7 @@ import { restoreTraining } from './rounds.ts';
 import { change, entriesOf, initialState, take, type Continuation, type WorkNode, type WorkState } from './state.ts';
 import { trainingOperations } from './training-operations.ts';
 import { callBackLater, expectOrders, observeAuthorized, serve } from './worker.ts';
-import { continueWorkload } from './workload.ts';
+import { beginWorkload } from './workload.ts';
 
 /** A contact that the owner removes loses its authorisation, rating and bundles. */
 function forgetRemoved(node: WorkNode): void {
@@ -62,7 +62,7 @@ function start(node: WorkNode, stored: ValueMap, damaged: readonly string[]): vo
     callBackLater(node, key);
   }
   restoreTraining(node, records);
-  continueWorkload(node);
+  beginWorkload(node, damaged);
 }
 
 export const workPart: Part = definePart<WorkState>({

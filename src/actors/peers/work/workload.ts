@@ -18,6 +18,12 @@ const controls: readonly (readonly [operation: string, input: ValueMap])[] = [
   ['peers.ping', { generation: 1 }],
 ];
 
+/** A damaged record may have said "stopped", so the worker then waits for its owner to start it. */
+export function beginWorkload(node: WorkNode, damaged: readonly string[]): void {
+  if (node.state.workload !== null && damaged.includes('stopped')) node.operate('work.start', {});
+  continueWorkload(node);
+}
+
 export function continueWorkload(node: WorkNode): void {
   const { workload, authorized } = node.state;
   if (workload === null) return;
