@@ -8,6 +8,7 @@ import {
   charge,
   earningsDueAt,
   firstEarnings,
+  noteFailedSave,
   offerReceipt,
   receiptSaved,
   restoreEarnings,
@@ -49,6 +50,7 @@ export const serverReceipts: InferencePart<Node, ReceiptMessage> = {
     ReceiptCountersigned: (step, { from, message }) =>
       withReceipts(step, (own) => takeCountersigned(own, from, message)),
     saved: (step, { key, ticket }) => withReceipts(step, (own) => receiptSaved(own, key, ticket)),
+    saveFailed: (step, { key, ticket }) => withReceipts(step, (own) => noteFailedSave(own, key, ticket)),
     vaultDone(step, { ticket, results: [result] }) {
       const question = questionIn(ticket) as ServerQuestion | undefined;
       if (question !== undefined) withReceipts(step, (own) => serverAnswered(own, question, result!));

@@ -41,7 +41,7 @@ type Debt = { readonly steps: readonly Owed[]; readonly lost: number };
  */
 type Stored = Omit<ReceiptCountersigned, 'kind'> & { readonly payer: string | null; readonly settled: number };
 /** `since` is when it came to have an unsettled amount. */
-export type Held = Stored & { readonly since: Micros; readonly isSaved: boolean };
+export type Held = Stored & { readonly since: Micros; readonly isSaved: boolean; readonly hasSaveFailed?: true };
 
 /** `forgotten` is the highest serial number that is no longer held. */
 type Totals = { readonly version: 1; readonly units: number; readonly paid: number; readonly forgotten: number };
@@ -179,7 +179,7 @@ export function offerReceipt(step: ServerStep, client: NodeId, wanted: ReceiptWa
   step.askVault(question, signReceipt.call(step.signable(receipt)));
 }
 
-function store(step: ServerStep, held: Held): void {
+function store(step: ServerStep, { hasSaveFailed: _failed, ...held }: Held): void {
   const { since: _, isSaved: __, ...stored } = held;
   const { serial, units } = held.receipt;
   step.set({ held: bySerial([...step.state.held.filter(({ receipt }) => receipt.serial !== serial), held]) });
@@ -210,7 +210,10 @@ export function takeCountersigned(step: ServerStep, client: NodeId, message: Rec
   const { receipt, signature, countersignature } = message;
   const held = heldOf(step.state, receipt.serial);
   if (held?.receipt.client === client && digestOf(held.receipt) === digestOf(receipt)) {
-    return held.isSaved ? confirmKept(step, receipt) : store(step, held);
+    // A second save beside one that is under way could tear the record after the client was told that it is kept.
+    if (held.isSaved) confirmKept(step, receipt);
+    else if (held.hasSaveFailed === true) store(step, held);
+    return;
   }
   const refusal = refusalOf(step.state, client, receipt);
   if (refusal !== undefined) return step.reject(refusal, client);
@@ -259,10 +262,17 @@ export function serverAnswered(step: ServerStep, { client, message }: ServerQues
   step.send(client, { ...message, signature: result as Uint8Array });
 }
 
+const heldOfSave = ({ held }: Earnings, key: string, ticket: string): Held | undefined =>
+  held.find(({ receipt }) => key === `${heldPrefix}${receipt.serial}` && ticket === `${receipt.units}`);
+
+/** The receipt is saved again when its client repeats it. */
+export function noteFailedSave(step: ServerStep, key: string, ticket: string): void {
+  const failed = heldOfSave(step.state, key, ticket);
+  step.set({ held: step.state.held.map((one) => (one === failed ? { ...one, hasSaveFailed: true } : one)) });
+}
+
 export function receiptSaved(step: ServerStep, key: string, ticket: string): void {
-  const saved = step.state.held.find(
-    ({ receipt }) => key === `${heldPrefix}${receipt.serial}` && ticket === `${receipt.units}`,
-  );
+  const saved = heldOfSave(step.state, key, ticket);
   if (saved === undefined) return;
   step.set({ held: step.state.held.map((one) => (one === saved ? { ...one, isSaved: true } : one)) });
   confirmKept(step, saved.receipt);

@@ -124,6 +124,9 @@ export class Pair {
         else this.disks[node]![command.key] = command.value;
         if (node === server) this.onServer((step) => earnings.receiptSaved(step, command.key, command.ticket));
       }
+      if (command.type === 'save' && this.isDiskFull && node === server) {
+        this.onServer((step) => earnings.noteFailedSave(step, command.key, command.ticket));
+      }
       if (command.type !== 'vault') continue;
       const [event, question] = [this.#vaults[node]!.run(command), (command.ticket as never[])[1]!];
       if (event.type === 'vaultRefused' && node === server) this.rejected.push(event.reason);
