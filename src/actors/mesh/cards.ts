@@ -14,7 +14,7 @@ import {
   type KnownCard,
   type PhoneStep,
 } from './step.ts';
-import { requestSync } from './sync.ts';
+import { offeredCards, requestSync } from './sync.ts';
 
 /** With the regular requests, this stays within a link's rate of syncs. */
 export const askEveryUs = 2_000_000;
@@ -40,12 +40,12 @@ export function takeBegun(step: PhoneStep, answer: Answer): void {
   takeOwnAnnounce(step, announce);
 }
 
-/** Tries the disk again, whenever a neighbour asks for cards. */
+/** Tries the disk again, at each request to sync. */
 export function retrySavingKeys(step: PhoneStep): void {
   if (step.state.hasUnsavedKeys === true) askVault(step, { kind: 'keysSaved' }, saveKeys.call({}));
 }
 
-/** Once the keys are on the disk, the neighbours get their card. */
+/** Once the keys are on the disk, the neighbours get this phone's card. */
 export function takeKeysSaved(step: PhoneStep, answer: Answer): void {
   if (answer.type === 'vaultRefused') return step.reject(answer.reason);
   const { cards, neighbours, self } = step.state;
@@ -69,7 +69,8 @@ function replaceOwnCard(step: PhoneStep, card: Card): void {
   if (card.packet.timestampMs <= cards![index]!.packet.timestampMs) return step.reject('formerCard');
 
   step.set({ cards: cards!.with(index, known(card)), hasReplacedCard: true });
-  const receivers = hasReplacedCard === true ? [] : neighbours.map(({ node }) => node);
+  const isOffered = offeredCards(step).some(({ node }) => node === card.node);
+  const receivers = hasReplacedCard === true || !isOffered ? [] : neighbours.map(({ node }) => node);
   transmit(step, receivers, card.packet);
 }
 

@@ -53,7 +53,7 @@ export function warnOfClock(step: PhoneStep, other: string, side: 'ahead of' | '
  * A phone withholds the card of unsaved keys, because a restart would lose all messages that are sealed for them. A
  * carrier offers it all the same: lost pieces are sent again.
  */
-function offeredCards({ state }: PhoneStep): readonly KnownCard[] {
+export function offeredCards({ state }: PhoneStep): readonly KnownCard[] {
   const { cards = [], self, hasUnsavedKeys, ferry } = state;
   return hasUnsavedKeys === true && ferry === undefined ? cards.filter(({ node }) => node !== self) : cards;
 }

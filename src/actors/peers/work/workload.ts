@@ -18,7 +18,7 @@ const controls: readonly (readonly [operation: string, input: ValueMap])[] = [
   ['peers.ping', { generation: 1 }],
 ];
 
-/** A damaged record may have said "stopped", so the worker then waits for its owner to start it. */
+/** A worker takes a damaged record for "stopped". The workload then starts it, as its owner would. */
 export function beginWorkload(node: WorkNode, damaged: readonly string[]): void {
   if (node.state.workload !== null && damaged.includes('stopped')) node.operate('work.start', {});
   continueWorkload(node);
