@@ -152,8 +152,8 @@ function baseOf(
     return emptyReceipt({ client, server }, wanted, model, offered);
   }
   // The wall clock keeps the numbers rising where the disk has lost the last one. No payment is repeated if it is
-  // wrong.
-  step.set({ serial: Math.max(state.serial + 1, Math.floor(at)) });
+  // wrong. A clock that was set back before its zero still gives a new number.
+  step.set({ serial: Math.max(state.serial + 1, Math.floor(Math.abs(at))) });
   return emptyReceipt({ client, server }, wanted, model, step.state.serial);
 }
 
