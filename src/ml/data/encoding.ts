@@ -21,6 +21,7 @@ const Column = Schema.Struct({
   column: Schema.String,
   kind: Schema.Literals(['number', 'two texts', 'texts']),
   texts: Names,
+  fill: Schema.optionalKey(Schema.Union([Schema.Finite, Schema.String])),
 });
 
 const Encoding = Schema.Struct({
@@ -54,6 +55,17 @@ export function placedColumns(columns: readonly FeatureReading[]): Map<string, F
       return [column.column, { ...column, slot }];
     }),
   );
+}
+
+/** What a gap in a feature column becomes: a raw number, or a place in its `texts`. Undefined if gaps are not filled. */
+export function fillOf({ columns }: Encoding, column: string): number | undefined {
+  const { fill, texts = [] } = columns?.find((one) => one.column === column) ?? {};
+  return typeof fill === 'string' ? texts.indexOf(fill) : fill;
+}
+
+function hasFittingFill({ kind, texts, fill }: FeatureReading): boolean {
+  if (fill === undefined) return true;
+  return typeof fill === 'string' ? texts.includes(fill) : kind === 'number';
 }
 
 function scalingOf(scale: Scale | undefined, stride: number = 1): Scaling {
@@ -102,6 +114,7 @@ export function parseEncoding(text: string | undefined): Encoding | undefined {
     features,
     targets,
   } = value;
+  if (columns?.every(hasFittingFill) === false) return undefined;
   const inputs = inputsOf(value);
   const hasPairs = (scaling: Scaling, count: number): boolean =>
     scaling === null || (scaling.means.length === count && scaling.deviations.length === count);
@@ -173,7 +186,9 @@ function fittedColumns(
   return model.map(({ kind, texts }, at) => {
     const column = names[at]!;
     const what = `categories of column ${quoted(column)} named`;
-    return { column, kind, texts: withNewNames(found.get(column)?.texts ?? [], texts, what, notes) };
+    const own = found.get(column);
+    const fitted = { column, kind, texts: withNewNames(own?.texts ?? [], texts, what, notes) };
+    return own?.fill === undefined ? fitted : { ...fitted, fill: own.fill };
   });
 }
 

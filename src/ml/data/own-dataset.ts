@@ -14,6 +14,8 @@ import {
   type OwnSamples,
 } from './own-samples.ts';
 import { unpackFolder, type FolderEntry } from './packed-folder.ts';
+import { assignFileRoles, filesInWords, namedLikeTests } from './sites/file-roles.ts';
+import { quoted } from './table/values.ts';
 
 type Input = Omit<DatasetInput, 'seed'>;
 
@@ -56,13 +58,48 @@ function readSamples(format: OwnFormat, sources: readonly Source[], options: Own
       options,
     );
   }
-  const files = sources.flatMap((source, at): DataFile[] =>
-    entries[at]!.map(({ name, bytes }) => ({
-      name: source.isFolder ? `${source.path}/${name}` : name,
-      bytes,
-      isTest: source.isTest,
-    })),
+  const { files, notes } = filesOf(sources, entries);
+  const samples = samplesIn(format, path, files, options, input);
+  return { ...samples, notes: [...notes, ...samples.notes] };
+}
+
+/** The files with their roles, which the notes tell where the data set is a folder. */
+function filesOf(
+  sources: readonly Source[],
+  entries: readonly (readonly FolderEntry[])[],
+): { files: readonly DataFile[]; notes: readonly string[] } {
+  const inSource = (source: Source, file: DataFile): DataFile =>
+    source.isFolder ? { ...file, name: `${source.path}/${file.name}` } : file;
+  const first = sources[0]!;
+  const names = entries[0]!.map(({ name }) => name);
+
+  // Names give roles only in inner folders. The files of a flat folder are all training data.
+  if (sources.length === 1 && first.isFolder && names.every((name) => name.includes('/'))) {
+    const { files, notes } = assignFileRoles(entries[0]!);
+    return { files: files.map((file) => inSource(first, file)), notes };
+  }
+
+  const files = sources.flatMap((source, at) =>
+    entries[at]!.map((entry) => inSource(source, { ...entry, isTest: source.isTest })),
   );
+  if (!first.isFolder) return { files, notes: [] };
+  const tested = sources[1] === undefined ? 'a fifth of their samples' : quoted(sources[1].path);
+  const notes = [`For training: ${filesInWords(names)}. For testing: ${tested}.`];
+  const doubtful = namedLikeTests(names);
+  if (doubtful.length > 0) {
+    const advice = 'training.testData holds a file or folder out';
+    notes.push(`Trained on, although the name may mean test data: ${filesInWords(doubtful)}; ${advice}.`);
+  }
+  return { files, notes };
+}
+
+function samplesIn(
+  format: Exclude<OwnFormat, 'images'>,
+  path: string,
+  files: readonly DataFile[],
+  options: OwnOptions,
+  input: Input,
+): OwnSamples {
   if (format === 'parquet') {
     return parseCsvFiles(path, files, { ...options, decimal: 'point', isDecoded: true }, input.gunzip);
   }

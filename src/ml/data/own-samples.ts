@@ -26,6 +26,8 @@ import { quoted } from './table/values.ts';
 /** One of the files of a data set. Those for training are first. */
 export interface DataFile extends NamedFile {
   readonly isTest: boolean;
+  /** Why the file could not be read. */
+  readonly problem?: string;
 }
 
 export interface OwnSamples extends LabelledTable {

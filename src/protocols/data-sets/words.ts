@@ -39,8 +39,8 @@ const ownWords = {
   decimal: Schema.optionalKey(Schema.Literals(['point', 'comma'])).annotateKey(
     about('Of a CSV file: what marks decimals.'),
   ),
-  missing: Schema.optionalKey(Schema.Literals(['skip', 'refuse'])).annotateKey(
-    about('Whether samples without a value and damaged images are left out, or the data are refused.'),
+  missing: Schema.optionalKey(Schema.Literals(['skip', 'refuse', 'fill'])).annotateKey(
+    about('Whether incomplete samples and damaged images are left out or refused, or the gaps of a table are filled.'),
   ),
   predict: Schema.optionalKey(Schema.Literals(['classes', 'numbers'])).annotateKey(
     about('What the labels are; numbers is regression.'),

@@ -2,53 +2,17 @@
 import { DatasetRefused } from '../dataset.ts';
 import { fewOf } from '../own-samples.ts';
 import type { FolderEntry } from '../packed-folder.ts';
+import { hasWord, splitWords, stemOf, testWords, trainWords, unlabelledWords } from '../split-names.ts';
 
 export interface ImageFolder {
   readonly path: string;
   readonly entries: readonly FolderEntry[];
 }
 
-const trainWords = ['train', 'training', 'trainval', 'trn'];
-/** The words for test data, the preferred ones first. */
-const testWords = [
-  'test',
-  'testing',
-  'val',
-  'valid',
-  'validation',
-  'tests',
-  'tst',
-  'validate',
-  'eval',
-  'evaluation',
-  'evaluate',
-  'dev',
-  'holdout',
-  'heldout',
-];
-const unlabelledWords = ['pred', 'predict', 'prediction', 'predictions', 'inference', 'unlabeled', 'unlabelled'];
-const splitWords = [...trainWords, ...testWords, ...unlabelledWords];
-
 export const foldersOf = ({ name }: FolderEntry): readonly string[] => name.split('/').slice(0, -1);
 const topsOf = ({ entries }: ImageFolder): string[] => [
   ...new Set(entries.flatMap((entry) => foldersOf(entry).slice(0, 1))),
 ];
-
-/** The words of a name: `seg_train`, `segTrain2017` and `seg-trainset` all give seg and train. */
-function wordsOf(name: string): string[] {
-  const spaced = name
-    .replaceAll(/(?<=[a-z])(?=[A-Z])/gu, ' ')
-    .toLowerCase()
-    .replace(/(?<=h[eo]ld)[ _-](?=out)/u, '');
-  const words = spaced.split(/\P{L}+/u).map((word) => word.replace(/(?:dataset|set|data|images|imgs)$/u, ''));
-  return words.filter((word) => word !== '');
-}
-
-const hasWord = (name: string, words: readonly string[]): boolean => wordsOf(name).some((word) => words.includes(word));
-const stemOf = (name: string): string =>
-  wordsOf(name)
-    .filter((word) => !splitWords.includes(word))
-    .join();
 
 /** The names that are one of the words, and then those that contain one; each in the order of the words. */
 function namedBy(words: readonly string[], names: readonly string[]): string[] {

@@ -6,9 +6,8 @@
  */
 import { limits } from '../../../kernel/limits.ts';
 import { classesMax, DatasetRefused } from '../dataset.ts';
-import { isBlank, type Row, type Separator } from './rows.ts';
-import { ColumnSums, namesTotal } from './totals.ts';
-import { categoryText, isMissing, visibleText, writtenNumber, type Decimal } from './values.ts';
+import type { Row } from './rows.ts';
+import { categoryText, isMissing, quickNumber, visibleText, writtenNumber, type Decimal } from './values.ts';
 
 /** Maximum number of distinct strings tracked per column; a column with more is useless as a feature. */
 export const textsMax = 1_000;
@@ -98,14 +97,12 @@ export interface Remarks {
 /** How the rows of one file are read. */
 export interface CellsFile {
   readonly name: string;
-  readonly separator: Separator;
   readonly decimal: Decimal;
-  /** The number of fields per row, and the field index of each table column (−1 if absent). */
-  readonly width: number;
+  /** The field index of each table column (−1 if absent). */
   readonly order: readonly number[];
 }
 
-type BegunFile = CellsFile & { readonly linesBefore: number; readonly sums: ColumnSums };
+type BegunFile = CellsFile & { readonly linesBefore: number };
 
 export class TableCells {
   readonly name: string;
@@ -166,22 +163,16 @@ export class TableCells {
 
   /** The rows that are added next are of this file. */
   beginFile(file: CellsFile): void {
-    const sums = new ColumnSums(this.rows, (row) => this.rowAt(row));
-    this.#files.push({ ...file, linesBefore: this.#lastLine, sums });
+    this.#files.push({ ...file, linesBefore: this.#lastLine });
   }
 
-  /** Adds a row, unless it is empty or it is not a row of the table. Throws `DatasetRefused`. */
+  /** Adds a row of a text file. Throws `DatasetRefused`. */
   add({ line: ownLine, fields }: Row): void {
-    const { decimal, order, linesBefore, width: expected } = this.#files.at(-1)!;
+    const { decimal, order, linesBefore } = this.#files.at(-1)!;
     const line = linesBefore + ownLine;
     this.#lastLine = line;
     const width = this.columns.length;
     const mark = decimal === 'comma' ? 0x2c : 0x2e;
-    if (fields.length !== expected && !this.#fits(line, fields)) return;
-    const first = fields[0]!;
-    if (first.trim() === '' && isBlank(fields)) return;
-    if (first.startsWith('#') && (this.numbers[order.indexOf(0)] ?? 0) > 0) return this.#remark(line);
-    if (this.#isTotal(fields)) return this.#remark(line);
     const block = this.#blockForRow(line);
     const begin = (this.rows % this.#rowsPerBlock) * width;
     for (let column = 0; column < width; column += 1) {
@@ -193,18 +184,6 @@ export class TableCells {
     }
     this.#lines[this.rows] = line;
     this.rows += 1;
-  }
-
-  /** Whether a row begins or ends with a word such as "Total" that is new in its column, and holds sums. */
-  #isTotal(fields: readonly string[]): boolean {
-    const { decimal, order, sums } = this.#files.at(-1)!;
-    const isCaption = (at: number): boolean =>
-      namesTotal(fields[at]!) && this.texts[order.indexOf(at)]?.knows(fields[at]!) !== true;
-    if (!isCaption(fields.findIndex((field) => field !== '')) && !isCaption(fields.length - 1)) return false;
-    return sums.isTotal(
-      order.map((at) => writtenNumber(fields[at] ?? '', decimal)),
-      this.rows,
-    );
   }
 
   /**
@@ -223,34 +202,15 @@ export class TableCells {
     return Number.NaN;
   }
 
-  /**
-   * Handles a row with the wrong field count: true if it only has trailing separators, false if it is blank or a
-   * remark; else throws.
-   */
-  #fits(line: number, fields: readonly string[]): boolean {
-    const { width: length, decimal, separator } = this.#files.at(-1)!;
-    if (fields.length > length && isBlank(fields.slice(length))) return true;
-    const filled = fields.filter((field) => field.trim() !== '');
-    if (filled.length === 0) return false;
-    // A single text in a table of several columns is a remark, as exports write them below their rows.
-    if (
-      fields[0]!.startsWith('#') ||
-      (filled.length === 1 && length > 1 && Number.isNaN(writtenNumber(filled[0]!, decimal)))
-    ) {
-      this.#remark(line);
-      return false;
-    }
-    const fix =
-      separator === 'comma' && fields.length > length && fields.some(isSplitNumber) ? `: ${splitNumberFix}` : '';
-    throw new DatasetRefused(this.placeOf(line), `${fields.length} fields, but the table has ${length} columns${fix}`);
-  }
-
   #textsMaxOf(column: number): number {
     if (column === this.#label) return classesMax;
     return column === this.#client ? limits.nodesMax : textsMax;
   }
 
-  #remark(line: number): void {
+  /** Counts a line of the present file that is no row. */
+  addRemark(ownLine: number): void {
+    const line = this.#files.at(-1)!.linesBefore + ownLine;
+    this.#lastLine = line;
     if (this.remarks === undefined) this.remarks = { count: 1, firstLine: line };
     else this.remarks.count += 1;
   }
@@ -292,37 +252,4 @@ export class TableCells {
   lineInWords(line: number): string {
     return this.#files.length === 1 ? `line ${line}` : this.placeOf(line);
   }
-}
-
-/** Whether this field and the next could be one number, such as 1,5, split at its decimal comma. */
-const isSplitNumber = (field: string, at: number, fields: readonly string[]): boolean =>
-  /^\s*-?\d+$/u.test(field) && /^\d+\s*$/u.test(fields[at + 1] ?? '');
-const splitNumberFix =
-  'put numbers with a decimal comma in quotes ("1,5"), or semicolons between the fields; ' +
-  'if a field names the row, name its column in the header';
-
-/** 1 to 10^15. */
-const powersOfTen = Float64Array.from({ length: 16 }, (_, power) => Number(`1e${power}`));
-
-/**
- * Fast parser for the most common number format: a sign, up to 15 digits and one decimal mark; NaN for anything else.
- * Its digits and the power of ten that divides them are exact, so that the quotient is the nearest double (W. D.
- * Clinger, "How to read floating point numbers accurately", PLDI 1990). It takes a third of the time of the engine's
- * own parser.
- */
-function quickNumber(cell: string, mark: number): number {
-  const { length } = cell;
-  const sign = cell.charCodeAt(0) === 0x2d ? 1 : 0;
-  if (length === sign || length > 16 + sign) return Number.NaN;
-  let digits = 0;
-  let markAt = -1;
-  for (let at = sign; at < length; at += 1) {
-    const code = cell.charCodeAt(at);
-    if (code >= 0x30 && code <= 0x39) digits = digits * 10 + code - 0x30;
-    else if (code === mark && markAt < 0 && length > sign + 1) markAt = at;
-    else return Number.NaN;
-  }
-  if (markAt < 0) return length > 15 + sign ? Number.NaN : sign === 1 ? -digits : digits;
-  const value = digits / powersOfTen[length - markAt - 1]!;
-  return sign === 1 ? -value : value;
 }

@@ -17,7 +17,7 @@ export interface Layout {
   readonly firstLine: number;
   /** The column names; unnamed columns are named by their number, from 1. */
   readonly columns: readonly string[];
-  /** The column of the label. */
+  /** The column of the label; −1 where none was looked for. */
   readonly label: number;
   /** Columns that only number or name the rows, as pandas and R write them. */
   readonly index: ReadonlySet<number>;
@@ -35,17 +35,21 @@ const folded = (name: string): string =>
     .normalize('NFKC')
     .toLowerCase()
     .replaceAll(/[\s_]+/gu, ' ');
-const isNumber = (cell: string): boolean =>
+/** Whether a cell is a number with either decimal mark. */
+export const isNumber = (cell: string): boolean =>
   !Number.isNaN(writtenNumber(cell, 'point')) || !Number.isNaN(writtenNumber(cell, 'comma'));
 const isFilled = (cell: string): boolean => cell.trim() !== '';
 const filledCells = ({ fields }: Row): readonly string[] => fields.filter(isFilled);
 
-/** Finds the layout. `asked` is the label column that the scenario names. Throws `DatasetRefused`. */
-export function layoutOf(name: string, pieces: () => Iterable<string>, asked: string | undefined): Layout {
+/** The label column that the scenario names. Null finds the layout from the file alone, and looks for no label. */
+export type AskedLabel = string | undefined | null;
+
+/** Finds the layout. Throws `DatasetRefused`. */
+export function layoutOf(name: string, pieces: () => Iterable<string>, asked: AskedLabel): Layout {
   let problem: DatasetRefused | undefined;
   const read = (separator: Separator): Row[] => firstRows(name, pieces, separator, (error) => (problem ??= error));
   const told = /^\uFEFF?"?sep=(.)/iu.exec(read('comma')[0]?.fields.join(',') ?? '')?.[1];
-  const names = asked === undefined ? ['label'] : /^\d+$/u.test(asked) ? [] : [folded(asked)];
+  const names = typeof asked !== 'string' ? ['label'] : /^\d+$/u.test(asked) ? [] : [folded(asked)];
   const readings = (Object.keys(separators) as Separator[])
     .filter((separator) => told === undefined || separators[separator] === told)
     .map((separator) => ({
@@ -70,12 +74,12 @@ export function layoutOf(name: string, pieces: () => Iterable<string>, asked: st
       'there is one column only: commas, semicolons, tabs, "|" or spaces were expected between fields',
     );
   }
-  const header = headerOf(rows, width, names);
+  const header = asked === null ? unaidedHeaderOf(rows, width) : headerOf(rows, width, names);
   return withColumns(name, separator, rows, header, width, asked);
 }
 
 /** The layout of a text that has commas between its fields, and the names of its columns in the first line. */
-export function plainLayoutOf(name: string, pieces: () => Iterable<string>, asked: string | undefined): Layout {
+export function plainLayoutOf(name: string, pieces: () => Iterable<string>, asked: AskedLabel): Layout {
   const rows = firstRows(name, pieces, 'comma', () => {});
   const [header] = rows;
   if (header === undefined) throw new DatasetRefused(name, 'is empty; a table was expected');
@@ -163,6 +167,34 @@ function headerOf(rows: readonly Row[], width: number, names: readonly string[])
   return above.reduce((best, row) => (different(row) > different(best) ? row : best));
 }
 
+/** Whether the first row has a text for each column, none of which recurs below it, while others do. */
+function isNameList([first, ...below]: readonly Row[], width: number): boolean {
+  if (first?.fields.length !== width || first.fields.some(isNumber)) return false;
+  const columns = first.fields.map((_, column) => below.map(({ fields }) => fields[column]));
+  if (columns.some((cells, column) => cells.includes(first.fields[column]))) return false;
+  return columns.some((cells) => 2 * new Set(cells).size <= cells.length);
+}
+
+/** The header where no name of a column is known. Titles are passed over, and some names may be numbers. */
+function unaidedHeaderOf(rows: readonly Row[], width: number): Row | undefined {
+  // The header of R's tables is the only one that is a field short.
+  const short = rows.findIndex(({ fields }) => fields.length >= width - 1);
+  const isTitle = rows[short]?.fields.length === width - 1 && isNameList(rows.slice(short + 1), width);
+  const full = rows.slice(isTitle ? short + 1 : 0).filter(({ fields }) => fields.length >= width - 1);
+  const found = headerOf(full, width, []);
+  const start = full.findIndex((row) => new Set(filledCells(row)).size >= Math.max(2, width - 1));
+  const [first, ...below] = start < 0 ? [] : full.slice(start);
+  if (first === undefined || (found !== undefined && found.line >= first.line)) return found;
+
+  // A name stands alone above a column of numbers, or of texts that recur.
+  const isName = (cell: string, column: number): boolean => {
+    const cells = below.map(({ fields }) => fields[column] ?? '');
+    if (isNumber(cell) || isMissing(cell.trim()) || cells.includes(cell)) return false;
+    return cells.every(isNumber) || 2 * new Set(cells).size <= cells.length;
+  };
+  return first.fields.some(isName) ? first : found;
+}
+
 /** Whether a row is 0, 1, 2 … or 1, 2, 3 …, as pandas calls columns that have no names; the index has an empty name. */
 function isCounting({ fields }: Row): boolean {
   const names = fields[0]!.trim() === '' ? fields.slice(1) : fields;
@@ -179,7 +211,7 @@ function withColumns(
   rows: readonly Row[],
   header: Row | undefined,
   width: number,
-  asked: string | undefined,
+  asked: AskedLabel,
 ): Layout {
   const body =
     header === undefined
@@ -210,7 +242,7 @@ function withColumns(
   if (columns.length - 1 > sampleSideMax) {
     throw new DatasetRefused(where, `${columns.length - 1} columns of features are more than ${sampleSideMax}`);
   }
-  const label = labelIn(where, columns, body, asked);
+  const label = asked === null ? -1 : labelIn(where, columns, body, asked);
   index.delete(label);
   if (written.filter((one) => one !== '' && one === columns[label]).length > 1) {
     throw new DatasetRefused(where, `two columns are called ${quoted(columns[label]!)}`);

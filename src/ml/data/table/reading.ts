@@ -10,6 +10,8 @@ export interface FeatureReading {
   readonly kind: 'number' | 'two texts' | 'texts';
   /** The texts in their order; empty for numbers. */
   readonly texts: readonly string[];
+  /** What a gap becomes: a number in the units of the file, or one of `texts`. Absent where gaps are not filled. */
+  readonly fill?: number | string;
 }
 
 export interface TableReading {
@@ -45,6 +47,6 @@ export interface TableOptions {
   readonly decimal?: Decimal | undefined;
   /** Whether the text comes from a Parquet file, so that its separator and header need no detection. */
   readonly isDecoded?: boolean;
-  /** Whether a row with a missing value is skipped or is an error. */
-  readonly missing?: 'skip' | 'refuse' | undefined;
+  /** Whether a row with a missing value is skipped, is an error, or has its features filled. */
+  readonly missing?: 'skip' | 'refuse' | 'fill' | undefined;
 }

@@ -9,6 +9,7 @@ import { TableCells } from './cells.ts';
 import { columnsNamed } from './columns.ts';
 import { columnNamed, layoutOf, plainLayoutOf, type Layout } from './layout.ts';
 import type { TableOptions } from './reading.ts';
+import { recordsOf } from './records.ts';
 import { rowsOf } from './rows.ts';
 import { openText, type Encoding, type TableText } from './text.ts';
 import { decimalShownBy, quoted, type Decimal } from './values.ts';
@@ -92,14 +93,8 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
     const withoutNumbers = new Set([...texts, ...ignored].map((column) => order[column]!));
     decimals.push(options.decimal ?? decimalOf(file.name, ownText, own, withoutNumbers));
     const before = cells.rows;
-    cells.beginFile({
-      name: file.name,
-      separator: own.separator,
-      width: own.columns.length,
-      decimal: decimals.at(-1)!,
-      order,
-    });
-    for (const row of rowsOf(file.name, ownText.pieces(), own.separator)) if (row.line >= own.firstLine) cells.add(row);
+    cells.beginFile({ name: file.name, decimal: decimals.at(-1)!, order });
+    for (const row of recordsOf(file.name, ownText, own, (line) => cells.addRemark(line))) cells.add(row);
     const needed = files.length === 1 && options.predict !== 'numbers' ? '; at least 2 classes are needed' : '';
     if (cells.rows === before) throw new DatasetRefused(file.name, `there are no rows${needed}`);
     if (!file.isTest) trainingRows = cells.rows;

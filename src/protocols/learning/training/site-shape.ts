@@ -22,11 +22,22 @@ const Scale = Schema.Struct({
   deviation: Schema.Finite.check(Schema.isGreaterThan(0)).annotateKey({ description: 'What it is then divided by.' }),
 });
 const Quantity = Schema.Union([Schema.Literal('number'), Scale]);
-const names = (most: number) =>
-  Schema.Array(Schema.Union([Schema.String, Schema.Finite, Schema.Boolean])).check(
-    Schema.isMinLength(2),
-    Schema.isMaxLength(most),
-  );
+const Name = Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]);
+const names = (most: number) => Schema.Array(Name).check(Schema.isMinLength(2), Schema.isMaxLength(most));
+
+const Categories = names(textsMax);
+const numberFill = 'What a gap becomes under missing: fill; by default the mean.';
+const categoryFill = 'What a gap becomes under missing: fill; by default the first category.';
+const Column = Schema.Union([
+  Schema.Literal('number'),
+  Schema.Struct({ ...Scale.fields, fill: optional(Schema.Finite, numberFill) }),
+  Categories,
+  Schema.Struct({
+    categories: Categories.annotateKey({ description: 'The categories in their order.' }),
+    fill: optional(Name, categoryFill),
+  }),
+]);
+type Column = typeof Column.Type;
 
 export const Shape = Schema.Struct({
   format: optional(
@@ -34,8 +45,8 @@ export const Shape = Schema.Struct({
     "The format of the sites' files; csv beside columns. Without one, the trainer reads the data.",
   ),
   columns: optional(
-    Schema.Record(Schema.String, Schema.Union([...Quantity.members, names(textsMax)])),
-    'Of tables, the features in their order: number, { mean, deviation }, or a list of categories.',
+    Schema.Record(Schema.String, Column),
+    'Of tables, the features in their order: number, { mean, deviation }, a list of categories, or { categories, fill }.',
   ),
   shape: optional(
     Schema.Array(between(1, sampleSideMax)).check(Schema.isMinLength(1), Schema.isMaxLength(3)),
@@ -107,6 +118,9 @@ export function declaredEncoding(words: SiteWords): Encoding | undefined {
   }
   const { predicts, outputs, targets } = outputsOf(words);
   const isTable = !['numpy', 'safetensors', 'images'].includes(format);
+  if (!isTable && words.missing === 'fill') {
+    throw new SectionRefused('only the gaps of a table can be filled: write skip or refuse', ['missing']);
+  }
   const inputs = isTable ? tableInputs(words) : arrayInputs(sites, format === 'images');
   const { shape, columns, label, features } = inputs;
   const hasTokens = sites.vocabulary !== undefined;
@@ -145,9 +159,31 @@ function outputsOf({ sites = {} }: SiteWords): Pick<Encoding, 'predicts' | 'outp
 
 type Inputs = Pick<Encoding, 'kind' | 'shape' | 'columns' | 'label' | 'features'>;
 
-const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
+const hasScale = (values: Column): values is Extract<Column, { readonly mean: number }> =>
+  typeof values === 'object' && 'mean' in values;
 
-function tableInputs({ sites = {}, label = [] }: SiteWords): Inputs {
+const hasCategories = (values: Column): values is Extract<Column, { readonly categories: unknown }> =>
+  typeof values === 'object' && 'categories' in values;
+
+/** Throws `SectionRefused`. */
+function featureOf(column: string, values: Column, fills: boolean): FeatureReading {
+  const written = hasScale(values) || hasCategories(values) ? values.fill : undefined;
+  if (written !== undefined && !fills) refuse('gaps are filled only with missing: fill', 'columns', column, 'fill');
+  if (values === 'number') {
+    if (fills) refuse('missing: fill needs a value for its gaps: write { mean, deviation }', 'columns', column);
+    return { column, kind: 'number', texts: [] };
+  }
+  if (hasScale(values)) {
+    return { column, kind: 'number', texts: [], ...(fills && { fill: values.fill ?? values.mean }) };
+  }
+
+  const texts = distinctNames(hasCategories(values) ? values.categories : values, 'columns', column);
+  const fill = texts.find((text) => categoryKey(text) === categoryKey(String(written ?? texts[0])));
+  if (fill === undefined) refuse(`${quoted(String(written))} is not one of the categories`, 'columns', column, 'fill');
+  return { column, kind: texts.length === 2 ? 'two texts' : 'texts', texts, ...(fills && { fill }) };
+}
+
+function tableInputs({ sites = {}, label = [], missing }: SiteWords): Inputs {
   refuseKeys(sites, ['shape', 'scaling'], 'a table has its shape and scaling under columns: remove this key');
   const written = Object.entries(sites.columns ?? {});
   if (written.length === 0) refuse('a table needs its columns: `orrery data show FILE --sites` writes them');
@@ -157,12 +193,10 @@ function tableInputs({ sites = {}, label = [] }: SiteWords): Inputs {
   }
   const columns = written.map(([column, values]): FeatureReading => {
     if (learned.includes(column)) refuse('this column is learned, so it cannot be a feature', 'columns', column);
-    if (!isList(values)) return { column, kind: 'number', texts: [] };
-    const texts = distinctNames(values, 'columns', column);
-    return { column, kind: texts.length === 2 ? 'two texts' : 'texts', texts };
+    return featureOf(column, values, missing === 'fill');
   });
   const slots = written.flatMap(([, values], at) =>
-    Array.from({ length: slotsOf(columns[at]!) }, () => (isList(values) ? 'number' : values)),
+    Array.from({ length: slotsOf(columns[at]!) }, () => (hasScale(values) ? values : ('number' as const))),
   );
   if (slots.length > sampleSideMax) refuse(`${slots.length} features are more than ${sampleSideMax}`, 'columns');
   return {

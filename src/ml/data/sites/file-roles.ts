@@ -1,0 +1,62 @@
+/** Tells from their paths which files of a site are for training and which for testing. */
+import { counted } from '../../../kernel/plain-words.ts';
+import { fewOf, type DataFile } from '../own-samples.ts';
+import type { FolderEntry } from '../packed-folder.ts';
+import { hasWord, stemOf, testWords, trainWords } from '../split-names.ts';
+
+/** Such as `test.csv` and `2024_test.npz`. */
+const endsInTest = /^(?:[^/]*[-_.])?test\.[^/]*$/iu;
+/** The keys of a partition that name a split, as in `split=test/`. */
+const splitKey = /^(?:split|set|subset|fold|part|partition|role)=/iu;
+
+/** The folders and the file of a path, without the file's ending and without partitions by other keys. */
+function partsOf(path: string): string[] {
+  const parts = path.replace(/(?:\.(?:snappy|gzip|zstd))?\.\w+(?:\.gz)?$/iu, '').split('/');
+  return parts.map((part) => part.replace(splitKey, '')).filter((part) => !part.includes('='));
+}
+
+const namesTest = (part: string): boolean => hasWord(part, testWords) && !hasWord(part, trainWords);
+
+/**
+ * Makes the test of whether one of these paths is for testing. A word such as "test" in a longer name counts only
+ * beside a file that is named for training, or that has the same name without that word.
+ */
+function testFilesAmong(paths: readonly string[]): (path: string) => boolean {
+  const others = [...new Set(paths.flatMap(partsOf))].filter((part) => !namesTest(part));
+  const hasTrainingName = others.some((part) => hasWord(part, trainWords));
+  const stems = new Set(['', ...others.map(stemOf)]);
+
+  const isTestPart = (part: string): boolean => namesTest(part) && (hasTrainingName || stems.has(stemOf(part)));
+  return (path) => endsInTest.test(path) || partsOf(path).some(isTestPart);
+}
+
+/** Names files briefly: those of one inner folder are counted. */
+export function filesInWords(paths: readonly string[]): string {
+  const groups = Map.groupBy(paths, (path) => path.replace(/\/.*/su, '/'));
+  const names = [...groups].map(([top, members]) => (members.length === 1 ? members[0]! : top));
+  return names.length < paths.length ? `${counted(paths.length, 'file')} in ${fewOf(names)}` : fewOf(names);
+}
+
+/** The paths that have a word such as "test" in them. */
+export const namedLikeTests = (paths: readonly string[]): string[] =>
+  paths.filter((path) => partsOf(path).some((part) => hasWord(part, testWords)));
+
+/** Gives each file of a site its role, test files last. `notes` tell the owner the role of each file. */
+export function assignFileRoles(entries: readonly FolderEntry[]): { files: DataFile[]; notes: string[] } {
+  const paths = entries.map(({ name }) => name);
+  const isNamedTest = testFilesAmong(paths);
+  const hasTrainingFile = !paths.every(isNamedTest);
+  const files = entries.map((entry) => ({ ...entry, isTest: hasTrainingFile && isNamedTest(entry.name) }));
+  const [training, testing] = [files.filter(({ isTest }) => !isTest), files.filter(({ isTest }) => isTest)];
+
+  const trained = training.map(({ name }) => name);
+  const notes = trained.length === 0 ? [] : [`For training: ${filesInWords(trained)}.`];
+  if (testing.length > 0) notes.push(`For testing: ${filesInWords(testing.map(({ name }) => name))}.`);
+
+  const doubtful = entries.length > 1 ? namedLikeTests(trained) : [];
+  if (doubtful.length > 0) {
+    const advice = 'put test data into a folder test/ beside the training data';
+    notes.push(`Trained on, although the name may mean test data: ${filesInWords(doubtful)}; ${advice}.`);
+  }
+  return { files: [...training, ...testing], notes };
+}

@@ -1,0 +1,70 @@
+/**
+ * The rows of a text file that hold data, without its header, empty lines, remarks and totals. They follow from the
+ * text and its layout alone, whichever columns are read and however they are read.
+ */
+import { DatasetRefused } from '../dataset.ts';
+import { isNumber, type Layout } from './layout.ts';
+import { isBlank, rowsOf, type Row } from './rows.ts';
+import type { TableText } from './text.ts';
+import { Totals } from './totals.ts';
+import { isMissing } from './values.ts';
+
+/** `onRemark` gets the line of each remark and total. Throws `DatasetRefused`. */
+export function* recordsOf(
+  name: string,
+  text: TableText,
+  layout: Layout,
+  onRemark: (line: number) => void = () => {},
+): Generator<Row> {
+  const totals = new Totals(() => filledRowsOf(name, text, layout, () => {}));
+  for (const row of filledRowsOf(name, text, layout, onRemark)) {
+    if (totals.isTotal(row)) onRemark(row.line);
+    else yield row;
+  }
+}
+
+/** The rows below the header that have a field for each column. */
+function* filledRowsOf(
+  name: string,
+  text: TableText,
+  layout: Layout,
+  onRemark: (line: number) => void,
+): Generator<Row> {
+  const width = layout.columns.length;
+  let beginsWithNumbers = false;
+  for (const row of rowsOf(name, text.pieces(), layout.separator)) {
+    const { line, fields } = row;
+    if (line < layout.firstLine || isBlank(fields)) continue;
+
+    const first = fields[0]!;
+    const fits = fields.length === width || (fields.length > width && isBlank(fields.slice(width)));
+    const isComment = first.startsWith('#') && (!fits || (beginsWithNumbers && !isMissing(first)));
+    if (isComment || (!fits && isRemark(fields))) {
+      onRemark(line);
+      continue;
+    }
+
+    if (!fits) throw misfit(name, row, layout);
+    beginsWithNumbers ||= isNumber(first);
+    yield row;
+  }
+}
+
+/** A single text in a table of several columns is a remark, as exports write them below their rows. */
+function isRemark(fields: readonly string[]): boolean {
+  const filled = fields.filter((field) => field.trim() !== '');
+  return filled.length === 1 && !isNumber(filled[0]!);
+}
+
+function misfit(name: string, { line, fields }: Row, { columns: { length }, separator }: Layout): DatasetRefused {
+  const maySplitNumber = separator === 'comma' && fields.length > length && fields.some(isSplitNumber);
+  const fix = maySplitNumber ? `: ${splitNumberFix}` : '';
+  return new DatasetRefused(`${name}:${line}`, `${fields.length} fields, but the table has ${length} columns${fix}`);
+}
+
+/** Whether this field and the next could be one number, such as 1,5, split at its decimal comma. */
+const isSplitNumber = (field: string, at: number, fields: readonly string[]): boolean =>
+  /^\s*-?\d+$/u.test(field) && /^\d+\s*$/u.test(fields[at + 1] ?? '');
+const splitNumberFix =
+  'put numbers with a decimal comma in quotes ("1,5"), or semicolons between the fields; ' +
+  'if a field names the row, name its column in the header';
