@@ -1,12 +1,26 @@
 /** How a section uses a site: the file or folder that only one deployed node reads, and that its key `site` names. */
+import type * as Schema from 'effect/Schema';
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 
-export type SiteRead =
-  /** `options` are added to the node's section. The note is for its owner. */
-  | { readonly options: ValueMap; readonly note: string }
-  /** Other nodes may hear `refused`, but not `detail`. */
-  | { readonly refused: string; readonly detail: string };
+/** The kind of observation by which a role says what leaves its site. */
+export const siteReleased = 'site-released';
+
+/** What is said to the site's owner alone. A note may begin with `warning: `. */
+interface Noted {
+  readonly notes: readonly string[];
+}
+
+/** `options` are added to the node's section. Other nodes may hear `refused`. */
+export type SiteRead = Noted & ({ readonly options: ValueMap } | { readonly refused: string });
+
+/** What a site's owner has written and installed. */
+export interface SiteOwner {
+  /** Its policy.yaml, decoded by `policySchema`; undefined if it has none. */
+  readonly written: ValueMap | undefined;
+  /** The node key `trainer`. */
+  readonly installed: readonly string[];
+}
 
 interface SitePorts {
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
@@ -14,12 +28,16 @@ interface SitePorts {
 }
 
 export interface SiteDefinition {
+  readonly policySchema: Schema.Codec<unknown, unknown>;
+  /** Applies the owner's policy to a prepared section, before any data are read or a program is started. */
+  readonly admit: (prepared: ValueMap, owner: SiteOwner) => SiteRead;
   /** The options with which a node only tells the others why it takes no part. */
   readonly refusing: (reason: string) => ValueMap;
   /** Left out where the section's program reads the site. */
   readonly data?: {
     /** The name of the data file that stands for a site of this name. */
     readonly fileOf: (name: string) => string;
+    /** `prepared` has the options of `admit`. */
     readonly read: (prepared: ValueMap, bytes: Uint8Array, ports: SitePorts) => SiteRead;
   };
   /** Why the node's program, by the head of its first reply, does not fit a section that was prepared elsewhere. */

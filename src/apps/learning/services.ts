@@ -1,12 +1,14 @@
 /** The data sets, kernels and accelerator of the system `learning`, in Node. */
+import { join } from 'node:path';
 import { folderRequestOf } from '../../ml/data/folder-names.ts';
+import { folderOfPolicies } from '../../ml/data/sites/site-policy.ts';
 import { denseKernels } from '../../ml/training/dense-kernels.ts';
 import type { FolderSource, PublishedFile, SystemServices } from '../../scenario/services.ts';
 import { isPublished, knownDataFiles, type KnownDataFile } from './data/data-catalogue.ts';
 
 export const services: SystemServices = {
   publishedFiles: knownDataFiles.map(publishedFileOf),
-  dataSource: folderSourceOf,
+  dataSource: (name) => folderSourceOf(name) ?? policySourceOf(name),
   backend: {
     wideKernels: denseKernels,
     async start(compiled) {
@@ -52,6 +54,19 @@ function folderSourceOf(name: string): FolderSource | undefined {
       }
       const { readFolder } = await import('./data/folder-reading.ts');
       return readFolder(parent, request);
+    },
+  };
+}
+
+function policySourceOf(name: string): FolderSource | undefined {
+  const folder = folderOfPolicies(name);
+  if (folder === undefined) return undefined;
+  return {
+    kind: 'folder',
+    name: folder,
+    async pack(parent) {
+      const { readPolicies } = await import('./site-policies.ts');
+      return readPolicies(join(parent, folder));
     },
   };
 }

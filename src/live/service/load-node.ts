@@ -61,6 +61,8 @@ export interface LoadedNode {
   readonly isWithoutData: boolean;
   /** Why its site takes no part, in words that quote nothing of it. The node runs, to tell the others. */
   readonly siteRefusal?: string | undefined;
+  /** Whether its site takes part in a submitted training only with its owner's approval. */
+  readonly needsApproval?: boolean | undefined;
   /** The id of the network, which is the same for all of its nodes, also where they run different code. */
   readonly run: string;
   /** The id of the code, including the scenario's own roles. */
@@ -152,6 +154,9 @@ export async function loadNodeOf(
     const unfit = (await whyUnfit(loaded, specification)) ?? whyUnwilling(specification, configuration);
     if (unfit !== null) return refused({ at: { file }, path: '', message: unfit });
     const notes = [...loaded.notes, ...data.notes, ...own.notes, ...unappliedKeyNotes(loaded, 'deployment')];
+    if (own.needsApproval === true && trainingRun === undefined) {
+      notes.push('warning: approval has no effect, because this node runs only the scenario that its owner starts.');
+    }
     const run = networkId(
       wordsWithoutPaths(loaded.words, registry),
       scenario.seed,
@@ -160,10 +165,9 @@ export async function loadNodeOf(
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
     const [ownRoles, program] = [ownRolesOf(scenario, file), data.program];
     const node = { network, specification, self, transportOptions, ownRoles, program, run, code, notes };
-    return {
-      kind: 'loaded',
-      node: { ...node, siteRefusal: own.refused, isWithoutData: needsOf(loaded, id).some(({ isUsed }) => !isUsed) },
-    };
+    const ofSite = { siteRefusal: own.refused, needsApproval: own.needsApproval };
+    const isWithoutData = needsOf(loaded, id).some(({ isUsed }) => !isUsed);
+    return { kind: 'loaded', node: { ...node, ...ofSite, isWithoutData } };
   } catch (error) {
     if (error instanceof SectionRefused) return refused({ ...place(error.path), message: error.message });
     throw error;

@@ -32,6 +32,11 @@ export const nodeKeys = {
   },
   masks: { form: 'text', about: '"required" declines a training without secure aggregation', default: 'optional' },
   site: { form: 'path', about: "with dataset: sites, the file or folder of this worker's own data", default: 'none' },
+  policy: {
+    form: 'path',
+    about: 'the file that says what may leave this site',
+    default: 'policy.yaml in the site or beside it, if there is one',
+  },
   listen: { form: 'addresses', about: 'addresses to listen on', default: '/ip4/0.0.0.0/tcp/4001' },
   announce: { form: 'addresses', about: 'addresses to advertise to peers', default: 'the listen addresses' },
   bootstrap: { form: 'addresses', about: 'addresses of the bootstrap nodes', default: 'none' },

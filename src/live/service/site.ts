@@ -1,5 +1,6 @@
 /**
- * Gives a deployed node the data that its key `site` names. They are read at every start and stay in memory.
+ * Gives a deployed node the data that its key `site` names, as far as its owner's policy allows. Both are read at
+ * every start, and stay in memory.
  *
  * A node whose data or program do not fit the scenario still starts: it tells the others, who would else wait for it.
  */
@@ -7,14 +8,15 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import type { BlobStore } from '../../kernel/blobs.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import type { NodeId } from '../../kernel/ids.ts';
 import { printable } from '../../kernel/plain-words.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { linesOf } from '../../platform/programs/program-output.ts';
-import type { SiteDefinition } from '../../protocols/sites.ts';
+import type { SiteDefinition, SiteOwner, SiteRead } from '../../protocols/sites.ts';
 import { readNamedFiles } from '../../scenario/data/data-files.ts';
-import type { Problem } from '../../scenario/problems.ts';
+import { problemText, type Problem } from '../../scenario/problems.ts';
 import type { Program } from '../../scenario/programs.ts';
+import { findPolicyFile, readPolicyFile } from '../../scenario/site-policy-file.ts';
+import type { NodeConfiguration } from './node-configuration.ts';
 import type { LoadedScenario } from './node-needs.ts';
 
 type Sections = Readonly<Record<string, ValueMap>>;
@@ -24,53 +26,89 @@ interface WithSite {
   readonly notes: readonly string[];
   /** Why the node takes no part. It quotes nothing of the site, so it may be passed on; the notes may not. */
   readonly refused?: string;
+  /** Whether the site's policy has its owner approve each training. */
+  readonly needsApproval?: boolean;
 }
 
-type Refusal = { readonly refused: string; readonly notes: readonly string[] };
-type Reading = Refusal | { readonly options: ValueMap; readonly notes: readonly string[] };
+type Refusal = Extract<SiteRead, { readonly refused: string }>;
+type SiteSettings = Pick<NodeConfiguration, 'id' | 'site' | 'policy' | 'trainer'>;
 
-const wrongKey = (message: string): Problem => ({ at: { file: 'site' }, path: '', message });
+const wrongKey = (file: string, message: string, output: readonly string[] = []): Problem => ({
+  at: { file },
+  path: '',
+  message,
+  output: output.map((line) => printable(line)),
+});
 
 /** The sections with the node's own data, whose blobs land in `shared`. */
 export async function withSite(
   { scenario, registry }: LoadedScenario,
-  { id, site }: { readonly id: NodeId; readonly site?: string },
+  settings: SiteSettings,
   { sections, shared }: { readonly sections: Sections; readonly shared: BlobStore },
   program: Program | undefined,
 ): Promise<WithSite | Problem> {
+  const { id, site, trainer: installed = [] } = settings;
+  const policyFile = settings.policy ?? (site === undefined ? undefined : findPolicyFile(resolve(site)));
   for (const [key, words] of Object.entries(scenario.sections)) {
     const definition = registry.sections.get(key)?.siteOf?.(words, id);
     if (definition === undefined) continue;
     if (site === undefined ? definition.data !== undefined : !existsSync(site)) {
-      const output = site === undefined ? [] : [printable(`${site} does not exist`)];
-      return { ...wrongKey(`${id} has no data: name their file or folder with site or --site`), output };
+      const output = site === undefined ? [] : [`${site} does not exist`];
+      return wrongKey('site', `${id} has no data: name their file or folder with site or --site`, output);
     }
+    const owners = policyFile === undefined ? undefined : await readPolicyFile(policyFile, definition.policySchema);
+    if (owners?.kind === 'refused') {
+      return wrongKey('policy', `the policy of ${id} cannot be read`, owners.problems.map(problemText));
+    }
+
     const section = sections[key]!;
-    const data = await readData(definition, site, section, shared);
-    const read = 'refused' in data ? data : ((await checkProgram(program, definition, section)) ?? data);
+    const owner = { written: owners?.policy, installed };
+    const read = await readSite(definition, { site, owner, section, shared, program });
     const options = 'refused' in read ? definition.refusing(read.refused) : read.options;
     const own = { ...sections, [key]: { ...section, ofNodes: { [id]: options } } };
-    if (!('refused' in read)) return { sections: own, notes: read.notes.map((note) => printable(note)) };
-    const lines = [`${id} is refused: ${read.refused}.`, ...read.notes].filter((line) => line !== '');
-    return { sections: own, notes: lines.map((line) => printable(`warning: ${line}`)), refused: read.refused };
+    if ('refused' in read) {
+      const lines = [`${id} is refused: ${read.refused}.`, ...read.notes].filter((line) => line !== '');
+      return { sections: own, notes: lines.map((line) => printable(`warning: ${line}`)), refused: read.refused };
+    }
+    const ofPolicy =
+      policyFile === undefined ? 'This site has the default policy.' : `This site follows ${policyFile}.`;
+    const notes = [ofPolicy, ...read.notes].map((note) => printable(note));
+    return { sections: own, notes, needsApproval: owner.written?.['approval'] === 'required' };
   }
+
+  // A trainer could read the site's data in such a scenario too, past the policy.
+  if (policyFile !== undefined) return wrongKey('policy', `${id} has a policy, which needs dataset: sites`);
   const idle = `warning: site has no effect, because the scenario has ${id} read no data of its own.`;
   return { sections, notes: site === undefined ? [] : [idle] };
 }
 
-async function readData(
-  { data }: SiteDefinition,
-  site: string | undefined,
-  section: ValueMap,
-  shared: BlobStore,
-): Promise<Reading> {
+interface SiteInput {
+  readonly site: string | undefined;
+  readonly owner: SiteOwner;
+  readonly section: ValueMap;
+  readonly shared: BlobStore;
+  readonly program: Program | undefined;
+}
+
+/** Applies the policy, reads the data, and checks the program. The first refusal ends it. */
+async function readSite(definition: SiteDefinition, input: SiteInput): Promise<SiteRead> {
+  const { owner, section, program } = input;
+  const admitted = definition.admit(section, owner);
+  if ('refused' in admitted) return admitted;
+  const data = await readData(definition, { ...input, section: { ...section, ...admitted.options } });
+  if ('refused' in data) return data;
+  const whole = { options: { ...admitted.options, ...data.options }, notes: [...admitted.notes, ...data.notes] };
+  return (await checkProgram(program, definition, section)) ?? whole;
+}
+
+async function readData({ data }: SiteDefinition, { site, section, shared }: SiteInput): Promise<SiteRead> {
   if (data === undefined || site === undefined) return { options: {}, notes: [] };
   const path = resolve(site);
   const name = data.fileOf(basename(path));
   const { files, problems, notes } = await readNamedFiles([name], { folders: undefined, beside: dirname(path) });
   if (problems.length > 0) return { refused: 'its data cannot be read', notes: problems };
   const read = data.read(section, files.get(name)!, { gunzip: gunzipData, write: (bytes) => shared.put(bytes) });
-  return { ...read, notes: [...notes, 'refused' in read ? read.detail : read.note] };
+  return { ...read, notes: [...notes, ...read.notes] };
 }
 
 /** Starts a program that has not answered yet, so that a broken one shows now, and no round waits for its start. */

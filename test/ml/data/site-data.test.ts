@@ -1,22 +1,20 @@
 /** A site's files become the numbers that the scenario's shape says, whatever else the site has or lacks. */
 import { readFileSync } from 'node:fs';
-import { gunzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { packFolder, unpackFolder, type FolderEntry } from '../../../src/ml/data/packed-folder.ts';
-import { readSite, type SiteParts } from '../../../src/ml/data/sites/site-data.ts';
+import { unpackFolder, type FolderEntry } from '../../../src/ml/data/packed-folder.ts';
+import type { SiteParts } from '../../../src/ml/data/sites/site-data.ts';
 import { addSums, isReachable, meanOf, samplesUnitFor, sumUpdates } from '../../../src/ml/merging/merge.ts';
 import { writeSafetensors } from '../../../src/ml/models/safetensors.ts';
-import { declaredEncoding, formatOf, type Shape } from '../../../src/protocols/learning/training/site-shape.ts';
+import type { Shape } from '../../../src/protocols/learning/training/site-shape.ts';
+import { file, readEntries } from './site-files.ts';
 
+/** These sites have too few rows for the default policy. */
 function read(sites: Shape, entries: readonly FolderEntry[], label?: string, protectsRows = false): SiteParts {
-  const encoding = declaredEncoding({ dataset: 'sites', model: 'mlp', label: 'y', sites })!;
-  const { vocabulary, heldOut = 0 } = sites;
-  const reading = { format: formatOf(sites)!, encoding, vocabulary, heldOut, seed: 1, gunzip: gunzipSync };
-  return readSite({ name: 'site', bytes: packFolder(entries) }, { ...reading, protectsRows, options: { label } });
+  const policy = { personsMin: 1, groupMin: 1, heldOut: sites.heldOut ?? 0 };
+  return readEntries(sites, entries, { policy, protectsRows, options: { label } });
 }
 
-const file = (text: string, name: string = 'rows.csv'): FolderEntry => ({ name, bytes: Buffer.from(text) });
 const table: Shape = {
   columns: { age: { mean: 50, deviation: 10 }, sex: ['m', 'f'], stage: [3, 1, 2] },
   classes: ['well', 'ill'],
@@ -24,7 +22,7 @@ const table: Shape = {
 
 test.each([
   'age,sex,stage,y\n65.5,f,1,ill\n40,f,3,ill',
-  'Y;name;Stage;SEX;age\r\nill;Ann;1,0;f;65,5\r\nwell;Bo;2;m;NA\r\nill;;03;f;40\r\n',
+  'Y;name;Stage;SEX;age\r\nill;Ann;1,0;f;65,5\r\nill;;03;f;40\r\n',
 ])('a table of one class and one sex is encoded as declared: %j', (text) => {
   expect(read(table, [file(text)]).train).toMatchObject({
     classes: 2,
@@ -35,11 +33,10 @@ test.each([
 
 test.each([
   ['age,secret,y\n1,2,ill', 'its table lacks the columns "sex", "stage"'],
-  ['age,sex,stage,secret\n1,f,1,ill', 'it has no table with the column "y"'],
-  ['age,sex,stage,y\n1,secret,1,ill', 'its column "sex" has a value that is not one of "m", "f"'],
-  ['age,sex,stage,y\n1,f,1,ill\n1,f,none,ill', 'its column "stage" has a value that is not one of "3", "1", "2"'],
-  ['age,sex,stage,y\nsecret,f,1,ill', 'its column "age" has a value that is not a number'],
-  ['age,sex,stage,y\n1,f,1,secret', 'its column "y" has a value that is not one of "well", "ill"'],
+  ['age,sex,stage,secret\n1,f,1,ill', 'its table lacks the column "y"'],
+  ['age,sex,stage,y\n1,secret,1,ill', 'too few of its rows fit the scenario for its policy'],
+  ['age,sex,stage,y\nsecret,f,1,ill', 'too few of its rows fit the scenario for its policy'],
+  ['age,sex,stage,y\n1,f,1,secret', 'too few of its rows fit the scenario for its policy'],
   ['age,sex,stage,y\n1,f,1,ill\n1,secret', 'its data cannot be read in the format csv'],
 ])('%j is refused without a word of the file', (text, message) => {
   expect(() => read(table, [file(text)])).toThrow(expect.objectContaining({ message }));
@@ -93,9 +90,9 @@ test('arrays are checked against shape, classes and vocabulary', () => {
     values: Float32Array.of(0, 1, 2, 3),
   });
   expect(train({ vocabulary: 8 })).toMatchObject({ vocabulary: 8, values: Float32Array.of(1, 3, 5, 7) });
-  expect(() => train({ vocabulary: 7 })).toThrow('a token id');
+  expect(() => train({ vocabulary: 3 })).toThrow('too few of its rows fit');
   expect(() => train({ shape: [3] })).toThrow('do not have the shape 1 × 1 × 3');
-  expect(() => train({ classes: 2 })).toThrow('a class that is not one of "0", "1"');
+  expect(() => train({ classes: 2 })).toThrow('too few of its rows fit');
 });
 
 test('images of any depth take the declared classes, channels and scaling', () => {

@@ -107,7 +107,7 @@ function configurationOf(
   given: NodeConfiguration,
   machine: Machine,
 ): NodeConfiguration {
-  const { site, epsilonMax, masks, start, ...common } = given;
+  const { site, policy, epsilonMax, masks, start, ...common } = given;
   const gets = (fits: (node: NodeId) => boolean): boolean => (machine.some(fits) ? fits(id) : id === given.id);
   const isSite = gets((node) => roleOf(scenario, node).whyUnwilling !== undefined);
   const isAsker = gets((node) => roleOf(scenario, node).name === workOf(scenario.registry.systems).asker.role);
@@ -121,6 +121,7 @@ function configurationOf(
     journalMax: Math.max(journalBytesMin, Math.floor(given.journalMax / machine.length)),
     start: start === 'demand' && !isAsker ? 'stay' : start,
     ...(site !== undefined && gets((node) => readsSite(scenario, node)) && { site }),
+    ...(policy !== undefined && isSite && { policy }),
     ...(epsilonMax !== undefined && isSite && { epsilonMax }),
     ...(masks !== undefined && isSite && { masks }),
   };

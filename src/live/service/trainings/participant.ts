@@ -77,7 +77,7 @@ function idleSettings({ start, scenario, set, seed }: NodeConfiguration): Proble
 }
 
 function withoutOwnersSettings(configuration: NodeConfiguration): NodeConfiguration {
-  const { trainer: _, site: __, masks: ___, epsilonMax: ____, ...rest } = configuration;
+  const { trainer: _trainer, site: _site, policy: _policy, masks: _masks, epsilonMax: _limit, ...rest } = configuration;
   return rest;
 }
 
@@ -90,11 +90,12 @@ async function withCurrentSettings(
     const output = read.problems.map(problemText);
     throw new TrainingRefused([{ at: { file: first.id }, path: '', message: 'its configuration is invalid', output }]);
   }
-  const { trainer, site, masks, epsilonMax } = read.configuration;
+  const { trainer, site, policy, masks, epsilonMax } = read.configuration;
   return {
     ...withoutOwnersSettings(first),
     ...(trainer && { trainer }),
     ...(site !== undefined && { site }),
+    ...(policy !== undefined && { policy }),
     ...(masks && { masks }),
     ...(epsilonMax !== undefined && { epsilonMax }),
   };

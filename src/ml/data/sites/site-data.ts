@@ -1,181 +1,194 @@
-/** Turns the files of one site into a training and a test set, in the encoding that all sites share. */
-import { childKey, numberedKey, seedKey } from '../../../kernel/draws.ts';
-import { permutation, streamOf } from '../../streams.ts';
-import { arraySamples } from '../arrays/array-samples.ts';
-import { DatasetRefused, type Dataset, type NumberDataset, type PixelDataset } from '../dataset.ts';
-import type { Gunzip } from '../datasets.ts';
-import { inputsOf, type Encoding } from '../encoding.ts';
-import { imageSamples } from '../images/image-samples.ts';
+/**
+ * Turns the files of one site into a training and a test set, in the encoding that all sites share.
+ *
+ * The coordinator chooses that encoding, and hears the counts and any refusal. So a few rows that do not fit it change
+ * neither: else categories that leave out one age would show whether a patient has that age.
+ */
+import { childKey, drawUniform, seedKey } from '../../../kernel/draws.ts';
+import { counted } from '../../../kernel/plain-words.ts';
+import { DatasetRefused, type Dataset } from '../dataset.ts';
 import { labelsOf } from '../labels.ts';
-import type { OwnFormat, OwnOptions } from '../own-options.ts';
-import { fewOf, refuseTooLarge, type OwnSamples } from '../own-samples.ts';
-import { unpackFolder, type FolderEntry } from '../packed-folder.ts';
-import { scalesOf } from '../recoding.ts';
+import { fewOf, type OwnSamples } from '../own-samples.ts';
+import type { FolderEntry } from '../packed-folder.ts';
 import type { Split } from '../splits.ts';
-import { scaledRows } from '../standardised-features.ts';
-import { quoted } from '../table/values.ts';
-import { rowsByOwnRank } from './private-split.ts';
+import { dropRowsWithGaps, fillFeature, mergeRareValues, rowsOfSmallGroups, type FillRules } from './column-filling.ts';
+import { scaledPart } from './scaled-part.ts';
+import { openSite, type OpenedSite, type SiteReading } from './site-opening.ts';
 import { SiteRefused } from './site-refused.ts';
-import { categoryKey, siteTable } from './site-table.ts';
-
-/** How every site reads its files. */
-export interface SiteReading {
-  readonly format: OwnFormat;
-  readonly encoding: Encoding;
-  readonly vocabulary: number | undefined;
-  readonly options: OwnOptions;
-  readonly heldOut: number;
-  /** Whether the training protects single rows, by DP-SGD. */
-  readonly protectsRows?: boolean;
-  readonly seed: number;
-  readonly gunzip: Gunzip;
-}
+import { countPersons } from './site-split.ts';
 
 export interface SiteParts {
   readonly train: Dataset;
   /** It may have no sample. */
   readonly test: Dataset;
+  /** Whether enough persons are behind the figures of `test` for them to leave the site. */
+  readonly isTestReleasable: boolean;
   /** Sentences for the site's owner alone. */
   readonly notes: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 /** `site` holds the site's files as a packed folder. Throws `SiteRefused`. */
-export function readSite(site: FolderEntry, reading: SiteReading): SiteParts {
-  const unreadable = `its data cannot be read in the format ${reading.format}`;
+export const readSite = (site: FolderEntry, reading: SiteReading): SiteParts =>
+  refusingUnreadable(site, reading, () => makeParts(site, reading));
+
+/** Runs `read`, and keeps from other nodes why the site's files cannot be read. Throws `SiteRefused`. */
+export function refusingUnreadable<Result>(site: FolderEntry, { format }: SiteReading, read: () => Result): Result {
+  const unreadable = `its data cannot be read in the format ${format}`;
   if (site.problem !== undefined) throw new SiteRefused(unreadable, site.problem);
   try {
-    const samples = withDeclaredOutputs(samplesOf(site, reading), reading.encoding);
-    const split = splitOf(samples, reading);
-    if (split.train.length === 0) throw new SiteRefused('it has no complete sample to train on');
-    const [train, test] = [partOf(samples, split.train, reading), partOf(samples, split.test, reading)];
-    return { train, test, notes: samples.notes };
+    return read();
   } catch (error) {
     throw error instanceof DatasetRefused ? new SiteRefused(unreadable, error.message) : error;
   }
 }
 
-const testFile = /^(?:.*[-_.])?test\./iu;
+/** The one reason that other nodes hear of all that can be wrong with the rows. */
+const unfitRows = 'too few of its rows fit the scenario for its policy';
 
-function samplesOf(site: FolderEntry, { format, encoding, options, gunzip }: SiteReading): OwnSamples {
-  const entries = unpackFolder(site);
-  const declared = { ...options, predict: encoding.predicts, features: 'raw', mayLackClasses: true } as const;
-  if (format === 'images') {
-    const colour = encoding.shape[0] === 1 ? 'grey' : 'rgb';
-    return inByteLevels(imageSamples([{ path: site.name, entries }], { ...declared, colour }));
-  }
-  const labelFiles = new Set([options.label, options.testLabel].flat());
-  const files = entries
-    .filter(({ name }) => !labelFiles.has(name))
-    .map((entry) => ({ ...entry, isTest: entries.length > 1 && testFile.test(entry.name) }))
-    .sort((a, b) => Number(a.isTest) - Number(b.isTest));
-  if (files.length === 0) throw new SiteRefused('it has labels and no samples');
-  if (format !== 'numpy' && format !== 'safetensors') return siteTable(files, encoding, options, gunzip);
-  const byName = new Map(entries.map(({ name, bytes }) => [name, bytes]));
-  return arraySamples(site.name, format, files, declared, { files: byName, gunzip });
-}
-
-/** Images of 16 bits get levels from 0 to 255 with fractions, so that one scaling fits the images of all sites. */
-function inByteLevels(images: OwnSamples): OwnSamples {
-  if (images.kind === 'pixels') return images;
-  const readRow: OwnSamples['readRow'] = (row, into) => {
-    images.readRow(row, into);
-    into.set(into.map((level) => 255 * level));
+function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
+  const { encoding, vocabulary, policy, protectsRows } = reading;
+  const opened = openSite(site, reading);
+  const { samples, persons, isLearnable } = opened;
+  const rules: FillRules = { ...reading, persons };
+  const refuse = (...details: readonly string[]): never => {
+    throw new SiteRefused(unfitRows, details.join(' '));
   };
-  return { ...images, readRow };
+  if (opened.misfits > misfitShareMax(site, reading) * samples.labels.length) refuse(...opened.warnings);
+
+  const { train, test } = chooseRows(opened, reading, rules);
+  const gaps = reportGaps(opened, { train, test }, reading);
+  if (gaps.isRefused) refuse(...gaps.warnings);
+  const merged = fillFeatures(opened, { train, test }, rules);
+
+  const rareClasses = new Set(
+    protectsRows === true ? [] : rowsOfSmallGroups(train.filter(isLearnable), (row) => samples.labels[row]!, rules),
+  );
+  const isUsable = (row: number): boolean => isLearnable(row) && !rareClasses.has(row);
+  const [trained, tested] = [train, test].map((rows) => countPersons(rows.filter(isUsable), persons)) as [
+    number,
+    number,
+  ];
+  const warnings = [...opened.warnings, ...gaps.warnings, ...reportSmallGroups(merged, rareClasses, samples, reading)];
+  if (trained < policy.personsMin) {
+    refuse(`It can train on ${counted(trained, 'person')}, and personsMin is ${policy.personsMin}.`, ...warnings);
+  }
+
+  const isTestReleasable = tested >= policy.personsMin;
+  if (!isTestReleasable && policy.heldOut !== 0 && reading.wantsAllRows !== true) {
+    warnings.push(
+      `It holds out ${counted(tested, 'person')}, and personsMin is ${policy.personsMin}: no test figures leave it.`,
+    );
+  }
+  const scaled = (source: OwnSamples, rows: readonly number[]): Dataset =>
+    scaledPart(source, rows, encoding, vocabulary);
+  const parts =
+    protectsRows === true
+      ? { train: scaled(withDrawnLabels(opened, reading), train), test: scaled(samples, test.filter(isUsable)) }
+      : { train: scaled(samples, withCopies(train, isUsable)), test: scaled(samples, withCopies(test, isUsable)) };
+  const ofPersons =
+    persons.ids === undefined ? [] : [`These are of ${counted(trained, 'person')} and ${tested} others.`];
+  return { ...parts, isTestReleasable, notes: [...ofPersons, ...opened.notes], warnings };
 }
 
-/** Checks the shape, and numbers the classes as the scenario does. A site need not have every class. */
-function withDeclaredOutputs(samples: OwnSamples, { shape, predicts, outputs }: Encoding): OwnSamples {
-  const found = [samples.shape.channels, samples.shape.height, samples.shape.width].join(' × ');
-  if (found !== shape.join(' × ')) {
-    throw new SiteRefused(`its samples do not have the shape ${shape.join(' × ')}`, `They have ${found}.`);
-  }
-  if (predicts === 'numbers') {
-    if (samples.classes === outputs.length) return samples;
-    throw new SiteRefused(`its numbers to predict are not ${fewOf(outputs)}`, `A sample has ${samples.classes}.`);
-  }
-  const places = new Map(outputs.map((name, place) => [categoryKey(name), place]));
-  const classOf = samples.outputs.map((name) => places.get(categoryKey(name)));
-  const unknown = samples.labels.find((label) => classOf[label] === undefined);
-  if (unknown !== undefined) {
-    const detail = `It is ${quoted(samples.outputs[unknown]!)}.`;
-    throw new SiteRefused(`it has a class that is not one of ${fewOf(outputs)}`, detail);
-  }
-  const labels = labelsOf(outputs.length, samples.labels, (label) => classOf[label]!);
-  return { ...samples, classes: outputs.length, outputs, labels };
+/**
+ * From a half to nine tenths, drawn from the site's bytes and the encoding. The coordinator could move the share of
+ * misfits to a known limit, where one row decides.
+ */
+function misfitShareMax({ bytes }: FolderEntry, { encoding }: SiteReading): number {
+  const secret = bytes
+    .subarray(bytes.length >> 1)
+    .subarray(0, 256)
+    .join();
+  return 0.5 + 0.4 * drawUniform(childKey(seedKey(0, 0), secret + JSON.stringify(encoding)), 0);
 }
 
-/** The site's own test data, or else a share of each class, or under DP-SGD of all rows, but never the last one. */
-function splitOf(samples: OwnSamples, { heldOut, seed, protectsRows }: SiteReading): Split {
-  const { labels, firstTested } = samples;
-  const rows = [...labels.keys()];
-  if (firstTested !== undefined) return { train: rows.slice(0, firstTested), test: rows.slice(firstTested) };
-  const key = childKey(seedKey(seed, 0), 'held out at a site');
-  const testedOf = (count: number): number => Math.min(count - 1, Math.round(heldOut * count));
-  if (protectsRows === true && heldOut > 0) {
-    const [ranked, count] = [rowsByOwnRank(samples, key), testedOf(rows.length)];
-    return { train: ranked.slice(count), test: ranked.slice(0, count) };
-  }
-  const isTested = new Uint8Array(rows.length);
-  for (const [label, members] of Map.groupBy(rows, (row) => labels[row]!)) {
-    const count = testedOf(members.length);
-    const order = permutation(members.length, streamOf(numberedKey(key, label)));
-    for (const place of order.subarray(0, count)) isTested[members[place]!] = 1;
-  }
-  return { train: rows.filter((row) => isTested[row] === 0), test: rows.filter((row) => isTested[row] === 1) };
+/** The site's split, without rows that have gaps. */
+function chooseRows(
+  { samples, columns, split, isLearnable }: OpenedSite,
+  reading: SiteReading,
+  rules: FillRules,
+): Split {
+  const { policy, wantsAllRows } = reading;
+  const complete = (rows: readonly number[]): readonly number[] => dropRowsWithGaps(rows, columns, rules);
+  const test = complete(split.test);
+  // A training on all rows differs from any other by the held-out persons.
+  const mayTrainOnAll =
+    samples.firstTested === undefined &&
+    policy.heldOut === undefined &&
+    countPersons(test.filter(isLearnable), rules.persons) >= policy.personsMin;
+  if (wantsAllRows === true && mayTrainOnAll) return { train: complete([...samples.labels.keys()]), test: [] };
+  return { train: complete(split.train), test };
 }
 
-function partOf(samples: OwnSamples, rows: readonly number[], reading: SiteReading): Dataset {
-  const { shape, classes, labels, readTargets } = samples;
-  const outputs = readTargets && {
-    ...samples,
-    shape: { channels: 1, height: 1, width: classes },
-    readRow: readTargets,
-    featureName: (at: number) => quoted(reading.encoding.outputs[at]!),
-  };
-  return {
-    ...shape,
-    classes,
-    labels: labelsOf(classes, rows, (row) => labels[row]!),
-    ...(pixelsOf(samples, rows, reading.encoding) ?? numbersOf(samples, rows, reading)),
-    ...(outputs && { targets: scaledRows(outputs, rows, scalesOf(reading.encoding).targets) }),
-  };
-}
-
-/** Without a scaling, pixels go from 0 to 1 and other values stay as they are. */
-const scalingOf = ({ kind, features }: Encoding): NonNullable<Encoding['features']> =>
-  features ?? { means: [0], deviations: [kind === 'pixels' ? 255 : 1] };
-
-/** Keeps bytes as bytes, in a quarter of the memory, if the layout of pixels can express their scaling. */
-function pixelsOf(
-  samples: OwnSamples,
-  rows: readonly number[],
-  encoding: Encoding,
-): Pick<PixelDataset, 'pixels' | 'mean' | 'deviation'> | undefined {
-  const { means, deviations } = scalingOf(encoding);
-  const [mean, deviation] = [means[0]! / 255, deviations[0]! / 255];
-  const isUniform = new Set(means).size === 1 && new Set(deviations).size === 1;
-  const isInRange = mean >= 0 && mean <= 1 && Math.fround(deviation) > 0 && deviation <= 1;
-  if (samples.kind !== 'pixels' || encoding.kind === 'tokens' || !isUniform || !isInRange) return undefined;
-  refuseTooLarge(samples, rows.length);
-  const row = new Float64Array(inputsOf(encoding));
-  const pixels = new Uint8Array(rows.length * row.length);
-  for (const [position, index] of rows.entries()) {
-    samples.readRow(index, row);
-    pixels.set(row, position * row.length);
+/** Without the key `missing`, a site may lose half of its rows. */
+function reportGaps(
+  { samples, columns, persons }: OpenedSite,
+  { train, test }: Split,
+  { options: { missing }, policy }: SiteReading,
+): { readonly isRefused: boolean; readonly warnings: readonly string[] } {
+  const rows = samples.labels.length;
+  const kept = new Set([...train, ...test]);
+  const lost = [...samples.labels.keys()].filter((row) => !kept.has(row));
+  const unfilled = columns.filter(
+    ({ fill, values }) => fill === undefined && values.some((value) => Number.isNaN(value)),
+  );
+  const where = `gaps in ${fewOf(unfilled.map(({ name }) => name))}`;
+  if (lost.length === 0) {
+    const few = `Too few persons have ${where} to leave them out unnoticed, so usual values take their place.`;
+    return { isRefused: false, warnings: unfilled.length === 0 ? [] : [few] };
   }
-  return { pixels, mean, deviation };
+
+  const isTolerated = missing === undefined ? 2 * lost.length <= rows : missing !== 'refuse';
+  const isRefused = !isTolerated && countPersons(lost, persons) >= policy.personsMin;
+  const remedy = missing === 'fill' ? '' : ' With training.missing: fill, gaps in features are filled.';
+  return { isRefused, warnings: [`${lost.length} of ${rows} rows are left out for ${where}.${remedy}`] };
 }
 
-function numbersOf(
-  samples: OwnSamples,
-  rows: readonly number[],
-  { encoding, vocabulary }: SiteReading,
-): Pick<NumberDataset, 'values' | 'vocabulary'> {
-  refuseTooLarge({ ...samples, kind: 'planes' }, rows.length);
-  const { features } = scalesOf({ ...encoding, kind: 'planes', features: scalingOf(encoding) });
-  const values = scaledRows(samples, rows, features);
-  if (vocabulary === undefined) return { values };
-  if (values.every((id) => Number.isInteger(id) && id >= 0 && id < vocabulary)) return { values, vocabulary };
-  throw new SiteRefused(`it has a token id that is not a whole number below ${vocabulary}`);
+/** Gives the names of the features in which values of very few persons were replaced. */
+function fillFeatures({ columns }: OpenedSite, { train, test }: Split, rules: FillRules): string[] {
+  const merged: string[] = [];
+  for (const column of columns.filter(({ isLearned }) => !isLearned)) {
+    fillFeature(train, column, rules);
+    fillFeature(test, column, rules);
+    if (mergeRareValues(train, column, rules) > 0) merged.push(column.name);
+  }
+  return merged;
+}
+
+function reportSmallGroups(
+  merged: readonly string[],
+  rowsOfRareClasses: ReadonlySet<number>,
+  { labels, outputs }: OwnSamples,
+  { policy: { groupMin } }: SiteReading,
+): string[] {
+  const classes = [...new Set([...rowsOfRareClasses].map((row) => outputs[labels[row]!]!))];
+  const few = `fewer persons than its groupMin of ${groupMin}`;
+  return [
+    ...(merged.length === 0 ? [] : [`In ${fewOf(merged)}, the usual value takes the place of those with ${few}.`]),
+    ...(classes.length === 0 ? [] : [`Nothing is learned from classes with ${few}: ${fewOf(classes)}.`]),
+  ];
+}
+
+const substituteKey = childKey(seedKey(0, 0), 'substitute at a site');
+
+/** A copy of another row takes the place of each unusable one, so that their number stays. */
+function withCopies(rows: readonly number[], isUsable: (row: number) => boolean): readonly number[] {
+  const usable = rows.filter(isUsable);
+  if (usable.length === 0) return [];
+  return rows.map((row) =>
+    isUsable(row) ? row : usable[Math.floor(drawUniform(substituteKey, 0, row) * usable.length)]!,
+  );
+}
+
+/** Under DP-SGD no row may count twice. One that cannot be learned gets a random class, or the declared means. */
+function withDrawnLabels({ samples, isLearnable }: OpenedSite, { encoding }: SiteReading): OwnSamples {
+  const { classes, labels, readTargets } = samples;
+  if (readTargets === undefined) {
+    const labelOf = (row: number): number =>
+      isLearnable(row) ? labels[row]! : Math.floor(drawUniform(substituteKey, 0, row) * classes);
+    return { ...samples, labels: labelsOf(classes, [...labels.keys()], labelOf) };
+  }
+  const means = encoding.targets?.means ?? Array<number>(classes).fill(0);
+  return { ...samples, readTargets: (row, into) => (isLearnable(row) ? readTargets(row, into) : into.set(means)) };
 }

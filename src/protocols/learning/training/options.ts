@@ -63,7 +63,7 @@ import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { quorumOf } from './rules.ts';
 import { refuseUnmeasurable, siteMetricsAdvice, siteMetricsWords, whyMetricsLeak } from './site-metrics.ts';
 import { hasSites, siteWords } from './site-shape.ts';
-import { refuseBesideSites, simulatedSitesFile, siteOfNode } from './sites.ts';
+import { policyFiles, refuseBesideSites, simulatedFiles, siteOfNode } from './sites.ts';
 import {
   keepsWorkerState,
   prepareStrategy,
@@ -252,10 +252,10 @@ export const trainingSection: SectionDefinition = {
   schema: TrainingWords,
   sizes: ['rounds'],
   withDefaults: withDefaultTimeouts,
-  files: (section) => [...sharedFiles(section), simulatedSitesFile(section as unknown as Words) ?? []].flat(),
+  files: (section) => [...sharedFiles(section), ...simulatedFiles(section as unknown as Words)],
   filesOfNode: sharedFiles,
   siteOf: (section, node) => siteOfNode(section as unknown as Words, node),
-  optionalFiles: resumeFiles,
+  optionalFiles: (section) => [...resumeFiles(section), ...policyFiles(section as unknown as Words)],
   // Aggregators send the shares and the models. A worker that resumes reads its own state from the checkpoint.
   summaryFor(section, node) {
     const role = parseNodeId(node)?.role;

@@ -18,6 +18,8 @@ import { sharesMetrics } from './site-metrics.ts';
 
 export const siteRecords = {
   'site-evaluated': "a site's own figures of a round: of the committed model on held-out data, and of its training",
+  'site-released': 'a site with a policy sends something that derives from its rows: what, and to whom',
+  'site-too-small': "a site's trainer has counted fewer samples than the policy's personsMin",
   'figures-refused': "a site's figures of a round are absurd or missing, and do not count",
   'evaluation-committed': "a member learned the pooled figures of a round's model",
   'metric-missing': 'too few sites reported the metric of early stopping in a round',

@@ -11,6 +11,7 @@ export const siteMetricsWords = {
 
 type Words = Schema.Struct.Type<typeof siteMetricsWords> & {
   readonly dataset?: string;
+  readonly sites?: { readonly heldOut?: number };
   readonly privacy?: unknown;
   readonly secureAggregation?: unknown;
   readonly earlyStopping?: EarlyStopping;
@@ -33,8 +34,18 @@ export function refuseUnmeasurable(words: Words): void {
   throw new SectionRefused("a trainer's own metric needs dataset: sites", ['earlyStopping', 'metric']);
 }
 
-export function siteMetricsAdvice({ dataset, siteMetrics, privacy, secureAggregation }: Words): string[] {
-  if (dataset !== 'sites' || siteMetrics !== undefined) return [];
+export const siteMetricsAdvice = (words: Words): string[] =>
+  words.dataset === 'sites' ? [...heldOutAdvice(words), ...sharingAdvice(words)] : [];
+
+function heldOutAdvice({ sites: { heldOut = 0 } = {} }: Words): string[] {
+  if (heldOut === 0) return [];
+  return [
+    'training.sites.heldOut has no effect, because each site chooses its own: 20%, or heldOut in its policy.yaml.',
+  ];
+}
+
+function sharingAdvice({ siteMetrics, privacy, secureAggregation }: Words): string[] {
+  if (siteMetrics !== undefined) return [];
   if (privacy !== undefined) {
     const remedy = 'Write siteMetrics: local to confirm that, or shared to pool them in a simulation.';
     return [`training.privacy adds no noise to metrics, so each site keeps its own. ${remedy}`];

@@ -1,12 +1,13 @@
 /** What the roles of a training know when each site keeps its data (`dataset: sites`, docs/learning/data.md). */
 import type { BlobRef } from '../../../kernel/blobs.ts';
 import type { OwnFormat } from '../../../ml/data/own-options.ts';
+import { defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 
 /** What holds for all sites. */
 export type Sites = {
   /** Null where the trainer reads the data. */
   readonly format: OwnFormat | null;
-  /** The share of a site's samples that is kept for evaluation. */
+  /** The share that the scenario wishes to hold out. Only 0 has an effect on a site. */
   readonly heldOut: number;
   /** The largest count that one site may report. */
   readonly samplesMax: number;
@@ -21,6 +22,8 @@ export type SiteData = {
   readonly test: BlobRef | null;
   readonly samples: number;
   readonly testSamples: number;
+  /** Set if too few persons are held out for their figures to leave the site. */
+  readonly keepsTestFigures?: true;
 };
 
 /** Why a site's data do not fit the scenario. It quotes nothing of them, so other nodes may hear it. */
@@ -30,7 +33,11 @@ export type SiteOptions = {
   readonly sites?: Sites;
   /** Only in the configuration of that site's worker. */
   readonly site?: SiteData | SiteRefusal;
+  /** Also only there. A deployed site always has one, and a simulated site if it has a policy.yaml. */
+  readonly policy?: SitePolicy;
 };
+
+export const policyOf = ({ policy = defaultPolicy }: SiteOptions): SitePolicy => policy;
 
 const unread: SiteData = { train: null, test: null, samples: 0, testSamples: 0 };
 
@@ -45,4 +52,14 @@ export const unitField = ({ sites }: SiteOptions): { readonly samplesUnit?: numb
 export function faultOfCount(samples: number, { samplesMax }: Pick<Sites, 'samplesMax'>): string | undefined {
   if (samples > samplesMax) return `its count of samples is above the ${samplesMax} of training.sites.samplesMax`;
   return Number.isInteger(samples) && samples >= 1 ? undefined : 'its count of samples is not a whole number from 1';
+}
+
+/**
+ * The least batch from `batch` on in which no step, not even the last, has fewer rows than the policy's `groupMin`.
+ * After a step on one row with a suitable rate, the bias of a regression is that row's target.
+ */
+export function batchAtSite(batch: number, rows: number, { groupMin }: SitePolicy): number {
+  let size = Math.max(batch, groupMin);
+  while (size < rows && rows % size > 0 && rows % size < groupMin) size += 1;
+  return size;
 }

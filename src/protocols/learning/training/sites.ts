@@ -4,6 +4,7 @@
  * What all nodes share follows from the scenario alone. A site's data then go into the configuration of its worker
  * only: from `sites.folder` in a run, and from the node key `site` in a deployment.
  */
+import { sha256Pure } from '../../../crypto/digest.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { counted, printable } from '../../../kernel/plain-words.ts';
@@ -13,6 +14,12 @@ import { packedFolderName } from '../../../ml/data/folder-names.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { readSite, type SiteParts } from '../../../ml/data/sites/site-data.ts';
+import {
+  defaultPolicy,
+  policiesFileOf,
+  type PoliciesOfSites,
+  type SitePolicy,
+} from '../../../ml/data/sites/site-policy.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
 import { categoryKey } from '../../../ml/data/sites/site-table.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
@@ -21,12 +28,20 @@ import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
 import { hasBase, unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { ownOptionsOf } from '../../data-sets/words.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
-import type { SiteDefinition } from '../../sites.ts';
+import type { SiteDefinition, SiteOwner, SiteRead } from '../../sites.ts';
 import { earlierMarks, encodingIn, trainedOf, type StartWords } from './provenance.ts';
-import { faultOfCount, type SiteData, type SiteRefusal, type Sites } from './site-options.ts';
+import { batchAtSite, faultOfCount, policyOf, type SiteData, type SiteRefusal, type Sites } from './site-options.ts';
+import {
+  policyOfOwner,
+  PolicyWords,
+  reportUnappliedKeys,
+  whyModelIsDeclined,
+  whyPolicyDeclines,
+  type JudgedWords,
+} from './site-policy-words.ts';
 import { declaredEncoding, formatOf, hasSites, probeOf, sidesOf, type SiteWords } from './site-shape.ts';
 
-type Words = SiteWords & StartWords & { readonly seed: number; readonly privacy?: { readonly mechanism: string } };
+type Words = SiteWords & StartWords & JudgedWords & { readonly seed: number; readonly batch?: number };
 type Files = Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>;
 
 const limitsOf = ({ sites }: SiteWords): Pick<Sites, 'heldOut' | 'samplesMax'> => ({
@@ -108,9 +123,17 @@ function packedName({ sites }: SiteWords, path: string, holds: 'site' | 'sites')
 
 const folderOf = ({ sites }: SiteWords): string => (sites?.folder ?? 'sites').replace(/\/$/u, '');
 
-/** The data file of a run that has the data of all sites. Deployed nodes do not read it. */
-export const simulatedSitesFile = (words: SiteWords): string | undefined =>
-  hasSites(words) ? packedName(words, folderOf(words), 'sites') : undefined;
+const sitesFileOf = (words: SiteWords): string | undefined => packedName(words, folderOf(words), 'sites');
+
+/** The data file of a run with its sites' policies. It is missing if no site has one. */
+export function policyFiles(words: SiteWords): string[] {
+  const hasFolder = formatOf(words.sites) !== null || words.sites?.folder !== undefined;
+  return hasSites(words) && hasFolder ? [policiesFileOf(folderOf(words))] : [];
+}
+
+/** The data files of a run that stand for its sites. Deployed nodes do not read them. */
+export const simulatedFiles = (words: SiteWords): string[] =>
+  hasSites(words) ? [sitesFileOf(words) ?? [], policyFiles(words)].flat() : [];
 
 function sitesIn(name: string, bytes: Uint8Array): readonly FolderEntry[] {
   try {
@@ -120,46 +143,89 @@ function sitesIn(name: string, bytes: Uint8Array): readonly FolderEntry[] {
   }
 }
 
-interface ReadSite {
+/** Reads one site by its policy. */
+function readOneSite(
+  words: Words,
+  encoding: Encoding,
+  site: FolderEntry,
+  policy: SitePolicy,
+  gunzip: Files['gunzip'],
+): SiteParts | SiteRefused {
+  const reading = {
+    format: formatOf(words.sites)!,
+    encoding,
+    vocabulary: words.sites?.vocabulary,
+    options: ownOptionsOf(words),
+    protectsRows: words.privacy?.mechanism === 'dp-sgd',
+    wantsAllRows: words.sites?.heldOut === 0,
+    policy,
+    gunzip,
+    sha256: sha256Pure,
+  };
+  try {
+    const parts = readSite(site, reading);
+    const fault = faultOfCount(Math.max(parts.train.labels.length, parts.test.labels.length), limitsOf(words));
+    return fault === undefined ? parts : new SiteRefused(fault);
+  } catch (error) {
+    if (error instanceof SiteRefused) return error;
+    throw error;
+  }
+}
+
+interface SimulatedSite {
   readonly name: string;
-  readonly parts: SiteParts | SiteRefused;
+  /** Undefined if it has no policy.yaml. */
+  readonly policy: SitePolicy | undefined;
+  /** Undefined where the trainer reads the data. */
+  readonly parts: SiteParts | SiteRefused | undefined;
 }
 
 /** By the bytes of the packed sites, which are read for the notes, and again for each run of a process. */
-const lastRead = new WeakMap<Uint8Array, { readonly key: string; readonly sites: readonly ReadSite[] }>();
+const lastRead = new WeakMap<Uint8Array, { readonly key: string; readonly sites: readonly SimulatedSite[] }>();
 
-function readSites(words: Words, encoding: Encoding, bytes: Uint8Array, gunzip: Files['gunzip']): readonly ReadSite[] {
-  const { sites: shape, seed } = words;
-  const form = { format: formatOf(shape)!, encoding, vocabulary: shape?.vocabulary };
-  const protectsRows = words.privacy?.mechanism === 'dp-sgd';
-  const reading = { ...form, ...limitsOf(words), protectsRows, options: ownOptionsOf(words), seed, gunzip };
-  const [key, known] = [JSON.stringify(reading), lastRead.get(bytes)];
-  if (known?.key === key) return known.sites;
-  const partsOf = (site: FolderEntry): ReadSite['parts'] => {
-    try {
-      const parts = readSite(site, reading);
-      const fault = faultOfCount(Math.max(parts.train.labels.length, parts.test.labels.length), reading);
-      return fault === undefined ? parts : new SiteRefused(fault);
-    } catch (error) {
-      if (error instanceof SiteRefused) return error;
-      throw error;
-    }
+/** Undefined in a deployment, and where trainers read the data of sites without policies. */
+function simulatedSites(
+  words: Words,
+  encoding: Encoding | undefined,
+  input: Files,
+): readonly SimulatedSite[] | undefined {
+  const policyBytes = input.files.get(policiesFileOf(folderOf(words)));
+  const policies = policyBytes && (JSON.parse(new TextDecoder().decode(policyBytes)) as PoliciesOfSites);
+  const declined = (policy: SitePolicy = defaultPolicy): SiteRefused | undefined => {
+    const reason = whyPolicyDeclines(policy, words);
+    return reason === undefined ? undefined : new SiteRefused(reason);
   };
-  const sites = sitesIn(folderOf(words), bytes).map((site) => ({ name: site.name, parts: partsOf(site) }));
+  if (encoding === undefined) return policies?.map(({ name, policy }) => ({ name, policy, parts: declined(policy) }));
+
+  const bytes = input.files.get(sitesFileOf(words)!);
+  if (bytes === undefined) return undefined;
+  const refusals = policies?.map(({ policy }) => declined(policy)?.message);
+  const key = JSON.stringify([
+    encoding,
+    words.sites,
+    ownOptionsOf(words),
+    words.privacy?.mechanism,
+    policies,
+    refusals,
+  ]);
+  const known = lastRead.get(bytes);
+  if (known?.key === key) return known.sites;
+
+  const sites = sitesIn(folderOf(words), bytes).map((site): SimulatedSite => {
+    const policy = policies?.find(({ name }) => name === site.name)?.policy;
+    const parts = declined(policy) ?? readOneSite(words, encoding, site, policy ?? defaultPolicy, input.gunzip);
+    return { name: site.name, policy, parts };
+  });
   lastRead.set(bytes, { key, sites });
   return sites;
 }
 
-function simulatedSites(words: Words, encoding: Encoding | undefined, input: Files): readonly ReadSite[] | undefined {
-  const bytes = input.files.get(simulatedSitesFile(words) ?? '');
-  return bytes && encoding && readSites(words, encoding, bytes, input.gunzip);
-}
-
-function written(parts: ReadSite['parts'], write: PrepareInput['write']): SiteData | SiteRefusal {
+function written(parts: SiteParts | SiteRefused, write: PrepareInput['write']): SiteData | SiteRefusal {
   if (parts instanceof SiteRefused) return { refused: parts.message };
   const [samples, testSamples] = [parts.train.labels.length, parts.test.labels.length];
   const test = testSamples === 0 ? null : write(encodeDataset(parts.test));
-  return { train: write(encodeDataset(parts.train)), test, samples, testSamples };
+  const kept = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
+  return { train: write(encodeDataset(parts.train)), test, samples, testSamples, ...kept };
 }
 
 /** Gives each worker of a run its site. Throws `SectionRefused`. */
@@ -169,20 +235,38 @@ export function dealSites(words: Words, encoding: Encoding | undefined, input: P
   const indices = input.indices?.['worker'] ?? [...Array(input.counts['worker']).keys()];
   const entries = indices.map((index) => {
     const [worker, site] = [makeNodeId('worker', index), sites[index]];
-    if (site !== undefined) return [worker, { site: written(site.parts, input.write) }] as const;
-    const found = `${folderOf(words)} has ${counted(sites.length, 'site')} (${fewOf(sites.map(({ name }) => name))})`;
-    throw new SectionRefused(`${found}, so ${worker} has none: add a folder, or take fewer workers`, ['sites']);
+    if (site === undefined) {
+      const found = `${folderOf(words)} has ${counted(sites.length, 'site')} (${fewOf(sites.map(({ name }) => name))})`;
+      throw new SectionRefused(`${found}, so ${worker} has none: add a folder, or take fewer workers`, ['sites']);
+    }
+    const { policy, parts } = site;
+    return [worker, { ...(parts && { site: written(parts, input.write) }), ...(policy && { policy }) }] as const;
   });
   return { ofNodes: Object.fromEntries(entries) };
 }
 
-function sizeWords({ train, test, notes }: SiteParts): string {
-  const sizes = `${counted(train.labels.length, 'sample')} for training and ${test.labels.length} for testing.`;
-  return [sizes, ...notes].join(' ');
+/** Goes on from "has". */
+function describeParts({ train, test, notes }: SiteParts, { batch, privacy }: Words, policy: SitePolicy): string {
+  const rows = train.labels.length;
+  const sizes = `${counted(rows, 'sample')} for training and ${test.labels.length} for testing.`;
+  const used = batch === undefined || privacy?.mechanism === 'dp-sgd' ? batch : batchAtSite(batch, rows, policy);
+  const ofBatch = used === batch ? [] : [`It takes batches of ${used}, so that none has fewer rows than its groupMin.`];
+  return [sizes, ...notes, ...ofBatch].join(' ');
 }
 
-/** Beyond so many sites, only refused ones get a note. */
+/** Beyond so many sites, only warnings are shown. */
 const notedSitesMax = 10;
+
+function notesOnSite({ name, policy = defaultPolicy, parts }: SimulatedSite, index: number, words: Words): string[] {
+  const path = `${folderOf(words)}/${name}`;
+  const who = `${path}, the site of ${makeNodeId('worker', index)},`;
+  if (parts instanceof SiteRefused) return [`warning: ${who} is refused: ${parts.message}. ${parts.detail}`.trim()];
+  const warnings = (parts?.warnings ?? reportUnappliedKeys(policy)).map((warning) => `warning: ${path}: ${warning}`);
+  if (index >= notedSitesMax) return warnings;
+  const ofParts = parts === undefined ? [] : [`${who} has ${describeParts(parts, words, policy)}`];
+  const ofApproval = policy.approval === 'required' ? [`${path}: A run assumes its owner's approval.`] : [];
+  return [...ofParts, ...ofApproval, ...warnings];
+}
 
 /** Which worker has which site, and what is wrong with it. Throws `SectionRefused`. */
 export function notesOnSites(words: Words, input: Files): readonly string[] {
@@ -190,30 +274,47 @@ export function notesOnSites(words: Words, input: Files): readonly string[] {
   const sites = simulatedSites(words, encoding, input) ?? [];
   const workers = new Set(input.indices?.['worker'] ?? sites.keys());
   const unused = sites.filter((_, index) => !workers.has(index)).map(({ name }) => name);
-  const ofSites = sites.flatMap(({ name, parts }, index) => {
-    if (!workers.has(index)) return [];
-    const who = `${folderOf(words)}/${name}, the site of ${makeNodeId('worker', index)},`;
-    if (parts instanceof SiteRefused) return [`warning: ${who} is refused: ${parts.message}. ${parts.detail}`.trim()];
-    return index < notedSitesMax ? [`${who} has ${sizeWords(parts)}`] : [];
-  });
+  const ofSites = sites.flatMap((site, index) => (workers.has(index) ? notesOnSite(site, index, words) : []));
   if (unused.length > 0) ofSites.push(`Sites without a worker are left out: ${fewOf(unused)}. Raise nodes.worker.`);
   const ofModel = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
   return [...ofSites, ...ofModel].map((note) => printable(note));
 }
 
-const refusing = (refused: string): { readonly site: SiteRefusal } => ({ site: { refused } });
+/** With a policy, the refusal enters the owner's log. */
+const refusing = (refused: string): ValueMap => ({ site: { refused }, policy: defaultPolicy });
 
 /** How a deployed worker gets its site. */
 export function siteOfNode(words: Words, node: string): SiteDefinition | undefined {
   if (!hasSites(words) || parseNodeId(node)?.role !== 'worker') return undefined;
-  if (formatOf(words.sites) === null) return { refusing, whyOtherProgram };
+  const common = {
+    policySchema: PolicyWords,
+    admit: (prepared: ValueMap, owner: SiteOwner): SiteRead => admitTraining(words, prepared, owner),
+    refusing,
+    whyOtherProgram,
+  };
+  if (formatOf(words.sites) === null) return common;
+
   const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { gunzip, write }) => {
     const encoding = parseEncoding(trainedOf(prepared).modelProvenance?.encoding)!;
-    const { parts } = readSites(words, encoding, bytes, gunzip)[0]!;
-    if (parts instanceof SiteRefused) return { refused: parts.message, detail: parts.detail };
-    return { options: { site: written(parts, write) }, note: `This site has ${sizeWords(parts)}` };
+    const policy = policyOf(prepared);
+    const parts = readOneSite(words, encoding, sitesIn(folderOf(words), bytes)[0]!, policy, gunzip);
+    if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
+    const warnings = parts.warnings.map((warning) => `warning: This site: ${warning}`);
+    const notes = [`This site has ${describeParts(parts, words, policy)}`, ...warnings];
+    return { options: { site: written(parts, write) }, notes };
   };
-  return { refusing, whyOtherProgram, data: { fileOf: (name) => packedName(words, name, 'site')!, read } };
+  return { ...common, data: { fileOf: (name) => packedName(words, name, 'site')!, read } };
+}
+
+function admitTraining(words: Words, prepared: ValueMap, owner: SiteOwner): SiteRead {
+  const policy = policyOfOwner(owner.written as SitePolicy | undefined, owner.installed);
+  // The coordinator has prepared the model, which need not be the one that its scenario names.
+  const { name } = trainedOf(prepared).model;
+  const isBuiltIn = name !== 'process' && name !== 'file';
+  const refused = whyPolicyDeclines(policy, words) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
+  if (refused !== undefined) return { refused, notes: [] };
+  const warnings = formatOf(words.sites) === null ? reportUnappliedKeys(policy) : [];
+  return { options: { policy }, notes: warnings.map((warning) => `warning: This site: ${warning}`) };
 }
 
 function whyOtherProgram(prepared: ValueMap, head: Readonly<Record<string, unknown>>): string | undefined {

@@ -7,6 +7,7 @@ import { normalisedPixels } from '../../../../src/ml/data/dataset.ts';
 import { unpackFolder } from '../../../../src/ml/data/packed-folder.ts';
 import { readSite } from '../../../../src/ml/data/sites/site-data.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
+import { sha256Node } from '../../../../src/platform/sha256.ts';
 import { declaredEncoding, formatOf, type Shape } from '../../../../src/protocols/learning/training/site-shape.ts';
 import { outputOf } from '../../../support/outside-programs.ts';
 import { needs, python } from '../../../support/python.ts';
@@ -21,8 +22,9 @@ async function inputsAtSite(shape: Shape, files: Files): Promise<number[]> {
   const format = formatOf(shape)!;
   const found = await readSites(folderWith(files), { path: '.', format, size: undefined, holds: 'site' });
   const [site] = unpackFolder({ name: 'sites', bytes: (found as { bytes: Uint8Array }).bytes });
-  const reading = { format, encoding: encodingOf(shape), vocabulary: undefined, options: {}, heldOut: 0, seed: 1 };
-  const { train } = readSite(site!, { ...reading, gunzip: gunzipSync });
+  const reading = { format, encoding: encodingOf(shape), vocabulary: undefined, options: {} };
+  const policy = { personsMin: 1, groupMin: 1, heldOut: 0 };
+  const { train } = readSite(site!, { ...reading, policy, gunzip: gunzipSync, sha256: sha256Node });
   return 'values' in train ? [...train.values] : Array.from(train.pixels, (level) => normalisedPixels(train)[level]!);
 }
 

@@ -1,0 +1,97 @@
+/** The columns of a site's table, in the categories and the order that the scenario declares. */
+import { fillOf, inputsOf, placedColumns, type Encoding } from '../encoding.ts';
+import { labelsOf } from '../labels.ts';
+import type { OwnSamples } from '../own-samples.ts';
+import { quoted } from '../table/values.ts';
+import { categoryKey, type SiteColumn, type SiteTable, type WantedColumn } from './site-table.ts';
+
+export interface DeclaredColumn {
+  readonly name: string;
+  /** Whether it holds the classes, or a number to predict. */
+  readonly isLearned: boolean;
+  /** Empty for a column of numbers. */
+  readonly categories: readonly string[];
+  /** Of numbers; undefined where the scenario declares none. */
+  readonly scale: { readonly mean: number; readonly deviation: number } | undefined;
+  /** What a gap becomes; undefined where the scenario fills none. */
+  readonly fill: number | undefined;
+  /** For each row its number, or its place in `categories`. NaN is a gap, and Infinity a value that does not fit. */
+  readonly values: Float64Array;
+}
+
+type Declaration = Omit<DeclaredColumn, 'values'>;
+
+function scaleAt(scaling: Encoding['features'], slot: number): Declaration['scale'] {
+  const [mean, deviation] = [scaling?.means[slot] ?? 0, scaling?.deviations[slot] ?? 1];
+  return mean === 0 && deviation === 1 ? undefined : { mean, deviation };
+}
+
+/** What is learned, and then the features. */
+function declarationsOf(encoding: Encoding): Declaration[] {
+  const { predicts, outputs, label, targets } = encoding;
+  const learned =
+    predicts === 'numbers'
+      ? outputs.map((name, slot) => ({ name, categories: [], scale: scaleAt(targets, slot) }))
+      : [{ name: label!, categories: outputs, scale: undefined }];
+  const features = [...placedColumns(encoding.columns!).values()].map(({ column, kind, texts, slot }) => ({
+    name: column,
+    isLearned: false,
+    categories: texts,
+    scale: kind === 'number' ? scaleAt(encoding.features, slot) : undefined,
+    fill: fillOf(encoding, column),
+  }));
+  return [...learned.map((column) => ({ ...column, isLearned: true, fill: undefined })), ...features];
+}
+
+export const wantedColumns = (encoding: Encoding): WantedColumn[] =>
+  declarationsOf(encoding).map(({ name, categories }) => ({ name, as: categories.length > 0 ? 'category' : 'number' }));
+
+/** `table` begins with the `wantedColumns`. */
+export function declaredColumns(table: SiteTable, encoding: Encoding): DeclaredColumn[] {
+  return declarationsOf(encoding).map((declaration, at) => ({
+    ...declaration,
+    values: valuesAsDeclared(table.columns[at]!, declaration),
+  }));
+}
+
+function valuesAsDeclared(own: SiteColumn, { categories }: Declaration): Float64Array {
+  if (categories.length === 0) return own.values;
+  const places = new Map(categories.map((category, place) => [categoryKey(category), place]));
+  const declared = own.categories.map((category) => places.get(categoryKey(category)) ?? Infinity);
+  return own.values.map((value) => (Number.isNaN(value) ? value : declared[value]!));
+}
+
+/** All rows of the table as samples. A row whose class is a gap or does not fit gets the first one. */
+export function samplesOfColumns(
+  name: string,
+  { rows, firstTested }: SiteTable,
+  columns: readonly DeclaredColumn[],
+  encoding: Encoding,
+): OwnSamples {
+  const { outputs, predicts } = encoding;
+  const learned = columns.filter(({ isLearned }) => isLearned);
+  const placed = [...placedColumns(encoding.columns!).values()];
+  const features = placed.map(({ kind, slot }, at) => ({ kind, slot, values: columns[learned.length + at]!.values }));
+  const classOf = (value: number): number => (predicts === 'classes' && Number.isFinite(value) ? value : 0);
+  return {
+    name,
+    kind: 'columns',
+    shape: { channels: 1, height: 1, width: inputsOf(encoding) },
+    classes: outputs.length,
+    outputs,
+    labels: labelsOf(outputs.length, learned[0]!.values.subarray(0, rows), classOf),
+    readRow(row, into) {
+      into.fill(0);
+      for (const { kind, slot, values } of features) {
+        if (kind !== 'texts') into[slot] = values[row]!;
+        else if (Number.isFinite(values[row])) into[slot + values[row]!] = 1;
+      }
+    },
+    readTargets:
+      predicts === 'numbers' ? (row, into) => into.set(learned.map(({ values }) => values[row]!)) : undefined,
+    featureName: (feature) => `column ${quoted(placed.findLast(({ slot }) => slot <= feature)!.column)}`,
+    firstTested,
+    clients: undefined,
+    notes: [],
+  };
+}

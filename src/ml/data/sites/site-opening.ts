@@ -1,0 +1,214 @@
+/** Reads what a site's policy allows of its files, and splits the rows. No value of a row makes it refuse them. */
+import { counted } from '../../../kernel/plain-words.ts';
+import { arraySamples } from '../arrays/array-samples.ts';
+import type { Gunzip } from '../datasets.ts';
+import type { Encoding } from '../encoding.ts';
+import { imageSamples } from '../images/image-samples.ts';
+import { labelsOf } from '../labels.ts';
+import type { OwnFormat, OwnOptions } from '../own-options.ts';
+import { fewOf, type OwnSamples } from '../own-samples.ts';
+import { unpackFolder, type FolderEntry } from '../packed-folder.ts';
+import type { Split } from '../splits.ts';
+import { quoted } from '../table/values.ts';
+import { checkScale, checkValues, countMisfits } from './column-checks.ts';
+import { declaredColumns, samplesOfColumns, wantedColumns, type DeclaredColumn } from './declared-columns.ts';
+import { assignFileRoles } from './file-roles.ts';
+import { isTokenId } from './scaled-part.ts';
+import { allowsColumn, allowsFile, type SitePolicy } from './site-policy.ts';
+import { SiteRefused } from './site-refused.ts';
+import { countPersons, onePersonEachRow, splitSite, type Persons, type SplitRules } from './site-split.ts';
+import { categoryKey, readSiteTable, type SiteColumn, type SiteTable } from './site-table.ts';
+
+/** How a site reads its files. All but the policy comes from the scenario. */
+export interface SiteReading extends SplitRules {
+  readonly format: OwnFormat;
+  readonly encoding: Encoding;
+  readonly vocabulary: number | undefined;
+  readonly options: OwnOptions;
+  /** Whether the scenario asks to hold nothing out. */
+  readonly wantsAllRows?: boolean;
+  readonly gunzip: Gunzip;
+}
+
+export interface OpenedSite {
+  /** All rows, with their gaps. */
+  readonly samples: OwnSamples;
+  /** Of a table; empty for other data. */
+  readonly columns: readonly DeclaredColumn[];
+  /** Whether the row's class, or each number to predict, is there and fits the scenario. */
+  readonly isLearnable: (row: number) => boolean;
+  /** The most rows that do not fit the scenario in any one respect. */
+  readonly misfits: number;
+  readonly persons: Persons;
+  readonly split: Split;
+  /** Sentences for the site's owner alone. */
+  readonly notes: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export const isTable = (format: OwnFormat): boolean => format === 'csv' || format === 'parquet';
+
+/** `site` holds the site's files as a packed folder. Throws `SiteRefused` or `DatasetRefused`. */
+export const openSite = (site: FolderEntry, reading: SiteReading): OpenedSite =>
+  isTable(reading.format) ? openSiteTable(site, reading) : openArraysOrImages(site, reading);
+
+function allowedEntries(site: FolderEntry, policy: SitePolicy): readonly FolderEntry[] {
+  const entries = unpackFolder(site);
+  const allowed = entries.filter(({ name }) => allowsFile(policy, name));
+  if (allowed.length > 0) return allowed;
+  const detail = `Its files of this format are: ${fewOf(entries.map(({ name }) => name)) || 'none'}.`;
+  throw new SiteRefused('its policy allows no file of this format', detail);
+}
+
+// Tables.
+
+/** `table` has the same columns as `columns`, with the site's own categories. Throws as `openSite` does. */
+export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSite & { readonly table: SiteTable } {
+  const { encoding, policy, options, gunzip } = reading;
+  const wanted = wantedColumns(encoding);
+  const forbidden = wanted.map(({ name }) => name).filter((name) => !allowsColumn(policy, name));
+  if (forbidden.length > 0) throw new SiteRefused(`its policy does not allow the columns ${fewOf(forbidden)}`);
+
+  const { files, notes } = assignFileRoles(allowedEntries(site, policy));
+  const ofPersons = policy.person === undefined ? [] : [{ name: policy.person, as: 'category' } as const];
+  const table = readSiteTable(files, [...wanted, ...ofPersons], options, gunzip);
+  const columns = declaredColumns(table, encoding);
+  const samples = samplesOfColumns(files[0]!.name, table, columns, encoding);
+  const persons = personsOf(table.columns[wanted.length]);
+  const split = splitSite(samples, persons, reading);
+
+  const learned = columns.filter(({ isLearned }) => isLearned);
+  return {
+    table,
+    samples,
+    columns,
+    isLearnable: (row) => learned.every(({ values }) => Number.isFinite(values[row])),
+    misfits: Math.max(...columns.map(countMisfits)),
+    persons,
+    split,
+    notes,
+    warnings: [
+      ...columns.flatMap((column) => [...checkValues(column, table), ...checkScale(column)]),
+      ...checkPersons(table, persons, split),
+    ],
+  };
+}
+
+/** Rows without an id count as one person, which is the fewest that they can be. */
+function personsOf(column: SiteColumn | undefined): Persons {
+  if (column === undefined) return onePersonEachRow;
+  const { categories, values } = column;
+  const ids = values.some((value) => Number.isNaN(value)) ? [...categories, ''] : categories;
+  return { ids, of: (row) => (Number.isNaN(values[row]) ? categories.length : values[row]!) };
+}
+
+function checkPersons(
+  { likelyPersonColumns: [likely] }: SiteTable,
+  persons: Persons,
+  { train, test }: Split,
+): string[] {
+  if (persons.ids === undefined) {
+    if (likely === undefined) return [];
+    const harm = 'A person who is both trained on and held out makes the accuracy too high';
+    return [
+      `Its column ${quoted(likely)} seems to name persons with several rows. ${harm}: name it as person in the site's policy.yaml.`,
+    ];
+  }
+  const warnings = persons.ids.at(-1) === '' ? ['Its rows without the id of a person count as one person.'] : [];
+  const shared = countPersons(train, persons) + countPersons(test, persons) - persons.ids.length;
+  if (shared > 0) {
+    warnings.push(
+      `Its test data share ${counted(shared, 'person')} with its training data, so the accuracy may be too high.`,
+    );
+  }
+  return warnings;
+}
+
+// Arrays and images.
+
+function openArraysOrImages(site: FolderEntry, reading: SiteReading): OpenedSite {
+  const { encoding, policy, vocabulary } = reading;
+  if (policy.columns !== undefined || policy.person !== undefined) {
+    throw new SiteRefused('its policy names columns, so it allows only tables');
+  }
+  const { own, notes } = readArraysOrImages(site, reading);
+  requireShape(own, encoding);
+
+  // A site need not have every class, and the scenario's order numbers them.
+  const { outputs, predicts } = encoding;
+  const places = new Map(outputs.map((name, place) => [categoryKey(name), place]));
+  const classOf = own.outputs.map((name) => places.get(categoryKey(name)));
+  const isLearnable = (row: number): boolean => predicts === 'numbers' || classOf[own.labels[row]!] !== undefined;
+  const labels = labelsOf(outputs.length, own.labels, (label) => classOf[label] ?? 0);
+  const samples = predicts === 'numbers' ? own : { ...own, classes: outputs.length, outputs, labels };
+
+  const warnings: string[] = [];
+  const undeclared = [...labels.keys()].filter((row) => !isLearnable(row));
+  if (undeclared.length > 0) {
+    const names = fewOf([...new Set(undeclared.map((row) => own.outputs[own.labels[row]!]!))]);
+    warnings.push(`Nothing is learned from ${counted(undeclared.length, 'sample')} of undeclared classes: ${names}.`);
+  }
+  const beyondVocabulary = vocabulary === undefined ? 0 : countBeyondVocabulary(own, vocabulary);
+  if (beyondVocabulary > 0) {
+    warnings.push(
+      `In ${counted(beyondVocabulary, 'sample')}, token ids that are no whole number below ${vocabulary} become 0.`,
+    );
+  }
+
+  return {
+    samples,
+    columns: [],
+    isLearnable,
+    misfits: Math.max(undeclared.length, beyondVocabulary),
+    persons: onePersonEachRow,
+    split: splitSite(samples, onePersonEachRow, reading),
+    notes: [...notes, ...own.notes],
+    warnings,
+  };
+}
+
+function readArraysOrImages(
+  site: FolderEntry,
+  { format, encoding, options, policy, gunzip }: SiteReading,
+): { own: OwnSamples; notes: readonly string[] } {
+  const entries = allowedEntries(site, policy);
+  const declared = { ...options, predict: encoding.predicts, features: 'raw', mayLackClasses: true } as const;
+  if (format !== 'numpy' && format !== 'safetensors') {
+    const colour = encoding.shape[0] === 1 ? 'grey' : 'rgb';
+    return { own: inByteLevels(imageSamples([{ path: site.name, entries }], { ...declared, colour })), notes: [] };
+  }
+  const labelFiles = new Set([options.label, options.testLabel].flat());
+  const ofSamples = entries.filter(({ name }) => !labelFiles.has(name));
+  if (ofSamples.length === 0) throw new SiteRefused('it has labels and no samples');
+  const { files, notes } = assignFileRoles(ofSamples);
+  const byName = new Map(entries.map(({ name, bytes }) => [name, bytes]));
+  return { own: arraySamples(site.name, format, files, declared, { files: byName, gunzip }), notes };
+}
+
+/** Images of 16 bits get levels from 0 to 255 with fractions, so that one scaling fits the images of all sites. */
+function inByteLevels(images: OwnSamples): OwnSamples {
+  if (images.kind === 'pixels') return images;
+  const readRow: OwnSamples['readRow'] = (row, into) => {
+    images.readRow(row, into);
+    into.set(into.map((level) => 255 * level));
+  };
+  return { ...images, readRow };
+}
+
+function requireShape(samples: OwnSamples, { shape, predicts, outputs }: Encoding): void {
+  const found = [samples.shape.channels, samples.shape.height, samples.shape.width].join(' × ');
+  if (found !== shape.join(' × ')) {
+    throw new SiteRefused(`its samples do not have the shape ${shape.join(' × ')}`, `They have ${found}.`);
+  }
+  if (predicts === 'numbers' && samples.classes !== outputs.length) {
+    throw new SiteRefused(`its numbers to predict are not ${fewOf(outputs)}`, `A sample has ${samples.classes}.`);
+  }
+}
+
+function countBeyondVocabulary({ shape, labels, readRow }: OwnSamples, vocabulary: number): number {
+  const ids = new Float64Array(shape.channels * shape.height * shape.width);
+  return [...labels.keys()].filter((row) => {
+    readRow(row, ids);
+    return !ids.every((id) => isTokenId(id, vocabulary));
+  }).length;
+}

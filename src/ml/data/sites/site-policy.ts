@@ -1,0 +1,63 @@
+/**
+ * What the owner of a site allows. No scenario changes it (docs/learning/site-policy.md).
+ *
+ * The two counts follow DataSHIELD's disclosure filters `nfilter.subset` and `nfilter.tab`.
+ */
+
+/** A list that is left out allows everything. */
+export type SitePolicy = {
+  /** The fewest persons behind an update, a metric or a count. */
+  readonly personsMin: number;
+  /** The fewest persons in a group that a release sets apart: a category, a class, a bin or one step's batch. */
+  readonly groupMin: number;
+  /** The column that names the person of a row. Without it, each row is a person. */
+  readonly person?: string;
+  /** The share of persons who are held out for evaluation. */
+  readonly heldOut?: number;
+  /** Paths in the site's folder, in which `*` stands for any part of a name. */
+  readonly files?: readonly string[];
+  readonly columns?: readonly string[];
+  /** Names of built-in models, and `statistics`. */
+  readonly models?: readonly string[];
+  /** Commands of trainers, and paths of models in TypeScript. */
+  readonly trainers?: readonly string[];
+  readonly metrics?: readonly string[];
+  readonly masks?: 'required' | 'optional';
+  readonly epsilonMax?: number | 'off';
+  readonly approval?: 'required' | 'optional';
+};
+
+export const defaultPolicy: SitePolicy = { personsMin: 5, groupMin: 3 };
+
+export const allows = (list: readonly string[] | undefined, name: string): boolean => list?.includes(name) ?? true;
+
+/** Columns are found in any letter case, so they are allowed in any. */
+export const isSameColumn = (a: string, b: string): boolean => a.trim().toLowerCase() === b.trim().toLowerCase();
+
+/** The column of persons is never allowed. */
+export function allowsColumn({ columns, person }: SitePolicy, name: string): boolean {
+  if (person !== undefined && isSameColumn(person, name)) return false;
+  return columns?.some((allowed) => isSameColumn(allowed, name)) ?? true;
+}
+
+/** A pattern that names a folder allows all that is in it. */
+export function allowsFile({ files }: SitePolicy, path: string): boolean {
+  return files?.some((pattern) => expressionOf(pattern).test(path)) ?? true;
+}
+
+function expressionOf(pattern: string): RegExp {
+  const literals = pattern
+    .replaceAll(/^\.\/|\/$/gu, '')
+    .split(/\*+/u)
+    .map((literal) => literal.replaceAll(/[$()+.?[\\\]^{|}]/gu, String.raw`\$&`));
+  return new RegExp(`^${literals.join('[^/]*')}(?:/|$)`, 'u');
+}
+
+/** In a run, the policies of all sites are one data file, of which this is the name. */
+export const policiesFileOf = (folder: string): string => `${folder}.orrery-policies`;
+
+/** The folder of sites that such a name stands for; undefined for any other name. */
+export const folderOfPolicies = (name: string): string | undefined => /^(.+)\.orrery-policies$/u.exec(name)?.[1];
+
+/** That file's JSON: each site in the order of the workers, with its policy if it has one. */
+export type PoliciesOfSites = readonly { readonly name: string; readonly policy?: SitePolicy }[];

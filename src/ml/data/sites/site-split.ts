@@ -1,0 +1,98 @@
+/**
+ * The rows that a site holds out for evaluation.
+ *
+ * The coordinator has no say in them. If its seed, share, label or columns moved a single person from one part to the
+ * other, the difference between the losses of two trainings would be that person's.
+ */
+import { childKey, drawUniform, numberedKey, seedKey } from '../../../kernel/draws.ts';
+import { permutation, streamOf } from '../../streams.ts';
+import type { OwnSamples } from '../own-samples.ts';
+import type { Split } from '../splits.ts';
+import type { SitePolicy } from './site-policy.ts';
+
+/** To whom the rows of a site belong. */
+export interface Persons {
+  /** The number of a row's person. */
+  readonly of: (row: number) => number;
+  /** The ids of the persons, by their numbers. Undefined where each row is a person. */
+  readonly ids?: readonly string[];
+}
+
+export const onePersonEachRow: Persons = { of: (row) => row };
+
+export function countPersons(rows: readonly number[], persons: Persons): number {
+  return new Set(rows.map(persons.of)).size;
+}
+
+export interface SplitRules {
+  readonly policy: SitePolicy;
+  /** Whether the training protects single rows, by DP-SGD. */
+  readonly protectsRows?: boolean;
+  readonly sha256: (bytes: Uint8Array) => Uint8Array;
+}
+
+const usualShare = 0.2;
+const splitKey = childKey(seedKey(1, 0), 'held out at a site');
+
+/** The site's own test data, or else a share of its persons. */
+export function splitSite(samples: OwnSamples, persons: Persons, rules: SplitRules): Split {
+  const { labels, firstTested } = samples;
+  const rows = [...labels.keys()];
+  if (firstTested !== undefined) return { train: rows.slice(0, firstTested), test: rows.slice(firstTested) };
+
+  const count = heldOutCount(persons.ids?.length ?? rows.length, rules.policy);
+  if (count === 0) return { train: rows, test: [] };
+  if (persons.ids === undefined && rules.protectsRows === true) {
+    const ranked = orderedBy(ranksByContent(samples));
+    return { train: ranked.slice(count), test: ranked.slice(0, count) };
+  }
+
+  const ranked =
+    persons.ids === undefined
+      ? permutation(rows.length, streamOf(numberedKey(splitKey, 0)))
+      : orderedBy(ranksById(persons.ids, rules));
+  const heldOut = new Set(ranked.slice(0, count));
+  const isHeldOut = (row: number): boolean => heldOut.has(persons.of(row));
+  return { train: rows.filter((row) => !isHeldOut(row)), test: rows.filter(isHeldOut) };
+}
+
+/** Both parts have enough persons for a release, or else nothing is held out. */
+function heldOutCount(persons: number, { heldOut = usualShare, personsMin }: SitePolicy): number {
+  if (heldOut === 0 || persons < 2 * personsMin) return 0;
+  return Math.min(persons - personsMin, Math.max(personsMin, Math.round(heldOut * persons)));
+}
+
+const orderedBy = (ranks: Float64Array): number[] => [...ranks.keys()].sort((a, b) => ranks[a]! - ranks[b]!);
+
+/** The first six bytes of each id's SHA-256, so that an owner can compute the split in any language. */
+function ranksById(ids: readonly string[], { sha256 }: SplitRules): Float64Array {
+  const encoder = new TextEncoder();
+  return Float64Array.from(ids, (id) =>
+    sha256(encoder.encode(id))
+      .subarray(0, 6)
+      .reduce((rank, byte) => 256 * rank + byte, 0),
+  );
+}
+
+/**
+ * The guarantee of DP-SGD compares training sets that differ in one row. A changed row may take another place in a
+ * sorted file, and ranks by place would then exchange many others. These ranks depend on each row alone.
+ */
+function ranksByContent({ shape, classes, labels, readRow, readTargets }: OwnSamples): Float64Array {
+  const inputs = shape.channels * shape.height * shape.width;
+  const values = new Float64Array(inputs + (readTargets === undefined ? 0 : classes));
+  const [features, targets] = [values.subarray(0, inputs), values.subarray(inputs)];
+  const words = new Uint32Array(values.buffer);
+  // Equal rows get different ranks, or they would all be held out together.
+  const copies = new Map<number, number>();
+  return Float64Array.from(labels, (label, row) => {
+    readRow(row, features);
+    readTargets?.(row, targets);
+    let ofRow = numberedKey(splitKey, label);
+    for (let at = 0; at < words.length; at += 2) ofRow = numberedKey(ofRow, words[at]!, words[at + 1]);
+    const content = drawUniform(ofRow, 0);
+    const copy = (copies.get(content) ?? 0) + 1;
+    copies.set(content, copy);
+    return drawUniform(ofRow, 0, copy);
+  });
+}

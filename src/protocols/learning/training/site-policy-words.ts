@@ -1,0 +1,78 @@
+/** The keys of a site's policy.yaml, and the trainings that a policy declines before any file is read. */
+import * as Schema from 'effect/Schema';
+import { isModulePath } from '../../../kernel/modules.ts';
+import { allows, defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { between } from '../../define.ts';
+import { Share, withDefault } from '../../quantities.ts';
+import { flowerStrategyName, type FlowerWords } from './flower.ts';
+
+const optional = Schema.optionalKey;
+const Name = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(4_096));
+const Names = Schema.Array(Name).check(Schema.isMaxLength(10_000));
+const Demand = Schema.Literals(['required', 'optional']);
+
+/** Decodes to a `SitePolicy`. */
+export const PolicyWords = Schema.Struct({
+  personsMin: withDefault(between(1, 1_000_000_000), defaultPolicy.personsMin),
+  groupMin: withDefault(between(1, 10_000), defaultPolicy.groupMin),
+  person: optional(Name),
+  heldOut: optional(Share.check(Schema.isLessThan(1, { expected: 'less than 100%' }))),
+  files: optional(Names),
+  columns: optional(Names),
+  models: optional(Schema.Array(Schema.Literals(['softmax', 'mlp', 'cnn', 'layers', 'statistics']))),
+  trainers: optional(Names),
+  metrics: optional(Names),
+  masks: optional(Demand),
+  epsilonMax: optional(
+    Schema.Union([
+      Schema.Finite.check(Schema.isBetween({ minimum: 0.001, maximum: 1_000_000 })),
+      Schema.Literal('off'),
+    ]),
+  ),
+  approval: optional(Demand),
+});
+
+/** An owner who names a trainer has allowed that command, and no built-in model. */
+export function policyOfOwner(written: SitePolicy | undefined, installed: readonly string[]): SitePolicy {
+  const hasCommand = installed.some((entry) => !isModulePath(entry));
+  return { ...(hasCommand && { models: [] }), ...(written ?? defaultPolicy) };
+}
+
+export type JudgedWords = FlowerWords & {
+  readonly model: unknown;
+  readonly trainer?: string;
+  readonly secureAggregation?: unknown;
+  readonly privacy?: { readonly mechanism: string };
+};
+
+/** Why a site declines a scenario; undefined if it does not. The words quote only the scenario. */
+export function whyPolicyDeclines(policy: SitePolicy, words: JudgedWords): string | undefined {
+  const { model, trainer, secureAggregation, privacy } = words;
+  const code = trainer ?? (typeof model === 'string' && isModulePath(model) ? model : undefined);
+  if (code !== undefined && !allows(policy.trainers, code)) return `its policy does not allow the trainer "${code}"`;
+  const builtIn = typeof model === 'string' ? model : 'layers';
+  const ofModel = code === undefined ? whyModelIsDeclined(policy, builtIn) : undefined;
+  if (ofModel !== undefined) return ofModel;
+
+  const hasMasks = secureAggregation !== undefined || privacy?.mechanism === 'dp-fedavg';
+  if (policy.masks === 'required' && !hasMasks) return 'its policy requires masks, and there is no secureAggregation';
+  if (typeof policy.epsilonMax === 'number' && privacy === undefined) {
+    return 'its policy has a privacy limit, and this training adds no noise';
+  }
+  if (policy.metrics !== undefined && flowerStrategyName(words) !== undefined) {
+    return "its policy limits metrics, and a Flower strategy gets all of a client's";
+  }
+  return undefined;
+}
+
+export const whyModelIsDeclined = ({ models }: SitePolicy, name: string): string | undefined =>
+  allows(models, name)
+    ? undefined
+    : `it does not allow the built-in model ${name} (its owner can list it under models in policy.yaml)`;
+
+/** Warnings for the owner of a site whose trainer reads the data itself. */
+export function reportUnappliedKeys(policy: SitePolicy): string[] {
+  const keys = (['person', 'heldOut', 'files', 'columns'] as const).filter((key) => policy[key] !== undefined);
+  if (keys.length === 0) return [];
+  return [`Its trainer reads the data itself, so these keys of its policy have no effect: ${keys.join(', ')}.`];
+}
