@@ -90,6 +90,14 @@ entries:
     retention: Until the operator removes them.
     deletion: Remove the files.
   - kind: file
+    names: [releases.jsonl, approval*.json*]
+    roles: [worker]
+    holds: The log of what has left a site, with its metrics, and the training that waits for its owner's approval
+    personal: derived
+    purpose: The site's owner decides on trainings, and can see what they were given.
+    retention: Until the operator removes them.
+    deletion: Remove the files.
+  - kind: file
     names: [best-model.safetensors*, earlier-models/*]
     roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, client]
     holds: The model of the best round, and the models of earlier trainings

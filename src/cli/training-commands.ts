@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
 import type { Surroundings } from '../terminal/surroundings.ts';
+import type { Terminal } from '../terminal/terminal.ts';
 import { asksRegistrar } from './node-options.ts';
 
 type Name = 'submit' | 'list' | 'wait' | 'stop' | 'fetch';
@@ -12,7 +13,7 @@ const asJson = ['--json', 'one line of JSON for each training'] as const;
 export function addTrainingCommands(node: Command, { terminal }: Surroundings, end: (exitCode: number) => void): void {
   const group = node
     .command('training')
-    .description('submit, list, stop and fetch the trainings of a running network')
+    .description('submit, list, stop and fetch the trainings of a running network, or approve one at a site')
     .addHelpText(
       'after',
       examples(
@@ -54,4 +55,33 @@ export function addTrainingCommands(node: Command, { terminal }: Surroundings, e
     .description('copy the model of a training, with its metrics, into a folder')
     .argument('[training]', 'its number or name; by default the last with a model')
     .option('--out <folder>', 'the folder to write (default: models/NAME)');
+  addAnswer(group, 'approve', terminal, end).description(
+    'at a site: show the training that waits for its owner, or approve it',
+  );
+  addAnswer(group, 'decline', terminal, end).description(
+    'at a site: show the training that waits for its owner, or decline it',
+  );
+}
+
+function addAnswer(
+  group: Command,
+  name: 'approve' | 'decline',
+  terminal: Terminal,
+  end: (exitCode: number) => void,
+): Command {
+  return group
+    .command(name)
+    .argument('[training]', 'its number or name; without it, the training is only shown')
+    .option('--config <file>', "the site's configuration (default: node.yaml)")
+    .addHelpText(
+      'after',
+      examples(
+        ['see what the site is asked to do', `orrery node training ${name}`],
+        [`${name} it`, `orrery node training ${name} 2 --config node.yaml`],
+      ),
+    )
+    .action(async (training: string | undefined, _flags: object, command: Command) => {
+      const { answerTraining } = await import('./verbs/node-approval.ts');
+      end(await answerTraining(training, name === 'approve', command.optsWithGlobals(), terminal));
+    });
 }

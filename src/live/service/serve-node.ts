@@ -15,6 +15,7 @@ import type { NodeEnd } from './node-end.ts';
 import { NodeService } from './node-service.ts';
 import { openProvenance } from './provenance-keeper.ts';
 import { ReachWatch } from './reach-watch.ts';
+import { ReleaseLog } from './release-log.ts';
 import type { TraceSettings } from './trace-settings.ts';
 import type { Participant } from './trainings/participant.ts';
 import { workOf } from './work.ts';
@@ -70,6 +71,8 @@ async function serveScenario(options: ServeNodeOptions, control: Pick<NodeContro
   if (confidential) log.say('info', `${secretive} is confidential: this node keeps no journal`);
   // Watchers that are added later get all entries from then on.
   const watchers: NodeWatcher[] = [new LogWatcher(log, id, confidential, role.logged, options.linkLog)];
+  const { number: training = 1 } = (loaded.specification.config['trainingRun'] ?? {}) as { readonly number?: number };
+  watchers.push(new ReleaseLog(configuration.data, training, log));
   if (options.watcher !== undefined) watchers.push(options.watcher);
   const warn = (line: string): void => log.say('warn', line);
   const exporter = traces === undefined ? undefined : await exporterOf({ ...traces, warn }, loaded);

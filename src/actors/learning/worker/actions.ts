@@ -7,7 +7,7 @@ import { wordsOf } from '../../../protocols/learning/training/messages.ts';
 import { lostRoundsAdvice, rendezvousAvoiding } from '../../../protocols/learning/training/rules.ts';
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
-import { act, compute, record, reject, save, send, stampOf, type Effects, type IssuedCommand } from '../../define.ts';
+import { act, compute, record, reject, save, stampOf, type Effects, type IssuedCommand } from '../../define.ts';
 import { deviceReportOf, repeatedDeviceReport } from '../device-reports.ts';
 import { askForPeers } from '../presence.ts';
 import {
@@ -21,6 +21,7 @@ import {
 } from './context.ts';
 import { failureWords, storePrivately, trainPrivately } from './privacy.ts';
 import { signOfWork } from './site-errands.ts';
+import { sendOut } from './site-gate.ts';
 import { selectionMetrics, trainingInput, trainTask } from './training.ts';
 
 export { trainTask };
@@ -62,8 +63,8 @@ export const chooseAggregator = act<WorkerContext, WorkerEvent>(({ context, even
 export const askToJoin = act<WorkerContext, WorkerEvent>(({ context }) => {
   const attempt = context.attempt + 1;
   const holding = holdingOf(context.held);
-  const request = send(toAggregator(context), { kind: 'JoinRequested', attempt, holding });
-  return { context: { attempt, submitted: null }, commands: [...deviceReportOf(context), request] };
+  const request = sendOut(context, toAggregator(context), { kind: 'JoinRequested', attempt, holding });
+  return { context: { attempt, submitted: null }, commands: [...deviceReportOf(context), ...request] };
 });
 
 /** The share that was given, which may be the one that is on disk already. */
@@ -96,7 +97,7 @@ export const confirm = act<WorkerContext, WorkerEvent>(({ context }) => {
     context: { attempt: 0, ...afterAnAnswer },
     commands: [
       record('shard-stored', { samples: stored }),
-      send(toAggregator(context), { kind: 'JoinConfirmed', attempt }),
+      ...sendOut(context, toAggregator(context), { kind: 'JoinConfirmed', attempt }),
     ],
   };
 });
@@ -117,11 +118,11 @@ export const turnTo = act<WorkerContext, WorkerEvent>(({ context, event }) =>
 export const tryAnew = act<WorkerContext, WorkerEvent>(() => ({ context: { redirects: 0 } }));
 
 /** The aggregator that serves this worker did not know that it holds its share. */
-export const confirmAgain = act<WorkerContext, WorkerEvent>(({ event }) => {
+export const confirmAgain = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'JoinAccepted') return {};
   return {
     context: { aggregator: event.from, ...afterAnAnswer },
-    commands: [send(event.from, { kind: 'JoinConfirmed', attempt: event.message.attempt })],
+    commands: sendOut(context, event.from, { kind: 'JoinConfirmed', attempt: event.message.attempt }),
   };
 });
 
@@ -133,10 +134,10 @@ const heartbeatOf = ({ heartbeats, round, answered }: WorkerContext) =>
 export const beat = act<WorkerContext, WorkerEvent>(({ context }) => {
   const next = { ...context, heartbeats: context.heartbeats + 1, unheard: context.unheard + 1 };
   const told = tellFailure(next);
-  const heartbeat = send(toAggregator(context), heartbeatOf(context));
+  const heartbeat = sendOut(context, toAggregator(context), heartbeatOf(context));
   return {
     wholeContext: told.context,
-    commands: [heartbeat, ...told.commands, ...repeatedDeviceReport(context), ...signOfWork(context)],
+    commands: [...heartbeat, ...told.commands, ...repeatedDeviceReport(context), ...signOfWork(context)],
   };
 });
 
@@ -150,7 +151,7 @@ function tellFailure(context: WorkerContext): { context: WorkerContext; commands
   const heartbeats = context.heartbeats + 1;
   return {
     context: { ...context, heartbeats },
-    commands: [send(toAggregator(context), { ...heartbeatOf(context), failure })],
+    commands: sendOut(context, toAggregator(context), { ...heartbeatOf(context), failure }),
   };
 }
 
@@ -219,8 +220,8 @@ export const submit = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const to = toAggregator(context);
   const update = present(context.update, 'the update to be sent');
   const message = { kind: 'UpdateSubmitted', round, update, samples, ...selectionMetrics(context) } as const;
-  const commands: IssuedCommand[] = [send(to, message)];
-  if (witness !== null) commands.push(send(witness, { kind: 'UpdateClaimed', round, digest: update.blob, samples }));
+  const claim = { kind: 'UpdateClaimed', round, digest: update.blob, samples } as const;
+  const commands = [...sendOut(context, to, message), ...(witness === null ? [] : sendOut(context, witness, claim))];
   const transfer = sentNow(submitted?.to === to ? submitted : null, update.bytes, stampOf(event).mono);
   return { context: { attempt: context.attempt + 1, submitted: { to, ...transfer } }, commands };
 });
@@ -257,17 +258,19 @@ export const askAnother = act<WorkerContext, WorkerEvent>(({ context, event }) =
   // A worker that cannot deliver needs the round from another aggregator, like one that never got it.
   const isStuck = (context.submitted?.tries ?? 0) >= submissionsUnansweredMax;
   const heartbeat = { ...heartbeatOf(context), round: isStuck ? context.round - 1 : context.round };
-  return { context: { wondering: false, heartbeats: context.heartbeats + 1 }, commands: [send(other, heartbeat)] };
+  return {
+    context: { wondering: false, heartbeats: context.heartbeats + 1 },
+    commands: sendOut(context, other, heartbeat),
+  };
 });
 
-export const confirmReach = act<WorkerContext, WorkerEvent>(({ event }) =>
-  event.type === 'ReachProbed' ? { commands: [send(event.from, { kind: 'ReachConfirmed' })] } : {},
+export const confirmReach = act<WorkerContext, WorkerEvent>(({ context, event }) =>
+  event.type === 'ReachProbed' ? { commands: sendOut(context, event.from, { kind: 'ReachConfirmed' }) } : {},
 );
 
 export const sayGoodbye = act<WorkerContext, WorkerEvent>(({ context }): Effects<WorkerContext> => {
   const { round, aggregator } = context;
-  const commands: IssuedCommand[] = aggregator === null ? [] : [send(aggregator, { kind: 'WorkerLeft', round })];
-  return { commands };
+  return { commands: aggregator === null ? [] : sendOut(context, aggregator, { kind: 'WorkerLeft', round }) };
 });
 
 export const refuseStale = act<WorkerContext, WorkerEvent>(({ context, event }): Effects<WorkerContext> => {

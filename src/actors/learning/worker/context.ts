@@ -18,6 +18,7 @@ import { trainingOptionsOf, type TrainingOptions } from '../../../protocols/lear
 import { resumedStateOf } from '../../../protocols/learning/training/resumed.ts';
 import type { Figures, SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
+import type { SiteOptions } from '../../../protocols/learning/training/site-options.ts';
 import type { Pace, Transfer } from '../../../protocols/learning/training/transfers.ts';
 import { CountOrOff, withDefault } from '../../../protocols/quantities.ts';
 import type { GuardArguments, RoleEvent } from '../../define.ts';
@@ -67,12 +68,17 @@ export type TrainedRound = {
 export type HostSettings = {
   /** The number of the training, in a network that has several. */
   readonly trainingNumber?: number;
-  /** The node key of that name. */
+  /** The key of that name in the node's configuration or the site's policy; the lower one if both have it. */
   readonly epsilonMax?: number | 'off';
 };
 
 export function hostSettingsOf(config: ValueMap): HostSettings {
-  const { trainingRun, epsilonMax } = config as HostSettings & { readonly trainingRun?: { readonly number: number } };
+  const { trainingRun, epsilonMax: ofNode } = config as HostSettings & {
+    readonly trainingRun?: { readonly number: number };
+  };
+  const limits = [ofNode, (config['training'] as SiteOptions).policy?.epsilonMax];
+  const numbers = limits.filter((limit) => typeof limit === 'number');
+  const epsilonMax = numbers.length > 0 ? Math.min(...numbers) : limits.find((limit) => limit === 'off');
   return { ...(trainingRun && { trainingNumber: trainingRun.number }), ...(epsilonMax && { epsilonMax }) };
 }
 

@@ -42,7 +42,6 @@ import {
   observe,
   reject,
   save,
-  send,
   stampOf,
   vault,
   type Effects,
@@ -56,6 +55,7 @@ import {
   type WorkerContext,
   type WorkerEvent,
 } from './context.ts';
+import { sendOut } from './site-gate.ts';
 import { siteUseOf } from './site-limit.ts';
 import { trainingInput, trainTask } from './training.ts';
 
@@ -273,17 +273,19 @@ export const askVaultForAnswer = act<WorkerContext, WorkerEvent>(({ context, eve
   return { commands: [vault({ from, round, attempt, step }, ...calls)] };
 });
 
-export const answerSum = act<WorkerContext, WorkerEvent>(({ event }) => {
+export const answerSum = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   const { from, ...place } = ticketOf(event) as Asked;
   if (event.type === 'vaultRefused') {
     if (event.reason === 'staleSum') return { commands: [reject(event.reason, { from })] };
     const declined = { ...place, reason: refusalWords(event.reason) };
-    return { commands: [observe('sum-declined', declined), send(from, { kind: 'SumDeclined', ...declined })] };
+    return {
+      commands: [observe('sum-declined', declined), ...sendOut(context, from, { kind: 'SumDeclined', ...declined })],
+    };
   }
   const { body, revealed } = resultOf<ClientAnswer>(event);
-  const reply = send(from, { kind: 'SumAnswered', ...place, body });
+  const reply = sendOut(context, from, { kind: 'SumAnswered', ...place, body });
   return {
     commands:
-      revealed === undefined ? [reply] : [observe('shares-revealed', { round: place.round, ...revealed }), reply],
+      revealed === undefined ? reply : [observe('shares-revealed', { round: place.round, ...revealed }), ...reply],
   };
 });

@@ -11,19 +11,22 @@ import {
   type SiteReport,
 } from '../../../protocols/learning/training/site-figures.ts';
 import type { Errand } from '../../../protocols/learning/training/site-messages.ts';
-import { sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
-import { act, compute, record, send, type Effects, type IssuedCommand } from '../../define.ts';
+import { act, compute, record, type Effects, type IssuedCommand } from '../../define.ts';
 import type { SiteEvaluation, WorkerArguments, WorkerContext, WorkerEvent } from './context.ts';
+import { sendOut, warnOfSmallCount } from './site-gate.ts';
 
 const keyOf = (round: number): string => `site-${round}`;
 
-const reportTo = (member: NodeId, { round, purpose }: Errand, report: SiteReport = {}): IssuedCommand =>
-  send(member, { kind: 'SiteReported', round, purpose, report });
+const reportTo = (
+  context: WorkerContext,
+  member: NodeId,
+  { round, purpose }: Errand,
+  report: SiteReport = {},
+): IssuedCommand[] => sendOut(context, member, { kind: 'SiteReported', round, purpose, report });
 
-/** The only place where a site's figures leave it. */
-const figuresTo = (member: NodeId, { options }: WorkerContext, { round, report }: SiteEvaluation): IssuedCommand =>
-  reportTo(member, { round, purpose: 'evaluate' }, sharesMetrics(options) ? report : {});
+const figuresTo = (member: NodeId, context: WorkerContext, { round, report }: SiteEvaluation): IssuedCommand[] =>
+  reportTo(context, member, { round, purpose: 'evaluate' }, report);
 
 function conclude(
   context: WorkerContext,
@@ -34,7 +37,7 @@ function conclude(
   const evaluation: SiteEvaluation = { ...begun, phase: 'done', report: { ...begun.report, ...found } };
   const { round, report, asker } = evaluation;
   const own = record('site-evaluated', { round, samples: report.test?.samples ?? 0, figures: byName(report) });
-  return { context: { evaluation }, commands: [...said, own, figuresTo(asker, context, evaluation)] };
+  return { context: { evaluation }, commands: [...said, own, ...figuresTo(asker, context, evaluation)] };
 }
 
 function begin(context: WorkerContext, asker: NodeId, round: number, weights: BlobRef): Effects<WorkerContext> {
@@ -65,10 +68,13 @@ const endComputing = act<WorkerContext, WorkerEvent>(({ context }) =>
 );
 
 /** What goes with a heartbeat, so that the round waits for a slow worker. */
-export function signOfWork({ options, aggregator, isTraining, round, evaluation }: WorkerContext): IssuedCommand[] {
+export function signOfWork(context: WorkerContext): IssuedCommand[] {
+  const { options, aggregator, isTraining, round, evaluation } = context;
   if (options.computingMaxUs === undefined || aggregator === null) return [];
-  if (evaluation?.phase === 'computing') return [send(aggregator, { kind: 'WorkContinued', round: evaluation.round })];
-  return isTraining === true ? [send(aggregator, { kind: 'WorkContinued', round: round - 1 })] : [];
+  const signFor = (model: number): IssuedCommand[] =>
+    sendOut(context, aggregator, { kind: 'WorkContinued', round: model });
+  if (evaluation?.phase === 'computing') return signFor(evaluation.round);
+  return isTraining === true ? signFor(round - 1) : [];
 }
 
 const hearAnnouncement = act<WorkerContext, WorkerEvent>(({ context, event }) => {
@@ -76,11 +82,11 @@ const hearAnnouncement = act<WorkerContext, WorkerEvent>(({ context, event }) =>
   const { from, message, mono } = event;
   const { round, purpose } = message;
   const { evaluation, wanted, weights } = context;
-  if (purpose === 'keep' && context.keptRound === round) return { commands: [reportTo(from, message)] };
+  if (purpose === 'keep' && context.keptRound === round) return { commands: reportTo(context, from, message) };
   if (purpose === 'evaluate') {
     if (evaluation !== undefined && evaluation.round > round) return {};
     const known = evaluation?.round === round ? evaluation : undefined;
-    if (known?.phase === 'done') return { commands: [figuresTo(from, context, known)] };
+    if (known?.phase === 'done') return { commands: figuresTo(from, context, known) };
     if (known?.phase === 'computing') return { context: { evaluation: { ...known, asker: from } } };
     if (context.round === round + 1 && weights !== null) return begin(context, from, round, weights);
   }
@@ -90,7 +96,7 @@ const hearAnnouncement = act<WorkerContext, WorkerEvent>(({ context, event }) =>
   const untilUs = mono + context.options.resendAfter + (context.pace?.smoothedUs ?? 0);
   return {
     context: { wanted: { round, purpose, untilUs } },
-    commands: [send(from, { kind: 'ModelWanted', round, purpose })],
+    commands: sendOut(context, from, { kind: 'ModelWanted', round, purpose }),
   };
 });
 
@@ -111,7 +117,7 @@ const takeFigures = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   // A trainer that evaluates nothing counts no samples.
   if (test.samples === 0) return conclude(context, evaluation!, {});
   const fault = faultOfFigures(test, options.sites!);
-  if (fault === undefined) return conclude(context, evaluation!, { test });
+  if (fault === undefined) return conclude(context, evaluation!, { test }, ...warnOfSmallCount(context, test.samples));
   const refused = figuresRefused(evaluation!.round, presence.self, fault);
   return conclude(context, evaluation!, { hasFailed: true }, refused);
 });
@@ -129,9 +135,9 @@ const noteFailedEvaluation = act<WorkerContext, WorkerEvent>(({ context, event }
 const keepModel = act<WorkerContext, WorkerEvent>(({ context, event }) => {
   if (event.type !== 'ModelDelivered' || context.options.sites === undefined) return {};
   const { result } = event.message;
-  const receipt = reportTo(event.from, { round: result.round, purpose: 'keep' });
-  if (context.keptRound === result.round) return { commands: [receipt] };
-  return { context: { keptRound: result.round }, commands: [modelReceived(result), receipt] };
+  const receipt = reportTo(context, event.from, { round: result.round, purpose: 'keep' });
+  if (context.keptRound === result.round) return { commands: receipt };
+  return { context: { keptRound: result.round }, commands: [modelReceived(result), ...receipt] };
 });
 
 export const errandActions = {

@@ -1,14 +1,13 @@
 /** A site whose data or count cannot be used says why and leaves, so that the quorum of the others does not count it. */
 import { present } from '../../../kernel/assert.ts';
 import { wordsOf } from '../../../protocols/learning/training/messages.ts';
-import { faultOfCount } from '../../../protocols/learning/training/site-options.ts';
-import { act, record, send } from '../../define.ts';
+import { act, record } from '../../define.ts';
 import type { WorkerArguments, WorkerContext, WorkerEvent } from './context.ts';
+import { sendOut, whyNoUpdate } from './site-gate.ts';
 
-function refusalOf({ options: { site, sites } }: WorkerContext, event: WorkerEvent): string | undefined {
-  if (site !== undefined && 'refused' in site) return site.refused;
-  if (sites === undefined || event.type !== 'computed') return undefined;
-  return faultOfCount((event.result as { readonly samples: number }).samples, sites);
+function refusalOf({ options }: WorkerContext, event: WorkerEvent): string | undefined {
+  const trained = event.type === 'computed' ? (event.result as { readonly samples: number }) : undefined;
+  return whyNoUpdate(options, trained?.samples);
 }
 
 /** The event is the save of the worker's admission, or the result of a training. */
@@ -26,6 +25,6 @@ export const tellSiteRefusal = act<WorkerContext, WorkerEvent>(({ context, event
   const reason = present(context.failure, 'the refusal of a site');
   return {
     context: { aggregator: sender, attempt: context.attempt + 1 },
-    commands: [send(sender, { kind: 'WorkerLeft', round: context.round, reason })],
+    commands: sendOut(context, sender, { kind: 'WorkerLeft', round: context.round, reason }),
   };
 });

@@ -12,7 +12,7 @@ import type { TrainResult } from '../../../ml/tasks/local-training.ts';
 import { enrolledWeightOf, rowsMaxOf } from '../../../protocols/learning/private-training/enrolled-weights.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
 import { figuresOf } from '../../../protocols/learning/training/site-figures.ts';
-import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
+import { batchAtSite, policyOf, siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import { act, compute, record, save, type Effects, type IssuedCommand } from '../../define.ts';
 import {
   basisOf,
@@ -23,6 +23,7 @@ import {
   type WorkerContext,
   type WorkerEvent,
 } from './context.ts';
+import { warnOfSmallCount } from './site-gate.ts';
 
 export const trainTask = 'learning/train';
 const evaluateTask = 'learning/evaluate';
@@ -33,6 +34,10 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
   const shard = options.sites ? siteDataOf(options).train : present(held, 'the shard of a worker that trains').shard;
   const { residual: _, ...ofTraining } = kept ?? {};
   const measure = options.clientMetrics === true ? 'models' : selectionNeedsMetrics(options) && 'training';
+  const stepping = hyperparametersOf(options, round);
+  const { samples } = siteDataOf(options);
+  // DP-SGD draws its own batches, and so does a trainer that reads the data itself.
+  const hasBatches = samples > 0 && options.privacy?.mechanism !== 'dp-sgd';
   return {
     model,
     weights,
@@ -40,7 +45,8 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     seed,
     worker: presence.self,
     round,
-    ...hyperparametersOf(options, round),
+    ...stepping,
+    ...(hasBatches && { batch: batchAtSite(stepping.batch, samples, policyOf(options)) }),
     ...(strategy && { strategy, ...(kept && { kept: ofTraining }), ...(broadcast && { broadcast }) }),
     ...(kept?.trainer && { kept: ofTraining }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
@@ -97,7 +103,10 @@ export const takeTrained = act<WorkerContext, WorkerEvent>(({ context, event }) 
   const measured = report && { measured: figuresOf(report, samples) };
   const { weight, commands } = weigh(context, samples);
   const trained = { round, update, samples: weight, kept, figures, toEvaluate, ...basis, ...tag, ...measured };
-  return { context: opened === undefined ? { trained } : { trained, opened: null }, commands };
+  return {
+    context: opened === undefined ? { trained } : { trained, opened: null },
+    commands: [...commands, ...warnOfSmallCount(context, samples)],
+  };
 });
 
 // Evaluating.

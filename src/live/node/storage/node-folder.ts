@@ -37,6 +37,8 @@ export const nodeFileNames: readonly string[] = [
   'trainings',
   'models',
   'restore.unfinished',
+  'releases.jsonl',
+  'approval*.json*',
 ];
 
 /** An empty file that marks a folder while `orrery restore` fills it. */

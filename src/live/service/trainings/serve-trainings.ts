@@ -90,7 +90,7 @@ class TrainingsProcess {
     this.#exchange = exchange;
     this.#queue = queue;
     this.#delivery = new ModelDelivery({ ...parts, exchange, wantsModels });
-    this.#loader = new TrainingLoader({ ...parts, exchange, queue, participant });
+    this.#loader = new TrainingLoader({ ...parts, exchange, queue, participant, folder: data });
     const round = (): number | null => this.#playing?.progress.state.round ?? null;
     const roles = Object.keys(deployed?.scenario.nodes ?? {});
     const requests = trainingRequests({ ...parts, queue, roles, installation, round });

@@ -11,6 +11,8 @@ import { summaryFile } from '../data-summary.ts';
 import { loadNodeOf, type LoadedNode } from '../load-node.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
 import { logNotes } from '../node-log.ts';
+import { ReleaseLog } from '../release-log.ts';
+import { digestOfTraining, readAnswer, removeRequest, saveRequest } from './approval.ts';
 import { admitScenario, withoutPlace } from './installed-code.ts';
 import type { Participant } from './participant.ts';
 import { foundersOf, makeSummary, TrainingRefused, travellingText, wordsOf } from './submission.ts';
@@ -20,6 +22,8 @@ import type { TrainingQueue } from './training-queue.ts';
 
 interface LoaderParts extends Pick<ExchangeParts, 'list' | 'files' | 'log'> {
   readonly participant: Participant;
+  /** The node's own folder. */
+  readonly folder: string;
   readonly exchange: TrainingExchange;
   readonly queue: TrainingQueue | undefined;
 }
@@ -70,7 +74,8 @@ export class TrainingLoader {
       log.say('info', `loads training ${number} (${training.name}), with any data and trainer of this node`);
       for (const file of inputsOf(training)) await this.#fetch(number, file, signal);
       if (signal.aborted) return undefined;
-      const loaded = await this.#loadNode(training);
+      const loaded = await this.#loadApproved(training, signal);
+      if (loaded === undefined) return undefined;
       log.say('info', `is ready for training ${number}`);
       await exchange.report({ number, reason: null }, signal);
       await queue?.begin(number, foundersOf(loaded.network.scenario), signal);
@@ -83,14 +88,20 @@ export class TrainingLoader {
 
   /** No submission ends the process, which would meet it again after its restart. */
   async #decline(number: number, error: unknown, signal: AbortSignal): Promise<void> {
-    const { list, queue, exchange, log } = this.#parts;
+    const { list, queue, exchange, folder, log } = this.#parts;
     const [first, ...details] = (error instanceof Error ? error.message : String(error)).split('\n').map(withoutPlace);
     log.say('warn', `declines training ${number} (${list.numbered(number)?.name}): ${first}`);
     for (const line of details) log.say('warn', line);
     const reason = error instanceof TrainingRefused ? error.reason : 'it cannot load the training: see its log';
     await stopIdlePrograms();
     queue?.fail(number, reason);
-    if (list.numbered(number)?.state !== 'failed') await exchange.report({ number, reason }, signal);
+    if (list.numbered(number)?.state === 'failed') return;
+    new ReleaseLog(folder, number, log).append({
+      what: 'refusal',
+      reason,
+      to: this.#parts.participant.membership.registrar,
+    });
+    await exchange.report({ number, reason }, signal);
   }
 
   /** The registrar makes the summary of a submission that came without one. */
@@ -119,6 +130,28 @@ export class TrainingLoader {
 
   #wordsOf({ scenario }: TrainingEntry): ValueMap {
     return wordsOf(readFileSync(this.#parts.files.inputPath(scenario), 'utf8'), 'the scenario');
+  }
+
+  /** Undefined if the signal fires before the owner answers. Throws `TrainingRefused`. */
+  async #loadApproved(training: TrainingEntry, signal: AbortSignal): Promise<LoadedNode | undefined> {
+    const { folder, files, log } = this.#parts;
+    const { number, name } = training;
+    const digest = digestOfTraining(training);
+    const loaded = await this.#loadNode(training);
+    if (loaded.needsApproval !== true || readAnswer(folder, digest) === true) return loaded;
+
+    if (readAnswer(folder, digest) === undefined) {
+      const scenario = readFileSync(files.inputPath(training.scenario), 'utf8');
+      saveRequest(folder, { number, name, digest, scenario, notes: loaded.notes.map(withoutPlace) });
+      log.say('warn', `training ${number} (${name}) waits for this site's owner: run orrery node training approve`);
+      await stopIdlePrograms();
+      while (!signal.aborted && readAnswer(folder, digest) === undefined) await pause(0, signal);
+      removeRequest(folder);
+    }
+    if (signal.aborted) return undefined;
+    // The owner may have corrected the data or the policy in the meantime.
+    if (readAnswer(folder, digest) === true) return this.#loadNode(training);
+    throw new TrainingRefused([{ at: { file: 'policy' }, path: '', message: 'its owner has declined it' }]);
   }
 
   async #loadNode(training: TrainingEntry): Promise<LoadedNode> {

@@ -1,0 +1,47 @@
+/** The log that tells a site's owner what has left the site: one line of JSON for each release, of all trainings. */
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ValueMap } from '../../kernel/codec.ts';
+import { valueToJson } from '../../platform/json-value.ts';
+import { siteReleased } from '../../protocols/sites.ts';
+import type { JournalEntry } from '../node/host/journal-entry.ts';
+import type { NodeWatcher } from '../node/host/watcher.ts';
+import type { NodeLog } from './node-log.ts';
+
+export const releaseLogName = 'releases.jsonl';
+
+/** A release is sent again until it is acknowledged. So many of the latest are remembered, and logged only once. */
+const rememberedMax = 64;
+
+export class ReleaseLog implements NodeWatcher {
+  readonly #path: string;
+  readonly #training: number;
+  readonly #log: Pick<NodeLog, 'say'>;
+  #latest: readonly string[] = [];
+
+  /** `folder` is the node's own, and `training` the number of the one that it is in. */
+  constructor(folder: string, training: number, log: Pick<NodeLog, 'say'>) {
+    this.#path = join(folder, releaseLogName);
+    this.#training = training;
+    this.#log = log;
+  }
+
+  readonly settled = (): void => {};
+
+  readonly wrote = (entry: JournalEntry): void => {
+    if (entry.entry === 'observed' && entry.kind === siteReleased) this.append(entry.data);
+  };
+
+  append(release: ValueMap): void {
+    const key = valueToJson(release);
+    if (this.#latest.includes(key)) return;
+    this.#latest = [key, ...this.#latest].slice(0, rememberedMax);
+
+    const line = valueToJson({ time: new Date().toISOString(), training: this.#training, ...release });
+    try {
+      appendFileSync(this.#path, `${line}\n`, { mode: 0o600 });
+    } catch (error) {
+      this.#log.say('warn', `cannot write to ${this.#path} (${(error as NodeJS.ErrnoException).code}): ${line}`);
+    }
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * An owner's approval of one training, by two files in the node's folder: the node writes what it is asked to do, and
+ * `orrery node training approve` or `decline` writes the answer.
+ */
+import { hash } from 'node:crypto';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import * as Option from 'effect/Option';
+import * as Schema from 'effect/Schema';
+import { replaceFile } from '../../../platform/whole-file.ts';
+import type { TrainingEntry } from './training-list.ts';
+
+const requestName = 'approval-request.json';
+const answerName = 'approval.json';
+
+const Request = Schema.Struct({
+  number: Schema.Int,
+  name: Schema.String,
+  digest: Schema.String,
+  /** The scenario's text, and what the site has found when it read its data for it. */
+  scenario: Schema.String,
+  notes: Schema.Array(Schema.String),
+});
+export type ApprovalRequest = typeof Request.Type;
+
+const Answer = Schema.Struct({ digest: Schema.String, isApproved: Schema.Boolean });
+
+/** Covers the scenario and the first weights, so that an answer counts for no other training. */
+export const digestOfTraining = ({ id, scenario, summary }: TrainingEntry): string =>
+  hash('sha256', JSON.stringify([id, scenario.sha256, summary?.sha256]));
+
+function readJson<Type>(path: string, schema: Schema.Codec<Type>): Type | undefined {
+  if (!existsSync(path)) return undefined;
+  return Option.getOrUndefined(Schema.decodeUnknownOption(Schema.fromJsonString(schema))(readFileSync(path, 'utf8')));
+}
+
+export function saveRequest(folder: string, request: ApprovalRequest): void {
+  replaceFile(join(folder, requestName), JSON.stringify(request));
+}
+
+export function removeRequest(folder: string): void {
+  rmSync(join(folder, requestName), { force: true });
+}
+
+/** Undefined if no training waits for an answer. */
+export const readRequest = (folder: string): ApprovalRequest | undefined =>
+  readJson(join(folder, requestName), Request);
+
+export function saveAnswer(folder: string, { digest }: ApprovalRequest, isApproved: boolean): void {
+  replaceFile(join(folder, answerName), JSON.stringify({ digest, isApproved }), { flush: true });
+}
+
+/** Whether the owner has approved the training; undefined if it has not answered. */
+export function readAnswer(folder: string, digest: string): boolean | undefined {
+  const answer = readJson(join(folder, answerName), Answer);
+  return answer?.digest === digest ? answer.isApproved : undefined;
+}
