@@ -14,7 +14,7 @@ export async function readPolicies(folder: string): Promise<FoundFile | string |
   for (const name of siteNamesIn(folder)) {
     const file = findPolicyFile(join(folder, name));
     const read = file === undefined ? undefined : await readPolicyFile(file, PolicyWords);
-    if (read?.kind === 'refused') return `which has an invalid policy:\n${read.problems.map(problemText).join('\n')}`;
+    if (read?.kind === 'refused') return `which has an invalid policy: ${read.problems.map(problemText).join('; ')}`;
     sites.push({ name, ...(read && { policy: read.policy as SitePolicy }) });
   }
   if (sites.every(({ policy }) => policy === undefined)) return undefined;

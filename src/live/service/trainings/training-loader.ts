@@ -137,6 +137,8 @@ export class TrainingLoader {
     const { folder, files, log } = this.#parts;
     const { number, name } = training;
     const digest = digestOfTraining(training);
+    // A process that was killed while it waited has left its request.
+    removeRequest(folder);
     const loaded = await this.#loadNode(training);
     if (loaded.needsApproval !== true || readAnswer(folder, digest) === true) return loaded;
 

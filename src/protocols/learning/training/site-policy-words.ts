@@ -34,7 +34,7 @@ export const PolicyWords = Schema.Struct({
 
 /** An owner who names a trainer has allowed that command, and no built-in model. */
 export function policyOfOwner(written: SitePolicy | undefined, installed: readonly string[]): SitePolicy {
-  const hasCommand = installed.some((entry) => !isModulePath(entry));
+  const hasCommand = installed.some((entry) => /\s/u.test(entry) || !isModulePath(entry));
   return { ...(hasCommand && { models: [] }), ...(written ?? defaultPolicy) };
 }
 

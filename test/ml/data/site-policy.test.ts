@@ -1,0 +1,207 @@
+/** No scenario makes a site's rows, counts or refusal depend on one person. */
+import { hash } from 'node:crypto';
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { SiteParts } from '../../../src/ml/data/sites/site-data.ts';
+import { allowsFile, defaultPolicy, type SitePolicy } from '../../../src/ml/data/sites/site-policy.ts';
+import { SiteRefused } from '../../../src/ml/data/sites/site-refused.ts';
+import { batchAtSite } from '../../../src/protocols/learning/training/site-options.ts';
+import type { Shape } from '../../../src/protocols/learning/training/site-shape.ts';
+import { file, readEntries } from './site-files.ts';
+
+type Row = Record<'row' | 'patient' | 'age' | 'ward' | 'dose' | 'flag' | 'y', string | number>;
+type Given = Parameters<typeof readEntries>[2];
+
+/** Thirty patients with two visits each. */
+const visits: Row[] = Array.from({ length: 60 }, (_, row) => ({
+  row,
+  patient: `p${row >> 1}`,
+  age: 40 + 10 * (row % 3),
+  ward: 'ab'[Number(row % 5 < 2)]!,
+  dose: (row * 7) % 11,
+  flag: 0,
+  y: row % 4 < 2 ? 'well' : 'ill',
+}));
+const csv = (rows: readonly Row[]) => [Object.keys(visits[0]!), ...rows.map((row) => Object.values(row))].join('\n');
+const changed = (at: number, change: Partial<Row>) => visits.with(at, { ...visits[at]!, ...change });
+const classes = ['well', 'ill'];
+const byPatient = { ...defaultPolicy, person: 'patient' };
+
+/** The first feature is the row's number. */
+function read(columns: Shape['columns'], rows = visits, given: Given = {}, learned: Shape = { classes }): SiteParts {
+  return readEntries({ columns: { row: { mean: 0, deviation: 1 }, ...columns }, ...learned }, [file(csv(rows))], given);
+}
+
+const featuresOf = (part: SiteParts['train']) => ('values' in part ? [...part.values] : []);
+const rowsOf = (part: SiteParts['train']) => featuresOf(part).filter((_, at) => at % part.width === 0);
+
+function heardOf(readSite: () => SiteParts) {
+  try {
+    const { train, test: tested, isTestReleasable } = readSite();
+    return [train.labels.length, tested.labels.length, isTestReleasable];
+  } catch (error) {
+    if (error instanceof SiteRefused) return error.message;
+    throw error;
+  }
+}
+
+test('the held-out persons are those whose ids have the lowest SHA-256, with all their visits', () => {
+  const ids = [...new Set(visits.map(({ patient }) => String(patient)))];
+  const lowest = ids.toSorted((a, b) => hash('sha256', a).localeCompare(hash('sha256', b))).slice(0, 6);
+  const expected = visits.filter(({ patient }) => lowest.includes(String(patient))).map(({ row }) => row);
+  expect(rowsOf(read({}, visits, { policy: byPatient }).test)).toEqual(expected);
+  expect(rowsOf(read({}, visits.toReversed(), { policy: byPatient }).test)).toEqual(expected.toReversed());
+});
+
+test.each([defaultPolicy, byPatient])('no label, class or column moves a row to the other part: %j', (policy) => {
+  const withGap = changed(7, { dose: '' });
+  const splits = [
+    read({}, withGap, { policy }),
+    read({ dose: 'number' }, withGap, { policy }),
+    read({ dose: 'number' }, withGap, { policy, options: { missing: 'skip' } }),
+    read({ age: [40, 50] }, withGap, { policy }, { classes: classes.toReversed() }),
+    read({}, withGap, { policy, label: 'ward' }, { classes: ['a', 'b'] }),
+    read({}, withGap, { policy }, { targets: { age: 'number' } }),
+  ].map(({ train, test: tested }) => [rowsOf(train), rowsOf(tested)]);
+  expect(new Set(splits.map(String)).size).toBe(1);
+  expect(splits[0]![1]).toHaveLength(12);
+});
+
+const oddities = fc.constantFrom<Partial<Row>>(
+  { age: 89 },
+  { age: 1e300 },
+  { age: 'old' },
+  { ward: 'z' },
+  { y: 'dead' },
+  { flag: 1 },
+);
+const probes = fc.record({
+  columns: fc.constantFrom<Shape['columns']>(
+    { age: [40, 50, 60] },
+    { age: [40, 50, 60, 89] },
+    { age: { mean: 89, deviation: 1e-300 } },
+    { ward: ['a', 'b'], flag: [0, 1] },
+  ),
+  learned: fc.constantFrom<Shape>({ classes }, { classes: [...classes, 'dead'] }, { targets: { dose: 'number' } }),
+  missing: fc.constantFrom(undefined, 'skip', 'refuse', 'fill' as const),
+});
+
+test('what the coordinator hears is the same with and without one odd value', () => {
+  fc.assert(
+    fc.property(fc.nat(59), oddities, probes, fc.boolean(), (at, oddity, probe, protectsRows) => {
+      const given = { protectsRows, options: probe.missing ? { missing: probe.missing } : {} };
+      const heard = (rows: Row[]) => heardOf(() => read(probe.columns, rows, given, probe.learned));
+      // Under DP-SGD no test figures leave, so the test set may lack the row.
+      const expected = [48, protectsRows ? expect.any(Number) : 12, true];
+      expect([heard(changed(at, oddity)), heard(visits)]).toEqual([expected, expected]);
+    }),
+  );
+});
+
+test.each([undefined, 'skip', 'refuse'] as const)('one gap changes no count under missing: %s', (missing) => {
+  for (const gap of [{ dose: '' }, { y: '' }]) {
+    const parts = read({ dose: 'number' }, changed(7, gap), { options: missing ? { missing } : {} });
+    expect(heardOf(() => parts)).toEqual([48, 12, true]);
+    expect(parts.warnings.join()).toContain(`gaps in "${Object.keys(gap)[0]}"`);
+  }
+});
+
+test('the gaps of many persons drop their rows, or are filled, or refuse the site', () => {
+  const rows = visits.map((visit, row) => (row % 5 < 3 ? { ...visit, dose: '' } : visit));
+  const columns = { dose: { mean: 5, deviation: 3 } };
+  const count = (missing: 'skip' | 'fill') => {
+    const { train, test: tested } = read(columns, rows, { options: { missing } });
+    return train.labels.length + tested.labels.length;
+  };
+  expect([count('skip'), count('fill')]).toEqual([24, 60]);
+  expect(() => read(columns, rows)).toThrow(
+    expect.objectContaining({ detail: expect.stringContaining('36 of 60 rows are left out for gaps in "dose"') }),
+  );
+});
+
+test('no weight of an update belongs to one person, unless the owner lowers groupMin', () => {
+  const [at] = rowsOf(read({}).train);
+  const rows = changed(at!, { ward: 'z', flag: 1 });
+  const columns: Shape['columns'] = { ward: ['a', 'b', 'z'], flag: 'number' };
+  const firstRow = (policy: SitePolicy) => featuresOf(read(columns, rows, { policy }).train).slice(1, 5);
+  expect(firstRow(defaultPolicy)).toEqual([1, 0, 0, 0]);
+  expect(firstRow({ ...defaultPolicy, groupMin: 1 })).toEqual([0, 0, 1, 1]);
+
+  const withRareClass = read({}, changed(at!, { y: 'dead' }), {}, { classes: [...classes, 'dead'] });
+  expect([withRareClass.train.labels.includes(2), rowsOf(withRareClass.train).includes(at!)]).toEqual([false, false]);
+  expect(withRareClass.warnings.join()).toContain('classes with fewer persons than its groupMin of 3: "dead"');
+});
+
+test('the minimum counts persons, and not their visits', () => {
+  const four = visits.map((visit, row) => ({ ...visit, patient: `p${row % 4}`, y: 'ill' }));
+  expect(heardOf(() => read({}, four))).toEqual([48, 12, true]);
+  expect(heardOf(() => read({}, four, { policy: byPatient }))).toBe(
+    'too few of its rows fit the scenario for its policy',
+  );
+
+  const tested = visits.slice(0, 8).map((visit) => ({ ...visit, patient: 'p0' }));
+  const files = [file(csv(visits)), file(csv(tested), 'test.csv')];
+  const parts = readEntries({ columns: { row: 'number' }, classes }, files, { policy: byPatient });
+  expect(parts.isTestReleasable).toBe(false);
+  expect(parts.warnings.join()).toMatch(/share 1 person with its training data.*It holds out 1 person/u);
+});
+
+test('a scenario can ask for all rows, unless the owner has set a share', () => {
+  expect(heardOf(() => read({}, visits, { wantsAllRows: true }))).toEqual([60, 0, false]);
+  const policy = { ...defaultPolicy, heldOut: 0.01 };
+  expect(heardOf(() => read({}, visits, { wantsAllRows: true, policy }))).toEqual([55, 5, true]);
+});
+
+test('a site reads only the columns and files of its policy, and never the ids', () => {
+  const policy = { ...byPatient, columns: ['ROW', 'y', 'patient'] };
+  expect(heardOf(() => read({}, visits, { policy }))).toEqual([48, 12, true]);
+  expect(heardOf(() => read({ age: 'number', absent: 'number', Patient: 'number' }, visits, { policy }))).toBe(
+    'its policy does not allow the columns "age", "absent", "Patient"',
+  );
+
+  const entries = [file(csv(visits), 'export/a.csv'), file('name,salary\nAnn,1', 'staff.csv')];
+  const readFiles = (files: string[]) =>
+    heardOf(() =>
+      readEntries({ columns: { row: 'number' }, classes }, entries, { policy: { ...defaultPolicy, files } }),
+    );
+  expect(readFiles(['export'])).toEqual([48, 12, true]);
+  expect(readFiles(['*.parquet'])).toBe('its policy allows no file of this format');
+});
+
+test.each([
+  ['*.csv', 'a.csv', true],
+  ['*.csv', 'old/a.csv', false],
+  ['./visits/', 'visits/year=2023/part-0.parquet', true],
+  ['visits', 'visits-secret.csv', false],
+  ['a.csv', 'abcsv', false],
+])('the pattern %s allows %s: %s', (pattern, path, isAllowed) => {
+  expect(allowsFile({ ...defaultPolicy, files: [pattern] }, path)).toBe(isAllowed);
+});
+
+test.each([
+  [{ mean: 50, deviation: 8 }, 0],
+  [{ mean: 62, deviation: 15 }, 0],
+  [{ mean: 50 / 2.2, deviation: 8 / 2.2 }, 1],
+  [{ mean: 50 * 18, deviation: 8 * 18 }, 1],
+  [{ mean: 500, deviation: 1_000 }, 1],
+])('beside the declared scale %j, ages around 50 get %i warnings and no refusal', (age, count) => {
+  const { warnings } = read({ age }, visits, { policy: byPatient });
+  expect(warnings).toEqual(
+    Array(count).fill(expect.stringContaining('column "age" has the mean 50 and the deviation 8.16')),
+  );
+});
+
+test('a column of repeated ids is named, until the policy names it', () => {
+  expect(read({}).warnings).toEqual([expect.stringContaining('"patient" seems to name persons')]);
+  expect(read({}, visits, { policy: byPatient }).warnings).toEqual([]);
+});
+
+test('no step of a training has fewer rows than groupMin', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 70 }), fc.integer({ min: 5, max: 500 }), (batch, rows) => {
+      const size = batchAtSite(batch, rows, defaultPolicy);
+      expect(rows % size || size).toBeGreaterThanOrEqual(3);
+      if (batch >= 3 && (rows % batch || batch) >= 3) expect(size).toBe(batch);
+    }),
+  );
+});
