@@ -18,6 +18,7 @@ import type { Property, Scorer } from '../kernel/properties.ts';
 import { digitsOf } from '../kernel/rich-values.ts';
 import { hashOfText } from '../kernel/short-hash.ts';
 import { acceptanceOf } from './acceptance.ts';
+import type { ArtifactDefinition } from './artifacts.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
 import type { DeliveryDefinition } from './delivery.ts';
 import type { IdleKeys } from './idle-keys.ts';
@@ -26,6 +27,7 @@ import type { RadioUse } from './radio-use.ts';
 import type { DefaultsInput } from './section-defaults.ts';
 import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
 import type { SiteDefinition } from './sites.ts';
+import type { StatisticsDefinition } from './statistics.ts';
 import type { Thief } from './thief.ts';
 import type { TimedTransfers } from './timed-transfers.ts';
 
@@ -344,47 +346,7 @@ export function withoutModules(path: string): never {
   throw new SectionRefused(`${path} cannot be imported here: run the scenario with \`orrery run\``, []);
 }
 
-/** A run that has ended with a model. */
-export interface RunWithModel {
-  readonly job: string;
-  /** The SHA-256 of the model's file. */
-  readonly modelDigest: string;
-  readonly orrery?: string; // Its version. Left out where the artifact is hashed into a trace or a block.
-  /** The last round that was finished. */
-  readonly round: number;
-  /** The most observations of the artifact's `kind` that one node made. */
-  readonly mostOfOneNode: number;
-  readonly isSimulated: boolean;
-  /** Whether a peer has stated other settings than those of the section. */
-  readonly hasOtherSettings?: boolean;
-  /** Whether an earlier training of the network made a model without an artifact. */
-  readonly followsUnprotected?: boolean;
-  /** The end of the run, from 1970; the virtual time of a simulated one. */
-  readonly atUs: number;
-}
-
-/** A JSON document about a run's final model, and lines for the run's summary. */
-export interface RunArtifact {
-  readonly document: object;
-  readonly lines: readonly string[];
-}
-
-/** `section` is the protocol's prepared section. */
-export interface ArtifactDefinition {
-  /** An observation kind that is counted for each node. */
-  readonly kind: string;
-  readonly isWanted: (section: ValueMap) => boolean;
-  readonly make: (section: ValueMap, run: RunWithModel) => RunArtifact;
-  /** Undefined for a stored document that is not an intact artifact of this kind. */
-  readonly describe: (document: unknown) => ArtifactWords | undefined;
-}
-
-/** An artifact as a section of a run's report. */
-export interface ArtifactWords {
-  readonly title: string;
-  readonly lines: readonly string[];
-  readonly assumptions: readonly string[];
-}
+export type { ArtifactDefinition, ArtifactWords, RunArtifact, RunWithModel } from './artifacts.ts';
 
 /** Where a run's final model is reported, for verdict.json and the run folder. */
 export interface RunOutcome {
@@ -402,6 +364,8 @@ export interface RunOutcome {
   readonly delivery?: DeliveryDefinition;
   /** What a run's folder gets as artifact.json, beside the model. */
   readonly artifact?: ArtifactDefinition;
+  /** What a run or a node gets in place of a model, where the rounds only compute statistics. */
+  readonly statistics?: StatisticsDefinition;
   /** How a run's folder gets checkpoints, from which another run can continue. */
   readonly checkpoints?: CheckpointDefinition;
   /** Whether a scenario is refused if another of its protocols also has an outcome. */

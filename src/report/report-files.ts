@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import type { SystemDefinition } from '../actors/system.ts';
-import type { Table } from '../kernel/table.ts';
+import { alignedLines, type Table } from '../kernel/table.ts';
 import { writeResults, type OnKept, type OwnFile } from '../platform/own-files.ts';
 import { replaceFile } from '../platform/whole-file.ts';
 import { runFiles } from '../run/folder/place.ts';
@@ -18,7 +18,7 @@ import { tableFileNames, type PageChart } from './figure.ts';
 import { chartKind, pageKind, tableKind } from './file-kinds.ts';
 import { nodeMetricsFile } from './node-metrics-words.ts';
 import { chartsOf, readRunMaterial, runReportOf, type RunMaterial } from './run-report.ts';
-import { alignedLines, csvOf } from './table.ts';
+import { csvOf } from './table.ts';
 
 /**
  * Writes report.html into a folder that was just written, and gives the lines for the run's summary. Throws

@@ -12,13 +12,14 @@ import { toSecondsText } from '../kernel/time.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { ArtifactWords } from '../protocols/define.ts';
+import type { StatisticsWords } from '../protocols/statistics.ts';
 import { tabulateOperations } from '../run/call-outcomes.ts';
 import { openRunFolder, type OpenOptions, type OpenRun } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { artifactWordsIn, artifactSection } from './artifact-words.ts';
 import { clockOf } from './chart.ts';
-import { slugOf } from './figure.ts';
+import { slugOf, type PageChart } from './figure.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
 import { pageOf, type PageSection } from './page.ts';
 import { runChartsOf, type RunCharts } from './run-charts.ts';
@@ -27,6 +28,7 @@ import { seconds } from './run-tables/reading.ts';
 import { runTablesOf, type RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
 import { faultsOf, findingsOf, headOf, listingOf, observationsOf, promisesOf } from './run-words.ts';
+import { statisticsCharts, statisticsSections, statisticsWordsIn } from './statistics-words.ts';
 import { storedRunOf } from './stored-run.ts';
 
 /** The data of a run for its report. */
@@ -37,6 +39,7 @@ export interface RunMaterial {
   readonly scenario: StoredScenario;
   readonly tables: RunTables;
   readonly artifact?: ArtifactWords | undefined;
+  readonly statistics?: StatisticsWords | undefined;
 }
 
 /** Options for reading a run folder for its report. */
@@ -69,12 +72,16 @@ function materialOf(run: OpenRun, folder: string, registry: Registry, verifies: 
   const { verdict, scenario: scenarioText } = run;
   const stored = storedRunOf(run, folder, verifies);
   const tables = runTablesOf({ verdict, ...stored }, registry);
-  return { verdict, scenarioText, scenario: stored.scenario, tables, artifact: artifactWordsIn(folder, registry) };
+  const [artifact, statistics] = [artifactWordsIn(folder, registry), statisticsWordsIn(folder, registry)];
+  return { verdict, scenarioText, scenario: stored.scenario, tables, artifact, statistics };
 }
 
+type ReportCharts = { readonly [Section in keyof RunCharts | 'statistics']: readonly PageChart[] };
+
 /** The charts of a run in the order in which its report shows them. */
-export async function chartsOf({ verdict, scenario, tables }: RunMaterial): Promise<RunCharts> {
-  return runChartsOf(scenario, tables, clockOf(verdict.world));
+export async function chartsOf({ verdict, scenario, tables, statistics }: RunMaterial): Promise<ReportCharts> {
+  const ofRun = await runChartsOf(scenario, tables, clockOf(verdict.world));
+  return { statistics: await statisticsCharts(statistics), ...ofRun };
 }
 
 /** The report as an HTML text. */
@@ -91,8 +98,8 @@ export async function runReportOf(material: RunMaterial): Promise<string> {
 }
 
 function sectionsOf(
-  { verdict, scenario, scenarioText, tables, artifact }: RunMaterial,
-  charts: RunCharts,
+  { verdict, scenario, scenarioText, tables, artifact, statistics }: RunMaterial,
+  charts: ReportCharts,
 ): PageSection[] {
   const { traceReadUntilUs } = tables;
   const calls = tabulateOperations(verdict.operations ?? {});
@@ -103,6 +110,7 @@ function sectionsOf(
   return [
     ...(verdict.findings.length === 0 ? [] : [{ title: 'Findings', body: findingsOf(verdict.findings) }]),
     ...(artifact === undefined ? [] : [artifactSection(artifact)]),
+    ...(statistics === undefined ? [] : statisticsSections(statistics, charts.statistics)),
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Promises', body: promisesOf(scenario, verdict) }]),
     ...(calls.rows.length === 0 ? [] : [{ title: 'Outcomes of calls', body: listingOf(calls) }]),

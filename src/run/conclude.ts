@@ -53,10 +53,12 @@ export async function concludeRun(
   let verdict = verdictFileOf(scenario, execution, naming);
   const modelFile = execution.outcome.modelFile && addVersion(execution.outcome.modelFile);
   const artifact = artifactOf(scenario, execution, modelFile, verdict.virtualSeconds);
+  const { statistics } = execution.outcome;
   let reportLines: readonly string[] = [];
   if (folder !== undefined) {
     if (modelFile !== null) folder.writeModel(modelFile);
     if (artifact !== undefined) folder.writeArtifact(artifact.document);
+    if (statistics !== undefined) folder.writeStatistics(statistics);
     folder.close(verdict, execution.hashes);
     reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
     const settled = folder.settle();
@@ -98,6 +100,7 @@ export async function concludeRun(
         : withoutFinal(execution.outcome.measures, registry.measures),
     ...(reportLines.length > 0 && { reportLines }),
     ...(artifact && { artifactLines: artifact.lines }),
+    ...(statistics && { statisticsLines: statistics.lines }),
   };
 }
 

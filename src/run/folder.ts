@@ -15,6 +15,7 @@ import type { Observation } from '../kernel/properties.ts';
 import { BatchFile } from '../platform/batch-file.ts';
 import { orRefuse } from '../platform/refused.ts';
 import type { StoredCheckpoint } from '../protocols/checkpoints.ts';
+import type { RunStatistics } from '../protocols/statistics.ts';
 import { writeCheckpointFiles } from './folder/checkpoint-files.ts';
 import { EventWriter } from './folder/event-writer.ts';
 import { JournalWriter } from './folder/journal.ts';
@@ -165,6 +166,11 @@ export class RunFolder implements RunRecorder {
 
   writeArtifact(document: object): void {
     this.#write(runFiles.artifact, `${JSON.stringify(document, null, 2)}\n`);
+  }
+
+  writeStatistics({ document, lines }: RunStatistics): void {
+    this.#write(runFiles.statistics, `${JSON.stringify(document, null, 2)}\n`);
+    this.#write(runFiles.statisticsText, `${lines.join('\n')}\n`);
   }
 
   writeCheckpoint(checkpoint: StoredCheckpoint, stays: boolean): void {

@@ -15,6 +15,7 @@ import type {
   RunWithModel,
 } from '../protocols/define.ts';
 import { namedValuesIn } from '../protocols/named-measures.ts';
+import type { RunStatistics, StatisticsDefinition } from '../protocols/statistics.ts';
 import { vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
@@ -30,6 +31,8 @@ export interface Outcome {
   readonly modelHash: string | null;
   /** The final model as a file; null when its bytes are gone or no role in the run can write it. */
   readonly modelFile: Uint8Array | null;
+  /** Where the rounds have computed these in place of a model. */
+  readonly statistics?: RunStatistics;
   /** What the model lacks although the run may have passed, a sentence each. */
   readonly warnings?: readonly string[];
   /** Makes the artifact of the final model; missing where the scenario asks for none. */
@@ -64,6 +67,7 @@ export class OutcomeWatch {
   /** The kinds that are read here; most observations are of others. */
   readonly #kinds: ReadonlySet<string | undefined>;
   readonly #artifact: ArtifactDefinition | undefined;
+  readonly #statistics: StatisticsDefinition | undefined;
   /** By node, the observations of the artifact's kind. */
   readonly #counts = new Map<string, number>();
   readonly #scored: { readonly scorer: Scorer; readonly kept: Observation[] }[] = [];
@@ -93,6 +97,7 @@ export class OutcomeWatch {
     if (this.#protocol !== undefined) this.#finished = 0;
     const outcome = this.#protocol?.outcome;
     this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
+    this.#statistics = outcome?.statistics?.isWanted(this.#section) === true ? outcome.statistics : undefined;
     this.#kinds = new Set([
       ...this.#measures.keys(),
       this.#progress?.opened,
@@ -155,6 +160,7 @@ export class OutcomeWatch {
 
   /** Begins to follow the run for checkpoints, where its protocol has them. */
   watchCheckpoints(blobs: BlobStore): CheckpointWatch | undefined {
+    if (this.#statistics !== undefined) return undefined;
     return this.#protocol?.outcome?.checkpoints?.watch(this.#section, (name) => blobs.named(name));
   }
 
@@ -174,11 +180,13 @@ export class OutcomeWatch {
   end(blobs: BlobStore): Outcome {
     this.#score();
     const bytes = this.#model === null ? undefined : blobs.named(this.#model);
-    const write = this.#protocol?.outcome?.modelFile;
+    const write = this.#statistics === undefined ? this.#protocol?.outcome?.modelFile : undefined;
+    const statistics = bytes && this.#statistics?.make(this.#section, bytes);
     const [artifact, section] = [this.#artifact, this.#section];
     const counted = { round: this.#finished ?? 0, mostOfOneNode: Math.max(0, ...this.#counts.values()) };
     return {
       ...(artifact && { artifact: (run) => artifact.make(section, { ...run, ...counted }) }),
+      ...(statistics && { statistics }),
       ...(this.#warnings.size > 0 && { warnings: [...this.#warnings] }),
       rounds: this.#finished,
       quality: this.#latest[this.#quality] ?? null,

@@ -14,6 +14,7 @@ import { limits } from '../kernel/limits.ts';
 import { isModulePath } from '../kernel/modules.ts';
 import type { Micros } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
+import { expectedOfStatistics, resolveWrittenFaults } from './beside-statistics.ts';
 import { checkTogether } from './bounds.ts';
 import { hasCalls, resolveCalls } from './calls.ts';
 import { resolvePlacing } from './carry.ts';
@@ -23,7 +24,6 @@ import { decodeSource, type DecodedSource } from './decode-source.ts';
 import { resolveDevices, type DevicesWords } from './devices.ts';
 import { resolveEnvironment } from './environment.ts';
 import { resolveExpectations } from './expectations.ts';
-import { resolveFaults } from './faults.ts';
 import { modelFilesOf, resolveLinearizable } from './linearizable.ts';
 import { isUsable } from './misplaced-keys.ts';
 import { withOverride, withSeed } from './overrides.ts';
@@ -166,7 +166,9 @@ class Resolver {
     const placing = resolvePlacing(words, this.#registry, unplaced);
     const context = { ...unplaced, ...placing };
     const hasOwners = this.#options.isDeployed === true || hasCalls(words, this.#registry);
-    const expect = this.#options.isUnjudged === true ? [] : resolveExpectations(words.expect ?? [], context, hasOwners);
+    const written =
+      this.#options.isUnjudged === true ? [] : resolveExpectations(words.expect ?? [], context, hasOwners);
+    const expect = expectedOfStatistics(written, context, this.#notes);
     const judged = resolveLinearizable(words, this.#registry);
     const faults = this.#faults(words, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
     const calls = resolveCalls(words, this.#registry, { faults, expect, virtualTimeMaxUs }, context);
@@ -271,7 +273,7 @@ class Resolver {
     virtualTimeMaxUs: number,
     context: ResolveContext,
   ): ResolvedScenario['faults'] {
-    const written = resolveFaults(words.faults ?? [], virtualTimeMaxUs, context);
+    const written = resolveWrittenFaults(words.faults ?? [], virtualTimeMaxUs, context, this.#notes);
     if (words.chaos === undefined) return written;
     const plan = readChaos(words.chaos, virtualTimeMaxUs, context);
     // Mistakes in the file would only be reported again, for faults that the file does not contain.

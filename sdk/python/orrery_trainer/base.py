@@ -43,8 +43,8 @@ def base_digest(model, kinds=None):
     return digest_of(base_tensors(model, kinds or {}))
 
 
-def with_array_base(name, build, train, evaluate):
-    """The three functions of a NumPy trainer, which keep its frozen arrays to themselves."""
+def with_array_base(name, build, train, evaluate, predict):
+    """The functions of a NumPy trainer, which keep its frozen arrays to themselves."""
     frozen = {}
 
     def without_base(named):
@@ -68,4 +68,7 @@ def with_array_base(name, build, train, evaluate):
                 raise ValueError(f"train changed {key}, which is part of the base")
         return without_base(result[0]), result[1]
 
-    return built, trained, lambda weights, job: evaluate({**frozen, **weights}, job)
+    def with_base(function):
+        return function and (lambda weights, job: function({**frozen, **weights}, job))
+
+    return built, trained, with_base(evaluate), with_base(predict)

@@ -33,7 +33,12 @@ def serve_torch(make_model, *, loss=None, train=None, evaluate=None, device="cpu
         with torch.no_grad():
             return (evaluate or trainer.evaluate)(model, job)
 
-    answer_requests(Server(trainer.build, trained, evaluated, operations))
+    def predicted(weights, job):
+        model = trainer.load(weights, job).eval()
+        with torch.no_grad():
+            return trainer.predict(model, job)
+
+    answer_requests(Server(trainer.build, trained, evaluated, operations, predicted))
 
 
 @contextlib.contextmanager
@@ -143,6 +148,12 @@ class _Trainer:
         _need_samples(job, "evaluate")
         scored = ((self._forward(model, x), y) for x, y in zip(job.x.split(job.batch), job.y.split(job.batch)))
         return self._metrics([(outputs, y, self._losses(outputs, y, job)) for outputs, y in scored], job)
+
+    def predict(self, model, job):
+        outputs = self.torch.cat([self._forward(model, x) for x in job.x.split(job.batch)]).reshape(len(job.x), -1)
+        if job.classes == 2 and outputs.shape[1] == 1:  # One output is the log-odds of the second class.
+            outputs = self.torch.cat([self.torch.zeros_like(outputs), outputs], 1)
+        return outputs.cpu().numpy()
 
     def _forward(self, model, x):
         """Inputs get the precision of the model, and outputs have at least that of float32."""

@@ -18,12 +18,13 @@ DTYPES = {"float32": "<f4", "int32": "<i4", "uint8": "u1"}
 KINDS = ("trained", "frozen", "statistic", "variance", "counter")
 
 
-def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), kinds=None, base=None, operations=None):
+def serve(initialize, train, evaluate, *, predict=None, normalisation=(), fixed=(), kinds=None, base=None, operations=None):
     """Serves until Orrery ends. Weights are a dict of arrays by name. An exception fails the one call.
 
     initialize(job) -> weights
     train(weights, job) -> weights, {"loss": ...}, optionally with "accuracy", "loss_rms" and "steps"
     evaluate(weights, job) -> {"loss": ..., "accuracy": ...}
+    predict(weights, job) -> logits of the shape (len(job.x), job.classes), for an AUC across sites
 
     Metrics may hold the count "samples" and numbers of your own, such as "auc". A loss that is not measured is None.
     `normalisation` names the tensors that FedBN leaves with each worker, and `fixed` those that no optimiser moves.
@@ -35,15 +36,17 @@ def serve(initialize, train, evaluate, *, normalisation=(), fixed=(), kinds=None
         weights = _dict(initialize(job), "initialize must return weights")
         return weights, _marks(weights, normalisation, fixed, kinds or {})
 
-    functions = (build, train, evaluate) if base is None else with_array_base(base, build, train, evaluate)
-    answer_requests(Server(*functions, operations))
+    if base is not None:
+        build, train, evaluate, predict = with_array_base(base, build, train, evaluate, predict)
+    answer_requests(Server(build, train, evaluate, operations, predict))
 
 
 class Server:
     """`build(job)` gives the first weights and the marks of each tensor. A process calls it before it trains or evaluates."""
 
-    def __init__(self, build, train, evaluate, operations):
+    def __init__(self, build, train, evaluate, operations, predict=None):
         self._build, self._train, self._evaluate, self._operations = build, train, evaluate, operations
+        self._predict = predict
         self._built_for, self._untrained, self._complex = None, set(), set()
         self._base = {}
 
@@ -60,6 +63,10 @@ class Server:
         weights = split(arrays["weights"], head["tensors"], self._complex)
         if head["call"] == "evaluate":
             return {**reported(self._evaluate(weights, job), "evaluate"), **self._base}, []
+        if head["call"] == "predict":
+            if self._predict is None:
+                raise ValueError("an AUC needs the outputs for each row: give serve a function predict(weights, job)")
+            return {**self._base}, [_floats(self._predict(weights, job))]
         reply, body = _trained(self._train(weights, job), head["tensors"], job)
         return {**reply, **self._base, **job.stated}, body
 

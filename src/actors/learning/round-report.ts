@@ -199,8 +199,21 @@ function numberIn(data: ValueMap, field: string): number | undefined {
 export const roundReport: ReportDefinition = {
   facts: {
     section: 'training',
-    keys: ['dataset', 'model', 'trainer', 'rounds', 'strategy', 'preAggregate', 'aggregate', 'compression'],
-    idleKeys: ({ model, trainer }) => (trainer === undefined || model === 'bowl' ? ['trainer'] : ['model']),
+    keys: [
+      'dataset',
+      'statistics',
+      'model',
+      'trainer',
+      'rounds',
+      'strategy',
+      'preAggregate',
+      'aggregate',
+      'compression',
+    ],
+    idleKeys({ model, trainer, statistics }) {
+      if (statistics === 'columns') return ['model', 'aggregate'];
+      return trainer === undefined || model === 'bowl' ? ['trainer'] : ['model'];
+    },
   },
   charts: [
     {

@@ -17,6 +17,8 @@ const figuresMax = 8;
 
 function tableOfSites(latest: ReadonlyMap<string, SiteEvaluated>): Table {
   const all = [...new Set([...latest.values()].flatMap(({ figures = {} }) => Object.keys(figures)))];
+  // Statistics have no model to evaluate.
+  if (all.length === 0) return { columns: ['site', 'round', 'samples'], rows: [] };
   const names = all
     .filter((name) => !name.startsWith('train.'))
     .sort()

@@ -115,7 +115,14 @@ export const trainingWork: WorkDefinition = {
       about: 'Accuracy of the last model that the node evaluated or was told of.',
     },
   },
-  results: ['model.safetensors', 'best-model.safetensors', 'metrics.json', 'artifact.json'],
+  results: [
+    'model.safetensors',
+    'best-model.safetensors',
+    'metrics.json',
+    'artifact.json',
+    'statistics.json',
+    'statistics.txt',
+  ],
   leaving: 'site-left',
   follow: () => new TrainingView(),
 };

@@ -150,7 +150,20 @@ async function follow({ number }: ListedTraining, command: TrainingCommand): Pro
     throw terminal.interrupted.aborted ? new CommandRefused(`interrupted, but training ${number} goes on`) : error;
   });
   show([ended], command);
+  if (command.flags.json !== true) await showStatistics(ended, command);
   return ended.state === 'finished' || ended.files.length > 0 ? exitCodes.pass : exitCodes.fail;
+}
+
+async function showStatistics({ number, files }: ListedTraining, { client, terminal }: TrainingCommand): Promise<void> {
+  const file = files.find(({ name }) => name === 'statistics.txt');
+  if (file === undefined) return;
+
+  const pieces: Uint8Array[] = [];
+  for (let offset = 0; offset < file.bytes; offset += pieceBytes) {
+    const request = { number, file: file.name, offset };
+    pieces.push((await client.call('training.read', request, { signal: terminal.interrupted })).content);
+  }
+  for (const line of Buffer.concat(pieces).toString().trimEnd().split('\n')) terminal.result(printable(line));
 }
 
 function show(trainings: readonly ListedTraining[], { flags, terminal }: TrainingCommand): number {

@@ -73,7 +73,7 @@ async function judge(
   const [{ judgeSoak }, { networksTable, soakReport, steepestTable }, { alignedLines }] = await Promise.all([
     import('../../run/soak/judge-soak.ts'),
     import('../../report/soak-report.ts'),
-    import('../../report/table.ts'),
+    import('../../kernel/table.ts'),
   ]);
   const judged = await judgeSoak(folder, systems, dataFoldersOf(terminal.environment));
   const { verdict } = judged;

@@ -7,6 +7,7 @@ import { removeVersion } from '../../platform/model-version.ts';
 import { version } from '../../platform/version.ts';
 import { publishDraft, replaceThrough, writing } from '../../platform/whole-file.ts';
 import type { RunOutcome } from '../../protocols/define.ts';
+import type { RunStatistics } from '../../protocols/statistics.ts';
 
 export interface DeliveredModel {
   readonly outcome: RunOutcome;
@@ -46,12 +47,18 @@ function put(folder: string, name: string, content: Uint8Array | undefined): voi
   if (content !== undefined) replaceThrough(`${path}.unfinished`, path, writing(content, { flush: true }));
 }
 
-/** Whether a finished training of the node's network has a model without an artifact. */
+/** Whether a finished training of the node's network has a model without an artifact, or statistics without noise. */
 function hasUnprotectedModel(folder: string): boolean {
   const models = join(folder, 'models');
   const has = (training: string, name: string): boolean => existsSync(join(models, training, name));
   const trainings = existsSync(models) ? readdirSync(models) : [];
-  return trainings.some((training) => has(training, 'model.safetensors') && !has(training, 'artifact.json'));
+  const hasExactStatistics = (training: string): boolean =>
+    has(training, 'statistics.json') &&
+    readFileSync(join(models, training, 'statistics.json'), 'utf8').includes('\n  "noise": null');
+  return trainings.some(
+    (training) =>
+      (has(training, 'model.safetensors') && !has(training, 'artifact.json')) || hasExactStatistics(training),
+  );
 }
 
 function artifactOf(folder: string, delivered: DeliveredModel, model: Uint8Array): Uint8Array | undefined {
@@ -87,4 +94,11 @@ export function writeDelivered(folder: string, delivered: DeliveredModel): strin
   put(folder, 'best-model.safetensors', preferStored(join(folder, 'best-model.safetensors'), bestModel));
   put(folder, 'model.safetensors', model);
   return path;
+}
+
+/** Returns the path of the document. Throws the system's errors. */
+export function writeStatistics(folder: string, { document, lines }: RunStatistics): string {
+  put(folder, 'statistics.txt', Buffer.from(`${lines.join('\n')}\n`));
+  put(folder, 'statistics.json', jsonOf(document));
+  return join(folder, 'statistics.json');
 }

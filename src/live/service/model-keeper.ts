@@ -9,7 +9,7 @@ import { createFile, replaceThrough } from '../../platform/whole-file.ts';
 import type { RunOutcome } from '../../protocols/define.ts';
 import type { NodeProvenance } from '../../protocols/provenance.ts';
 import type { JournalEntry } from '../node/host/journal-entry.ts';
-import { writeDelivered } from './delivered-model.ts';
+import { writeDelivered, writeStatistics } from './delivered-model.ts';
 import type { LiveNetwork } from './live-network.ts';
 import type { NodeLog } from './node-log.ts';
 
@@ -58,6 +58,7 @@ export class ModelKeeper {
   };
 
   readonly wrote = (entry: JournalEntry): void => {
+    if (this.#outcome?.statistics?.isWanted(this.#section) === true) return this.#receiveStatistics(entry);
     if (this.#isReceiver) return this.#receive(entry);
     if (entry.entry === 'life') this.#begin();
     if (entry.entry !== 'observed' || this.#outcome === undefined) return;
@@ -110,6 +111,23 @@ export class ModelKeeper {
     } catch (error) {
       const remedy = 'Mend that and restart the node, which then receives it again';
       log.say('error', `the finished model was not written to ${folder}: ${(error as Error).message}. ${remedy}`);
+    }
+  }
+
+  /** Sums are no model, so only the nodes that receive the finished ones write a file. */
+  #receiveStatistics(entry: JournalEntry): void {
+    const { delivery, statistics, modelField } = this.#outcome!;
+    if (!this.#isReceiver || entry.entry !== 'observed' || entry.kind !== delivery!.kind) return;
+    const { folder, log, named, isListedTraining } = this.#parts;
+    try {
+      const sums = named(String(entry.data[modelField]));
+      const made = sums && statistics!.make(this.#section, sums);
+      if (made === undefined) return log.say('warn', 'there are no statistics, because no round had enough sites');
+      const file = writeStatistics(folder, made);
+      log.say(isListedTraining === true ? 'debug' : 'info', `the statistics are in ${file}`);
+    } catch (error) {
+      const remedy = 'Mend that and restart the node, which then receives them again';
+      log.say('error', `the statistics were not written to ${folder}: ${(error as Error).message}. ${remedy}`);
     }
   }
 

@@ -9,6 +9,7 @@ import * as Schema from 'effect/Schema';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { classesMax, type Dataset } from '../data/dataset.ts';
+import { limbCount } from '../statistics/tallies.ts';
 import { Base } from './base.ts';
 import {
   convolutionProducts,
@@ -137,6 +138,37 @@ export const ProcessModel = Schema.Struct({
 });
 export type ProcessModel = typeof ProcessModel.Type;
 
+const DataModel = Schema.Union([MlpModel, SoftmaxModel, CnnModel, LayersModel, FileModel, ProcessModel]);
+/** Every model that learns from data. */
+export type DataModel = typeof DataModel.Type;
+
+/** A column without categories has numbers. Their declared `scale` bounds them under noise. */
+const StatisticsColumn = Schema.Struct({
+  name: Schema.String,
+  /** The key under `training.sites` that declares it. */
+  under: Schema.Literals(['columns', 'classes', 'targets']),
+  categories: Schema.optionalKey(Schema.Array(Schema.String).check(Schema.isMaxLength(classesMax))),
+  scale: Schema.optionalKey(Schema.Struct({ mean: Schema.Finite, deviation: Schema.Finite })),
+});
+export type StatisticsColumn = typeof StatisticsColumn.Type;
+
+const statistics = { name: Schema.Literal('statistics'), isNoised: Schema.Boolean } as const;
+
+/** Learns nothing: its weights are sums over the rows of all sites (ml/statistics). */
+export const StatisticsModel = Schema.Union([
+  Schema.Struct({ ...statistics, of: Schema.Literal('columns'), columns: Schema.Array(StatisticsColumn) }),
+  Schema.Struct({
+    ...statistics,
+    of: Schema.Literal('auc'),
+    /** The model whose AUC is measured. */
+    scored: DataModel,
+    weights: Schema.Struct({ blob: Schema.String, bytes: Schema.Int }),
+    classNames: Schema.Array(Schema.String),
+    followsDpSgd: Schema.Boolean,
+  }),
+]);
+export type StatisticsModel = typeof StatisticsModel.Type;
+
 export const Model = Schema.Union([
   MlpModel,
   SoftmaxModel,
@@ -145,12 +177,11 @@ export const Model = Schema.Union([
   LayersModel,
   FileModel,
   ProcessModel,
+  ...StatisticsModel.members,
 ]);
 export type Model = typeof Model.Type;
 /** The built-in networks. */
 export type NetworkModel = typeof MlpModel.Type | typeof SoftmaxModel.Type | typeof CnnModel.Type;
-/** Every model that learns from data. */
-export type DataModel = Exclude<Model, typeof QuadraticModel.Type>;
 
 /** One tensor of a model. `fanIn` is how many inputs feed one of its outputs. */
 export interface TensorDefinition extends ListedTensor {
@@ -207,6 +238,8 @@ function definitionsOf(model: Model): TensorDefinition[] {
       return model.tensors.map(definitionOfListed);
     case 'bowl':
       return [{ name: 'position', shape: [model.dimensions], fanIn: 1 }];
+    case 'statistics':
+      return [{ name: 'sums', shape: [limbCount(model)], fanIn: 1, first: 0 }];
   }
 }
 
@@ -238,6 +271,7 @@ export function inputsOf(model: DataModel): number {
  * Floating-point operations of one sample's forward pass: two per multiply-add. The backward pass takes twice as many.
  */
 export function forwardOperations(model: Model): number {
+  if (model.name === 'statistics' && model.of === 'auc') return forwardOperations(model.scored);
   if (model.name === 'layers') return layersOf(model).reduce((sum, { operations }) => sum + operations, 0);
   if ('operations' in model && model.operations !== undefined) return model.operations;
   if (model.name !== 'cnn') return 2 * parameterCount(model);

@@ -315,7 +315,12 @@ function differ(before: Float32Array, after: Float32Array, { offset, length }: R
   return false;
 }
 
-export function ownObjective(model: FileModel, data: Dataset): Objective {
+export interface OwnObjective extends Objective {
+  /** The model's outputs for one sample; undefined if it fails on that sample. */
+  outputsOf(weights: Float32Array, sample: number): ArrayLike<number> | undefined;
+}
+
+export function ownObjective(model: FileModel, data: Dataset): OwnObjective {
   const tensors = tensorsOf(model);
   // Statistics may be updated in place.
   const guarded = {
@@ -345,6 +350,15 @@ export function ownObjective(model: FileModel, data: Dataset): Objective {
   return {
     evaluate: (weights, samples) =>
       lossOf(model, 'evaluate', callWith('evaluate', weights, batchOf(model, data, samples)), data, samples),
+    outputsOf(weights, sample) {
+      try {
+        const { predictions } = callWith('evaluate', weights, batchOf(model, data, Uint32Array.of(sample)));
+        return numbersOf(model, predictions, data.classes, 'evaluate: the predictions');
+      } catch (error) {
+        if (error instanceof ModelRefused) return undefined;
+        throw error;
+      }
+    },
     gradient(weights, samples, into, random) {
       const answer = callWith('gradients', weights, batchOf(model, data, samples), random);
       const loss = lossOf(model, 'gradients', answer, data, samples);

@@ -65,6 +65,7 @@ export function loadClippedSum(
     rowsOfPersons.length > 0 && rowsOfPersons.every((rows) => Number.isInteger(rows) && rows >= 1),
     'each person has rows',
   );
+  assert(model.name !== 'statistics', 'statistics have no gradients');
   if (model.name === 'bowl') return quadraticSum(weights, options, clip);
   const firstRows = [0];
   for (const rows of rowsOfPersons) firstRows.push(firstRows.at(-1)! + rows);

@@ -39,7 +39,7 @@ export interface ExampleGradients extends Omit<LoadedModel, 'gradient'> {
 
 /** The caller frees the memory. */
 export function loadExampleGradients(
-  model: Exclude<Model, ProcessModel | { name: 'bowl' }>,
+  model: Exclude<Model, ProcessModel | { name: 'bowl' | 'statistics' }>,
   weights: Float32Array,
   shard: Dataset | null,
   skipsUnfit: boolean = false,

@@ -10,7 +10,7 @@ import { decodeDataset, featuresPerSample, type Dataset } from '../data/dataset.
 import { floatsOfBytes } from '../floats.ts';
 import { isReachable, type PartialSum } from '../merging/merge.ts';
 import { packSum, PackedSumRefused, unpackSum } from '../merging/packed-sums.ts';
-import { inputsOf, parameterCount, type DataModel, type Model } from '../models/models.ts';
+import { inputsOf, parameterCount, type DataModel, type Model, type StatisticsModel } from '../models/models.ts';
 
 /** The float32 vector of a blob, which must have one number for each parameter of the model. */
 export function readVector(model: Model, ref: BlobRef, what: string, context: TaskContext): Float32Array {
@@ -22,7 +22,13 @@ export function readVector(model: Model, ref: BlobRef, what: string, context: Ta
 }
 
 /** The dataset of a blob, which must have the inputs and classes of the model, and at least one sample. */
-export function readDataset(model: DataModel, ref: BlobRef | null, what: string, context: TaskContext): Dataset {
+export function readDataset(
+  model: DataModel | StatisticsModel,
+  ref: BlobRef | null,
+  what: string,
+  context: TaskContext,
+): Dataset {
+  if (model.name === 'statistics') throw new TaskRefused(`${what}: statistics take no data set`);
   if (ref === null) throw new TaskRefused(`${what}: model ${model.name} needs data, and there is none`);
   const dataset = decodeDataset(context.read(ref), what);
   const features = featuresPerSample(dataset);

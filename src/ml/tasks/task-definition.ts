@@ -84,9 +84,8 @@ function definitionOf<Input extends { readonly model: Model }>(
       if (tasksOfSteps.has(task.name)) {
         return (value as { strategy?: Strategy } | null)?.strategy?.process !== undefined;
       }
-      return (
-        tasksOfTrainers.has(task.name) && (value as { model?: { name?: unknown } } | null)?.model?.name === 'process'
-      );
+      const { model } = (value ?? {}) as { model?: { name?: unknown; scored?: { name?: unknown } } };
+      return tasksOfTrainers.has(task.name) && (model?.scored ?? model)?.name === 'process';
     },
     run(value, context) {
       const decoded = decode(value);

@@ -12,6 +12,7 @@ import { bytesOfFloats } from '../floats.ts';
 import { firstWeights } from '../models/first-weights.ts';
 import { forwardOperations, inputsOf, parameterCount, type Model } from '../models/models.ts';
 import { quadraticSamplesPerWorker, evaluateQuadratic, trainQuadratic } from '../models/quadratic.ts';
+import { sumAtSite } from '../statistics/site-sums.ts';
 import { evaluateLocally, trainLocally } from '../training/local-training.ts';
 import { isPlainSgd } from '../training/optimizer.ts';
 import { evaluateByProcess } from '../training/trainer-calls.ts';
@@ -22,6 +23,8 @@ import { EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
 
 /** Estimates a dataset's sample count from its encoded length; the quadratic model has a fixed count. */
 export function samplesOf(model: Model, ref: BlobRef | null): number {
+  // A site has summed its columns when it read them.
+  if (model.name === 'statistics') return model.of === 'auc' ? samplesOf(model.scored, ref) : 1;
   // The count of a trainer that reads its own data is known only afterwards.
   if (model.name === 'process' && ref === null) return quadraticSamplesPerWorker;
   return model.name === 'bowl' ? quadraticSamplesPerWorker : samplesInBytes(ref?.bytes ?? 0, inputsOf(model));
@@ -58,6 +61,7 @@ export const trainTask = defineLearningTask({
   },
   run(input, context) {
     const { model } = input;
+    if (model.name === 'statistics') return sumAtSite({ ...input, model }, context);
     // Plain SGD on the quadratic model has a closed form, on which the speed of hunts rests.
     const givesOnlyUpdate = (input.strategy ?? input.measure) === undefined && input.optimizerState === undefined;
     if (model.name === 'bowl' && givesOnlyUpdate && input.labels !== 'flipped' && isPlainSgd(input)) {
@@ -77,6 +81,7 @@ export const evaluateTask = defineLearningTask({
   work: ({ model, test }) => forwardOperations(model) * samplesOf(model, test),
   run({ model, weights, test, seed, worker, round = 0, kept }, context) {
     const parameters = readVector(model, weights, 'weights', context);
+    if (model.name === 'statistics') throw new TaskRefused('statistics have no accuracy');
     if (model.name === 'bowl') return { ...evaluateQuadratic(parameters, seed) };
     if (model.name === 'process' && worker !== undefined) {
       const data = test === null ? {} : readDataset(model, test, 'test set', context);

@@ -14,6 +14,8 @@ import { SampleRows } from './sample-rows.ts';
 
 export interface LayerNetwork extends LoadedModel {
   evaluate(samples: Uint32Array): BatchLoss;
+  /** A row for each output and a column for each sample, perhaps with spare columns. Valid until the next call. */
+  outputsOf(samples: Uint32Array): Float32Array;
 }
 
 /** Samples that are evaluated at once: one panel of `multiplyRows`, and few enough for images to stay in the caches. */
@@ -102,6 +104,7 @@ export function loadLayers(model: LayersModel, weights: Float32Array, data: Data
   return {
     ...loaded,
     evaluate: (samples) => batchLoss(model.loss, data, samples, outputsAt(last.output, forward(samples))),
+    outputsOf: (samples) => outputsAt(last.output, forward(samples)),
     gradient(samples, random) {
       const pass = forward(samples, random);
       const loss = batchLoss(

@@ -1,5 +1,5 @@
 /** Trains and evaluates any model: it chooses how the model is computed. */
-import { present } from '../../kernel/assert.ts';
+import { assert, present } from '../../kernel/assert.ts';
 import type { Dataset } from '../data/dataset.ts';
 import { tensorsOf, type DataModel, type Model } from '../models/models.ts';
 import { networkOf } from '../models/network.ts';
@@ -7,10 +7,11 @@ import { ownObjective } from '../models/own-model.ts';
 import { evaluateQuadratic, quadraticGradient } from '../models/quadratic.ts';
 import { evaluateBatches, evaluateNetwork, type Evaluation } from './evaluation.ts';
 import { KernelMemory } from './kernel-memory.ts';
+import { KernelNetwork } from './kernel-network.ts';
 import { evaluationBatch, loadLayers } from './layer-network.ts';
 import { loadObjective } from './objective.ts';
 import { optimizerOf } from './optimizer.ts';
-import { evaluateByProcess, trainByProcess } from './trainer-calls.ts';
+import { evaluateByProcess, outputsByProcess, trainByProcess } from './trainer-calls.ts';
 import { trainLoaded, trainNetwork, type TrainingOptions, type TrainingResult } from './training.ts';
 
 /** Trains from `weights`, which are not modified. The shard must not be empty; a trainer may read its own. */
@@ -20,6 +21,7 @@ export function trainLocally(
   shard: Dataset | null,
   options: TrainingOptions,
 ): TrainingResult {
+  assert(model.name !== 'statistics', 'statistics are summed, and not trained');
   if (model.name === 'bowl') return optimizeQuadratic(weights, options);
   if (model.name === 'process') return trainByProcess(model, weights, shard ?? {}, options);
   const data = present(shard, `the shard of model ${model.name}`);
@@ -45,6 +47,54 @@ export function evaluateLocally(model: DataModel, weights: Float32Array, data: D
   const objective = ownObjective(model, data);
   const copy = weights.slice(); // The user's code must not reach the bytes of a blob.
   return evaluateBatches(data, (samples) => objective.evaluate(copy, samples));
+}
+
+/** `ofBatch` gives a row for each output and a column for each sample. */
+function outputsInBatches({ labels, classes }: Dataset, ofBatch: (samples: Uint32Array) => Float32Array): Float32Array {
+  const outputs = new Float32Array(labels.length * classes);
+  const all = Uint32Array.from(labels.keys());
+
+  for (let first = 0; first < all.length; first += evaluationBatch) {
+    const samples = all.subarray(first, first + evaluationBatch);
+    const batch = ofBatch(samples);
+    const line = batch.length / classes;
+    for (const [column, sample] of samples.entries()) {
+      for (let output = 0; output < classes; output += 1) {
+        outputs[sample * classes + output] = batch[output * line + column]!;
+      }
+    }
+  }
+  return outputs;
+}
+
+/** The model's outputs, sample after sample. They need not be finite, because no single sample may make this fail. */
+export function outputsOf(model: DataModel, weights: Float32Array, data: Dataset, seed: number): Float32Array {
+  if (model.name === 'process') return outputsByProcess(model, weights, data, seed);
+
+  if (model.name === 'file') {
+    const [objective, copy] = [ownObjective(model, data), weights.slice()];
+    const outputs = new Float32Array(data.labels.length * data.classes);
+    for (const sample of data.labels.keys()) {
+      outputs.set(objective.outputsOf(copy, sample) ?? [], sample * data.classes);
+    }
+    return outputs;
+  }
+
+  if (model.name === 'layers') {
+    const layers = loadLayers(model, weights, data, evaluationBatch);
+    try {
+      return outputsInBatches(data, layers.outputsOf);
+    } finally {
+      layers.memory.free();
+    }
+  }
+
+  const network = new KernelNetwork(networkOf(model), weights, data, evaluationBatch);
+  try {
+    return outputsInBatches(data, (samples) => network.scoresOf(samples));
+  } finally {
+    network.free();
+  }
 }
 
 /** One full-gradient step per epoch. */

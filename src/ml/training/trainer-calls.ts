@@ -159,6 +159,20 @@ export function evaluateByProcess(
   return hasSamples(data) ? report : { ...report, samples: samplesOf(report, data, who) };
 }
 
+/** The outputs of a trainer's model, sample after sample. */
+export function outputsByProcess(
+  model: ProcessModel,
+  weights: Float32Array,
+  data: Dataset,
+  seed: number,
+): Float32Array {
+  const who = 'the trainer, asked for its outputs,';
+  const reply = ask(() => requestOf({ call: 'predict', seed }, model, data, { weights }), who);
+  requireBase(reply, model.base, who);
+  if (reply.body.length === 4 * data.labels.length * data.classes) return floatsOfBytes(reply.body);
+  throw new TaskRefused(`${who} gave a wrong answer: expected ${data.classes} numbers for each sample, as float32`);
+}
+
 function samplesOf({ samples }: TrainerReport, data: TrainerData, who: string): number {
   if (samples !== undefined) return samples;
   if (hasSamples(data)) return data.labels.length;

@@ -22,6 +22,7 @@ type LossName = LayersModel['loss'];
 const whyNot = {
   bowl: 'the quadratic model has no network to train',
   file: 'a model in a TypeScript file computes its own gradients',
+  statistics: 'statistics train nothing',
   process: 'a trainer process chooses its own device',
 } as const;
 

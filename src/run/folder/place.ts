@@ -54,6 +54,9 @@ export const runFiles = Object.freeze({
   bestModel: 'best-model.safetensors',
   /** What the protocol states about the model, such as its privacy. */
   artifact: 'artifact.json',
+  /** In place of a model, where the rounds compute statistics. */
+  statistics: 'statistics.json',
+  statisticsText: 'statistics.txt',
   journal: 'journal.jsonl',
   measures: 'measures.csv',
   /** A compact list of inputs with their receivers and causes. */

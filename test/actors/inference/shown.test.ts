@@ -7,9 +7,10 @@ import { inferenceView } from '../../../src/actors/inference/shown/view.ts';
 import { ShownReplay } from '../../../src/explorer/view-api.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { isPrintable } from '../../../src/kernel/plain-words.ts';
+import { alignedLines } from '../../../src/kernel/table.ts';
 import { inferenceRecords } from '../../../src/protocols/inference/observations.ts';
 import { DeviceReadings } from '../../../src/report/run-tables/device-readings.ts';
-import { alignedLines, recordsOf } from '../../../src/report/table.ts';
+import { recordsOf } from '../../../src/report/table.ts';
 
 type Told = readonly [seconds: number, node: string, kind: string, data: ValueMap];
 

@@ -1,4 +1,5 @@
 /** What the tests of all systems need to know of the system `learning`. */
+import { join } from 'node:path';
 import { idleCase } from '../../scenario/idle-case.ts';
 import type { CutNetwork } from '../../support/cut-networks.ts';
 import type { SystemCases } from '../../support/system-cases.ts';
@@ -56,7 +57,7 @@ export const cases: SystemCases = {
       dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions localEpochs batch momentum
       strategy strategies serverRate serverRateSchedule rateSchedule optimizer weightDecay personal averagePersonal
       clientMetrics clientTest compression secureAggregation privacy consent heartbeatEvery suspectAt deviationMin
-      followEvery retryAfter resendAfter bandwidth stretched siteMetrics sites`,
+      followEvery retryAfter resendAfter bandwidth stretched siteMetrics sites statistics`,
     worker: 'leaveAfterRound',
   },
   storingScenarios: {
@@ -85,6 +86,40 @@ export const cases: SystemCases = {
       { ...trainingNodes, worker: 1 },
       { training: { ...arrays, dataset: 'sites', sites: { columns: { x: 'number' }, targets: { y: 'number' } } } },
       { training: { partition: 'sorted', features: 'tokens', predict: 'classes', ignore: ['x'], label: 'x' } },
+    ),
+    idleCase(
+      'statistics of columns',
+      { ...trainingNodes, worker: 3 },
+      {
+        dataFolder: join(import.meta.dirname, '../../guide-hunts'),
+        limits: { virtualTime: '1m' },
+        training: {
+          dataset: 'sites',
+          statistics: 'columns',
+          label: 'outcome',
+          sites: { folder: 'three-sites', classes: ['well', 'ill'], columns: { age: { mean: 55, deviation: 15 } } },
+          privacy: { mechanism: 'dp-sgd', epsilon: 8 },
+        },
+      },
+      {
+        training: {
+          rounds: 7,
+          batch: 1,
+          strategy: 'scaffold',
+          aggregate: 'median',
+          selection: { workers: 2 },
+          compression: 'int8',
+          siteMetrics: 'shared',
+          trainer: 'false',
+          model: 'cnn',
+          decimal: 'comma',
+          missing: 'refuse',
+          'sites.heldOut': '0%',
+          'sites.samplesMax': 1,
+          'privacy.samplingRate': '1%',
+          'privacy.clip': 0.001,
+        },
+      },
     ),
     idleCase(
       'the quadratic model under the mean',

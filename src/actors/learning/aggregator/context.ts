@@ -39,6 +39,7 @@ import {
   trainingOptionsOf,
   type TrainingOptions,
 } from '../../../protocols/learning/training/options.ts';
+import { hasAllSums } from '../../../protocols/learning/training/statistics.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import type { PartOffered, WorkSharingMessage } from '../../../protocols/learning/work-sharing/messages.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
@@ -303,7 +304,9 @@ export const leads = ({ agreement }: AggregatorContext): boolean => agreement.st
 export const isLarge = ({ declaredWorkers }: AggregatorContext): boolean => listsAreBlobs(declaredWorkers);
 /** Whether the last round is committed. */
 export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
-  ledger.round >= options.rounds || ledger.earlyEnd !== undefined;
+  options.statistics === undefined
+    ? ledger.round >= options.rounds || ledger.earlyEnd !== undefined
+    : hasAllSums(options, ledger);
 /** The length of a well-formed update; that of a plain one is 0 before the training has begun. */
 export const updateBytesOf = ({ ledger, options }: AggregatorContext): number =>
   options.compressedBytes ??

@@ -29,6 +29,8 @@ export const nodeFileNames: readonly string[] = [
   'roster.json*',
   'roster-versions.json*',
   'vault.with-*',
+  'statistics.json*',
+  'statistics.txt*',
   'best-model.safetensors*',
   'metrics.json*',
   'artifact.json*',

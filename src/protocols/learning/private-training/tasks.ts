@@ -9,6 +9,7 @@ import type { BlobRef } from '../../../kernel/blobs.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/tasks.ts';
+import { bytesOfFloats } from '../../../ml/floats.ts';
 import { addSums, mergeableMean, type PartialSum, type WeightedUpdate } from '../../../ml/merging/merge.ts';
 import { forwardOperations, parameterCount, type Model } from '../../../ml/models/models.ts';
 import { clearRanges, unreleasedRangesOf, untrainedTensorsOf } from '../../../ml/models/tensor-kinds.ts';
@@ -16,9 +17,12 @@ import { clipRange } from '../../../ml/privacy/adaptive-clipping.ts';
 import { contributionLength, decodeClipped, decodeWeighted } from '../../../ml/privacy/contribution.ts';
 import { trainPrivately, type DpSgdOptions } from '../../../ml/privacy/dp-sgd.ts';
 import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
+import { sumAtSite } from '../../../ml/statistics/site-sums.ts';
+import { addTotal } from '../../../ml/statistics/tallies.ts';
 import { beginTraining, finishTraining, type BegunTraining } from '../../../ml/tasks/local-training.ts';
 import { applyMean, applyRule, lengthOf } from '../../../ml/tasks/merging-tasks.ts';
 import { workOfRule } from '../../../ml/tasks/rule-merging.ts';
+import { readVector } from '../../../ml/tasks/task-blobs.ts';
 import { defineLearningTask } from '../../../ml/tasks/task-definition.ts';
 import { Blob, integer, MergeInput, TrainInput } from '../../../ml/tasks/task-inputs.ts';
 import { samplesOf } from '../../../ml/tasks/training-tasks.ts';
@@ -109,10 +113,21 @@ export const trainPrivatelyTask = defineLearningTask({
     return workOfDpSgd(model, rows, samplingRate, steps);
   },
   run(input, context) {
-    const { privacy } = input;
-    const begun = beginTraining(input, context);
+    const { model, privacy } = input;
     if (privacy.entropy.bytes !== keyBytes) throw new TaskRefused(`entropy: a seed has ${keyBytes} bytes`);
-    return finishTraining(input, begun, trainByDpSgd(input, begun, context.read(privacy.entropy)), context);
+    const seed = context.read(privacy.entropy);
+
+    if (model.name === 'statistics') {
+      // A lower rate would be charged as if it hid who takes part.
+      if (privacy.samplingRate !== 1) throw new TaskRefused('samplingRate: statistics take all rows');
+      const noise = { noiseMultiplier: privacy.noiseMultiplier, entropy: entropyOf(primitivesPure, seed) };
+      return sumAtSite({ ...input, model }, context, noise);
+    }
+
+    // Only sites name no persons. Their refusal would tell the coordinator of one row, at no cost of budget.
+    const training = { model, privacy: { ...privacy, skipsUnfit: privacy.rowsOfPersons === undefined } };
+    const begun = beginTraining(input, context);
+    return finishTraining(input, begun, trainByDpSgd(training, begun, seed), context);
   },
 });
 
@@ -187,6 +202,10 @@ export const mergeTotalsTask = defineLearningTask({
     if (refusal !== undefined) throw new TaskRefused(refusal);
     const groups = input.totals.map((total) => readTotal(input, total, context));
     const sums = groups.map(({ sum }) => sum);
+    if (input.model.name === 'statistics') {
+      const before = readVector(input.model, input.weights, 'sums', context);
+      return { weights: context.write(bytesOfFloats(addTotal(input.model, before, sums.reduce(addSums).sums))) };
+    }
     const asUpdate = (sum: PartialSum, index: number): WeightedUpdate => ({
       worker: makeNodeId('group', index),
       samples: sum.samples,

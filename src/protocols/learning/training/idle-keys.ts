@@ -5,6 +5,7 @@ import { dataWords, wordsOfFormats } from '../../data-sets/words.ts';
 import { idleIf, notWith, onlyBeside, onlyWith, valueAt, type IdleKeys, type Settings } from '../../idle-keys.ts';
 import { isFlower } from './flower.ts';
 import { formatOf as formatOfSites, type Shape } from './site-shape.ts';
+import { idleStatisticsKeys } from './statistics.ts';
 
 const formatOf = ({ at }: Settings): string | null | undefined =>
   at('dataset') === 'sites' ? formatOfSites(at('sites') as Shape | undefined) : ownName(String(at('dataset')))?.format;
@@ -117,6 +118,7 @@ const idleSiteKeys: readonly IdleKeys[] = [
 ];
 
 export const idleTrainingKeys: readonly IdleKeys[] = [
+  ...idleStatisticsKeys,
   ...idleSiteKeys,
   ...idleLearningKeys,
   ...idleRuleKeys,

@@ -64,6 +64,7 @@ import { quorumOf } from './rules.ts';
 import { refuseUnmeasurable, siteMetricsAdvice, siteMetricsWords, whyMetricsLeak } from './site-metrics.ts';
 import { hasSites, siteWords } from './site-shape.ts';
 import { policyFiles, refuseBesideSites, simulatedFiles, siteOfNode } from './sites.ts';
+import { asStatistics, refuseUnsummable, statisticsWords, withStatistics } from './statistics.ts';
 import {
   keepsWorkerState,
   prepareStrategy,
@@ -86,6 +87,7 @@ const about = (text: string) => ({ description: text });
 const TrainingWords = Schema.Struct({
   ...learningWords,
   ...siteWords,
+  ...statisticsWords,
   ...trainerWords,
   seed: withDefault(integer(0, Number.MAX_SAFE_INTEGER), 1).annotateKey(
     about('Seed of data, first weights and batches.'),
@@ -178,6 +180,7 @@ function refuseWhatCannotWork(words: Words, counts: PrepareInput['counts']): voi
   if (workers > workersMax) {
     throw new SectionRefused(`a committee serves at most ${workersMax} workers, and the scenario has ${workers}`, []);
   }
+  refuseUnsummable(words, workers);
   if (hasSites(words)) refuseBesideSites(words);
   refuseUnservable(words, workersPerRound(words, workers));
   if (words.earlyStopping !== undefined) refuseEndless(words.earlyStopping);
@@ -200,7 +203,8 @@ function prepareTraining(section: ValueMap, input: PrepareInput): ValueMap {
     return ref;
   };
   const predicted = hasSites(words) && ({ predict: words.sites?.targets ? 'numbers' : 'classes' } as const);
-  const learning = { aggregate: ruleOf(words), ...prepareLearning({ ...words, ...predicted }, { ...input, write }) };
+  const learned = withStatistics(words, prepareLearning({ ...words, ...predicted }, { ...input, write }), input);
+  const learning = { aggregate: ruleOf(words), ...learned };
   const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
   const read = ({ blob }: BlobRef): Uint8Array => written.get(blob)!;
   const workers = input.counts['worker'] ?? 0;
@@ -251,7 +255,7 @@ export const trainingSection: SectionDefinition = {
   about: 'What is trained, by whom, and in how many rounds.',
   schema: TrainingWords,
   sizes: ['rounds'],
-  withDefaults: withDefaultTimeouts,
+  withDefaults: (section, input) => withDefaultTimeouts(asStatistics(section), input),
   files: (section) => [...sharedFiles(section), ...simulatedFiles(section as unknown as Words)],
   filesOfNode: sharedFiles,
   siteOf: (section, node) => siteOfNode(section as unknown as Words, node),

@@ -21,6 +21,7 @@ import {
 import { trainingMessages } from './messages.ts';
 import { trainingSection, type TrainingOptions } from './options.ts';
 import { everySiteServed, onlyFinalModel, siteDelivery, siteRecords } from './site-delivery.ts';
+import { pooledStatistics } from './statistics-results.ts';
 
 export const trainingProtocol = defineProtocol({
   name: 'training',
@@ -103,5 +104,6 @@ export const trainingProtocol = defineProtocol({
     isBest: isBestRound,
     evaluatedKind: 'evaluation-committed',
     delivery: siteDelivery,
+    statistics: pooledStatistics,
   },
 });

@@ -24,6 +24,7 @@ import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
 import { categoryKey } from '../../../ml/data/sites/site-table.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
 import { baseWords } from '../../../ml/models/base.ts';
+import { readForStatistics, type SiteStatistics, type WantedStatistics } from '../../../ml/statistics/site-reading.ts';
 import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
 import { hasBase, unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { ownOptionsOf } from '../../data-sets/words.ts';
@@ -40,8 +41,12 @@ import {
   type JudgedWords,
 } from './site-policy-words.ts';
 import { declaredEncoding, formatOf, hasSites, probeOf, sidesOf, type SiteWords } from './site-shape.ts';
+import { learningModelOf, wantedStatistics, type StatisticsWords } from './statistics.ts';
 
-type Words = SiteWords & StartWords & JudgedWords & { readonly seed: number; readonly batch?: number };
+type Words = SiteWords &
+  StartWords &
+  JudgedWords &
+  StatisticsWords & { readonly seed: number; readonly batch?: number };
 type Files = Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>;
 
 const limitsOf = ({ sites }: SiteWords): Pick<Sites, 'heldOut' | 'samplesMax'> => ({
@@ -143,6 +148,14 @@ function sitesIn(name: string, bytes: Uint8Array): readonly FolderEntry[] {
   }
 }
 
+/** Why a site's policy declines a scenario. An AUC needs both the statistics and their model to be allowed. */
+function whyDeclined(policy: SitePolicy, words: Words): string | undefined {
+  if (words.statistics === 'columns') return whyPolicyDeclines(policy, { ...words, model: 'statistics' });
+  return whyPolicyDeclines(policy, words) ?? (words.statistics && whyModelIsDeclined(policy, 'statistics'));
+}
+
+type ReadSite = SiteParts | SiteStatistics;
+
 /** Reads one site by its policy. */
 function readOneSite(
   words: Words,
@@ -150,7 +163,8 @@ function readOneSite(
   site: FolderEntry,
   policy: SitePolicy,
   gunzip: Files['gunzip'],
-): SiteParts | SiteRefused {
+  wanted: WantedStatistics | undefined,
+): ReadSite | SiteRefused {
   const reading = {
     format: formatOf(words.sites)!,
     encoding,
@@ -163,6 +177,7 @@ function readOneSite(
     sha256: sha256Pure,
   };
   try {
+    if (wanted !== undefined) return readForStatistics(site, reading, wanted);
     const parts = readSite(site, reading);
     const fault = faultOfCount(Math.max(parts.train.labels.length, parts.test.labels.length), limitsOf(words));
     return fault === undefined ? parts : new SiteRefused(fault);
@@ -177,7 +192,7 @@ interface SimulatedSite {
   /** Undefined if it has no policy.yaml. */
   readonly policy: SitePolicy | undefined;
   /** Undefined where the trainer reads the data. */
-  readonly parts: SiteParts | SiteRefused | undefined;
+  readonly parts: ReadSite | SiteRefused | undefined;
 }
 
 /** By the bytes of the packed sites, which are read for the notes, and again for each run of a process. */
@@ -192,7 +207,7 @@ function simulatedSites(
   const policyBytes = input.files.get(policiesFileOf(folderOf(words)));
   const policies = policyBytes && (JSON.parse(new TextDecoder().decode(policyBytes)) as PoliciesOfSites);
   const declined = (policy: SitePolicy = defaultPolicy): SiteRefused | undefined => {
-    const reason = whyPolicyDeclines(policy, words);
+    const reason = whyDeclined(policy, words);
     return reason === undefined ? undefined : new SiteRefused(reason);
   };
   if (encoding === undefined) return policies?.map(({ name, policy }) => ({ name, policy, parts: declined(policy) }));
@@ -200,7 +215,9 @@ function simulatedSites(
   const bytes = input.files.get(sitesFileOf(words)!);
   if (bytes === undefined) return undefined;
   const refusals = policies?.map(({ policy }) => declined(policy)?.message);
+  const wanted = wantedStatistics(words, input);
   const key = JSON.stringify([
+    wanted,
     encoding,
     words.sites,
     ownOptionsOf(words),
@@ -213,15 +230,16 @@ function simulatedSites(
 
   const sites = sitesIn(folderOf(words), bytes).map((site): SimulatedSite => {
     const policy = policies?.find(({ name }) => name === site.name)?.policy;
-    const parts = declined(policy) ?? readOneSite(words, encoding, site, policy ?? defaultPolicy, input.gunzip);
+    const parts = declined(policy) ?? readOneSite(words, encoding, site, policy ?? defaultPolicy, input.gunzip, wanted);
     return { name: site.name, policy, parts };
   });
   lastRead.set(bytes, { key, sites });
   return sites;
 }
 
-function written(parts: SiteParts | SiteRefused, write: PrepareInput['write']): SiteData | SiteRefusal {
+function written(parts: ReadSite | SiteRefused, write: PrepareInput['write']): SiteData | SiteRefusal {
   if (parts instanceof SiteRefused) return { refused: parts.message };
+  if ('packed' in parts) return { train: write(parts.packed), test: null, samples: 0, testSamples: 0 };
   const [samples, testSamples] = [parts.train.labels.length, parts.test.labels.length];
   const test = testSamples === 0 ? null : write(encodeDataset(parts.test));
   const kept = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
@@ -246,7 +264,9 @@ export function dealSites(words: Words, encoding: Encoding | undefined, input: P
 }
 
 /** Goes on from "has". */
-function describeParts({ train, test, notes }: SiteParts, { batch, privacy }: Words, policy: SitePolicy): string {
+function describeParts(parts: ReadSite, { batch, privacy }: Words, policy: SitePolicy): string {
+  if ('packed' in parts) return parts.description;
+  const { train, test, notes } = parts;
   const rows = train.labels.length;
   const sizes = `${counted(rows, 'sample')} for training and ${test.labels.length} for testing.`;
   const used = batch === undefined || privacy?.mechanism === 'dp-sgd' ? batch : batchAtSite(batch, rows, policy);
@@ -295,9 +315,11 @@ export function siteOfNode(words: Words, node: string): SiteDefinition | undefin
   if (formatOf(words.sites) === null) return common;
 
   const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { gunzip, write }) => {
-    const encoding = parseEncoding(trainedOf(prepared).modelProvenance?.encoding)!;
+    const { model, modelProvenance } = trainedOf(prepared);
+    const wanted = wantedStatistics(words, { prepared: model });
+    const encoding = (wanted?.of === 'columns' ? declaredEncoding(words) : parseEncoding(modelProvenance?.encoding))!;
     const policy = policyOf(prepared);
-    const parts = readOneSite(words, encoding, sitesIn(folderOf(words), bytes)[0]!, policy, gunzip);
+    const parts = readOneSite(words, encoding, sitesIn(folderOf(words), bytes)[0]!, policy, gunzip, wanted);
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: This site: ${warning}`);
     const notes = [`This site has ${describeParts(parts, words, policy)}`, ...warnings];
@@ -309,20 +331,22 @@ export function siteOfNode(words: Words, node: string): SiteDefinition | undefin
 function admitTraining(words: Words, prepared: ValueMap, owner: SiteOwner): SiteRead {
   const policy = policyOfOwner(owner.written as SitePolicy | undefined, owner.installed);
   // The coordinator has prepared the model, which need not be the one that its scenario names.
-  const { name } = trainedOf(prepared).model;
+  const { name } = learningModelOf(trainedOf(prepared).model);
   const isBuiltIn = name !== 'process' && name !== 'file';
-  const refused = whyPolicyDeclines(policy, words) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
+  const refused = whyDeclined(policy, words) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
   if (refused !== undefined) return { refused, notes: [] };
   const warnings = formatOf(words.sites) === null ? reportUnappliedKeys(policy) : [];
   return { options: { policy }, notes: warnings.map((warning) => `warning: This site: ${warning}`) };
 }
 
 function whyOtherProgram(prepared: ValueMap, head: Readonly<Record<string, unknown>>): string | undefined {
-  const { model } = trainedOf(prepared);
+  const model = learningModelOf(trainedOf(prepared).model);
   if (model.name !== 'process') return undefined;
   if (!hasBase(head, model.base)) return `its trainer has another base, and the training has ${baseWords(model.base)}`;
   const { mechanism } = (prepared['privacy'] ?? {}) as ValueMap;
-  if (mechanism === 'dp-sgd' && unconfirmedSetting({ head }, { mechanism })) return 'its trainer cannot run dp-sgd';
+  // Statistics get their noise from Orrery.
+  const addsNoise = mechanism === 'dp-sgd' && model === trainedOf(prepared).model;
+  if (addsNoise && unconfirmedSetting({ head }, { mechanism })) return 'its trainer cannot run dp-sgd';
   const keyOf = (tensor: unknown): string => JSON.stringify(tensor, ['name', 'shape']);
   const own = new Set([head['tensors']].flat().map(keyOf));
   const lacking = model.tensors.find((tensor) => !own.has(keyOf(tensor)));

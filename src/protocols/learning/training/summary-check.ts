@@ -12,9 +12,10 @@ import { isAtSites, preparePrivate, type PrivateOptions } from '../private-train
 import { flowerStrategy, flowerStrategyName, type FlowerWords } from './flower.ts';
 import type { TrainingOptions } from './options.ts';
 import { sharesMetrics } from './site-metrics.ts';
+import type { StatisticsWords } from './statistics.ts';
 import { keepsWorkerState, vectorsOfUpdate } from './strategy.ts';
 
-type Words = Parameters<typeof preparePrivate>[0] & Parameters<typeof sharesMetrics>[0] & FlowerWords;
+type Words = Parameters<typeof preparePrivate>[0] & Parameters<typeof sharesMetrics>[0] & FlowerWords & StatisticsWords;
 
 const isSame = (a: unknown, b: unknown): boolean =>
   equalBytes(encode((a ?? null) as Value), encode((b ?? null) as Value));
@@ -64,6 +65,7 @@ export function contradictedKey(words: Words, prepared: TrainingOptions, workers
     clientMetrics: words.clientMetrics === true || !prepared.clientMetrics,
     selection: words.selection?.by === 'oort' || prepared.selection?.by !== 'oort',
     strategy: hasItsStrategy(words, prepared),
+    statistics: words.statistics === (prepared.model.name === 'statistics' ? prepared.model.of : undefined),
   };
   return Object.entries(isKept).find(([, kept]) => !kept)?.[0];
 }

@@ -168,7 +168,8 @@ export function trainerProgram(words: TrainerWords): ProgramDefinition | undefin
       }
       if (isFlower(command)) return flowerRequest(words, input, prepared);
       const data = hasSites(words) ? dataForTrainer(words, input.files, prepared) : loadParts(words, input).train;
-      return askingForNoise(initializeRequest(data, seed, words.trainerConfig), words);
+      const request = initializeRequest(data, seed, words.trainerConfig);
+      return 'statistics' in words ? request : askingForNoise(request, words);
     },
   };
 }
@@ -206,7 +207,8 @@ export function modelOfTrainer(
     throw new SectionRefused('no process can be started here: run the scenario with `orrery run`', ['trainer']);
   }
   const reply = present(parseReply(bytes), 'the first reply of the trainer');
-  refuseWithoutNoise(reply, origin?.privacy);
+  // Statistics get their noise from Orrery.
+  if (origin !== undefined && !('statistics' in origin)) refuseWithoutNoise(reply, origin.privacy);
   try {
     const earlier = origin && earlierTensors(origin, files);
     const first = initializedModel(reply, data, earlier && new Set(Object.keys(earlier)));

@@ -1,0 +1,124 @@
+/** What a site releases of a column: counts and moments in a first sum, and its histogram in a second. */
+import type { StatisticsColumn } from '../models/models.ts';
+import { binned, clamped, groupsOf, hasPersons, rowsWhere, type Group, type PersonalValues } from './groups.ts';
+import { deviationOf, meanOf, momentsOf, powerOfTwoBelow, type Moments } from './moments.ts';
+import type { BoundedTally } from './noise.ts';
+import { binCounts, emptyTally, type Tally } from './tallies.ts';
+
+/** The counts of a site's policy. */
+export type Minimums = { readonly personsMin: number; readonly groupMin: number };
+
+/** A site's values of one column. One that is not finite is a gap. */
+export interface ColumnValues extends PersonalValues {
+  /** Of categories, which `values` number as the site does: the cell of each in the tally. */
+  readonly cellOf?: readonly number[];
+}
+
+/** The column's tally in the first sum, and the groups for the second. */
+export interface ColumnSummary {
+  readonly tally: Tally;
+  readonly groups: readonly Group[];
+}
+
+/** If all but a few persons have one value, the mean would give away those of the few. They then get that value too. */
+function withoutLoneValues(rows: PersonalValues, groupMin: number): PersonalValues {
+  const oneOfEach = new Map(Array.from(rows.persons, (person, row) => [person, rows.values[row]!]));
+  const median = Float64Array.from(oneOfEach.values()).sort()[Math.floor(oneOfEach.size / 2)]!;
+
+  const others = rows.persons.filter((_, row) => rows.values[row] !== median);
+  return hasPersons(others, groupMin) ? rows : { ...rows, values: rows.values.map(() => median) };
+}
+
+function summaryOfNumbers(given: PersonalValues, groupMin: number): ColumnSummary {
+  const rows = withoutLoneValues(given, groupMin);
+  const moments = momentsOf(rows.values);
+
+  // Half the width of the bins of `gridOf`, so that groups fit into them also where other sites spread less.
+  const widthMin = powerOfTwoBelow((deviationOf(moments) ?? 0) / 4);
+  return { tally: { ...emptyTally, ...moments }, groups: groupsOf(rows, groupMin, widthMin) };
+}
+
+/**
+ * Rare categories go into the last cell, beside undeclared ones. If even all rare ones have too few persons, they count
+ * as the site's largest category. Neither step depends on which categories are declared.
+ */
+function categoryCells(rows: PersonalValues, cellOf: readonly number[], cells: number, groupMin: number): bigint[] {
+  const byCategory = Map.groupBy(rows.persons, (_, row) => rows.values[row]!);
+  const common = [...byCategory].filter(([, persons]) => hasPersons(persons, groupMin));
+  const rare = [...byCategory.values()].filter((persons) => !hasPersons(persons, groupMin)).flat();
+
+  const counts = Array<bigint>(cells).fill(0n);
+  for (const [category, persons] of common) counts[cellOf[category]!]! += BigInt(persons.length);
+
+  const [largest] = common.sort(([, a], [, b]) => b.length - a.length);
+  const isHidden = largest !== undefined && !hasPersons(rare, groupMin);
+  counts[isHidden ? cellOf[largest[0]]! : cells - 1]! += BigInt(rare.length);
+  return counts;
+}
+
+/** A column in which too few persons have a value contributes nothing. */
+export function summarize(column: StatisticsColumn, all: ColumnValues, minimums: Minimums): ColumnSummary {
+  const { personsMin, groupMin } = minimums;
+  const rows = rowsWhere(all, (row) => Number.isFinite(all.values[row]));
+  if (!hasPersons(rows.persons, Math.max(1, personsMin, groupMin))) return { tally: emptyTally, groups: [] };
+
+  const counts = { sites: 1n, count: BigInt(rows.values.length), gaps: BigInt(all.values.length - rows.values.length) };
+  if (column.categories !== undefined) {
+    const cells = categoryCells(rows, all.cellOf!, column.categories.length + 1, groupMin);
+    return { tally: { ...emptyTally, ...counts, cells }, groups: [] };
+  }
+
+  const { tally, groups } = summaryOfNumbers(rows, groupMin);
+  return { tally: { ...tally, ...counts }, groups };
+}
+
+/** Bin i of a histogram begins at (first + i) · width. */
+export interface Grid {
+  readonly first: number;
+  readonly width: number;
+}
+
+/** The bins around the mean of all sites. Their width is a power of two, from a quarter to half of the deviation. */
+export function gridOf(pooled: Moments): Grid {
+  const [mean, deviation] = [meanOf(pooled) ?? 0, deviationOf(pooled) ?? 0];
+
+  // The numbers of the bins must be exact.
+  const widthMin = Math.abs(mean) / 1e15;
+  const width = powerOfTwoBelow(Math.max(widthMin, deviation / 2 || Math.abs(mean) / 8 || 1));
+  return { first: Math.floor(mean / width) - binCounts.exact.column / 2, width };
+}
+
+/** The site's tally in the second sum. */
+export function histogramTally(groups: readonly Group[], pooled: Moments): Tally {
+  const { first, width } = gridOf(pooled);
+  return { ...emptyTally, cells: binned(groups, binCounts.exact.column, (at) => Math.floor(at / width) - first) };
+}
+
+/** With noise, a value counts as if it were at most so many declared deviations from the declared mean. */
+export const deviationsMax = 4;
+
+/** The column's sums before noise. `shares` are those of `sharesOf`. Numbers count in units of their bound. */
+export function boundedTally(column: StatisticsColumn, all: ColumnValues, shares: Float64Array): BoundedTally {
+  const { categories, scale = { mean: 0, deviation: 1 } } = column;
+  const bins = categories === undefined ? binCounts.noised.column : categories.length + 1;
+  const cells = Array<number>(bins).fill(0);
+
+  // A row adds to the count and to one cell, and a number also to both moments.
+  const tally = { count: 0, gaps: 0, sum: 0, squares: 0, cells, squaredNormMax: categories === undefined ? 4 : 2 };
+  for (const [row, value] of all.values.entries()) {
+    const share = shares[row]!;
+    tally[Number.isFinite(value) ? 'count' : 'gaps'] += share;
+    if (!Number.isFinite(value)) continue;
+
+    if (categories !== undefined) {
+      cells[all.cellOf![value]!]! += share;
+      continue;
+    }
+
+    const bounded = clamped((value - scale.mean) / scale.deviation / deviationsMax, -1, 1);
+    tally.sum += Math.trunc(share * bounded);
+    tally.squares += Math.trunc(share * bounded * bounded);
+    cells[Math.min(bins - 1, Math.floor(((bounded + 1) * bins) / 2))]! += share;
+  }
+  return tally;
+}

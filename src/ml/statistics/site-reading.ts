@@ -1,0 +1,97 @@
+/** Reads a site's files for statistics, as far as its policy allows. */
+import { counted } from '../../kernel/plain-words.ts';
+import type { FolderEntry } from '../data/packed-folder.ts';
+import { dropRowsWithGaps, fillFeature } from '../data/sites/column-filling.ts';
+import { scaledPart } from '../data/sites/scaled-part.ts';
+import { refusingUnreadable } from '../data/sites/site-data.ts';
+import { openSite, openSiteTable, type SiteReading } from '../data/sites/site-opening.ts';
+import { allows } from '../data/sites/site-policy.ts';
+import { SiteRefused } from '../data/sites/site-refused.ts';
+import { countPersons } from '../data/sites/site-split.ts';
+import { categoryKey } from '../data/sites/site-table.ts';
+import type { StatisticsColumn } from '../models/models.ts';
+import type { ColumnValues } from './columns.ts';
+import { packColumns, packHeldOut } from './site-sums.ts';
+
+/** What a site is asked for. */
+export type WantedStatistics = { readonly isNoised: boolean } & (
+  | { readonly of: 'columns'; readonly columns: readonly StatisticsColumn[] }
+  /** A training by DP-SGD holds out other rows than one without. */
+  | { readonly of: 'auc'; readonly followsDpSgd: boolean }
+);
+
+export interface SiteStatistics {
+  /** The blob of `sumAtSite`. */
+  readonly packed: Uint8Array;
+  /** For the site's owner alone. It goes on from "has". */
+  readonly description: string;
+  readonly warnings: readonly string[];
+}
+
+const tooFew = 'it has fewer persons than its policy requires';
+
+function readColumns(
+  site: FolderEntry,
+  reading: SiteReading,
+  wanted: WantedStatistics & { of: 'columns' },
+): SiteStatistics {
+  // With a decimal mark of its choice, the coordinator could turn a single cell into a gap, and subtract two sums.
+  const opened = openSiteTable(site, { ...reading, options: {} });
+  const { table, warnings, notes } = opened;
+  const { policy } = reading;
+
+  const persons = Uint32Array.from({ length: table.rows }, (_, row) => opened.persons.of(row));
+  const count = new Set(persons).size;
+  if (count < policy.personsMin) {
+    throw new SiteRefused(tooFew, `It has ${counted(count, 'person')}, and personsMin is ${policy.personsMin}.`);
+  }
+
+  const values = wanted.columns.map(({ name, categories }): ColumnValues => {
+    const own = table.columns[opened.columns.findIndex((column) => column.name === name)]!;
+    if (categories === undefined) return { values: own.values, persons };
+    const cells = new Map(categories.map((category, cell) => [categoryKey(category), cell]));
+    return {
+      values: own.values,
+      persons,
+      cellOf: own.categories.map((one) => cells.get(categoryKey(one)) ?? cells.size),
+    };
+  });
+  const description = [`${counted(table.rows, 'row')} of ${counted(count, 'person')}.`, ...notes].join(' ');
+  return { packed: packColumns(wanted, values, policy), description, warnings };
+}
+
+function readHeldOut(
+  site: FolderEntry,
+  reading: SiteReading,
+  wanted: WantedStatistics & { of: 'auc' },
+): SiteStatistics {
+  const { policy, encoding, vocabulary } = reading;
+  if (!allows(policy.metrics, 'auc')) throw new SiteRefused('its policy does not allow the metric auc');
+
+  const opened = openSite(site, { ...reading, protectsRows: wanted.followsDpSgd });
+  const { samples, columns, split, persons, isLearnable, notes, warnings } = opened;
+  const rules = { policy, persons, protectsRows: wanted.isNoised };
+  const complete = dropRowsWithGaps(split.test, columns, rules);
+  const rows = complete.filter(isLearnable);
+  for (const column of columns.filter(({ isLearned }) => !isLearned)) fillFeature(complete, column, rules);
+
+  // The size of the split alone decides on a refusal, since the scenario can move that of `rows` to the limit.
+  const heldOut = countPersons(split.test, persons);
+  if (heldOut < policy.personsMin) {
+    const detail = `It holds out ${counted(heldOut, 'person')}, and personsMin is ${policy.personsMin}.`;
+    throw new SiteRefused('it holds out fewer persons than its policy requires', detail);
+  }
+
+  const scored = wanted.isNoised || countPersons(rows, persons) >= policy.personsMin ? rows : [];
+  const data = scored.length === 0 ? null : scaledPart(samples, scored, encoding, vocabulary);
+  const packed = packHeldOut(data, Uint32Array.from(scored, persons.of), policy);
+  const description = `${counted(split.test.length, 'held-out row')}, of which ${scored.length} are scored.`;
+  return { packed, description: [description, ...notes].join(' '), warnings };
+}
+
+/** `site` holds the site's files as a packed folder. Throws `SiteRefused`. */
+export function readForStatistics(site: FolderEntry, reading: SiteReading, wanted: WantedStatistics): SiteStatistics {
+  return refusingUnreadable(site, reading, () =>
+    wanted.of === 'columns' ? readColumns(site, reading, wanted) : readHeldOut(site, reading, wanted),
+  );
+}

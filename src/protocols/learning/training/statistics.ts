@@ -1,0 +1,229 @@
+/**
+ * The key `training.statistics`: rounds that sum statistics over the rows of all sites (docs/learning/statistics.md).
+ *
+ * They are a training whose model holds sums, so masks, budgets, restarts and delivery are those of any training.
+ */
+import * as Schema from 'effect/Schema';
+import { present } from '../../../kernel/assert.ts';
+import type { BlobRef } from '../../../kernel/blobs.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { parseEncoding, placedColumns, type Encoding, type Scaling } from '../../../ml/data/encoding.ts';
+import {
+  parameterCount,
+  type DataModel,
+  type Model,
+  type StatisticsColumn,
+  type StatisticsModel,
+} from '../../../ml/models/models.ts';
+import type { WantedStatistics } from '../../../ml/statistics/site-reading.ts';
+import { SectionRefused, type PrepareInput } from '../../define.ts';
+import { idleIf, type IdleKeys, type Settings } from '../../idle-keys.ts';
+import type { PrivateWords } from '../private-training/options.ts';
+import { SecureSumWords } from '../secure-sum/options.ts';
+import { isFlower } from './flower.ts';
+import type { LearningOptions } from './learning.ts';
+import { earlierMarks, provenanceMarks, type StartWords } from './provenance.ts';
+import { declaredEncoding, formatOf, hasSites, type SiteWords } from './site-shape.ts';
+
+export const statisticsWords = {
+  statistics: Schema.optionalKey(Schema.Literals(['columns', 'auc'])).annotateKey({
+    description: 'In place of a training, masked sums over all sites: of each column, or for the AUC of start.',
+  }),
+} as const;
+
+export type StatisticsWords = Schema.Struct.Type<typeof statisticsWords>;
+
+type Words = StatisticsWords &
+  SiteWords & { readonly privacy?: { readonly mechanism: string }; readonly start?: string; readonly trainer?: string };
+
+/** Optional keys that no statistics use. */
+const unusedKeys = [
+  'aggregateOptions',
+  'averagePersonal',
+  'bucketSize',
+  'clientMetrics',
+  'compression',
+  'earlyStopping',
+  'optimizer',
+  'personal',
+  'preAggregate',
+  'rateSchedule',
+  'resume',
+  'saveEvery',
+  'selection',
+  'serverRate',
+  'serverRateSchedule',
+  'strategies',
+  'strategy',
+  'trustedWorker',
+  'weightDecay',
+];
+const trainerKeys = ['trainer', 'trainerConfig', 'trainerTimeout', 'trainerProcesses', 'trainerAnswers'];
+
+/** The values that all statistics have, and those that statistics of columns add. */
+const fixedValues = { aggregate: 'mean', byzantine: 0, localEpochs: 1, siteMetrics: 'local' };
+const withoutModel = { model: 'mlp', start: 'drawn' };
+
+/** One step of DP-SGD on all rows is the Gaussian mechanism, and is charged as that. */
+function gaussianMechanism(written: NonNullable<PrivateWords['privacy']>): ValueMap {
+  const { adaptiveClip: _, ...privacy } = written;
+  return { ...privacy, samplingRate: 1, clip: 1 };
+}
+
+/** Turns the decoded section of any training at sites into that of its statistics, if it asks for them. */
+export function asStatistics(section: ValueMap): ValueMap {
+  const { statistics, privacy, secureAggregation } = section as StatisticsWords & PrivateWords;
+  if (statistics === undefined) return section;
+
+  const dropped = statistics === 'columns' ? [...unusedKeys, ...trainerKeys] : unusedKeys;
+  return {
+    ...Object.fromEntries(Object.entries(section).filter(([key]) => !dropped.includes(key))),
+    ...fixedValues,
+    ...(statistics === 'columns' && withoutModel),
+    // With noise, each further round would take a part of the budget.
+    rounds: privacy === undefined ? 2 : 1,
+    secureAggregation: { ...(secureAggregation ?? Schema.decodeUnknownSync(SecureSumWords)({})), groups: 1 },
+    ...(privacy && { privacy: gaussianMechanism(privacy) }),
+  };
+}
+
+const isSet = ({ at }: Settings): boolean => at('statistics') !== undefined;
+
+export const idleStatisticsKeys: readonly IdleKeys[] = [
+  idleIf(
+    [
+      ...unusedKeys,
+      ...Object.keys(fixedValues),
+      'rounds',
+      'batch',
+      'rate',
+      'momentum',
+      'secureAggregation.groups',
+      'sites.samplesMax',
+    ],
+    isSet,
+    'statistics train nothing',
+  ),
+  idleIf(
+    [...trainerKeys, ...Object.keys(withoutModel), 'hidden'],
+    ({ at }) => at('statistics') === 'columns',
+    'statistics of columns need no model',
+  ),
+  idleIf(
+    ['decimal', 'missing', 'sites.heldOut'],
+    ({ at }) => at('statistics') === 'columns',
+    'each site counts all its rows, and reads their numbers in its own way',
+  ),
+  idleIf(
+    ['privacy.clip', 'privacy.samplingRate', 'privacy.adaptiveClip'],
+    isSet,
+    "statistics take every person's rows once, within fixed bounds",
+  ),
+];
+
+/** Each has two histograms of 2,048 bins. */
+const scoredClassesMax = 100;
+
+function refuse(message: string, ...path: readonly string[]): never {
+  throw new SectionRefused(message, path.length === 0 ? ['statistics'] : path);
+}
+
+function refuseUnscorable(words: Words, { predicts, outputs }: Encoding): void {
+  if (predicts !== 'classes') refuse('an AUC needs classes, and training.sites has targets');
+  if (outputs.length > scoredClassesMax) refuse(`an AUC is computed for at most ${scoredClassesMax} classes`);
+  if (words.start === 'drawn') refuse('name the model to measure, as in start: models/hospitals/model.safetensors');
+  if (words.sites?.heldOut === 0) refuse('an AUC needs held-out rows: remove this key', 'sites', 'heldOut');
+  if (isFlower(words.trainer)) refuse('a Flower client gives no score for each row, so it has no pooled AUC');
+}
+
+/** Throws `SectionRefused`. */
+export function refuseUnsummable(words: Words, sites: number): void {
+  if (words.statistics === undefined) return;
+  if (!hasSites(words)) refuse('needs dataset: sites; `orrery data show FILE` describes data that you have');
+  if (sites < 2) refuse("the sums of one site would be that site's own figures: statistics need two sites or more");
+  if (formatOf(words.sites) === null) refuse('needs data that Orrery reads: write training.sites.columns');
+  if (words.privacy?.mechanism === 'dp-fedavg') {
+    const why = "noise that hides a site's whole data would be as large as the sums";
+    refuse(`${why}: write dp-sgd, which gives statistics the noise that hides one person`, 'privacy', 'mechanism');
+  }
+
+  const encoding = declaredEncoding(words)!;
+  if (words.statistics === 'auc') return refuseUnscorable(words, encoding);
+  if (encoding.columns === null) refuse('only tables have columns, and the sites have arrays or images');
+
+  const unbounded = columnsOf(words).find(({ categories, scale }) => (categories ?? scale) === undefined);
+  if (words.privacy === undefined || unbounded === undefined) return;
+  const remedy = 'declare a rough scale from public knowledge, as in { mean: 50, deviation: 20 }';
+  refuse(`noise needs bounds for each number: ${remedy}`, 'sites', unbounded.under, unbounded.name);
+}
+
+/** The columns of a table as the scenario declares them, and then what is learned. */
+function columnsOf(words: SiteWords): StatisticsColumn[] {
+  const { columns, features, label, outputs, predicts, targets } = declaredEncoding(words)!;
+
+  const ofNumbers = (name: string, under: 'columns' | 'targets', scaling: Scaling, at: number): StatisticsColumn => {
+    if (scaling === null || words.sites?.[under]?.[name] === 'number') return { name, under };
+    return { name, under, scale: { mean: scaling.means[at]!, deviation: scaling.deviations[at]! } };
+  };
+  const ofFeatures = [...placedColumns(columns!).values()].map(
+    ({ column: name, kind, texts, slot }): StatisticsColumn =>
+      kind === 'number' ? ofNumbers(name, 'columns', features, slot) : { name, under: 'columns', categories: texts },
+  );
+
+  if (predicts === 'classes') return [...ofFeatures, { name: label!, under: 'classes', categories: outputs }];
+  return [...ofFeatures, ...outputs.map((name, at) => ofNumbers(name, 'targets', targets, at))];
+}
+
+/** Whether the model's file says that DP-SGD has trained it. */
+function followsDpSgd(words: StartWords, files: PrepareInput['files']): boolean {
+  return earlierMarks(words, files)?.[provenanceMarks.privacy]?.includes('"mechanism":"dp-sgd"') === true;
+}
+
+/** What the sites are asked for; undefined in a training. A deployed site has the `prepared` model, and no files. */
+export function wantedStatistics(
+  words: Words,
+  source: Pick<PrepareInput, 'files'> | { readonly prepared: Model },
+): WantedStatistics | undefined {
+  const isNoised = words.privacy !== undefined;
+  if (words.statistics !== 'auc') return words.statistics && { isNoised, of: 'columns', columns: columnsOf(words) };
+  if ('files' in source) return { isNoised, of: 'auc', followsDpSgd: followsDpSgd(words, source.files) };
+  return { isNoised, of: 'auc', followsDpSgd: 'followsDpSgd' in source.prepared && source.prepared.followsDpSgd };
+}
+
+function modelOf(wanted: WantedStatistics, { model, start, modelProvenance }: LearningOptions): StatisticsModel {
+  if (wanted.of === 'columns') return { name: 'statistics', ...wanted };
+
+  const classNames = present(parseEncoding(modelProvenance?.encoding), 'the encoding of sites').outputs;
+  const weights = present(start, 'the weights of a scored model');
+  return { name: 'statistics', ...wanted, scored: model as DataModel, weights, classNames };
+}
+
+/** Puts the sums in the place of the model. Each site weighs 1, so that the total of a round is their plain sum. */
+export function withStatistics(words: Words, learning: LearningOptions, input: PrepareInput): LearningOptions {
+  const wanted = wantedStatistics(words, input);
+  if (wanted === undefined) return learning;
+  const sites = {
+    ...present(learning.sites, 'the sites of statistics'),
+    samplesUnit: 1,
+    samplesMax: Number.MAX_SAFE_INTEGER,
+  };
+  const model = modelOf(wanted, learning);
+  const start = input.write(new Uint8Array(4 * parameterCount(model)));
+  return { ...learning, model, start, samplesEach: 1, sites };
+}
+
+/**
+ * Whether the last round has added the last sum of statistics, which begin with the zeros of `start`. A skipped round
+ * leaves the model as it is, and so is made up for.
+ */
+export function hasAllSums(
+  { start, rounds }: Pick<LearningOptions, 'start'> & { readonly rounds: number },
+  { model, modelBefore }: { readonly model: BlobRef | null; readonly modelBefore: BlobRef | null },
+): boolean {
+  if (modelBefore === null || model?.blob === modelBefore.blob) return false;
+  return rounds === 1 || modelBefore.blob !== start?.blob;
+}
+
+/** Of an AUC, the model that is measured; otherwise the model itself. */
+export const learningModelOf = (model: Model): Model =>
+  model.name === 'statistics' && model.of === 'auc' ? model.scored : model;
