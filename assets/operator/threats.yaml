@@ -35,7 +35,7 @@ boundaries:
         category: information disclosure
         threat: A stranger requests a blob whose hash it has read on the ledger.
         control: A stranger gets only blobs that a message to it has named.
-        remaining: A node of the roster gets any shared blob whose hash and size it knows. The addresses of all nodes are public.
+        remaining: The addresses of all nodes are public.
         tests:
           test/live/node/open/strangers.test.ts: [gives a stranger only the blobs that were named to it]
       - id: link-open-crowd
@@ -119,11 +119,26 @@ boundaries:
       - id: link-eavesdropping
         category: information disclosure
         threat: An observer reads frames, or a peer fetches a blob that was not sent to it.
-        control: Noise encrypts every connection. A node that keeps its blobs private serves only those that it has sent.
-        remaining: An observer sees addresses, sizes and times.
+        control: Noise encrypts every connection. A node serves a blob only to a peer to which a message has named it. One with a vault also makes a peer send the blobs that it names.
+        remaining: An observer sees addresses, sizes and times. A node without a vault uses a blob that it holds for any peer that names it.
         tests:
           test/assets/operator/controls.long.test.ts: ['an observer of the wire sees the size of a frame, and not its text']
-          test/live/node/transport/liars.test.ts: ['lets no peer test a guess at a private blob, by asking for it or by naming it']
+          test/live/node/transport/blob-rights.test.ts:
+            - serves a blob to the receiver of a message that names it, and to no other member
+            - makes a peer that names a private blob send it, unless the two have exchanged it
+          test/live/node/site-blobs.long.test.ts:
+            - an aggregator that knows every hash gets the masked update of a site, but not its rows or its update
+      - id: link-buffers
+        category: denial of service
+        threat: A member, guest or stranger fills a node's memory with an unfinished frame, unread streams or a relayed connection.
+        control: Every connection has limits for its handshake, the length of a frame and the sum of its buffers. A relay makes a sender wait for its receiver.
+        remaining: Each key of the roster may hold 64 MiB.
+        tests:
+          test/live/node/transport/buffers.test.ts:
+            - may send a frame as long as a window, and is cut off at the header of a longer one
+            - cuts off a member that leaves more and more reset streams behind a frame that waits
+            - ends a handshake that is longer than any honest one
+            - a relay takes no more from a sender than its windows hold while the receiver does not read
       - id: link-flood
         category: denial of service
         threat: A flood of connections, streams or large messages exhausts a node.

@@ -101,13 +101,17 @@ export function largestBlobBytesIn(value: Value): number {
   return largest;
 }
 
+/** More than a roster and its strangers have at one time. Strangers come and go, so the least recent is forgotten. */
+const peersOfBlobMax = 2_048;
+
 /** One world's blobs. */
 export class BlobStore {
   readonly sha256: Sha256;
   readonly #bytesBeforeCollection: number;
   readonly #blobs = new Map<string, Uint8Array>();
-  /** The blobs that peers may know of; undefined where that is all of them. */
-  #shared: Set<string> | undefined;
+  /** For each blob of a live node, the peers that may have it. The least recent comes first. */
+  readonly #sharedWith = new Map<string, Set<string>>();
+  #isPrivate = false;
   #residentBytes = 0;
   #residentBytesPeak = 0;
   #residentBytesMax: number = limits.blobBytesResidentMax;
@@ -148,27 +152,38 @@ export class BlobStore {
     if (bytes.length !== ref.bytes || bytes.length > limits.modelBlobBytesMax) return false;
     if ((digest ?? this.#nameOf(bytes)) !== ref.blob) return false;
     this.#keep(ref.blob, bytes);
-    this.#shared?.add(ref.blob);
     return true;
   }
 
   /**
-   * From now on, only blobs that were sent or received are shared. Otherwise a peer could test a guess at private
-   * content: by asking for its hash, or by naming the hash in a message and seeing whether it is fetched.
+   * From now on, a peer that names a blob has to send it, unless it is shared with that peer. Otherwise the peer could
+   * make the node use a blob of which it knows only the name, or test a guess at one by seeing whether it is fetched.
    */
   keepPrivate(): void {
-    this.#shared ??= new Set();
+    this.#isPrivate = true;
   }
 
-  /** Notes the blobs of a message that leaves the node. */
-  share(message: Value): void {
-    const shared = this.#shared;
-    if (shared !== undefined) forEachBlobRef(message, (ref) => void (this.has(ref) && shared.add(ref.blob)));
+  /** Lets a peer have the blobs that a value names, for as long as they are in the store. */
+  share(value: Value, peer: string): void {
+    forEachBlobRef(value, (ref) => {
+      if (!this.has(ref)) return;
+
+      const peers = this.#sharedWith.get(ref.blob) ?? new Set();
+      this.#sharedWith.set(ref.blob, peers);
+      peers.delete(peer);
+      peers.add(peer);
+      if (peers.size > peersOfBlobMax) peers.delete(peers.values().next().value!);
+    });
   }
 
-  /** `has`, as far as peers may learn it. */
-  isShared(ref: BlobRef): boolean {
-    return this.has(ref) && (this.#shared?.has(ref.blob) ?? true);
+  /** Whether the blob is here, and was named to the peer or sent by it. */
+  isSharedWith(ref: BlobRef, peer: string): boolean {
+    return this.has(ref) && this.#sharedWith.get(ref.blob)?.has(peer) === true;
+  }
+
+  /** Whether a blob that a peer names need not be fetched from it. */
+  hasFor(ref: BlobRef, peer: string): boolean {
+    return this.#isPrivate ? this.isSharedWith(ref, peer) : this.has(ref);
   }
 
   #nameOf(bytes: Uint8Array): string {
@@ -242,7 +257,7 @@ export class BlobStore {
     for (const [blob, bytes] of this.#blobs) {
       if (alive.has(blob)) continue;
       this.#blobs.delete(blob);
-      this.#shared?.delete(blob);
+      this.#sharedWith.delete(blob);
       this.#residentBytes -= bytes.length;
       if (bytes.length >= limits.largeBlobBytes) this.#largeBlobs -= 1;
     }

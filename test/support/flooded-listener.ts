@@ -130,6 +130,7 @@ async function openNode(name: ListenerName, limits: Limits, cleanups: Cleanups):
   const peers = [...honest, ...members].map((id) => peerOf(id));
   const blobs = new BlobStore(sha256Node);
   const blob = blobs.put(new Uint8Array(4_000_000));
+  for (const { id } of peers) blobs.share(blob, id);
   const libp2p = (id: NodeId, known: readonly Peer[], events: TransportEvents): Promise<Transport> =>
     startTransport({
       id,

@@ -5,7 +5,7 @@
  */
 import { onTestFinished } from 'vitest';
 import type { Frame } from '../../src/host/frames.ts';
-import { BlobStore } from '../../src/kernel/blobs.ts';
+import { BlobStore, type BlobRef } from '../../src/kernel/blobs.ts';
 import { encode, type Value } from '../../src/kernel/codec.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
 import { makeNodeId, type NodeId } from '../../src/kernel/ids.ts';
@@ -75,6 +75,13 @@ export class LiveNode {
   send(to: NodeId, value: Value, protocol = 'echo'): void {
     this.#sent += 1;
     this.transport.send(this.frame(to, value, protocol));
+  }
+
+  /** Keeps a blob that a peer may fetch, as if a message to it had named the blob. */
+  offer(to: NodeId, bytes: Uint8Array): BlobRef {
+    const ref = this.blobs.put(bytes);
+    this.blobs.share(ref, to);
+    return ref;
   }
 
   frame(to: NodeId, value: Value, protocol = 'echo'): Frame {

@@ -195,7 +195,7 @@ const stillness: readonly TransportCase[] = [
       a.send(b.id, 0);
       await b.until(() => b.arrived.length === 1);
       b.transport.pause();
-      const blob = b.blobs.put(new Uint8Array(100_000));
+      const blob = b.offer(a.id, new Uint8Array(100_000));
       const fetched = a.transport.fetch(b.id, [blob]);
       for (const index of upTo(3_000).slice(1)) a.send(b.id, index);
       for (const large of upTo(100)) a.send(b.id, `${large}`.padEnd(60_000), 'other');
@@ -203,7 +203,7 @@ const stillness: readonly TransportCase[] = [
       c.send(d.id, 0);
       const sentinel = d
         .until(() => d.arrived.length === 1)
-        .then(() => c.transport.fetch(d.id, [d.blobs.put(new Uint8Array(500_000))]))
+        .then(() => c.transport.fetch(d.id, [d.offer(c.id, new Uint8Array(500_000))]))
         .then(() => 'nothing');
       expect(await Promise.race([sentinel, fetched, b.until(() => b.arrived.length > 1)])).toBe('nothing');
       b.transport.resume();
@@ -262,13 +262,16 @@ const blobs: readonly TransportCase[] = [
     nodes: 2,
     run: async (nodes) => {
       const [a, b] = (await nodes.startAll()) as [LiveNode, LiveNode];
-      const large = a.blobs.put(new Uint8Array(3_000_000).map((_, index) => index * 7));
-      const small = a.blobs.put(Uint8Array.of(1, 2, 3));
-      const empty = a.blobs.put(new Uint8Array(0));
+      const large = a.offer(
+        b.id,
+        new Uint8Array(3_000_000).map((_, index) => index * 7),
+      );
+      const small = a.offer(b.id, Uint8Array.of(1, 2, 3));
+      const empty = a.offer(b.id, new Uint8Array(0));
       await Promise.all([b.transport.fetch(a.id, [large, small, empty]), b.transport.fetch(a.id, [large])]);
       expect(equalBytes(b.blobs.get(large), a.blobs.get(large))).toBe(true);
       expect([b.blobs.has(small), b.blobs.has(empty)]).toEqual([true, true]);
-      const many = upTo(100).map((index) => a.blobs.put(new Uint8Array(2_000).fill(index)));
+      const many = upTo(100).map((index) => a.offer(b.id, new Uint8Array(2_000).fill(index)));
       await Promise.all(many.map((blob) => b.transport.fetch(a.id, [blob])));
       expect(many.every((blob) => b.blobs.has(blob))).toBe(true);
     },

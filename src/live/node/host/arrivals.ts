@@ -23,7 +23,8 @@ import type { PendingEvent, PendingMessage } from './pending.ts';
 export interface ArrivalsParts {
   readonly hosted: HostedNode;
   readonly journal: NodeJournal;
-  readonly hasBlob: (ref: BlobRef) => boolean;
+  /** Whether a blob that the peer names need not be fetched from it. */
+  readonly hasBlob: (ref: BlobRef, peer: NodeId) => boolean;
   readonly transport: () => Transport | undefined;
   /** Is told the size of each frame from a peer, and of the blobs that are fetched for it. */
   readonly received?: (bytes: number) => void;
@@ -81,7 +82,7 @@ export class Arrivals {
     const fits: boolean =
       bytes.length <= limits.frameBytesMax || hosted.vocabulary.isLarge(message.kind) || hosted.isSealed(message);
     if (!fits) return 'tooLarge';
-    return hosted.refusalOf(frame) ?? (!isData && this.#missingIn(message).length > 0 ? 'missingBlob' : undefined);
+    return hosted.refusalOf(frame) ?? (!isData && this.#missingIn(frame).length > 0 ? 'missingBlob' : undefined);
   }
 
   /** As `TransportEvents.withRoom`. */
@@ -108,7 +109,7 @@ export class Arrivals {
     const { hasBlob, transport } = this.#parts;
     const { from, message } = frame;
     const refused = { ...frame, kind: message.kind };
-    const missing = this.#missingIn(message);
+    const missing = this.#missingIn(frame);
     const budget = this.#budgetOf(from);
     const fits = !isStrangerId(from) || blobBytesIn(missing) <= budget.shareBytesMax;
     if (!fits || !this.#isHonest(message, missing)) return this.#blame(refused, 'tooLarge', gone);
@@ -121,8 +122,8 @@ export class Arrivals {
         ?.fetch(from, missing)
         .catch(() => {});
       // Only what has come counts: otherwise a peer could use up an allowance by naming blobs that it never sends.
-      this.#parts.received?.(missing.reduce((sum, ref) => sum + (hasBlob(ref) ? ref.bytes : 0), 0));
-      if (missing.every(hasBlob)) return await this.#deliver(frame);
+      this.#parts.received?.(missing.reduce((sum, ref) => sum + (hasBlob(ref, from) ? ref.bytes : 0), 0));
+      if (missing.every((ref) => hasBlob(ref, from))) return await this.#deliver(frame);
     } finally {
       budget.leave(from, bytes);
     }
@@ -134,9 +135,9 @@ export class Arrivals {
     return this.#parts.transport()?.hasAddressed?.(peer) === true ? this.#addressedBudget : this.#strangersBudget;
   }
 
-  #missingIn(message: Message): readonly BlobRef[] {
+  #missingIn({ from, message }: ReceivedFrame): readonly BlobRef[] {
     const missing: BlobRef[] = [];
-    forEachBlobRef(message, (ref) => void (this.#parts.hasBlob(ref) || missing.push(ref)));
+    forEachBlobRef(message, (ref) => void (this.#parts.hasBlob(ref, from) || missing.push(ref)));
     return missing;
   }
 

@@ -159,7 +159,7 @@ export class LiveNode {
       hosted: this.#hosted,
       journal,
       mailbox: this.#mailbox,
-      hasBlob: (ref) => blobs.isShared(ref),
+      hasBlob: (ref, peer) => (peer === specification.id ? blobs.has(ref) : blobs.hasFor(ref, peer)),
       transport: () => this.#transport,
       received: (bytes) => this.#device?.count(bytes),
     });
@@ -365,7 +365,6 @@ export class LiveNode {
   }
 
   #launch(frame: Frame): void {
-    this.#options.blobs.share(frame.message);
     if (frame.to === frame.from) return void this.#arrivals.take(frame);
     this.#device?.count(frame.sizeBytes); // With all blobs that it names, also those that its receiver has.
     // A declared key consists of fields of the message, so the envelope of a sealed frame has none.

@@ -211,7 +211,9 @@ export class InnerLink {
     return refs.every((ref) => {
       const content = cargo.get(ref.blob);
       const digest = this.#conveyor.isLocal ? ref.blob : undefined;
-      return content !== undefined && this.#parts.blobs.putNamed(ref, content, digest);
+      const isSound = content !== undefined && this.#parts.blobs.putNamed(ref, content, digest);
+      if (isSound) this.#parts.blobs.share(ref, this.#peer);
+      return isSound;
     });
   }
 }

@@ -1,13 +1,12 @@
-/** The link to a stranger. Its work counts against all strangers, and it gets only blobs that were named to it. */
+/** The link to a stranger. Its work counts against all strangers. */
 import type { Connection, PeerId, Stream } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
 import { Guard } from '../../../host/guard.ts';
 import type { AddressRange } from '../../../kernel/address-ranges.ts';
-import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
+import { Buffers, outsiderBufferLimits } from '../transport/buffers.ts';
 import { Link, type LinkParts } from '../transport/link.ts';
 import type { KnownPeer } from '../transport/roster.ts';
 import type { TransportEvents } from '../transport/transport.ts';
-import { Buffers } from './buffers.ts';
 import { workOf } from './options.ts';
 import { isVisitor } from './stranger-keys.ts';
 
@@ -20,8 +19,6 @@ export interface Budgets {
   /** As `MemoryBudget.grew`. */
   readonly grew: (bytes: number) => void;
 }
-
-const namedBlobsMax = 1_024;
 
 function eventsOf(
   peer: KnownPeer,
@@ -67,8 +64,6 @@ export class StrangerLink extends Link {
   isAddressed = false;
   readonly #life: AbortController;
   readonly #budgets: Budgets;
-  /** The least recent comes first. */
-  readonly #namedBlobs = new Set<string>();
 
   constructor(id: string, peerId: PeerId, parts: LinkParts, budgets: Budgets) {
     const peer = { id, peerId, publicKey: peerId.publicKey!.raw, addresses: [], rank: 0 };
@@ -86,13 +81,16 @@ export class StrangerLink extends Link {
     this.peer = peer;
     this.guard = guard;
     this.#life = life;
-    this.buffers = new Buffers(budgets.grew);
+    this.buffers = new Buffers({
+      limits: outsiderBufferLimits,
+      grew: budgets.grew,
+      exceeded: (excess) => this.cutOff(excess),
+    });
     this.#budgets = budgets;
   }
 
   override send(frame: Frame): void {
     this.isAddressed = true;
-    if (frame.isData !== true) forEachBlobRef(frame.message, (ref) => this.#name(ref));
     this.#budgets.grew(frame.bytes.length);
     super.send(frame);
   }
@@ -100,17 +98,6 @@ export class StrangerLink extends Link {
   override accept(protocol: string, stream: Stream, connection: Connection): void {
     if (isVisitor(this.peer.id)) stream.abort(new Error('a visitor sends no frames'));
     else super.accept(protocol, stream, connection);
-  }
-
-  #name({ blob }: BlobRef): void {
-    this.#namedBlobs.delete(blob);
-    this.#namedBlobs.add(blob);
-    if (this.#namedBlobs.size > namedBlobsMax) this.#namedBlobs.delete(this.#namedBlobs.values().next().value!);
-  }
-
-  /** The name of a blob may be public, so knowing it gives no right. */
-  override async grants(ref: BlobRef, gone: AbortSignal): Promise<boolean> {
-    return this.#namedBlobs.has(ref.blob) && super.grants(ref, gone);
   }
 
   override async pace(): Promise<void> {

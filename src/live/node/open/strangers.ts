@@ -13,10 +13,10 @@ import { TokenBucket } from '../../../kernel/token-bucket.ts';
 import { hostOf } from '../transport/connection-gater.ts';
 import type { OwnServices } from '../transport/libp2p-node.ts';
 import type { LinkParts } from '../transport/link.ts';
+import type { Holder } from '../transport/memory-budget.ts';
 import type { Roster } from '../transport/roster.ts';
 import { Turns } from '../transport/turns.ts';
 import { rangesMetAt, withoutNames } from './announced.ts';
-import type { Holder } from './memory-budget.ts';
 import { markOf, strangerWithKey, visitorRole } from './stranger-keys.ts';
 import { StrangerLink, type Charge } from './stranger-link.ts';
 

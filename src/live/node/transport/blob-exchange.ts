@@ -1,7 +1,8 @@
 /**
  * Transfers blobs between nodes: the request has name and length, the answer the bytes in chunks.
  *
- * The requesting node checks the digest, so that a peer can withhold a blob but not change it.
+ * The requesting node checks the digest, so that a peer can withhold a blob but not change it. The
+ * name of a blob may be public, so knowing it gives no right: a peer gets only blobs that a message to it has named.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -48,6 +49,10 @@ const timerMsMax = 2_147_483_647;
 export const blobsTimeoutMs = (bytes: number, { blobTimeoutMs }: Pick<TransportLimits, 'blobTimeoutMs'>): number =>
   Math.min(timerMsMax, blobTimeoutMs + Math.ceil(bytes / bytesPerMsMin));
 
+/** The time limit between two chunks of a transfer. */
+export const stallTimeoutMs = (limits: Pick<TransportLimits, 'blobTimeoutMs'>): number =>
+  blobsTimeoutMs(blobsAtOnceMax * pieceBytesMax, limits);
+
 interface ComingBlob {
   readonly peer: NodeId;
   readonly done: Promise<void>;
@@ -81,7 +86,7 @@ export class BlobExchange {
   async #bring(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
     const { blobs, limits } = this.#parts;
     let awaited: ComingBlob | undefined;
-    while (!blobs.isShared(ref)) {
+    while (!blobs.hasFor(ref, peer)) {
       const other = this.#coming.get(ref.blob);
       if (other === undefined || other === awaited) return this.#begin(peer, ref, signal);
       if (other.peer === peer) return other.done;
@@ -118,7 +123,7 @@ export class BlobExchange {
     const digest = createHash('sha256');
     // The deadline of a large model is days away, so a transfer also ends when no chunk comes any more.
     const stalled = new AbortController();
-    const stall = setTimeout(() => stalled.abort(), blobsTimeoutMs(blobsAtOnceMax * pieceBytesMax, limits)).unref();
+    const stall = setTimeout(() => stalled.abort(), stallTimeoutMs(limits)).unref();
     const signal = AbortSignal.any([deadline, stalled.signal]);
     const received = (piece: Uint8Array): void => {
       digest.update(piece);
@@ -141,12 +146,13 @@ export class BlobExchange {
     }
     if (signal.aborted) throw new BlobsMissing(peer, 'it took too long');
     if (bytes === undefined) throw new BlobsMissing(peer, `it no longer has ${ref.blob.slice(0, 12)}`);
-    if (blobs.putNamed(ref, bytes, digest.digest('hex'))) return;
+    if (blobs.putNamed(ref, bytes, digest.digest('hex'))) return blobs.share(ref, peer);
     throw new BlobsMissing(peer, `the received data is not ${ref.blob.slice(0, 12)}`);
   }
 
-  /** Answers one request; a stream that ends without a byte means that this node does not have the blob. */
+  /** Answers one request; a stream that ends without a byte means that this node has no such blob for the peer. */
   async answer(
+    peer: NodeId,
     stream: Stream,
     connection: Connection,
     grants: (ref: BlobRef, gone: AbortSignal) => Promise<boolean>,
@@ -157,7 +163,7 @@ export class BlobExchange {
     const bytes = await patiently(stream, AbortSignal.timeout(limits.blobTimeoutMs), async () => {
       const { value: question } = await piecesOf(stream, questionBytesMax).next();
       const ref = question === undefined ? undefined : decode(question);
-      if (ref === undefined || !isBlobRef(ref) || !blobs.isShared(ref)) return undefined;
+      if (ref === undefined || !isBlobRef(ref) || !blobs.isSharedWith(ref, peer)) return undefined;
       const held = blobs.find(ref); // The node may drop it while the request waits.
       return (await grants(ref, gone.signal)) ? held : undefined;
     });

@@ -32,6 +32,7 @@ export interface ChangingRoster {
 export const rosterQuestion = 'roster';
 
 const visitMsMax = 15_000;
+const guestConnectionsMax = 4;
 const guestStreamsMax = 32;
 const guestBytesMax = 4_096;
 
@@ -96,7 +97,10 @@ export class RosterFollower {
   opened(connection: Connection): void {
     const peer = this.#parts.roster.nodeOf(connection.remotePeer);
     if (peer !== undefined) return this.#compare(peer, connection);
-    setTimeout(() => connection.abort(new Error('the visit is over')), visitMsMax).unref();
+
+    const endVisit = (visit: Connection): void => visit.abort(new Error('the visit is over'));
+    setTimeout(() => endVisit(connection), visitMsMax).unref();
+    this.#parts.node.getConnections(connection.remotePeer).slice(0, -guestConnectionsMax).forEach(endVisit);
   }
 
   guestOpenedStream(guest: PeerId): void {

@@ -12,10 +12,24 @@ const headBytes = 4;
 /** Bytes that may wait for the reader before the stream is paused. */
 const readAheadBytes = 256 * 1_024;
 
-/** For each stream that `piecesOf` reads, the bytes that it has taken and not yet passed on. */
-const readAhead = new WeakMap<Stream, number>();
+/** An allowance for the objects around a chunk, so that many tiny ones count for the memory that they take. */
+export const chunkOverheadBytes = 256;
 
-export const readAheadOf = (stream: Stream): number => readAhead.get(stream) ?? 0;
+const readers = new WeakMap<Stream, () => number>();
+
+/** The reader of a stream says how many bytes it has taken and not yet passed on. */
+export function reportHeld(stream: Stream, heldBytes: () => number): void {
+  readers.set(stream, heldBytes);
+}
+
+/** Undefined unless the stream's reader reports it. */
+export const heldByReaderOf = (stream: Stream): number | undefined => readers.get(stream)?.();
+
+/** What `piecesOf` has taken from a stream and not yet passed on. */
+interface Held {
+  bytes: number;
+  chunks: number;
+}
 
 /** Joins byte arrays, each with its length before it. */
 export function joinPieces(pieces: readonly Uint8Array[]): Uint8Array {
@@ -42,7 +56,7 @@ export class PieceTooLong extends Error {
  * The bytes of a stream as they arrive. Ends with the stream, however that ends; bytes that had arrived by
  * then are still returned, unless this end aborted the stream itself.
  */
-async function* chunksOf(stream: Stream): AsyncGenerator<Uint8Array, void> {
+async function* chunksOf(stream: Stream, held: Held): AsyncGenerator<Uint8Array, void> {
   let chunks: Uint8Array[] = [];
   let waitingBytes = 0;
   let wake = (): void => {};
@@ -53,7 +67,8 @@ async function* chunksOf(stream: Stream): AsyncGenerator<Uint8Array, void> {
     const chunk = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
     chunks.push(chunk);
     waitingBytes += chunk.length;
-    readAhead.set(stream, readAheadOf(stream) + chunk.length);
+    held.bytes += chunk.length;
+    held.chunks += 1;
     if (waitingBytes >= readAheadBytes && stream.readStatus === 'readable') stream.pause();
     wake();
   };
@@ -77,7 +92,7 @@ async function* chunksOf(stream: Stream): AsyncGenerator<Uint8Array, void> {
       }
     }
   } finally {
-    readAhead.delete(stream);
+    held.bytes = 0;
     stream.removeEventListener('message', take);
     stream.removeEventListener('end', wakeUp);
     stream.removeEventListener('close', wakeUp);
@@ -94,6 +109,8 @@ export function resume(stream: Stream): void {
   if (stream.readStatus !== 'paused') return;
   try {
     stream.resume();
+    // A listener may have paused it again, after which libp2p has still told Yamux to keep the window open.
+    if (stream.readStatus === 'paused') (stream as Stream & { sendPause(): void }).sendPause();
   } catch {
     // libp2p first emits the waiting bytes, and then tries to notify a peer that may be gone already.
   }
@@ -105,7 +122,9 @@ export async function* piecesOf(stream: Stream, lengthMax: number): AsyncGenerat
   let partsBytes = 0;
   /** The number of bytes that must be there before parsing can continue: a length, or a whole frame. */
   let awaitedBytes = headBytes;
-  for await (const chunk of chunksOf(stream)) {
+  const held: Held = { bytes: 0, chunks: 0 };
+  reportHeld(stream, () => (held.bytes === 0 ? 0 : held.bytes + held.chunks * chunkOverheadBytes));
+  for await (const chunk of chunksOf(stream, held)) {
     parts.push(chunk);
     partsBytes += chunk.length;
     if (partsBytes < awaitedBytes) continue;
@@ -119,10 +138,11 @@ export async function* piecesOf(stream: Stream, lengthMax: number): AsyncGenerat
       if (length > lengthMax) throw new PieceTooLong(length, lengthMax);
       awaitedBytes += length;
       if (bytes.length - offset < awaitedBytes) break;
-      readAhead.set(stream, readAheadOf(stream) - awaitedBytes);
+      held.bytes -= awaitedBytes;
       yield bytes.subarray(offset + headBytes, offset + awaitedBytes);
       offset += awaitedBytes;
     }
+    held.chunks -= parts.length - 1;
     parts = [bytes.subarray(offset)];
     partsBytes = bytes.length - offset;
   }

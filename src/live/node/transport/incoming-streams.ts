@@ -80,7 +80,7 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
     answerPulse(stream, () => link.heard(connection)),
   );
   await handle(blobStreamName, questionStreamsMax, (stream, link, connection) =>
-    blobs.answer(stream, connection, (ref, gone) => link.grants(ref, gone)),
+    blobs.answer(link.peerId, stream, connection, (ref, gone) => link.grants(ref, gone)),
   );
   await reply(directoryStreamName, (question, _link, connection) => directory.reply(question, connection.remotePeer));
   await reply(versionsStreamName, (question, link) => ownVersionFor(question, link, protocols));

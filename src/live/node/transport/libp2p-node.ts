@@ -22,24 +22,22 @@ import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { assert } from '../../../kernel/assert.ts';
 import { toHex } from '../../../kernel/bytes.ts';
 import { isOnionAddress } from '../address-form.ts';
-import type { Buffers } from '../open/buffers.ts';
 import type { ProxyDialer } from '../proxy/proxy-dialer.ts';
+import { memberBufferLimits, outsiderBufferLimits, type BufferLimits, type Buffers } from './buffers.ts';
 import type { Gater } from './connection-gater.ts';
+import { withHandshakeLimit } from './handshake-bytes.ts';
 import { HolePunching, type HolePunchingComponents } from './hole-punching.ts';
 import { batchWindowUpdates, joinWrites } from './lean-frames.ts';
 import { peersMaxOf, type Relaying, type TransportLimits, type TransportOptions } from './options.ts';
 import { proxiedTcp } from './proxied-tcp.ts';
+import { withFlowControl } from './relay-flow.ts';
 import type { SharedPorts } from './shared-ports.ts';
 
-/**
- * Maximum number of bytes that one stream may have in transit, and that it may buffer while its reader is
- * busy. libp2p resets a paused stream that exceeds the second, so the first has to stay below it.
- */
-const streamWindowBytesMax = 1_024 * 1_024;
-const streamBufferBytesMax = 2 * streamWindowBytesMax;
-
-/** The streams of strangers keep yamux's first window. */
-const strangerStreamOptions = { maxStreamWindowSize: 256 * 1_024, maxReadBufferLength: 512 * 1_024 };
+/** libp2p resets a paused stream whose buffer exceeds its limit, so the window has to stay below that. */
+const streamOptionsOf = ({ windowBytesMax }: BufferLimits) => ({
+  maxStreamWindowSize: windowBytesMax,
+  maxReadBufferLength: 2 * windowBytesMax,
+});
 
 /** Maximum number of streams, of all kinds, that a peer may have open at once. */
 const streamsMax = 64;
@@ -85,24 +83,23 @@ function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
  * Yamux whose connections can be aborted at any time. Its own `abort` sends a goodbye over a connection that
  * may be closed already, and throws; libp2p does not catch that error, and the socket stays open.
  */
-function patientYamux(circuitsMax: number, { streamOpened, buffersOf }: NodeParts): StreamMuxerFactory {
-  const streamOptions = { maxStreamWindowSize: streamWindowBytesMax, maxReadBufferLength: streamBufferBytesMax };
+function patientYamux(circuitsMax: number, { streamOpened, isMember, buffersOf }: NodeParts): StreamMuxerFactory {
   // 1,000 is yamux's own limit for the streams that this end opens.
   const inner = yamux({
     maxInboundStreams: streamsMax + circuitsMax,
     maxOutboundStreams: 1_000 + circuitsMax,
-    streamOptions,
+    streamOptions: streamOptionsOf(memberBufferLimits),
   })();
-  const narrow = yamux({ maxInboundStreams: streamsMax, streamOptions: strangerStreamOptions })();
+  const narrow = yamux({ maxInboundStreams: streamsMax, streamOptions: streamOptionsOf(outsiderBufferLimits) })();
   return {
     protocol: inner.protocol,
     createStreamMuxer: (stream) => {
-      const buffers = buffersOf?.(peersOfStreams.get(stream)!);
-      const muxer = (buffers === undefined ? inner : narrow).createStreamMuxer(stream);
+      const peer = peersOfStreams.get(stream)!;
+      const muxer = (isMember(peer) ? inner : narrow).createStreamMuxer(stream);
       batchWindowUpdates(muxer);
       catchWindowUpdates(muxer);
-      onRemoteStream(muxer, () => streamOpened(peersOfStreams.get(stream)!));
-      buffers?.watch(stream, muxer);
+      onRemoteStream(muxer, () => streamOpened(peer));
+      buffersOf(peer).watch(stream, muxer);
       const abort = muxer.abort.bind(muxer);
       muxer.abort = (error) => {
         try {
@@ -152,8 +149,9 @@ function onRemoteStream(muxer: object, opened: () => void): void {
 
 export interface NodeParts {
   readonly streamOpened: (peer: PeerId) => void;
-  /** Undefined unless the peer is a stranger. */
-  readonly buffersOf?: (peer: PeerId) => Buffers | undefined;
+  readonly isMember: (peer: PeerId) => boolean;
+  /** What bounds a new connection of the peer. */
+  readonly buffersOf: (peer: PeerId) => Buffers;
   /** Those of an open network. */
   readonly services?: Libp2pOptions['services'];
   readonly key: PrivateKey;
@@ -192,9 +190,11 @@ function relayingOf(
 ): NonNullable<Libp2pOptions['services']> {
   const reservations = { applyDefaultLimit: false, maxReservations: peers };
   const streams = { maxInboundHopStreams: circuitsMaxOf(peers), maxOutboundStopStreams: circuitsMaxOf(peers) };
+  const createRelay = circuitRelayServer({ reservations, ...streams });
+  const relay: typeof createRelay = (components) => withFlowControl(createRelay(components));
   return {
     identify: identify(),
-    ...(serves ? { relay: circuitRelayServer({ reservations, ...streams }) } : {}),
+    ...(serves ? { relay } : {}),
     ...(ports === undefined
       ? {}
       : {
@@ -246,7 +246,7 @@ export function createNode(options: TransportOptions, parts: NodeParts): Promise
     streamMuxers: [() => patientYamux(relaying === undefined ? 0 : circuitsMaxOf(peers), parts)],
     ...(networkKey === undefined ? {} : { connectionProtector: protectorOf(networkKey) }),
     connectionGater: {
-      ...gater,
+      ...withHandshakeLimit(gater),
       // RFC 7686 §2: an onion name must not reach the DNS.
       denyDialMultiaddr: (address) =>
         (proxy === undefined && isOnionAddress(address.toString())) || gater.denyDialMultiaddr(address),

@@ -224,7 +224,12 @@ export class Link {
   /** Counts a stream of the peer. It is disconnected if it opens far more than its rate allows. */
   streamOpened(): void {
     if (!this.isUp || this.#allowance.streams.borrow() <= this.#parts.limits.questionTimeoutMs) return;
-    this.turnAway('flood');
+    this.cutOff('flood');
+  }
+
+  /** Disconnects a peer that has exceeded a limit which no honest one reaches, and counts the offence. */
+  cutOff(reason: string): void {
+    this.turnAway(reason);
     this.#offend();
     this.disconnect('reset');
   }

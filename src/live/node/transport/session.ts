@@ -11,6 +11,7 @@ import type { Frame } from '../../../host/frames.ts';
 import { bulkBytesOf } from '../../../host/large-messages.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Clock, TokenBucket } from '../../../kernel/token-bucket.ts';
+import { blobsTimeoutMs, stallTimeoutMs } from './blob-exchange.ts';
 import { decodeEnvelope, envelopeBytesMax } from './envelope.ts';
 import { piecesOf, PieceTooLong } from './framing.ts';
 import { Handover } from './handover.ts';
@@ -240,7 +241,7 @@ export class Session {
   }
 
   async #read(protocol: string, stream: Stream, connection: Connection): Promise<void> {
-    const { peer, events } = this.#parts;
+    const { peer, events, limits } = this.#parts;
     if (!(await this.#begun.promise)) return;
     const { signal } = this.#over;
     const handover = new Handover({
@@ -258,8 +259,18 @@ export class Session {
     };
     const takeLarge = async (length: number): Promise<void> => {
       const isTaken = await events.withRoom?.(peer, length, signal, async () => {
-        const progressed = (): void => this.progressed(connection);
-        const large = await readAnnounced(pieces, length, { progressed, takeUrgent: take });
+        // The message holds room for which other peers may wait, so it has the time limits of a blob.
+        const giveUp = (): void => this.end('stalled');
+        const deadline = setTimeout(giveUp, blobsTimeoutMs(length, limits)).unref();
+        const stall = setTimeout(giveUp, stallTimeoutMs(limits)).unref();
+        const progressed = (): void => {
+          stall.refresh();
+          this.progressed(connection);
+        };
+        const large = await readAnnounced(pieces, length, { progressed, takeUrgent: take }).finally(() => {
+          clearTimeout(deadline);
+          clearTimeout(stall);
+        });
         if (large !== undefined) await take(large.envelope, large.bytes);
       });
       if (isTaken !== true) throw new PieceTooLong(length, envelopeBytesMax);

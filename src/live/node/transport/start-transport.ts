@@ -12,6 +12,7 @@ import type { OpenNetwork } from '../open/open-network.ts';
 import { ProxyDialer } from '../proxy/proxy-dialer.ts';
 import { BlobExchange } from './blob-exchange.ts';
 import { Bootstraps } from './bootstraps.ts';
+import { Buffers, memberBufferLimits, outsiderBufferLimits, type Excess } from './buffers.ts';
 import { RosterFollower } from './changing-roster.ts';
 import { connectionGaterOf, hostOf } from './connection-gater.ts';
 import { Directory } from './directory.ts';
@@ -42,6 +43,9 @@ interface Parts extends LinkParts {
  * address some time after `stop` was called, and a second call of `stop` resolves before that.
  */
 const leaving = new Map<string, Promise<void>>();
+
+/** A circuit holds a backlog and two windows at most. A peer has one for each node that it reaches through the relay. */
+const circuitBytesMax = 3 * memberBufferLimits.windowBytesMax;
 
 class Libp2pTransport implements Transport {
   readonly open: OpenNetwork | undefined;
@@ -140,6 +144,23 @@ class Libp2pTransport implements Transport {
     else link.streamOpened();
   }
 
+  /** What bounds a new connection. Those of one stranger are bounded together. */
+  buffersOf(remotePeer: PeerId): Buffers {
+    const { roster, events, node, options } = this.#parts;
+    const stranger = this.open?.strangers.linkOf(remotePeer);
+    if (stranger !== undefined) return stranger.buffers;
+
+    const exceeded = (excess: Excess): void => {
+      const link = this.#linkOf({ remotePeer });
+      if (link === undefined) events.turnedAway(excess, undefined);
+      else link.cutOff(excess);
+    };
+    if (roster.nodeOf(remotePeer) === undefined) return new Buffers({ limits: outsiderBufferLimits, exceeded });
+
+    const circuitBytes = (): number => (options.relaying === undefined ? 0 : circuitBytesMax * node.getPeers().length);
+    return new Buffers({ limits: memberBufferLimits, circuitBytes, exceeded });
+  }
+
   #linkOf({ remotePeer }: Pick<Connection, 'remotePeer'>): Link | undefined {
     const { roster } = this.#parts;
     const node = roster.nodeOf(remotePeer) ?? roster.strangerOf(remotePeer);
@@ -181,6 +202,7 @@ class Libp2pTransport implements Transport {
     const link = this.#links.get(frame.to) ?? (this.open?.mayHave(frame.to) === true ? this.open : undefined);
     if (link === undefined) return events.refused(frame, 'unknownPeer');
     if (!protocols.has(frame.protocol)) return events.refused(frame, 'unknownProtocol');
+    if (frame.isData !== true) this.#parts.options.blobs.share(frame.message, frame.to);
     link.send(frame);
   }
 
@@ -309,7 +331,8 @@ export async function startTransport(options: TransportOptions): Promise<Started
     proxy,
     over,
     streamOpened: (peer) => transport.streamOpened(peer),
-    buffersOf: (peer) => transport.open?.strangers.linkOf(peer)?.buffers,
+    isMember: (peer) => roster.nodeOf(peer) !== undefined,
+    buffersOf: (peer) => transport.buffersOf(peer),
     services: open && openCode?.kademliaServices({ opening: open, roster, isServer: !isStrangerId(id), pace }),
   });
   const protocols = new Map(options.protocols.map((protocol) => [protocol.name, protocol]));

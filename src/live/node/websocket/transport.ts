@@ -199,6 +199,7 @@ export class WebSocketTransport implements Transport {
     const missing = refs.find((ref) => came.get(ref.blob)?.length !== ref.bytes);
     if (missing !== undefined) throw new BlobsMissing(link, `${missing.blob.slice(0, 12)} did not come with its frame`);
     for (const ref of refs) this.#options.blobs.putHashed(ref, came.get(ref.blob)!);
+    this.#options.blobs.share(refs, link);
   }
 
   disconnect(link: NodeId): void {

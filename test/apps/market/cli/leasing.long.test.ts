@@ -1,13 +1,42 @@
 /** `market lease`, `model` and `cancel` against a live owner, and `privacy verify` once the chain is off. */
-import { writeFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { readKey } from '../../../../src/live/node/storage/identity.ts';
+import { startTransport } from '../../../../src/live/node/transport/start-transport.ts';
+import { ed25519Node } from '../../../../src/platform/ed25519.ts';
 import { rows, shape } from '../../../actors/market/owner-stories.ts';
 import { ended, startOrrery } from '../../../end-to-end/orrery-process.ts';
+import { LiveNode } from '../../../support/live-nodes.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { patiently } from '../../../support/patience.ts';
 import { freeRange } from '../../../support/ports.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
+
+/** Asks the owner for the bytes of a file by their hash, with the key of an auditor. */
+async function fetchAsAuditor(folder: string, file: string): Promise<void> {
+  const secretOf = (id: string): Uint8Array => readKey(join(folder, 'chain/keys', `${id}.pem`));
+  const [address] = /\/ip4\/[\d.]+\/tcp\/\d+/u.exec(
+    readFileSync(join(folder, 'chain/127.0.0.1/owner-00/node.yaml'), 'utf8'),
+  )!;
+  const owner = {
+    id: 'owner-00',
+    publicKey: ed25519Node.signerOf(secretOf('owner-00')).publicKey,
+    addresses: [address],
+  };
+  const { options } = new LiveNode('auditor-00');
+  const auditor = await startTransport({
+    ...options,
+    secret: secretOf(options.id),
+    peers: [owner],
+    medium: 'tcp',
+    listen: [],
+  });
+
+  const bytes = readFileSync(join(folder, file));
+  await auditor.fetch(owner.id, [{ blob: hash('sha256', bytes), bytes: bytes.length }]).finally(() => auditor.abort());
+}
 
 test('a leased model verifies offline, after a change of validators, and bad input costs nothing', async () => {
   const folder = temporaryFolder();
@@ -53,6 +82,7 @@ test('a leased model verifies offline, after a change of validators, and bad inp
   const { lease: first } = await json('market lease vitals --rounds 2', ...layers);
   const fetched = await json(`market model ${first!.slice(0, 8)} --out first --checkpoint chain/genesis.json`);
   expect(fetched).toMatchObject({ status: 'settled', spent: '200000', refund: '0' });
+  await expect(fetchAsAuditor(folder, 'first/model.safetensors')).rejects.toThrow('it no longer has');
   await fails(`market model ${first} --out first`, 2, 'exists already');
   expect(await json('market lease vitals --rounds 2', ...layers)).toMatchObject({ lease: first, isNew: false });
   const renamed = await json('market lease vitals --rounds 2 --name again', ...layers);

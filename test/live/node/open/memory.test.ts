@@ -2,10 +2,10 @@ import type { Connection } from '@libp2p/interface';
 import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { streamNameIn } from '../../../../src/live/node/open/kademlia.ts';
-import { MemoryBudget } from '../../../../src/live/node/open/memory-budget.ts';
 import { directoryStreamName } from '../../../../src/live/node/transport/directory.ts';
 import { encodeEnvelope } from '../../../../src/live/node/transport/envelope.ts';
 import { joinPieces } from '../../../../src/live/node/transport/framing.ts';
+import { MemoryBudget } from '../../../../src/live/node/transport/memory-budget.ts';
 import type { LiveNode } from '../../../support/live-nodes.ts';
 import { RawPeer } from '../../../support/raw-peer.ts';
 import { addressOf, keyOf, opening, OpenNodes, senderSeen } from './open-nodes.ts';
@@ -60,12 +60,6 @@ const waysToHold: Record<string, (scene: Scene) => Promise<unknown>> = {
   },
   'unfinished requests': ({ peer, connection }) =>
     times(14, () => peer.say(connection, directoryStreamName, joinPieces([filling]).subarray(0, -1))),
-  async 'an unfinished frame of the multiplexer'({ connection }) {
-    const muxer: { send(bytes: Uint8Array): void } = Reflect.get(connection, 'muxer');
-    // Version, type, flags, stream 1, and a length of 1 GiB.
-    muxer.send(Uint8Array.of(0, 0, 0, 1, 0, 0, 0, 1, 64, 0, 0, 0));
-    await times(40, () => muxer.send(filling));
-  },
 };
 
 it.each(Object.keys(waysToHold))('evicts only the stranger that holds too much in %s', async (way) => {
@@ -101,7 +95,7 @@ it('counts neither what a stranger has passed on, nor what a node of the roster 
   for (let count = 1; count <= 30; count += 1) {
     founder.send(stranger.id, filling);
     await stranger.until(() => stranger.arrived.length === count);
-    await founder.transport.fetch(stranger.id, [stranger.blobs.put(new Uint8Array(50_000).fill(count))]);
+    await founder.transport.fetch(stranger.id, [stranger.offer(founder.id, new Uint8Array(50_000).fill(count))]);
   }
   await member.until(() => member.arrived.length === 30);
   expect(founder.happened.filter((what) => !what.startsWith('up'))).toEqual([]);

@@ -112,7 +112,7 @@ describe.skipIf(process.platform !== 'linux')('a node under attack (needs Linux)
       known: toHex(secretOf('peer-03')),
       unknown: toHex(secretOf('stranger-00')),
       recorded: toHex(Buffer.concat(proxy.heard)),
-      blob: a.blobs.put(new Uint8Array(8_000_000)),
+      blob: a.offer('peer-03', new Uint8Array(8_000_000)),
     });
     const mostBytesAwaited = takeBlobsOf('peer-03', a);
     const before = livingBytes();

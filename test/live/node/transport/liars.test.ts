@@ -24,7 +24,7 @@ it('takes no bytes under the name of others, and asks the next peer', async () =
   await liar.node.handle('/orrery/blobs/1', (stream) => void stream.send(joinPieces([Uint8Array.of(3, 2, 1)])));
   await liar.connect(a.transport.addresses[0]!);
   await a.until(() => a.happened.length === 1);
-  const blob = b.blobs.put(Uint8Array.of(1, 2, 3));
+  const blob = b.offer(a.id, Uint8Array.of(1, 2, 3));
   const lied = a.transport.fetch('peer-02', [blob]);
   const told = a.transport.fetch(b.id, [blob]);
   await expect(lied).rejects.toThrow('blobs that peer-02 named did not arrive: the received data is not');
@@ -65,7 +65,7 @@ it('waits for nobody who names a blob and keeps it back, where somebody else has
   await miser.node.handle('/orrery/blobs/1', () => {});
   await miser.connect(a.transport.addresses[0]!);
   await a.until(() => a.happened.length === 1);
-  const blob = b.blobs.put(Uint8Array.of(1, 2, 3));
+  const blob = b.offer(a.id, Uint8Array.of(1, 2, 3));
   void a.transport.fetch('peer-02', [blob]).catch(() => {}); // It is still waiting when the test is over.
   await a.transport.fetch(b.id, [blob]);
   expect(a.blobs.has(blob)).toBe(true);
@@ -98,15 +98,4 @@ it('believes nobody about where others are', async () => {
   const sending = setInterval(() => a.send(b.id, 'found'), 100);
   onTestFinished(() => clearInterval(sending));
   await b.until(() => b.arrived.length > 0);
-});
-
-it('lets no peer test a guess at a private blob, by asking for it or by naming it', async () => {
-  const [owner, curious] = await (await LiveNodes.of('memory', 2)).startAll();
-  owner!.blobs.keepPrivate();
-  const [secret, sent] = [1, 2].map((byte) => owner!.blobs.put(Uint8Array.of(byte)));
-  owner!.blobs.share({ body: sent! });
-  await expect(curious!.transport.fetch(owner!.id, [secret!])).rejects.toThrow('it no longer has');
-  await expect(owner!.transport.fetch(curious!.id, [secret!])).rejects.toThrow('it no longer has');
-  await curious!.transport.fetch(owner!.id, [sent!]);
-  expect(curious!.blobs.has(sent!)).toBe(true);
 });

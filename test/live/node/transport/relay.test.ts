@@ -24,7 +24,7 @@ it('joins two nodes that nobody can dial through a third', async () => {
   await a.until(() => a.arrived.length === 1);
   expect(b.transport.addresses.every((address) => address.includes('/p2p-circuit/'))).toBe(true);
   expect(relay.arrived).toEqual([]);
-  const blob = a.blobs.put(new Uint8Array(2_000_000).fill(3));
+  const blob = a.offer(b.id, new Uint8Array(2_000_000).fill(3));
   await b.transport.fetch(a.id, [blob]);
   await a.transport.close();
   await b.until(() => b.happened.includes(`down ${a.id} closed`));

@@ -1,5 +1,5 @@
 /**
- * Bounds the bytes that all strangers together hold in a node's buffers.
+ * Bounds the bytes that one peer, or all strangers together, hold in a node's buffers.
  *
  * Libraries empty those buffers without notice. So the budget only adds up what may have grown, and measures all
  * holders when that sum passes the limit. It then ends the largest holders, until a quarter of the limit is free.

@@ -1,0 +1,46 @@
+/** Bounds a connection until its multiplexer begins, and with it `Buffers`. libp2p would collect 4 MiB for each. */
+import type { ConnectionGater, MultiaddrConnection, Stream } from '@libp2p/interface';
+import { reportHeld } from './framing.ts';
+
+/** Noise's longest message has 64 KiB, and an honest handshake less than 1 KiB. */
+export const handshakeBytesMax = 128 * 1_024;
+
+interface RawConnection extends MultiaddrConnection {
+  /** Of a relayed connection: the stream to its relay. */
+  readonly stream?: Stream;
+  onData?(data: { readonly byteLength: number }): void;
+}
+
+function limit(connection: RawConnection): void {
+  const take = connection.onData!.bind(connection);
+  let receivedBytes = 0;
+  connection.onData = (data) => {
+    receivedBytes += data.byteLength;
+    if (receivedBytes > handshakeBytesMax) connection.abort(new Error('the handshake is too long'));
+    else take(data);
+  };
+}
+
+function lift(connection: RawConnection): false {
+  delete connection.onData;
+  // From now on, the bytes of a relayed connection count in its own buffers.
+  if (connection.stream !== undefined) reportHeld(connection.stream, () => 0);
+  return false;
+}
+
+/** Adds the limit to a gater, which libp2p calls before and after each handshake. */
+export function withHandshakeLimit<Gater extends ConnectionGater>(gater: Gater): Gater {
+  return {
+    ...gater,
+    denyInboundConnection: (connection) => {
+      limit(connection);
+      return gater.denyInboundConnection?.(connection) ?? false;
+    },
+    denyOutboundConnection: (_peer, connection) => {
+      limit(connection);
+      return false;
+    },
+    denyInboundUpgradedConnection: (_peer, connection) => lift(connection),
+    denyOutboundUpgradedConnection: (_peer, connection) => lift(connection),
+  } satisfies Gater;
+}
