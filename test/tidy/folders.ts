@@ -176,7 +176,7 @@ export const libraryRules: readonly LibraryRule[] = [
   },
   {
     pattern: /^hyparquet/u,
-    allowedIn: ['src/apps/learning/data/parquet-decoding.ts'],
+    allowedIn: ['src/apps/learning/data/parquet/'],
     instead: 'decode there, so that it is loaded late',
   },
   {

@@ -1,17 +1,21 @@
-"""Turns the rows of a table into a model's inputs. Names and cells mean what they mean in a training."""
+"""Turns rows into a model's inputs: those in memory, and plain files where Orrery's own reader is not installed."""
 import csv
+import datetime
 import gzip
 import io
 import math
 import os
 import re
 import unicodedata
+import warnings
 
 import numpy as np
 
 PLAIN_NUMBER = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?")
 FRACTION_OR_THOUSANDS = re.compile(r"[+-]?[1-9]\d{0,2}[.,]\d{3}")
 SWAPPED_MARKS = str.maketrans(".,", ",.")
+GAP_MARKS = {"", "?", "-", "NA", "N/A", "n/a", "NaN", "nan", "null", "NULL", "None", "<NA>", "#N/A", "NaT"}
+OTHER_FILES = "With Node and the npm package orrery, every file that a training takes is read."
 
 
 def _text(cell):
@@ -24,6 +28,11 @@ def _folded(name):
 
 def _number(cell, decimal):
     """None unless the cell is a finite number without groups of digits or a unit."""
+    if isinstance(cell, datetime.timedelta):
+        return cell.total_seconds()
+    if isinstance(cell, datetime.date) and str(cell) != "NaT":
+        time = cell if isinstance(cell, datetime.datetime) else datetime.datetime.combine(cell, datetime.time())
+        return (time if time.tzinfo else time.replace(tzinfo=datetime.timezone.utc)).timestamp()
     text = _text(int(cell) if isinstance(cell, (bool, np.bool_)) else cell)
     if decimal == "comma" and isinstance(cell, str):
         text = text.translate(SWAPPED_MARKS)
@@ -62,7 +71,8 @@ def _csv_records(path, text):
         if len(fields) < len(names) or any(fields[len(names) :]):
             raise ValueError(
                 f"{path}:{reader.line_num} has {len(fields)} fields, and the header {len(names)}: "
-                "name all columns in the first line, remove remarks, and quote numbers that contain the separator"
+                "name all columns in the first line, remove remarks, and quote numbers that contain the separator. "
+                + OTHER_FILES
             )
         record = {}
         for name, field in zip(names, fields):
@@ -74,9 +84,13 @@ def _csv_records(path, text):
 def _records(rows):
     """The rows as dicts, and the separator if they come from a CSV file."""
     if not isinstance(rows, (str, os.PathLike)):
+        if hasattr(rows, "reset_index"):
+            # The index of a DataFrame can be a column of a model, by its name.
+            levels = [name for name in rows.index.names if name is not None and name not in rows.columns]
+            rows = rows.reset_index(levels) if levels else rows
         return rows.to_dict("records") if hasattr(rows, "to_dict") else list(rows), None
     if os.path.isdir(rows):
-        raise ValueError(f"{rows} is a folder: name one of its files")
+        raise ValueError(f"{rows} is a folder: name one of its files. {OTHER_FILES}")
     with open(rows, "rb") as file:
         if (start := file.read(4)) != b"PAR1":
             return _csv_records(rows, _decoded(start + file.read()))
@@ -134,33 +148,53 @@ def _decimal_of(records, columns, separator):
     return "point"
 
 
-def _column_inputs(records, column, decimal):
-    """A number or one of two categories takes one input; more categories take one each."""
-    name, texts = column["column"], column["texts"]
+def _column_inputs(records, column, decimal, missing):
+    """A number or one of two categories takes one input; more categories take one each. NaN marks a skipped row."""
+    name, texts, fill = column["column"], column["texts"], column.get("fill")
     exact = {text: index for index, text in enumerate(texts)}
     alike = {_category(text, "point"): index for text, index in exact.items()}
     inputs = np.zeros((len(records), len(texts) if column["kind"] == "texts" else 1))
+    problems = []
     for row, cell in enumerate(_cells(records, name)):
-        found = f"column {name!r} of row {row + 1} holds {cell!r}"
         if cell is None:
-            raise ValueError(f"{found}, a missing value: fill it first")
-        if column["kind"] == "number":
-            if (number := _number(cell, decimal)) is None:
-                raise ValueError(f"{found}, which is no plain number with a decimal {decimal}: fill or convert it")
-            inputs[row] = number
-        elif (index := exact.get(_text(cell), alike.get(_category(cell, decimal)))) is None:
-            raise ValueError(f"{found}, and the model knows only {texts}")
-        elif column["kind"] == "texts":
-            inputs[row, index] = 1
+            value = None
         else:
-            inputs[row] = index
+            value = exact.get(_text(cell), alike.get(_category(cell, decimal))) if texts else _number(cell, decimal)
+
+        if value is None:
+            # A training may read a text such as "1,200" or "5 %" as a number, so filling it would be wrong.
+            is_gap = cell is None or _text(cell) in GAP_MARKS
+            problems.append(f"column {name!r} of row {row + 1} holds {cell!r}, {_problem(is_gap, texts, decimal)}")
+            if not (is_gap or texts) or (fill is None and missing == "refuse"):
+                raise ValueError(problems[-1])
+            value = exact[fill] if isinstance(fill, str) else fill
+
+        if value is None:
+            inputs[row] = math.nan
+        elif column["kind"] == "texts":
+            inputs[row, value] = 1
+        else:
+            inputs[row] = value
+    if problems:
+        outcome = "get no prediction" if fill is None else f"count as {fill!r}"
+        warnings.warn(f"{problems[0]}. Such rows ({len(problems)}) {outcome}.")
     return inputs
 
 
-def table_inputs(rows, columns, decimal):
-    """The unscaled inputs, one line for each row. A row with a gap is an error, so that predictions keep their places."""
+def _problem(is_gap, texts, decimal):
+    if is_gap:
+        return "a missing value"
+    if texts:
+        return f"and the model knows only {texts}"
+    return f"which is no plain number with a decimal {decimal}: fill or convert it"
+
+
+def table_inputs(rows, columns, decimal, missing):
+    """The unscaled inputs, one line for each row. A row that is skipped has NaN in all of them."""
     records, separator = _records(rows)
     records = [_flat(record) for record in records]
     if decimal is None:
         decimal = "point" if separator is None else _decimal_of(records, columns, separator)
-    return np.hstack([_column_inputs(records, column, decimal) for column in columns])
+    inputs = np.hstack([_column_inputs(records, column, decimal, missing) for column in columns])
+    inputs[np.isnan(inputs).any(axis=1)] = math.nan
+    return inputs

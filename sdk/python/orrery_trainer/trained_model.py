@@ -5,6 +5,7 @@ import os
 
 import numpy as np
 
+from .table_command import command_inputs
 from .tables import table_inputs
 from .torch_state import load_weights, named_as
 
@@ -38,15 +39,20 @@ class TrainedModel:
         model = TrainedModel("data/model.safetensors")
         print(model.predict(Net(), "new-patients.csv"))
 
-    `rows` are the path of a CSV or Parquet file, a DataFrame or a list of dicts; for other data than tables, an array
-    with one sample per row. Images have values from 0 to 255, and their channels come first. `decimal`, "point" or
-    "comma", is for a CSV file whose numbers leave that open.
+    `rows` are the path of a CSV or Parquet file or of a folder of them, a DataFrame or a list of dicts; for other data
+    than tables, an array with one sample per row. Images have values from 0 to 255, and their channels come first.
+    Orrery's own reader reads the files where it is installed, and Python reads plain ones without it.
+
+    `decimal`, "point" or "comma", is for a CSV file whose numbers leave that open. A gap or an unknown category is
+    filled by the model's rule. Without one it is an error, or with `missing="skip"` its row gets None or NaN.
     """
 
-    def __init__(self, path, decimal=None):
+    def __init__(self, path, decimal=None, missing="refuse"):
         if decimal not in (None, "point", "comma"):
             raise ValueError(f'decimal is "point" or "comma", not {decimal!r}')
-        self._decimal = decimal
+        if missing not in ("refuse", "skip"):
+            raise ValueError(f'missing is "refuse" or "skip", not {missing!r}')
+        self._decimal, self._missing = decimal, missing
         self.weights, self._encoding, self._has_base = _read(path)
         encoding = self._encoding or {}
         self.columns = [column["column"] for column in encoding.get("columns") or []]
@@ -58,7 +64,7 @@ class TrainedModel:
         if encoding is None:
             raise ValueError("the file does not describe its data: use load_into, and prepare inputs as in training")
         if self.columns:
-            values = table_inputs(rows, encoding["columns"], self._decimal)
+            values = self._table(rows)
         else:
             values = self._samples(rows)
         if (scaling := encoding["features"]) is not None:
@@ -71,6 +77,12 @@ class TrainedModel:
         channels, height, width = encoding["shape"]
         shape = (width,) if channels * height == 1 else (channels, height, width)
         return values.reshape(len(values), *shape).astype(np.float32)
+
+    def _table(self, rows):
+        values = None
+        if isinstance(rows, (str, os.PathLike)) and os.path.exists(rows):
+            values = command_inputs(self._encoding, rows, self._decimal, self._missing)
+        return table_inputs(rows, self._encoding["columns"], self._decimal, self._missing) if values is None else values
 
     def _samples(self, rows):
         if isinstance(rows, (str, os.PathLike)):
@@ -87,7 +99,8 @@ class TrainedModel:
         outputs = outputs[:, None] if outputs.ndim == 1 else outputs
         if self._encoding["predicts"] == "classes":
             indices = outputs[:, 0] > 0 if outputs.shape[1] == 1 else outputs.argmax(axis=1)
-            return [self.classes[int(index)] for index in indices]
+            skipped = np.isnan(outputs).any(axis=1)
+            return [None if skip else self.classes[int(index)] for index, skip in zip(indices, skipped)]
         scaling = self._encoding["targets"]
         return outputs if scaling is None else outputs * scaling["deviations"] + scaling["means"]
 

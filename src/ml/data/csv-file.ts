@@ -1,5 +1,6 @@
 /**
- * Tables from CSV files as spreadsheets, pandas, R and the archives of data sets write them.
+ * Tables from CSV files as spreadsheets, pandas, R and the archives of data sets write them. Typed tables, which come
+ * from Parquet, share the rules for labels, classes and categories, but nothing in them is detected.
  *
  * The separator, decimal mark and header are detected. Ambiguous input is refused with the file, the line, the value
  * and the option that resolves it. The file is read twice at most, in chunks. Besides the file itself, reading takes 8
@@ -21,7 +22,7 @@
  *   unnamed first column of pandas and R. Where it may be half of a number such as `1,5` between commas, the file is
  *   refused.
  * - missing values: an empty field, `?`, `NA`, `N/A`, `NaN`, `null`, `-`, `#N/A` and the like: the row is left out, and
- *   the count is reported. It adds no category or class.
+ *   the count is reported. It adds no category or class. Under `missing: fill` only a gap in the label loses a row.
  * - totals: a row that begins or ends with a word such as `Total` or `Subtotal`, and holds the sums of the rows above
  *   it, is left out and reported.
  */
@@ -32,9 +33,9 @@ import { areHardlyClasses, byteClassesMax, labelsOf, type LabelArray } from './l
 import { notesOnNegativeLabels } from './negative-labels.ts';
 import type { OwnOptions } from './own-options.ts';
 import { fewOf, type DataFile, type OwnSamples } from './own-samples.ts';
-import type { LabelledTable } from './standardised-features.ts';
 import { otherText, type TableCells } from './table/cells.ts';
 import { columnsOf, gapsOf, withCategoriesIn, type Columns } from './table/columns.ts';
+import { countGaps, fillGaps, rowReader } from './table/feature-rows.ts';
 import type { Layout } from './table/layout.ts';
 import type { TableOptions, TableReading } from './table/reading.ts';
 import { readTable, type ReadTable } from './table/table-files.ts';
@@ -57,7 +58,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const table = readTable(name, files, options, gunzip);
   const { cells, layout, encoding, decimal, outputs, client, trainingRows } = table;
   const hasTargets = options.predict === 'numbers';
-  const ofAllRows = columnsOf(cells, layout, options, client === undefined ? outputs : [...outputs, client]);
+  const ofAllRows = columnsOf(cells, table.unused, options, client === undefined ? outputs : [...outputs, client]);
   for (const [at, file] of table.lacking) {
     const column = layout.columns[at]!;
     if (ofAllRows.leftOut.some((one) => one.column === column)) continue;
@@ -81,6 +82,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const columns = withCategoriesIn(kept.rows, ofAllRows, cells);
   const learned = outputs.map((column) => layout.columns[column]!);
   const trained = kept.rows.filter((row) => row < trainingRows);
+  const filled = options.missing === 'fill' ? countGaps(cells, columns, kept.rows) : undefined;
   const { separator, headerLine } = layout;
   const reading: TableReading = {
     file: name,
@@ -93,11 +95,12 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     features: columns.features.map(({ column, kind, texts }) => ({ column, kind, texts })),
     columnsLeftOut: columns.leftOut,
     rowsLeftOut: { rows: cells.rows - kept.rows.length, columns: kept.gaps },
-    notes: notesOf(table, columns, kept, classes),
+    ...(filled && { rowsFilled: filled }),
+    notes: [...notesOf(table, columns, kept, classes), ...notesOnFilling(filled)],
   };
   const byColumn = client !== undefined && options.given !== 'files';
   const clientOf = (row: number): string =>
-    byColumn ? clientIn(cells, client, row) : cells.fileAt(cells.lineOf(row)).name;
+    byColumn ? clientIn(cells, client, row) : cells.fileAt(cells.lineOf(row)).client;
   return {
     name,
     kind: options.features === 'tokens' ? 'tokens' : 'columns',
@@ -106,6 +109,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     outputs: hasTargets ? learned : classes.names,
     labels: classes.labels,
     readRow: rowReader(cells, columns, kept.rows),
+    ...(options.missing === 'fill' && { fillGaps: (rows) => fillGaps(cells, columns, kept.rows, rows, options) }),
     readTargets: hasTargets
       ? (row, into) => into.set(outputs.map((column) => cells.numberAt(kept.rows[row]!, column)))
       : undefined,
@@ -156,7 +160,8 @@ function keptRows(table: ReadTable, { features }: Columns, { missing, predict }:
     trainingRows,
   } = table;
   const learned = outputs.map((at) => ({ at, gaps: gapsOf(cells.texts[at], predict === 'numbers') }));
-  const inTests = [...learned, ...features].filter(({ at }) => cells.texts[at] !== undefined);
+  const required = missing === 'fill' ? learned : [...learned, ...features];
+  const inTests = required.filter(({ at }) => cells.texts[at] !== undefined);
   const needed =
     client === undefined ? inTests : [...inTests, { at: client, gaps: gapsOf(cells.texts[client], false) }];
   const rows: number[] = [];
@@ -183,7 +188,10 @@ function keptRows(table: ReadTable, { features }: Columns, { missing, predict }:
     );
   }
   if (rows.length * 2 < cells.rows && missing === undefined) {
-    const fix = worst === cells.columns[label] ? '' : `training.ignore: [${quoted(worst)}] leaves the column out, `;
+    const fix =
+      worst === cells.columns[label]
+        ? ''
+        : `training.ignore: [${quoted(worst)}] leaves the column out, training.missing: fill fills the gaps, `;
     const lost = `values are missing in ${cells.rows - rows.length} of ${cells.rows} rows, most in column ${quoted(worst)} (${count})`;
     throw new DatasetRefused(where, `${lost}: ${fix}training.missing: skip goes on without those rows`);
   }
@@ -235,23 +243,11 @@ function classesOf(cells: TableCells, { label }: Layout, rows: Uint32Array): Cla
   };
 }
 
-/** Writes the features of a kept row into an array. */
-function rowReader(cells: TableCells, { features, width }: Columns, rows: Uint32Array): LabelledTable['readRow'] {
-  const numbers = features.filter(({ kind }) => kind === 'number');
-  const named = features.filter(({ kind }) => kind !== 'number');
-  const from = Uint32Array.from(numbers, ({ at }) => at);
-  const to = Uint32Array.from(numbers, ({ slot }) => slot);
-  return (index, into) => {
-    const row = rows[index]!;
-    const values = cells.rowAt(row);
-    if (named.length > 0) into.fill(0, 0, width);
-    for (let feature = 0; feature < from.length; feature += 1) into[to[feature]!] = values[from[feature]!]!;
-    for (const { at, kind, slot, places } of named) {
-      const place = places.get(cells.texts[at]!.at(row))!;
-      if (kind === 'two texts') into[slot] = place;
-      else into[slot + place] = 1;
-    }
-  };
+function notesOnFilling(filled: TableReading['rowsFilled']): string[] {
+  if (filled === undefined || filled.rows === 0) return [];
+  const where = Object.entries(filled.columns).map(([column, count]) => `${quoted(column)} (${count})`);
+  const more = where.length > 5 ? ` and ${where.length - 5} more` : '';
+  return [`Gaps are filled in ${filled.rows} of ${filled.of} rows: ${where.slice(0, 5).join(', ')}${more}.`];
 }
 
 /** If more numeric labels than this occur only once, the column is probably a quantity and not a class. */

@@ -60,6 +60,8 @@ export interface DatasetSplit<Kind extends Dataset = Dataset> {
   readonly test: Kind;
   /** For user data and tables: the scaling that was applied; undefined for values that are unscaled. */
   readonly scales?: { readonly features: Scale | undefined; readonly targets: Scale | undefined };
+  /** Where the gaps of a table were filled: the value for each of its feature columns. */
+  readonly fills?: readonly (number | string)[] | undefined;
 }
 
 /**

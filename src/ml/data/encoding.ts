@@ -73,7 +73,7 @@ function scalingOf(scale: Scale | undefined, stride: number = 1): Scaling {
   return scale === undefined ? null : { means: thinned(scale.means), deviations: thinned(scale.deviations) };
 }
 
-export function encodingOf(samples: OwnSamples, { scales }: DatasetSplit, options: OwnOptions): Encoding {
+export function encodingOf(samples: OwnSamples, { scales, fills }: DatasetSplit, options: OwnOptions): Encoding {
   const {
     kind,
     shape: { channels, height, width },
@@ -84,7 +84,7 @@ export function encodingOf(samples: OwnSamples, { scales }: DatasetSplit, option
   return {
     kind,
     shape: [channels, height, width],
-    columns: reading?.features ?? null,
+    columns: reading?.features.map((column, at) => (fills ? { ...column, fill: fills[at]! } : column)) ?? null,
     label: reading?.label ?? null,
     predicts: readTargets === undefined ? 'classes' : 'numbers',
     outputs,

@@ -15,6 +15,8 @@ import {
 } from './own-samples.ts';
 import { unpackFolder, type FolderEntry } from './packed-folder.ts';
 import { assignFileRoles, filesInWords, namedLikeTests } from './sites/file-roles.ts';
+import { hasWord, trainWords } from './split-names.ts';
+import { partitionKeysOf } from './table/partition-keys.ts';
 import { quoted } from './table/values.ts';
 
 type Input = Omit<DatasetInput, 'seed'>;
@@ -63,26 +65,42 @@ function readSamples(format: OwnFormat, sources: readonly Source[], options: Own
   return { ...samples, notes: [...notes, ...samples.notes] };
 }
 
+/** A folder may be named like a Parquet file, and then needs no "/" at its end. */
+const isFolder = (source: Source, entries: readonly FolderEntry[]): boolean =>
+  source.isFolder || entries[0]!.name !== source.path;
+
+/** The client of a file is the topmost inner folder that is not named for a split. */
+function inFolder({ path }: Source, file: DataFile): DataFile {
+  const parts = file.name.split('/');
+  const depth = parts.findIndex((part, at) => at === parts.length - 1 || !hasWord(part, trainWords));
+  return { ...file, name: `${path}/${file.name}`, client: [path, ...parts.slice(0, depth + 1)].join('/') };
+}
+
 /** The files with their roles, which the notes tell where the data set is a folder. */
 function filesOf(
   sources: readonly Source[],
   entries: readonly (readonly FolderEntry[])[],
 ): { files: readonly DataFile[]; notes: readonly string[] } {
-  const inSource = (source: Source, file: DataFile): DataFile =>
-    source.isFolder ? { ...file, name: `${source.path}/${file.name}` } : file;
   const first = sources[0]!;
   const names = entries[0]!.map(({ name }) => name);
 
   // Names give roles only in inner folders. The files of a flat folder are all training data.
-  if (sources.length === 1 && first.isFolder && names.every((name) => name.includes('/'))) {
+  if (sources.length === 1 && isFolder(first, entries[0]!) && names.every((name) => name.includes('/'))) {
     const { files, notes } = assignFileRoles(entries[0]!);
-    return { files: files.map((file) => inSource(first, file)), notes };
+    if (files.at(-1)!.isTest) return { files: files.map((file) => inFolder(first, file)), notes };
   }
 
   const files = sources.flatMap((source, at) =>
-    entries[at]!.map((entry) => inSource(source, { ...entry, isTest: source.isTest })),
+    entries[at]!.map((entry): DataFile => {
+      const file = { ...entry, isTest: source.isTest };
+      const placed = isFolder(source, entries[at]!) ? inFolder(source, file) : file;
+
+      // Test data that are a partition of the training data have the keys of their own path too.
+      const root = [first.path, source.path].find((path) => placed.name.startsWith(`${path}/`));
+      return root === undefined ? placed : { ...placed, keys: partitionKeysOf(placed.name.slice(root.length + 1)) };
+    }),
   );
-  if (!first.isFolder) return { files, notes: [] };
+  if (!isFolder(first, entries[0]!)) return { files, notes: [] };
   const tested = sources[1] === undefined ? 'a fifth of their samples' : quoted(sources[1].path);
   const notes = [`For training: ${filesInWords(names)}. For testing: ${tested}.`];
   const doubtful = namedLikeTests(names);
@@ -101,17 +119,20 @@ function samplesIn(
   input: Input,
 ): OwnSamples {
   if (format === 'parquet') {
-    return parseCsvFiles(path, files, { ...options, decimal: 'point', isDecoded: true }, input.gunzip);
+    return parseCsvFiles(path, files, { ...options, isDecoded: true }, input.gunzip);
   }
   return format === 'csv'
-    ? parseCsvFiles(path, files, options, input.gunzip)
+    ? parseCsvFiles(path, files, { ...options, isDecoded: false }, input.gunzip)
     : arraySamples(path, format, files, options, input);
 }
 
 /** The files of a source. Test data that lie in the folder of the training data are not trained on. */
 function entriesOf(source: Source, test: Source | undefined, input: Input): readonly FolderEntry[] {
   const file = fileOf(input, source.file);
-  if (!source.isFolder) return source.file === source.path ? [file] : unpackFolder(file);
+  if (source.file === source.path) return [file];
+  const all = unpackFolder(file);
+  if (!isFolder(source, all)) return all;
+
   const plain = (path: string): string =>
     `${path
       .normalize('NFC')
@@ -120,7 +141,7 @@ function entriesOf(source: Source, test: Source | undefined, input: Input): read
       .join('/')}/`;
   const isTested = ({ name }: FolderEntry): boolean =>
     test !== undefined && plain(`${source.path}/${name}`).startsWith(plain(test.path));
-  const entries = unpackFolder(file).filter((entry) => source.isTest || !isTested(entry));
+  const entries = all.filter((entry) => source.isTest || !isTested(entry));
   if (entries.length === 0) {
     throw new DatasetRefused(source.path, 'the folder has no file but those of training.testData');
   }

@@ -20,6 +20,7 @@ import { bytesPerLabel, labelsOf } from './labels.ts';
 import type { OwnOptions } from './own-options.ts';
 import { stratified, type Split } from './splits.ts';
 import { checkedSplit, scaledRows, statisticsOf, type LabelledTable } from './standardised-features.ts';
+import type { PartitionKeys } from './table/partition-keys.ts';
 import type { TableReading } from './table/reading.ts';
 import { quoted } from './table/values.ts';
 
@@ -28,6 +29,9 @@ export interface DataFile extends NamedFile {
   readonly isTest: boolean;
   /** Why the file could not be read. */
   readonly problem?: string;
+  readonly keys?: PartitionKeys;
+  /** The client that its rows belong to under `partition: files`, if that is not the file's name. */
+  readonly client?: string;
 }
 
 export interface OwnSamples extends LabelledTable {
@@ -44,6 +48,8 @@ export interface OwnSamples extends LabelledTable {
   /** Non-fatal notes for the user, one sentence each. */
   readonly notes: readonly string[];
   readonly reading?: TableReading;
+  /** Set where gaps are filled, and `readRow` gives NaN for them: finds their values among these training rows. */
+  readonly fillGaps?: (rows: readonly number[]) => Pick<LabelledTable, 'readRow'> & Pick<DatasetSplit, 'fills'>;
 }
 
 export { inNaturalOrder };
@@ -64,9 +70,16 @@ export function untrainedClasses({ labels, firstTested, outputs }: OwnSamples): 
 
 /** Builds the training and test sets. Throws `DatasetRefused`. */
 export function splitOwnSamples(samples: OwnSamples, options: OwnOptions, seed: number): DatasetSplit {
-  const { shape, classes, labels, readTargets } = samples;
   const split =
     samples.firstTested === undefined ? drawnSplit(samples, seed) : givenSplit(samples, samples.firstTested);
+  if (samples.fillGaps === undefined) return partsOf(samples, split, options);
+
+  const { readRow, fills } = samples.fillGaps(split.train);
+  return { ...partsOf({ ...samples, readRow }, split, options), fills };
+}
+
+function partsOf(samples: OwnSamples, split: Split, options: OwnOptions): DatasetSplit {
+  const { shape, classes, labels, readTargets } = samples;
   refuseTooLarge(samples, Math.max(split.train.length, split.test.length));
   const features = samples.kind === 'pixels' ? pixelsOf(samples, split, options) : numbersOf(samples, split, options);
   const outputs: LabelledTable | undefined = readTargets && {

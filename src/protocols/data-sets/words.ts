@@ -34,7 +34,7 @@ const ownWords = {
   ),
   ignore: Schema.optionalKey(Schema.Array(Column)).annotateKey(about('Columns that nothing is learned from.')),
   categories: Schema.optionalKey(Schema.Array(Column)).annotateKey(
-    about('Of a CSV file: columns whose values are names, although some look like numbers.'),
+    about('Of a table: columns whose values are names, although some look like numbers.'),
   ),
   decimal: Schema.optionalKey(Schema.Literals(['point', 'comma'])).annotateKey(
     about('Of a CSV file: what marks decimals.'),
@@ -170,6 +170,8 @@ export function requireFittingWords({
   partitionBy,
   label,
   predict,
+  missing,
+  features,
   testData = '',
 }: ReadingWords): void {
   const format = ownName(dataset)?.format;
@@ -187,6 +189,11 @@ export function requireFittingWords({
   }
   if (typeof label === 'object' && label.length > 1 && predict !== 'numbers') {
     throw new SectionRefused('a sample has one class: name one label, or say training.predict: numbers', ['label']);
+  }
+  if (missing === 'fill' && ((format !== 'csv' && format !== 'parquet') || features === 'tokens')) {
+    throw new SectionRefused('only the numbers and categories of a table can be filled: write skip or refuse', [
+      'missing',
+    ]);
   }
   if ((ownName(testData)?.format ?? format) !== format) {
     throw new SectionRefused(`test data have the format of the training data, which is ${format}`, ['testData']);

@@ -32,7 +32,7 @@ const consent = 'privacy consent di --purpose training --data-product training-d
 const ofWorker = { prepare: withClinic, updates: /^worker-00/u, usedBy: 'privacy spent worker-00' };
 
 export const commands: Commands = {
-  readers: [...below('privacy', 'plan, spent, verify'), ...below('data', 'list, show')],
+  readers: [...below('privacy', 'plan, spent, verify'), ...below('data', 'list, show, predict')],
   writers: [
     { line: consent, usedBy: 'privacy verify di.jsonl', isOnce: true },
     {

@@ -2,27 +2,26 @@
  * Reads a folder of data into one packed file (ml/data/packed-folder), whose bytes depend on no file system and on no
  * stray file.
  */
-import { readFileSync, statSync } from 'node:fs';
-import { readdir, realpath, stat } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { compareText } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { FolderRequest } from '../../../ml/data/folder-names.ts';
 import { planesOf } from '../../../ml/data/images/pixel-planes.ts';
-import { fileEndings, type ImageSize, type OwnFormat } from '../../../ml/data/own-options.ts';
+import type { ImageSize } from '../../../ml/data/own-options.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { packFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
+import { isPolicyFile } from '../../../platform/site-folders.ts';
 import type { FoundFile } from '../../../scenario/services.ts';
+import { listFolder, type ListedFile } from './folder-listing.ts';
+import { listTable, readTableFiles } from './table-reading.ts';
 
-const entriesMax = 500_000;
 const bytesMax = 4 * limits.blobBytesMax;
 /** Images of one size up to this are kept as they are, where the scenario names no size; others get the usual one. */
 const keptSideMax = 128;
 const usualSize: ImageSize = { height: 32, width: 32 };
-/** What operating systems and editors leave behind, and no user needs to be told of. */
-const litter = /^(?:\.|~\$|__MACOSX$|Thumbs\.db$|desktop\.ini$)/iu;
 const wanted = {
   csv: '.csv or .tsv file',
   parquet: '.parquet file',
@@ -31,32 +30,28 @@ const wanted = {
   images: 'PNG or JPEG image',
 };
 
-interface Listed {
-  /** Its path in the folder, with "/" and in Unicode NFC. */
-  readonly name: string;
-  readonly path: string;
-  readonly bytes: number;
-}
-
 /** The packed folder, why it cannot be read, or undefined where there is none under `parent`. */
 export async function readFolder(
   parent: string,
-  { path, format, size }: FolderRequest,
+  { path, format, size, holds }: FolderRequest,
 ): Promise<FoundFile | string | undefined> {
   const root = join(parent, path);
   try {
     const stats = await stat(root);
     if (format === 'parquet' && stats.isFile()) {
-      return await decodedTables([{ name: path, path: root, bytes: stats.size }], []);
+      return await packTables([{ name: path, path: root, bytes: stats.size, format }], []);
     }
     if (!stats.isDirectory()) return `which is not a folder: ${root}`;
-    const { files, strays } = await listFolder(root, format);
+
+    const isTable = format === 'csv' || format === 'parquet';
+    const listing = await (isTable ? listTable(root, [format]) : listFolder(root, [format], () => format === 'images'));
+    const { files } = listing;
+    const strays = listing.strays.filter((name) => holds === undefined || !isPolicyFile(name));
     if (files.length === 0) {
       return `which has no ${wanted[format]}${strays.length === 0 ? '' : `, only ${fewOf(strays)}`}: ${root}`;
     }
-    const notes =
-      strays.length === 0 ? [] : [`${path}: Anything that is not a ${wanted[format]} is left out: ${fewOf(strays)}.`];
-    if (format === 'parquet') return await decodedTables(files, notes);
+    const notes = notesOnStrays(path, wanted[format], strays);
+    if (isTable) return await packTables(files, notes);
     if (format !== 'images') {
       if (files.reduce((sum, { bytes }) => sum + bytes, 0) > bytesMax) return `which is larger than 1 GiB: ${root}`;
       return { bytes: packFolder(files.map((file) => ({ name: file.name, bytes: readFileSync(file.path) }))), notes };
@@ -76,59 +71,28 @@ export async function readFolder(
   }
 }
 
-/** The files of a format in the order of their names, and the others. Only images are looked for in inner folders. */
-async function listFolder(
-  root: string,
-  format: OwnFormat,
-): Promise<{ files: readonly Listed[]; strays: readonly string[] }> {
-  const files: Listed[] = [];
-  const strays: string[] = [];
-  let seen = 0;
-  const walk = async (folder: string, prefix: string, above: readonly string[]): Promise<void> => {
-    const real = await realpath(folder);
-    if (above.includes(real)) return; // A link that leads back up.
-    const names = await readdir(folder);
-    seen += names.length;
-    if (seen > entriesMax) throw new DatasetRefused(root, `it has more than ${entriesMax} files`);
-    for (const own of names.filter((one) => !litter.test(one))) {
-      const [name, path] = [prefix + own.normalize('NFC'), join(folder, own)];
-      const stats = statSync(path, { throwIfNoEntry: fileEndings[format].test(own) });
-      if (stats?.isDirectory() === true && format === 'images') await walk(path, `${name}/`, [...above, real]);
-      else if (stats?.isFile() === true && fileEndings[format].test(own)) files.push({ name, path, bytes: stats.size });
-      else strays.push(name);
-    }
-  };
-  await walk(root, '', []);
-  return {
-    files: files.sort((a, b) => compareText(a.name, b.name) || compareText(a.path, b.path)),
-    strays: strays.sort(compareText),
-  };
+/** The note on files that are left out, if there are any. `what` says what they are not. */
+export function notesOnStrays(path: string, what: string, strays: readonly string[]): string[] {
+  const notes = strays.length === 0 ? [] : [`${path}: Anything that is not a ${what} is left out: ${fewOf(strays)}.`];
+  if (!strays.some((name) => name.endsWith('_delta_log'))) return notes;
+  return [
+    ...notes,
+    `${path}: The log of Delta Lake is not read, so deleted and replaced rows count too: export the table.`,
+  ];
 }
 
-/** Parquet files as packed texts, or why one cannot be read. */
-async function decodedTables(files: readonly Listed[], notes: string[]): Promise<FoundFile | string> {
-  const { decodeParquet } = await import('./parquet-decoding.ts');
-  const entries: FolderEntry[] = [];
-  const leftOut = new Set<string>();
-  let roomBytes = bytesMax;
-  for (const { name, path, bytes } of files) {
-    if (bytes > roomBytes) return `which is larger than 1 GiB: ${path}`;
-    const table = await decodeParquet(readFileSync(path), roomBytes);
-    if (typeof table === 'string') return `which cannot be read as Parquet, because ${table}: ${path}`;
-    entries.push({ name, bytes: table.bytes });
-    roomBytes -= table.bytes.length;
-    for (const column of table.leftOut) leftOut.add(column);
-  }
-  if (leftOut.size > 0) {
-    notes.push(`Columns of bytes, records or lists of differing lengths are left out: ${fewOf([...leftOut])}.`);
-  }
-  return { bytes: packFolder(entries), notes };
+/** The files of a table, packed, or why one cannot be read. */
+async function packTables(files: readonly ListedFile[], notes: readonly string[]): Promise<FoundFile | string> {
+  const read = await readTableFiles(files);
+  const at = read.entries.findIndex(({ problem }) => problem !== undefined);
+  if (at >= 0) return `which ${read.entries[at]!.problem}: ${files[at]!.path}`;
+  return { bytes: packFolder(read.entries), notes: [...notes, ...read.notes] };
 }
 
 /** The images at the size that is asked for, or else at their own; undefined where they have no common, small one. */
 async function decodedImages(
   root: string,
-  files: readonly Listed[],
+  files: readonly ListedFile[],
   asked: ImageSize | undefined,
 ): Promise<FolderEntry[] | undefined> {
   const { decodeImage } = await import('./image-decoding.ts');

@@ -1,12 +1,16 @@
 /** Reads sites into one packed folder, of which each entry is the packed folder of a site, or says why there is none. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { FolderRequest } from '../../../ml/data/folder-names.ts';
-import { fileEndings, type OwnFormat } from '../../../ml/data/own-options.ts';
+import { fileEndings } from '../../../ml/data/own-options.ts';
+import { fewOf } from '../../../ml/data/own-samples.ts';
 import { packFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { siteNamesIn } from '../../../platform/site-folders.ts';
 import type { FoundFile } from '../../../scenario/services.ts';
-import { readFolder } from './folder-reading.ts';
+import { notesOnStrays, readFolder } from './folder-reading.ts';
+import { readSiteTables } from './site-tables.ts';
+import { isTableName } from './table-reading.ts';
 
 const bytesMax = 1024 * 1024 * 1024;
 
@@ -16,24 +20,28 @@ function unreadable(error: unknown): string {
   return `which cannot be read (${code}): ${path}`;
 }
 
-/** One site may have its table as CSV, and another as Parquet. */
-const formatsFor = (format: OwnFormat): readonly OwnFormat[] =>
-  format === 'csv' || format === 'parquet' ? [format, 'csv', 'parquet'] : [format];
+/** One site may have its table as CSV, and another as Parquet, or in both formats. */
+const hasTables = ({ format }: FolderRequest): boolean => format === 'csv' || format === 'parquet';
 
-const formatAmong = (names: readonly string[], wanted: OwnFormat): OwnFormat | undefined =>
-  formatsFor(wanted).find((format) => names.some((name) => fileEndings[format].test(name)));
+async function packSiteTables(parent: string, { path, format }: FolderRequest): Promise<FoundFile | string> {
+  const { entries, notes, strays } = await readSiteTables(parent, path, format);
+  const what = '.csv, .tsv or .parquet file';
+  if (entries.length > 0) {
+    return { bytes: packFolder(entries), notes: [...notesOnStrays(path, what, strays), ...notes] };
+  }
+  return `which has no ${what}${strays.length === 0 ? '' : `, only ${fewOf(strays)}`}`;
+}
 
 async function readSite(parent: string, request: FolderRequest): Promise<FoundFile | string> {
   const path = join(parent, request.path);
   try {
+    if (hasTables(request)) return await packSiteTables(parent, request);
     const stats = statSync(path);
-    const format = formatAmong(stats.isDirectory() ? readdirSync(path) : [path], request.format) ?? request.format;
-    const isPlainFile = stats.isFile() && format !== 'images' && format !== 'parquet';
-    if (!isPlainFile) return (await readFolder(parent, { ...request, format })) ?? 'which is gone';
+    if (!stats.isFile() || request.format === 'images') return (await readFolder(parent, request)) ?? 'which is gone';
     if (stats.size > bytesMax) return 'which is larger than 1 GiB';
     return { bytes: packFolder([{ name: request.path, bytes: readFileSync(path) }]), notes: [] };
   } catch (error) {
-    return unreadable(error);
+    return error instanceof DatasetRefused ? `which is too large: ${error.message}` : unreadable(error);
   }
 }
 
@@ -43,7 +51,8 @@ export async function readSites(parent: string, request: FolderRequest): Promise
   if (!existsSync(root)) return undefined;
   const folder = request.holds === 'site' ? parent : root;
   const [entries, notes]: [FolderEntry[], string[]] = [[], []];
-  const isData = (name: string): boolean => formatAmong([name], request.format) !== undefined;
+  const isData = (name: string): boolean =>
+    hasTables(request) ? isTableName(name) : request.format !== 'images' && fileEndings[request.format].test(name);
   let totalBytes = 0;
   try {
     for (const name of request.holds === 'site' ? [request.path] : siteNamesIn(root, isData)) {

@@ -2,7 +2,8 @@
 import { counted } from '../../../kernel/plain-words.ts';
 import { fewOf, type DataFile } from '../own-samples.ts';
 import type { FolderEntry } from '../packed-folder.ts';
-import { hasWord, stemOf, testWords, trainWords } from '../split-names.ts';
+import { hasWord, splitWords, stemOf, testWords, trainWords } from '../split-names.ts';
+import { partitionKeysOf, type PartitionKeys } from '../table/partition-keys.ts';
 
 /** Such as `test.csv` and `2024_test.npz`. */
 const endsInTest = /^(?:[^/]*[-_.])?test\.[^/]*$/iu;
@@ -21,7 +22,7 @@ const namesTest = (part: string): boolean => hasWord(part, testWords) && !hasWor
  * Makes the test of whether one of these paths is for testing. A word such as "test" in a longer name counts only
  * beside a file that is named for training, or that has the same name without that word.
  */
-function testFilesAmong(paths: readonly string[]): (path: string) => boolean {
+export function testFilesAmong(paths: readonly string[]): (path: string) => boolean {
   const others = [...new Set(paths.flatMap(partsOf))].filter((part) => !namesTest(part));
   const hasTrainingName = others.some((part) => hasWord(part, trainWords));
   const stems = new Set(['', ...others.map(stemOf)]);
@@ -41,12 +42,39 @@ export function filesInWords(paths: readonly string[]): string {
 export const namedLikeTests = (paths: readonly string[]): string[] =>
   paths.filter((path) => partsOf(path).some((part) => hasWord(part, testWords)));
 
+/** Leaves out the entries that are set aside, unless no other is left to train on. */
+export function withoutOtherTables(all: readonly FolderEntry[]): { entries: readonly FolderEntry[]; notes: string[] } {
+  const isNamedTest = testFilesAmong(all.map(({ name }) => name));
+  const entries = all.filter(({ aside }) => aside === undefined);
+  if (entries.every(({ name }) => isNamedTest(name))) return { entries: all, notes: [] };
+
+  const groups = Map.groupBy(
+    all.filter(({ aside }) => aside !== undefined),
+    ({ aside }) => aside!,
+  );
+  const notes = [...groups].map(
+    ([why, group]) => `Not read, as ${why}: ${filesInWords(group.map(({ name }) => name))}.`,
+  );
+  return { entries, notes };
+}
+
+/** The keys of a file's partition, without one that gives the file its role. */
+function dataKeysOf(path: string): PartitionKeys {
+  const keys = [...partitionKeysOf(path)];
+  return new Map(keys.filter(([key, value]) => !splitKey.test(`${key}=`) || !hasWord(value ?? '', splitWords)));
+}
+
 /** Gives each file of a site its role, test files last. `notes` tell the owner the role of each file. */
-export function assignFileRoles(entries: readonly FolderEntry[]): { files: DataFile[]; notes: string[] } {
+export function assignFileRoles(all: readonly FolderEntry[]): { files: DataFile[]; notes: string[] } {
+  const { entries, notes: leftOut } = withoutOtherTables(all);
   const paths = entries.map(({ name }) => name);
   const isNamedTest = testFilesAmong(paths);
   const hasTrainingFile = !paths.every(isNamedTest);
-  const files = entries.map((entry) => ({ ...entry, isTest: hasTrainingFile && isNamedTest(entry.name) }));
+  const files = entries.map((entry) => ({
+    ...entry,
+    isTest: hasTrainingFile && isNamedTest(entry.name),
+    keys: dataKeysOf(entry.name),
+  }));
   const [training, testing] = [files.filter(({ isTest }) => !isTest), files.filter(({ isTest }) => isTest)];
 
   const trained = training.map(({ name }) => name);
@@ -58,5 +86,5 @@ export function assignFileRoles(entries: readonly FolderEntry[]): { files: DataF
     const advice = 'put test data into a folder test/ beside the training data';
     notes.push(`Trained on, although the name may mean test data: ${filesInWords(doubtful)}; ${advice}.`);
   }
-  return { files: [...training, ...testing], notes };
+  return { files: [...training, ...testing], notes: [...notes, ...leftOut] };
 }

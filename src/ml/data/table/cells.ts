@@ -7,6 +7,7 @@
 import { limits } from '../../../kernel/limits.ts';
 import { classesMax, DatasetRefused } from '../dataset.ts';
 import type { Row } from './rows.ts';
+import type { Cell } from './typed-table.ts';
 import { categoryText, isMissing, quickNumber, visibleText, writtenNumber, type Decimal } from './values.ts';
 
 /** Maximum number of distinct strings tracked per column; a column with more is useless as a feature. */
@@ -31,6 +32,8 @@ export class ColumnTexts {
   missing = 0;
   missingLine = 0;
   others = 0;
+  /** Whether the file's schema tells gaps from texts, so that no text stands for a gap. */
+  isTyped = false;
   readonly #codes = new Map<string, number>();
   #ofRows = new Int32Array(0);
   readonly #most: number;
@@ -44,6 +47,13 @@ export class ColumnTexts {
     return this.#codes.has(cell);
   }
 
+  /** Counts a gap that the file marks as such. */
+  addGap(line: number): number {
+    if (this.missing === 0) this.missingLine = line;
+    this.missing += 1;
+    return missing;
+  }
+
   /** Returns the code of a raw cell text, and counts the occurrence. */
   codeOf(cell: string, textOf: (cell: string) => string, line: number): number {
     const known = this.#codes.get(cell);
@@ -55,7 +65,7 @@ export class ColumnTexts {
   }
 
   #newCode(cell: string, text: string, line: number): number {
-    if (isMissing(text)) {
+    if (!this.isTyped && isMissing(text)) {
       if (this.missing === 0) this.missingLine = line;
       return missing;
     }
@@ -100,7 +110,14 @@ export interface CellsFile {
   readonly decimal: Decimal;
   /** The field index of each table column (−1 if absent). */
   readonly order: readonly number[];
+  /** Whether its rows are counted from 1 in place of lines. */
+  readonly isTyped: boolean;
+  readonly client: string;
 }
+
+/** Names a line of a text file, or a row of a typed one. Both count from 1. */
+export const placeIn = (file: string, at: number, isTyped: boolean): string =>
+  isTyped ? `${file}, row ${at}` : `${file}:${at}`;
 
 type BegunFile = CellsFile & { readonly linesBefore: number };
 
@@ -186,6 +203,35 @@ export class TableCells {
     this.rows += 1;
   }
 
+  /** Adds the rows of a typed file. `readers` has one for each column. Throws `DatasetRefused`. */
+  addTyped(rows: number, readers: readonly ((row: number) => Cell)[]): void {
+    const { linesBefore } = this.#files.at(-1)!;
+    const width = this.columns.length;
+    for (let row = 0; row < rows; row += 1) {
+      const line = linesBefore + row + 1;
+      const block = this.#blockForRow(line);
+      const begin = (this.rows % this.#rowsPerBlock) * width;
+      for (let column = 0; column < width; column += 1) {
+        block[begin + column] = this.#addCell(readers[column]!(row), column, line);
+      }
+      this.#lines[this.rows] = line;
+      this.rows += 1;
+    }
+    this.#lastLine = linesBefore + rows;
+  }
+
+  /** Returns the cell's number, or stores its text or gap and returns NaN. A number beyond float32 counts as a text. */
+  #addCell(cell: Cell, column: number, line: number): number {
+    if (typeof cell === 'number' && Number.isFinite(Math.fround(cell))) {
+      this.numbers[column]! += 1;
+      return cell;
+    }
+    const texts = (this.texts[column] ??= new ColumnTexts(this.#textsMaxOf(column)));
+    texts.isTyped = true;
+    texts.set(this.rows, cell === null ? texts.addGap(line) : texts.codeOf(String(cell), visibleText, line));
+    return Number.NaN;
+  }
+
   /**
    * Slow path for a cell that is not a plain number: returns its numeric value, or stores it as a string and returns
    * NaN.
@@ -243,13 +289,13 @@ export class TableCells {
     return this.#files[low]!;
   }
 
-  /** A line as FILE:LINE. */
   placeOf(line: number): string {
-    const { name, linesBefore } = this.fileAt(line);
-    return `${name}:${line - linesBefore}`;
+    const { name, linesBefore, isTyped } = this.fileAt(line);
+    return placeIn(name, line - linesBefore, isTyped);
   }
 
   lineInWords(line: number): string {
-    return this.#files.length === 1 ? `line ${line}` : this.placeOf(line);
+    if (this.#files.length > 1) return this.placeOf(line);
+    return `${this.#files[0]!.isTyped ? 'row' : 'line'} ${line}`;
   }
 }

@@ -8,7 +8,7 @@
 import { compareText } from '../../../kernel/ids.ts';
 import { DatasetRefused, sampleSideMax } from '../dataset.ts';
 import { missing, type ColumnTexts, type TableCells } from './cells.ts';
-import { columnNamed, type Layout } from './layout.ts';
+import { columnNamed, isNumber } from './layout.ts';
 import type { FeatureReading, TableOptions } from './reading.ts';
 import { isDate, isWeaklyMissing, quoted, writtenNumber } from './values.ts';
 
@@ -51,16 +51,20 @@ export function columnsNamed(
 /** The codes that mean a missing value. In a text column "-" is one of them, unless the column also contains "+". */
 export function gapsOf(texts: ColumnTexts | undefined, isNumeric: boolean): ReadonlySet<number> {
   const gaps = new Set([missing]);
+  if (texts?.isTyped === true) return gaps;
   texts?.texts.forEach((text, index) => {
     if (isNumeric ? isWeaklyMissing(text) : text === '-' && !texts.texts.includes('+')) gaps.add(index + 1);
   });
   return gaps;
 }
 
-/** Classifies every column except those that are `taken` for labels and clients. Throws `DatasetRefused`. */
+/**
+ * Classifies every column except those that are `taken` for labels and clients. `unused` has the reasons for those that
+ * are left out regardless of their cells. Throws `DatasetRefused`.
+ */
 export function columnsOf(
   cells: TableCells,
-  { index }: Layout,
+  unused: ReadonlyMap<number, string>,
   options: TableOptions,
   taken: readonly number[],
 ): Columns {
@@ -71,11 +75,7 @@ export function columnsOf(
   let width = 0;
   for (const [at, column] of cells.columns.entries()) {
     if (taken.includes(at)) continue;
-    const reading = ignored.has(at)
-      ? 'as asked'
-      : index.has(at)
-        ? 'it has no name and only numbers or names the rows'
-        : readingOf(cells, at, asked.has(at));
+    const reading = ignored.has(at) ? 'as asked' : (unused.get(at) ?? readingOf(cells, at, asked.has(at)));
     if (typeof reading === 'string') {
       if (asked.has(at) && !ignored.has(at)) {
         throw new DatasetRefused(cells.name, `column ${quoted(column)} gives no categories: ${reading}`);
@@ -109,21 +109,28 @@ function readingOf(cells: TableCells, at: number, asked: boolean): Omit<Feature,
   const texts = cells.texts[at];
   const column = cells.columns[at]!;
   const numbers = cells.numbers[at]!;
-  const words =
-    texts === undefined ? [] : [...texts.texts.keys()].filter((index) => !isWeaklyMissing(texts.texts[index]!));
+  const gaps = gapsOf(texts, true);
+  const words = [...(texts?.texts.keys() ?? [])].filter((index) => !gaps.has(index + 1));
   const inWords = words.reduce((sum, index) => sum + texts!.counts[index]!, texts?.others ?? 0);
   if (numbers + inWords === 0) return 'it is empty';
   if (inWords === 0) {
-    return { column, kind: 'number', texts: [], at, width: 1, gaps: gapsOf(texts, true), places: new Map() };
+    return { column, kind: 'number', texts: [], at, width: 1, gaps, places: new Map() };
   }
   const isDated = texts!.texts.filter(isDate).length * 2 > texts!.texts.length;
   if (isDated) return 'it holds dates or times';
+  if (texts!.isTyped && numbers === 0) return typedTextsOf(cells, at, texts!);
   const otherMark = cells.fileAt(texts!.lines[words[0]!] ?? 0).decimal === 'comma' ? 'point' : 'comma';
   const isOfOtherMark = !asked && words.every((index) => !Number.isNaN(writtenNumber(texts!.texts[index]!, otherMark)));
   if (isOfOtherMark) throw mixedColumn(cells, at, words[0]!);
   const reading = numbers > inWords ? undefined : textsOf(cells, at, texts!);
   if (numbers === 0 || typeof reading === 'string') return reading!;
   throw mixedColumn(cells, at, words[0]!);
+}
+
+function typedTextsOf(cells: TableCells, at: number, texts: ColumnTexts): Omit<Feature, 'slot'> | string {
+  const reading = textsOf(cells, at, texts);
+  const mayBeAmounts = typeof reading === 'string' && texts.texts.length > 1 && texts.texts.every(isNumber);
+  return mayBeAmounts ? `${reading}; if they are amounts, store them as numbers` : reading;
 }
 
 function mixedColumn(cells: TableCells, at: number, text: number): DatasetRefused {
@@ -163,10 +170,11 @@ export function withCategoriesIn(rows: Uint32Array, columns: Columns, cells: Tab
   let width = 0;
   for (const feature of columns.features) {
     const { at, kind, column, gaps } = feature;
-    const codes = kind === 'number' ? undefined : [...new Set(rows.map((row) => cells.texts[at]!.at(row)))];
+    const codes = kind === 'number' ? undefined : codesIn(rows, cells.texts[at]!, gaps);
     const kept = codes === undefined ? feature : categoriesOf(cells, at, codes, gaps);
-    if (kept.texts.length === 1) {
-      leftOut.push({ column, why: `it says ${quoted(kept.texts[0]!)} in every row` });
+    if (kind !== 'number' && kept.texts.length < 2) {
+      const [only] = kept.texts;
+      leftOut.push({ column, why: only === undefined ? 'it is empty' : `it says ${quoted(only)} in every row` });
       continue;
     }
     features.push({ ...kept, slot: width });
@@ -174,6 +182,9 @@ export function withCategoriesIn(rows: Uint32Array, columns: Columns, cells: Tab
   }
   return withSomeFeature({ features, width, leftOut }, cells);
 }
+
+const codesIn = (rows: Uint32Array, texts: ColumnTexts, gaps: Feature['gaps']): number[] =>
+  [...new Set(Int32Array.from(rows, (row) => texts.at(row)))].filter((code) => !gaps.has(code));
 
 function categoriesOf(
   cells: TableCells,

@@ -65,6 +65,10 @@ export function layoutOf(name: string, pieces: () => Iterable<string>, asked: As
   if (readings.every(({ rows }) => rows.length === 0)) {
     throw problem ?? new DatasetRefused(name, 'is empty; a table was expected');
   }
+  // The numbers of a single column may have decimal commas, so only its name shows that it is alone.
+  const lines = readings.find(({ separator }) => separator === 'tab')?.rows ?? [];
+  if (asked === null && isSingleColumn(lines)) return withColumns(name, 'tab', lines, lines[0], 1, asked);
+
   const naming = readings.find(({ rows }) => rows.some(({ fields }) => fields.length > 1 && namesAny(fields, names)));
   const { separator, rows } = naming ?? mostRegular(readings);
   const width = usualWidth(rows);
@@ -84,6 +88,37 @@ export function plainLayoutOf(name: string, pieces: () => Iterable<string>, aske
   const [header] = rows;
   if (header === undefined) throw new DatasetRefused(name, 'is empty; a table was expected');
   return withColumns(name, 'comma', rows, header, header.fields.length, asked);
+}
+
+/** The layout of a table whose format names its columns. `body` has some of its rows, as texts. */
+export function knownLayoutOf(
+  name: string,
+  names: readonly string[],
+  marked: ReadonlySet<number>,
+  body: readonly (readonly string[])[],
+  asked: AskedLabel,
+): Layout {
+  const columns = named(names.map(visibleText));
+  refuseWidth(name, columns, asked);
+
+  // An index is stored after the other columns, and is the label only by its name.
+  const others = [...columns.keys()].filter((at) => !marked.has(at));
+  const rows = body.map((fields) => ({ line: 0, fields }));
+  const label = asked === null ? -1 : labelIn(name, columns, rows, asked, others);
+  const index = new Set(names[0] === '' && names.length > 2 ? [0, ...marked] : marked);
+  index.delete(label);
+  return { separator: 'comma', headerLine: 1, firstLine: 2, columns, label, index };
+}
+
+function refuseWidth(where: string, { length }: readonly string[], asked: AskedLabel): void {
+  if (length < 2 && asked !== null) throw new DatasetRefused(where, 'there is no column beside the label');
+  if (length - 1 <= sampleSideMax) return;
+  throw new DatasetRefused(where, `${length - 1} columns of features are more than ${sampleSideMax}`);
+}
+
+function isSingleColumn([header, ...body]: readonly Row[]): boolean {
+  if (header?.fields.length !== 1 || /[,;|]/u.test(header.fields[0]!) || isNumber(header.fields[0]!)) return false;
+  return body.every(({ fields }) => fields.length === 1 && (isNumber(fields[0]!) || !/[,;| ]/u.test(fields[0]!)));
 }
 
 const namesAny = (fields: readonly string[], names: readonly string[]): boolean =>
@@ -238,10 +273,7 @@ function withColumns(
   if (header !== undefined && written.length > 2 && written[0] === '') index.add(0);
   const columns = header === undefined ? written.map((_, column) => `${column + 1}`) : named(written);
   const where = `${name}:${header?.line ?? rows[0]!.line}`;
-  if (columns.length < 2) throw new DatasetRefused(where, 'there is no column beside the label');
-  if (columns.length - 1 > sampleSideMax) {
-    throw new DatasetRefused(where, `${columns.length - 1} columns of features are more than ${sampleSideMax}`);
-  }
+  refuseWidth(where, columns, asked);
   const label = asked === null ? -1 : labelIn(where, columns, body, asked);
   index.delete(label);
   if (written.filter((one) => one !== '' && one === columns[label]).length > 1) {
@@ -296,7 +328,14 @@ export function columnNamed(where: string, columns: readonly string[], wanted: s
   return alike[0] ?? -1;
 }
 
-function labelIn(where: string, columns: readonly string[], body: readonly Row[], asked: string | undefined): number {
+/** Without a name to go by, the label is the last of the `candidates`, if that is the only one of texts. */
+function labelIn(
+  where: string,
+  columns: readonly string[],
+  body: readonly Row[],
+  asked: string | undefined,
+  candidates: readonly number[] = [...columns.keys()],
+): number {
   if (asked !== undefined) {
     const found = columnNamed(where, columns, asked);
     if (found >= 0) return found;
@@ -306,8 +345,8 @@ function labelIn(where: string, columns: readonly string[], body: readonly Row[]
     const found = columnNamed(where, columns, name);
     if (found >= 0) return found;
   }
-  const last = columns.length - 1;
-  const texts = [...columns.keys()].filter((column) => {
+  const last = candidates.at(-1)!;
+  const texts = candidates.filter((column) => {
     const cells = body.map(({ fields }) => (fields[column] ?? '').trim()).filter((cell) => !isMissing(cell));
     return cells.length > 0 && !cells.some(isNumber);
   });

@@ -2,14 +2,11 @@
  * Reads columns whose names and kinds are known beforehand, for a site or for a trained model. No cell is refused, and
  * the rows are the same whichever columns are read.
  */
-import { DatasetRefused } from '../dataset.ts';
-import type { Gunzip } from '../datasets.ts';
-import { fileEndings } from '../own-options.ts';
-import type { DataFile } from '../own-samples.ts';
-import { cellsMax } from './cells.ts';
-import { layoutOf, plainLayoutOf, type Layout } from './layout.ts';
-import { recordsOf } from './records.ts';
-import { openText, type TableText } from './text.ts';
+import { DatasetRefused, samplesMax } from '../dataset.ts';
+import { cellsMax, placeIn } from './cells.ts';
+import type { Layout } from './layout.ts';
+import { isText, type TableFile, type TextFile, type TypedFile } from './table-file.ts';
+import { categoryReader, numberReader } from './typed-cells.ts';
 import {
   decimalShownBy,
   isMissing,
@@ -25,6 +22,8 @@ import {
 export interface WantedColumn {
   readonly name: string;
   readonly as: 'number' | 'category';
+  /** Categories that are no gaps in a text file either, such as "NA". */
+  readonly known?: ReadonlySet<string>;
 }
 
 /** The cells of one column. */
@@ -33,23 +32,6 @@ export interface ColumnValues {
   readonly categories: readonly string[];
   /** For each row its number, or its place in `categories`. NaN is a gap, and Infinity a value that is no number. */
   readonly values: Float64Array;
-}
-
-/** A file whose columns are known. */
-export interface TableFile {
-  readonly file: DataFile;
-  readonly text: TableText;
-  readonly layout: Layout;
-}
-
-/** Such a file was decoded to text where it was read. */
-const isParquet = ({ name }: DataFile): boolean => fileEndings.parquet.test(name);
-
-/** Throws `DatasetRefused`. */
-export function openTableFile(file: DataFile, gunzip: Gunzip): TableFile {
-  if (file.problem !== undefined) throw new DatasetRefused(file.name, file.problem);
-  const text = openText(file, gunzip);
-  return { file, text, layout: (isParquet(file) ? plainLayoutOf : layoutOf)(file.name, text.pieces, null) };
 }
 
 /** A list of numbers that grows. */
@@ -73,7 +55,13 @@ class Numbers {
 }
 
 class ColumnBuilder extends Numbers {
+  readonly known: WantedColumn['known'];
   readonly #places = new Map<string, number>();
+
+  constructor({ known }: WantedColumn) {
+    super();
+    this.known = known;
+  }
 
   placeOf(category: string): number {
     if (!this.#places.has(category)) this.#places.set(category, this.#places.size);
@@ -89,9 +77,10 @@ class ColumnBuilder extends Numbers {
 const decimalVotes = 25;
 
 /** The mark that most of the first numbers show; undefined where none does. */
-function commonDecimal({ file, text, layout }: TableFile, columns: readonly number[]): Decimal | undefined {
+function commonDecimal(file: TextFile, columns: readonly number[]): Decimal | undefined {
+  if (columns.length === 0) return undefined;
   const votes = { point: 0, comma: 0, either: 0 };
-  for (const { fields } of recordsOf(file.name, text, layout)) {
+  for (const { fields } of file.records()) {
     for (const at of columns) {
       const shown = decimalShownBy(fields[at] ?? '');
       if (shown !== undefined) votes[shown] += 1;
@@ -103,10 +92,10 @@ function commonDecimal({ file, text, layout }: TableFile, columns: readonly numb
 }
 
 /** Where the decimal mark is unknown, 1.234 is no number, unless commas separate the fields. */
-function numberIn(cell: string, decimal: Decimal | undefined, { separator }: Layout): number {
-  const isUnclear = decimal === undefined && decimalShownBy(cell) === 'either';
-  if (isUnclear && (separator !== 'comma' || cell.includes(','))) return Infinity;
+const isUnclear = (cell: string, { separator }: Layout): boolean =>
+  (separator !== 'comma' || cell.includes(',')) && decimalShownBy(cell) === 'either';
 
+function numberIn(cell: string, decimal: Decimal | undefined): number {
   const quick = quickNumber(cell, decimal === 'comma' ? 0x2c : 0x2e);
   const value = Number.isNaN(quick) ? writtenNumber(cell, decimal ?? 'point') : quick;
   if (!Number.isNaN(value)) return value;
@@ -116,8 +105,10 @@ function numberIn(cell: string, decimal: Decimal | undefined, { separator }: Lay
 
 function categoryIn(cell: string, decimal: Decimal | undefined, builder: ColumnBuilder): number {
   const text = visibleText(cell);
+  if (builder.known?.has(text) === true) return builder.placeOf(text);
   if (isMissing(text)) return Number.NaN;
-  const hasDecimalComma = decimal === 'comma' && !Number.isNaN(plainNumber(text, decimal));
+  const mayHaveComma = decimal === 'comma' || (decimal === undefined && decimalShownBy(text) === 'comma');
+  const hasDecimalComma = mayHaveComma && !Number.isNaN(plainNumber(text, 'comma'));
   return builder.placeOf(hasDecimalComma ? text.replace(',', '.') : text);
 }
 
@@ -126,12 +117,14 @@ export class NamedColumns {
   readonly #wanted: readonly WantedColumn[];
   readonly #builders: readonly ColumnBuilder[];
   readonly #lines = new Numbers();
-  readonly #files: { readonly name: string; readonly firstRow: number }[] = [];
+  readonly #files: { readonly name: string; readonly firstRow: number; readonly isTyped: boolean }[] = [];
   #cells = 0;
+  /** The first cell, such as 1.234, that is no number only because no other shows the decimal mark. */
+  unclear: { readonly place: string; readonly cell: string } | undefined;
 
   constructor(wanted: readonly WantedColumn[]) {
     this.#wanted = wanted;
-    this.#builders = wanted.map(() => new ColumnBuilder());
+    this.#builders = wanted.map((column) => new ColumnBuilder(column));
   }
 
   get rows(): number {
@@ -143,33 +136,68 @@ export class NamedColumns {
   }
 
   /** `order` has the file's column for each wanted one; −1 gives gaps. Throws `DatasetRefused`. */
-  addFile(table: TableFile, order: readonly number[], asked: Decimal | undefined): void {
-    const { file, text, layout } = table;
-    this.#files.push({ name: file.name, firstRow: this.rows });
-    const areNumbers = this.#wanted.map(({ as }) => as === 'number');
-    const numeric = order.filter((_, at) => areNumbers[at]);
-    const decimal = isParquet(file) ? 'point' : (asked ?? commonDecimal(table, numeric));
+  addFile(file: TableFile, order: readonly number[], decimal: Decimal | undefined): void {
+    this.#files.push({ name: file.name, firstRow: this.rows, isTyped: !isText(file) });
+    if (isText(file)) this.#addText(file, order, decimal);
+    else this.#addTyped(file, order);
+  }
 
-    for (const { line, fields } of recordsOf(file.name, text, layout)) {
-      this.#count(file.name, layout.columns.length);
-      this.#lines.push(line);
+  /** The file of a row, and its line or row there. */
+  placeOf(row: number): string {
+    let [low, high] = [0, this.#files.length - 1];
+    while (low < high) {
+      const middle = Math.ceil((low + high) / 2);
+      if (this.#files[middle]!.firstRow <= row) low = middle;
+      else high = middle - 1;
+    }
+    const { name, isTyped } = this.#files[low]!;
+    return placeIn(name, this.#lines.values[row]!, isTyped);
+  }
+
+  #addText(file: TextFile, order: readonly number[], asked: Decimal | undefined): void {
+    const areNumbers = this.#wanted.map(({ as }) => as === 'number');
+    const numeric = order.filter((at, place) => areNumbers[place] === true && at < file.ownColumns);
+    const decimal = file.decimal ?? asked ?? commonDecimal(file, numeric);
+    const isKey = order.map((at) => at >= file.ownColumns);
+
+    for (const { line, fields } of file.records()) {
+      this.#addRow(file, line);
       for (const [at, builder] of this.#builders.entries()) {
         const cell = fields[order[at]!] ?? '';
-        builder.push(areNumbers[at] ? numberIn(cell, decimal, layout) : categoryIn(cell, decimal, builder));
+        const mark = isKey[at] ? 'point' : decimal;
+        if (!areNumbers[at]) builder.push(categoryIn(cell, mark, builder));
+        else if (mark === undefined && isUnclear(cell, file.layout)) builder.push(this.#markUnclear(cell));
+        else builder.push(numberIn(cell, mark));
       }
     }
   }
 
-  /** The file and line of a row. */
-  placeOf(row: number): string {
-    const { name } = this.#files.findLast(({ firstRow }) => firstRow <= row)!;
-    return `${name}:${this.#lines.values[row]}`;
+  #markUnclear(cell: string): number {
+    this.unclear ??= { place: this.placeOf(this.rows - 1), cell };
+    return Infinity;
+  }
+
+  #addTyped(file: TypedFile, order: readonly number[]): void {
+    for (let row = 0; row < file.rows; row += 1) this.#addRow(file, row + 1);
+
+    for (const [at, builder] of this.#builders.entries()) {
+      const column = file.columns[order[at]!];
+      const isNumber = this.#wanted[at]!.as === 'number';
+      const read = column && (isNumber ? numberReader(column) : categoryReader(column));
+      for (let row = 0; row < file.rows; row += 1) {
+        const cell = read?.(row) ?? null;
+        if (cell === null) builder.push(Number.NaN);
+        else if (!isNumber) builder.push(builder.placeOf(String(cell)));
+        else builder.push(typeof cell === 'number' && Number.isFinite(Math.fround(cell)) ? cell : Infinity);
+      }
+    }
   }
 
   /** Counts the cells of all columns, so that the limit does not depend on which are wanted. */
-  #count(name: string, cells: number): void {
-    this.#cells += cells;
-    if (this.#cells <= cellsMax) return;
-    throw new DatasetRefused(name, `the table has more than ${cellsMax} values: take fewer rows or columns`);
+  #addRow({ name, layout }: TableFile, line: number): void {
+    this.#cells += layout.columns.length;
+    this.#lines.push(line);
+    if (this.#cells <= cellsMax && this.rows <= samplesMax) return;
+    throw new DatasetRefused(name, `the table has more than ${samplesMax} rows or ${cellsMax} values: take fewer`);
   }
 }

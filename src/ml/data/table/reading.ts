@@ -1,4 +1,5 @@
 /** A report of how a table was interpreted, for users and tools. */
+import type { ModelColumn } from './earlier-model.ts';
 import type { Separator } from './rows.ts';
 import type { Encoding } from './text.ts';
 import type { Decimal } from './values.ts';
@@ -28,6 +29,8 @@ export interface TableReading {
   readonly columnsLeftOut: readonly { readonly column: string; readonly why: string }[];
   /** Rows without a value that is needed; `columns` says where values are missing, and how many. */
   readonly rowsLeftOut: { readonly rows: number; readonly columns: Readonly<Record<string, number>> };
+  /** Under `missing: fill`, the same for the rows whose gaps are filled, and `of` how many. */
+  readonly rowsFilled?: TableReading['rowsLeftOut'] & { readonly of: number };
   /** Non-fatal notes for the user, one sentence each. */
   readonly notes: readonly string[];
 }
@@ -45,8 +48,10 @@ export interface TableOptions {
   /** Columns to treat as categorical even if their values look numeric. */
   readonly categories?: readonly string[] | undefined;
   readonly decimal?: Decimal | undefined;
-  /** Whether the text comes from a Parquet file, so that its separator and header need no detection. */
+  /** Whether a text was once a Parquet file, so that its separator and header need no detection. */
   readonly isDecoded?: boolean;
+  /** The columns of the model that the training starts from, each with its name. */
+  readonly modelColumns?: readonly (readonly [string, ModelColumn])[] | undefined;
   /** Whether a row with a missing value is skipped, is an error, or has its features filled. */
   readonly missing?: 'skip' | 'refuse' | 'fill' | undefined;
 }

@@ -7,11 +7,14 @@ import type { Gunzip } from '../datasets.ts';
 import type { DataFile } from '../own-samples.ts';
 import { TableCells } from './cells.ts';
 import { columnsNamed } from './columns.ts';
-import { columnNamed, layoutOf, plainLayoutOf, type Layout } from './layout.ts';
+import { columnNamed, type Layout } from './layout.ts';
+import { isPartFile } from './partition-keys.ts';
 import type { TableOptions } from './reading.ts';
-import { recordsOf } from './records.ts';
 import { rowsOf } from './rows.ts';
-import { openText, type Encoding, type TableText } from './text.ts';
+import { isText, openTableFile, type TableFile, type TextFile } from './table-file.ts';
+import type { Encoding, TableText } from './text.ts';
+import { categoryReader, durationFactor, numberReader, type CellReader, type ColumnPart } from './typed-cells.ts';
+import type { TypedColumn } from './typed-table.ts';
 import { decimalShownBy, quoted, type Decimal } from './values.ts';
 
 export interface ReadTable {
@@ -29,6 +32,8 @@ export interface ReadTable {
   readonly lacking: ReadonlyMap<number, string>;
   /** Columns that only later files have. */
   readonly surplus: readonly string[];
+  /** Columns that are no features regardless of their cells, each with the reason. */
+  readonly unused: ReadonlyMap<number, string>;
 }
 
 interface ColumnUses extends Pick<ReadTable, 'outputs' | 'client'> {
@@ -55,61 +60,154 @@ function columnUsesOf(fileName: string, layout: Layout, options: TableOptions): 
   return { outputs, client, ignored, texts };
 }
 
+/** A file with the place in it of each column of the first; −1 where it lacks one. */
+interface MatchedFile {
+  readonly source: DataFile;
+  readonly file: TableFile;
+  readonly order: readonly number[];
+}
+
+function matchFile(source: DataFile, file: TableFile, first: TableFile): MatchedFile {
+  const own = file.layout;
+  const order = first.layout.columns.map((column, at) =>
+    own.columns[at] === column ? at : columnNamed(file.name, own.columns, column),
+  );
+  if (own.headerLine !== null || file.ownColumns === first.ownColumns) return { source, file, order };
+  throw new DatasetRefused(
+    file.name,
+    `${file.ownColumns} columns without names do not match the ${first.ownColumns} of ${first.name}`,
+  );
+}
+
+/** How the typed cells of a column are read, or why they are not. */
+interface TypedUse {
+  readonly readerOf: (column: TypedColumn) => CellReader;
+  readonly unused?: string;
+}
+
+const noCell: CellReader = () => null;
+
+/** Decides by the options, then by the earlier model, and then by the types in all files. */
+function typedUseOf(
+  at: number,
+  name: string,
+  parts: readonly ColumnPart[],
+  uses: ColumnUses,
+  options: TableOptions,
+): TypedUse {
+  const model = options.modelColumns?.find(([column]) => column === name)?.[1];
+  const has = (type: TypedColumn['type']): boolean => parts.some(({ column }) => column.type === type);
+  const factor = durationFactor(parts, model);
+  const asNumbers: TypedUse = { readerOf: (column) => numberReader(column, factor) };
+  const hasNames = model !== undefined && model.texts.length > 0;
+  const asCategories: TypedUse = { readerOf: (column) => categoryReader(column, hasNames ? model : undefined) };
+  const skipped = (unused: string): TypedUse => ({ readerOf: () => noCell, unused });
+
+  if (uses.ignored.includes(at)) return skipped('as asked');
+  if (uses.texts.includes(at)) return asCategories;
+  if (uses.outputs.includes(at)) return asNumbers;
+  if (model !== undefined && !hasNames) return asNumbers;
+  if (model === undefined && parts.some(({ column }) => column.isIndex === true)) {
+    return skipped('it is the index of the DataFrame');
+  }
+  if (has('time')) return skipped('it holds dates or times');
+  return (has('category') || has('truth')) && options.features !== 'tokens' ? asCategories : asNumbers;
+}
+
+function partsAt(at: number, files: readonly MatchedFile[]): ColumnPart[] {
+  return files.flatMap(({ file, order }) =>
+    isText(file) || order[at]! < 0 ? [] : [{ rows: file.rows, column: file.columns[order[at]!]! }],
+  );
+}
+
+function unusedColumns(first: TableFile, typed: readonly TypedUse[]): Map<number, string> {
+  const { index } = first.layout;
+  const isNamed = (at: number): boolean => !isText(first) && first.columns[at]!.isIndex === true;
+  const unnamed = [...index].filter((at) => !isNamed(at));
+  return new Map([
+    ...unnamed.map((at) => [at, 'it has no name and only numbers or names the rows'] as const),
+    ...typed.flatMap(({ unused }, at) => (unused === undefined ? [] : [[at, unused] as const])),
+  ]);
+}
+
+/** The columns that some file lacks, and those that the first does not have. */
+function differencesOf(
+  files: readonly MatchedFile[],
+  client: number | undefined,
+): Pick<ReadTable, 'lacking' | 'surplus'> {
+  const [lacking, surplus] = [new Map<number, string>(), new Set<string>()];
+  for (const { source, file, order } of files) {
+    for (const [column, at] of order.entries()) {
+      if (at < 0 && !(source.isTest && column === client)) lacking.set(column, file.name);
+    }
+    const matched = new Set([...order, ...file.layout.index]);
+    for (const [at, column] of file.layout.columns.entries()) if (!matched.has(at)) surplus.add(column);
+  }
+  return { lacking, surplus: [...surplus] };
+}
+
+function decimalIn(file: TextFile, withoutNumbers: readonly number[], options: TableOptions): Decimal {
+  return file.decimal ?? options.decimal ?? decimalOf(file.name, file.text, file.layout, new Set(withoutNumbers));
+}
+
 /** Throws `DatasetRefused`. */
 export function readTable(name: string, files: readonly DataFile[], options: TableOptions, gunzip: Gunzip): ReadTable {
-  const first = files[0]!;
-  const [label] = [options.label ?? []].flat();
-  const text = openText(first, gunzip);
-  const findLayout = options.isDecoded === true ? plainLayoutOf : layoutOf;
-  const layout = findLayout(first.name, text.pieces, label);
-  const { outputs, client, ignored, texts } = columnUsesOf(first.name, layout, options);
-  const cells = new TableCells(
-    name,
-    layout.columns,
-    layout.columns.map((_, column) => texts.includes(column)),
-    client,
-    layout.label,
-  );
-  const decimals: Decimal[] = [];
-  const [lacking, surplus] = [new Map<number, string>(), new Set<string>()];
+  const { isDecoded } = options;
+  const first = openTableFile(files[0]!, [options.label ?? []].flat()[0], gunzip, isDecoded);
+  const { layout } = first;
+  const open = (source: DataFile, at: number): MatchedFile =>
+    matchFile(source, at === 0 ? first : openTableFile(source, layout.columns[layout.label], gunzip, isDecoded), first);
+  const matched = files.map(open);
+
+  const uses = columnUsesOf(first.name, layout, options);
+  const { outputs, client, ignored, texts } = uses;
+  const typed = isText(first)
+    ? []
+    : layout.columns.map((column, at) => typedUseOf(at, column, partsAt(at, matched), uses, options));
+  const isKey = (at: number): boolean => at >= first.ownColumns && !outputs.includes(at);
+  const areTexts = layout.columns.map((_, at) => texts.includes(at) || isKey(at));
+  const cells = new TableCells(name, layout.columns, areTexts, client, layout.label);
+
+  let firstDecimal: Decimal | undefined;
   let trainingRows = 0;
-  for (const file of files) {
-    const ownText = file === first ? text : openText(file, gunzip);
-    const own = file === first ? layout : findLayout(file.name, ownText.pieces, layout.columns[layout.label]);
-    const order = layout.columns.map((column, at) =>
-      own.columns[at] === column ? at : columnNamed(file.name, own.columns, column),
-    );
-    for (const [column, at] of order.entries()) {
-      if (at < 0 && !(file.isTest && column === client)) lacking.set(column, file.name);
-    }
-    const matched = new Set([...order, ...own.index]);
-    for (const [at, column] of own.columns.entries()) if (!matched.has(at)) surplus.add(column);
-    if (own.headerLine === null && own.columns.length !== order.length) {
-      throw new DatasetRefused(
-        file.name,
-        `${own.columns.length} columns without names do not match the ${order.length} of ${first.name}`,
-      );
-    }
-    const withoutNumbers = new Set([...texts, ...ignored].map((column) => order[column]!));
-    decimals.push(options.decimal ?? decimalOf(file.name, ownText, own, withoutNumbers));
+  for (const { source, file, order } of matched) {
+    const withoutNumbers = [...texts, ...ignored].map((column) => order[column]!);
+    const decimal = isText(file) ? decimalIn(file, withoutNumbers, options) : 'point';
+    firstDecimal ??= decimal;
     const before = cells.rows;
-    cells.beginFile({ name: file.name, decimal: decimals.at(-1)!, order });
-    for (const row of recordsOf(file.name, ownText, own, (line) => cells.addRemark(line))) cells.add(row);
+    cells.beginFile({ name: file.name, decimal, order, isTyped: !isText(file), client: source.client ?? file.name });
+    addRows(cells, file, order, typed);
+
+    const mayBeEmpty = files.length > 1 && (isPartFile(file.name) || !isText(file));
     const needed = files.length === 1 && options.predict !== 'numbers' ? '; at least 2 classes are needed' : '';
-    if (cells.rows === before) throw new DatasetRefused(file.name, `there are no rows${needed}`);
-    if (!file.isTest) trainingRows = cells.rows;
+    if (cells.rows === before && !mayBeEmpty) throw new DatasetRefused(file.name, `there are no rows${needed}`);
+    if (!source.isTest) trainingRows = cells.rows;
   }
+  if (cells.rows === 0) throw new DatasetRefused(name, 'there are no rows');
+
   return {
     cells,
     layout,
-    encoding: text.encoding,
-    decimal: decimals[0]!,
+    encoding: isText(first) ? first.text.encoding : 'UTF-8',
+    decimal: firstDecimal!,
     outputs,
     client,
     trainingRows,
-    lacking,
-    surplus: [...surplus],
+    unused: unusedColumns(first, typed),
+    ...differencesOf(matched, client),
   };
+}
+
+function addRows(cells: TableCells, file: TableFile, order: readonly number[], typed: readonly TypedUse[]): void {
+  if (isText(file)) {
+    for (const row of file.records((line) => cells.addRemark(line))) cells.add(row);
+    return;
+  }
+  if (typed.length === 0) throw new DatasetRefused(file.name, 'it has typed columns, and the first file is text');
+  cells.addTyped(
+    file.rows,
+    order.map((at, column) => (at < 0 ? noCell : typed[column]!.readerOf(file.columns[at]!))),
+  );
 }
 
 /**

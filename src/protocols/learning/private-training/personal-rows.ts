@@ -31,9 +31,8 @@ import {
   writtenNumber,
   type Decimal,
 } from '../../../ml/data/table/values.ts';
-import { ownOptionsOf } from '../../data-sets/words.ts';
 import type { PrepareInput } from '../../define.ts';
-import { loadParts } from '../training/data.ts';
+import { loadParts, readingOptionsOf } from '../training/data.ts';
 
 /** How a scenario's data set encodes a row. */
 export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
@@ -60,7 +59,10 @@ export function rowFormOf(
   input: Pick<PrepareInput, 'files' | 'gunzip'>,
 ): RowForm {
   const { train, scales, encoding } = loadParts(words, input);
-  const definition = present(findDataset(words.dataset, ownOptionsOf(words)), `dataset ${words.dataset}`);
+  const definition = present(
+    findDataset(words.dataset, readingOptionsOf(words, input.files)),
+    `dataset ${words.dataset}`,
+  );
   const samples = definition.samples?.(input);
   const indices = Array.from({ length: train.classes }, (_, index) => String(index));
   return {
@@ -83,7 +85,8 @@ export interface PersonalRows {
 
 /** A column of the file, with the lists of names that it may hold; a column of numbers has none. */
 type Column = { readonly column: string; readonly at: number; readonly names: readonly (readonly string[])[] };
-type Feature = Column & Pick<FeatureReading, 'kind'>;
+/** `fill` is the number, or the place of the name, that a gap becomes. */
+type Feature = Column & Pick<FeatureReading, 'kind'> & { readonly fill?: number | undefined };
 type Columns = { readonly subject: number; readonly outputs: readonly Column[]; readonly features: readonly Feature[] };
 
 function columnsOf(name: string, { columns, index }: Layout, form: RowForm, subjectColumn: string): Columns {
@@ -103,11 +106,12 @@ function columnsOf(name: string, { columns, index }: Layout, form: RowForm, subj
   }));
   const isOther = (at: number): boolean => at !== subject && !index.has(at) && outputs.every((one) => one.at !== at);
   const features =
-    form.features?.map(({ column, kind, texts }) => ({
+    form.features?.map(({ column, kind, texts, fill }) => ({
       column,
       kind,
+      fill: typeof fill === 'string' ? texts.indexOf(fill) : fill,
       at: place(column),
-      names: texts[0] ? [texts] : [],
+      names: texts.length > 0 ? [texts] : [],
     })) ?? columns.flatMap((column, at): Feature[] => (isOther(at) ? [{ column, kind: 'number', at, names: [] }] : []));
   if ([...outputs, ...features].some(({ at }) => at === subject)) {
     throw new DatasetRefused(
@@ -201,6 +205,7 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
     form.decimal ?? decimalOf(name, text, layout, new Set([...layout.columns.keys()].filter((at) => !numeric.has(at))));
   const bySubject = new Map<string, ReadRow[]>();
   const skipped: number[] = [];
+  const filled: number[] = [];
   for (const { line, fields } of rowsOf(name, text.pieces(), layout.separator)) {
     if (line < layout.firstLine || isBlank(fields)) continue;
     const where = `${name}:${line}`;
@@ -214,14 +219,16 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
     if (subject >= 0 && person === '') {
       throw new DatasetRefused(where, `column ${quoted(subjectColumn)} is empty: name the person`);
     }
-    const values = read.map((column) => valueOf(where, fields, column, decimal, source.name));
+    const found = read.map((column) => valueOf(where, fields, column, decimal, source.name));
+    const values = found.map((value, at) => value ?? features[at - outputs.length]?.fill);
     const gap = read[values.indexOf(undefined)];
     if (gap !== undefined) {
       const problem = `column ${quoted(gap.column)} has no value: fill it in, or leave such rows out with ${source.missingKey}: skip`;
-      if (form.missing !== 'skip') throw new DatasetRefused(where, problem);
+      if (form.missing !== 'skip' && form.missing !== 'fill') throw new DatasetRefused(where, problem);
       skipped.push(line);
       continue;
     }
+    if (found.includes(undefined)) filled.push(line);
     const encoded = encodedFeatures(where, values.slice(outputs.length) as number[], features, form);
     if (!bySubject.has(person)) bySubject.set(person, []);
     bySubject
@@ -237,6 +244,7 @@ export function readPersonalRows(file: NamedFile, form: RowForm, subjectColumn: 
       ...(skipped.length === 0
         ? []
         : [`Rows that lack a value are left out: ${skipped.length}, the first in line ${skipped[0]}.`]),
+      ...(filled.length === 0 ? [] : [`Rows whose gaps are filled: ${filled.length}, the first in line ${filled[0]}.`]),
       ...(surplus.length === 0
         ? []
         : [`Columns that the model does not learn from are not stored: ${fewOf(surplus)}.`]),

@@ -5,9 +5,10 @@ import { printable } from '../../../kernel/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type DatasetSplit } from '../../../ml/data/dataset.ts';
 import { findDataset } from '../../../ml/data/datasets.ts';
 import { encodingOf, fitTo, type Encoding } from '../../../ml/data/encoding.ts';
-import { ownName } from '../../../ml/data/own-options.ts';
+import { ownName, type OwnOptions } from '../../../ml/data/own-options.ts';
 import type { Partition } from '../../../ml/data/partitions.ts';
 import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
+import { modelColumnsOf } from '../../../ml/data/table/earlier-model.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
 import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
 import { SectionRefused, type PrepareInput } from '../../define.ts';
@@ -47,6 +48,12 @@ export interface DataOptions {
 /** Names of the files of the data set. */
 export const dataFiles = (words: ReadingWords & Pick<DataWords, 'model'>): readonly string[] =>
   words.model === 'bowl' ? [] : (findDataset(words.dataset, ownOptionsOf(words))?.files ?? []);
+
+/** The scenario's options, with the columns of the model of `start` or `resume`. */
+export function readingOptionsOf(words: DataWords, files: PrepareInput['files']): OwnOptions {
+  const columns = modelColumnsOf(encodingIn(earlierMarks(words, files) ?? {}));
+  return { ...ownOptionsOf(words), ...(columns.size > 0 && { modelColumns: [...columns] }) };
+}
 
 /** Loads the data and writes them as blobs. The quadratic model has none. Throws `SectionRefused`. */
 export function prepareData(
@@ -99,7 +106,7 @@ export function notesOnData(
   if (words.model === 'bowl') return [];
   try {
     if (hasSites(words)) return notesOnSites(words, input);
-    const samples = findDataset(words.dataset, ownOptionsOf(words))?.samples?.(input);
+    const samples = findDataset(words.dataset, readingOptionsOf(words, input.files))?.samples?.(input);
     const notes = samples?.notes.map((note) => `${samples.name}: ${note}`) ?? [];
     return [...notes, ...notesOnEarlierModel(words, input)].map((note) => printable(note));
   } catch (error) {
@@ -149,7 +156,7 @@ function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | und
 export function loadParts(words: DataWords, { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>): LoadedParts {
   if (hasSites(words)) throw new SectionRefused('this needs a data set, and sites keep their data', ['dataset']);
   requireFittingWords(words);
-  const definition = present(findDataset(words.dataset, ownOptionsOf(words)), `dataset ${words.dataset}`);
+  const definition = present(findDataset(words.dataset, readingOptionsOf(words, files)), `dataset ${words.dataset}`);
   try {
     const parts = definition.load({ files, gunzip, seed: words.seed });
     refuseTooMany(parts.train.labels.length);

@@ -118,8 +118,10 @@ export function declaredEncoding(words: SiteWords): Encoding | undefined {
   }
   const { predicts, outputs, targets } = outputsOf(words);
   const isTable = !['numpy', 'safetensors', 'images'].includes(format);
-  if (!isTable && words.missing === 'fill') {
-    throw new SectionRefused('only the gaps of a table can be filled: write skip or refuse', ['missing']);
+  if ((!isTable || sites.vocabulary !== undefined) && words.missing === 'fill') {
+    throw new SectionRefused('only the numbers and categories of a table can be filled: write skip or refuse', [
+      'missing',
+    ]);
   }
   const inputs = isTable ? tableInputs(words) : arrayInputs(sites, format === 'images');
   const { shape, columns, label, features } = inputs;
@@ -134,10 +136,20 @@ function scalingOf(quantities: readonly (typeof Quantity.Type)[]): Scaling {
   return { means: scales.map(({ mean }) => mean), deviations: scales.map(({ deviation }) => deviation) };
 }
 
-function distinctNames(written: readonly (string | number | boolean)[], ...path: readonly string[]): string[] {
+/** Only Parquet tells a text such as "NA" from a gap. */
+function distinctNames(
+  written: readonly (typeof Name.Type)[],
+  { format }: Shape,
+  ...path: readonly string[]
+): string[] {
   const seen = new Set<string>();
   for (const name of written.map((one) => categoryKey(String(one)))) {
-    if (isMissing(name)) refuse(`${quoted(name)} marks a missing value: give it another name in the data`, ...path);
+    if (isMissing(name) && format !== 'parquet') {
+      refuse(
+        `${quoted(name)} marks a missing value: give it another name in the data, or use format: parquet`,
+        ...path,
+      );
+    }
     if (seen.has(name)) refuse(`${quoted(name)} is listed twice`, ...path);
     seen.add(name);
   }
@@ -154,7 +166,7 @@ function outputsOf({ sites = {} }: SiteWords): Pick<Encoding, 'predicts' | 'outp
   }
   refuseKeys(sites, ['targets'], 'a model learns either classes or targets: remove one of them');
   const written = typeof classes === 'number' ? [...Array(classes).keys()] : classes;
-  return { predicts: 'classes', outputs: distinctNames(written, 'classes'), targets: null };
+  return { predicts: 'classes', outputs: distinctNames(written, sites, 'classes'), targets: null };
 }
 
 type Inputs = Pick<Encoding, 'kind' | 'shape' | 'columns' | 'label' | 'features'>;
@@ -166,7 +178,7 @@ const hasCategories = (values: Column): values is Extract<Column, { readonly cat
   typeof values === 'object' && 'categories' in values;
 
 /** Throws `SectionRefused`. */
-function featureOf(column: string, values: Column, fills: boolean): FeatureReading {
+function featureOf(column: string, values: Column, sites: Shape, fills: boolean): FeatureReading {
   const written = hasScale(values) || hasCategories(values) ? values.fill : undefined;
   if (written !== undefined && !fills) refuse('gaps are filled only with missing: fill', 'columns', column, 'fill');
   if (values === 'number') {
@@ -177,7 +189,7 @@ function featureOf(column: string, values: Column, fills: boolean): FeatureReadi
     return { column, kind: 'number', texts: [], ...(fills && { fill: values.fill ?? values.mean }) };
   }
 
-  const texts = distinctNames(hasCategories(values) ? values.categories : values, 'columns', column);
+  const texts = distinctNames(hasCategories(values) ? values.categories : values, sites, 'columns', column);
   const fill = texts.find((text) => categoryKey(text) === categoryKey(String(written ?? texts[0])));
   if (fill === undefined) refuse(`${quoted(String(written))} is not one of the categories`, 'columns', column, 'fill');
   return { column, kind: texts.length === 2 ? 'two texts' : 'texts', texts, ...(fills && { fill }) };
@@ -193,7 +205,7 @@ function tableInputs({ sites = {}, label = [], missing }: SiteWords): Inputs {
   }
   const columns = written.map(([column, values]): FeatureReading => {
     if (learned.includes(column)) refuse('this column is learned, so it cannot be a feature', 'columns', column);
-    return featureOf(column, values, missing === 'fill');
+    return featureOf(column, values, sites, missing === 'fill');
   });
   const slots = written.flatMap(([, values], at) =>
     Array.from({ length: slotsOf(columns[at]!) }, () => (hasScale(values) ? values : ('number' as const))),

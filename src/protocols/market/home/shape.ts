@@ -33,7 +33,10 @@ export type ProductShape = typeof ProductShape.Type;
 export function readingOf(declared: ProductShape): { readonly encoding: Encoding; readonly form: RowForm } {
   const { label = 'label', decimal, missing, ...rest } = declared;
   const sites = { ...rest, format: rest.shape === undefined ? 'csv' : 'numpy' } as const;
-  const encoding = present(declaredEncoding({ dataset: 'sites', model: null, label, sites }), 'a declared encoding');
+  const encoding = present(
+    declaredEncoding({ dataset: 'sites', model: null, label, sites, ...(missing && { missing }) }),
+    'a declared encoding',
+  );
   const form: RowForm = {
     empty: selectSamples(probeOf(encoding, rest.vocabulary), []),
     scales: scalesOf(encoding),

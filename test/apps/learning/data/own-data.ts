@@ -1,10 +1,15 @@
 /** Folders of a user's data for tests, read as a scenario reads them. The fixtures are written by make-fixtures.py. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { decodeDataset, encodeDataset, type Dataset, type DatasetSplit } from '../../../../src/ml/data/dataset.ts';
+import { decodeDataset, encodeDataset, type Dataset } from '../../../../src/ml/data/dataset.ts';
 import { gunzipData } from '../../../../src/platform/gunzip.ts';
 import type { ReadingWords } from '../../../../src/protocols/data-sets/words.ts';
-import { dataFiles, loadParts, notesOnData } from '../../../../src/protocols/learning/training/data.ts';
+import {
+  dataFiles,
+  loadParts,
+  notesOnData,
+  type LoadedParts,
+} from '../../../../src/protocols/learning/training/data.ts';
 import { readNamedFiles } from '../../../../src/scenario/data/data-files.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -20,15 +25,18 @@ export function folderWith(files: Readonly<Record<string, string | Uint8Array>>)
   return folder;
 }
 
-export interface Read extends DatasetSplit {
+export interface Read extends LoadedParts {
   readonly notes: string;
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
 /** Both sets as they come out of their blobs. */
-export async function read(said: ReadingWords, beside = fixtures): Promise<Read> {
+export async function read(said: ReadingWords & { readonly start?: string }, beside = fixtures): Promise<Read> {
   const words = { partition: 'iid', alpha: 1, gamma: 1, seed: 1, model: 'mlp', ...said } as const;
-  const { files, problems, notes } = await readNamedFiles(dataFiles(words), { folders: undefined, beside });
+  const { files, problems, notes } = await readNamedFiles(
+    [...dataFiles(words), ...(said.start === undefined ? [] : [said.start])],
+    { folders: undefined, beside },
+  );
   if (problems.length > 0) throw new Error(problems.join('\n'));
   const input = { files, gunzip: gunzipData };
   const parts = loadParts(words, input);

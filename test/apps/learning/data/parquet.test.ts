@@ -1,5 +1,12 @@
 import { expect, it } from 'vitest';
-import { fixture, folderWith, range, read, valuesOf } from './own-data.ts';
+import { readSiteTables } from '../../../../src/apps/learning/data/site-tables.ts';
+import type { Encoding } from '../../../../src/ml/data/encoding.ts';
+import { assignFileRoles } from '../../../../src/ml/data/sites/file-roles.ts';
+import { readSiteTable, type SiteColumn, type WantedColumn } from '../../../../src/ml/data/sites/site-table.ts';
+import { textOfCell } from '../../../../src/ml/data/table/typed-table.ts';
+import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
+import { gunzipData } from '../../../../src/platform/gunzip.ts';
+import { fixture, fixtures, folderWith, range, read, valuesOf } from './own-data.ts';
 
 const whole = (path: string) =>
   read({ dataset: `parquet:parquet/${path}`, testData: `parquet/${path}`, features: 'raw' });
@@ -42,4 +49,118 @@ it.each([
 ])('refuses a file that is %s', async (_, content) => {
   const reading = read({ dataset: 'parquet:a.parquet' }, folderWith({ 'a.parquet': content }));
   await expect(reading).rejects.toThrow('a.parquet, which cannot be read as Parquet');
+});
+
+const ofPandas: Record<string, (number | string | null)[]> = JSON.parse(fixture('parquet/frame.json').toString());
+
+/** The cells of one column, as a site reads them. */
+async function cellsAtSite(path: string, wanted: WantedColumn): Promise<(number | string | null)[]> {
+  const { entries } = await readSiteTables(`${fixtures}/parquet`, path, 'csv');
+  const [{ categories, values }] = readSiteTable(assignFileRoles(entries).files, [wanted], {}, gunzipData).columns as [
+    SiteColumn,
+  ];
+  return Array.from(values, (value) => (Number.isNaN(value) ? null : (categories[value] ?? value)));
+}
+
+it.each(['count', 'smokes', 'dose', 'fee', 'stay', 'seen'])('reads the numbers of %s as pandas does', async (name) => {
+  expect(await cellsAtSite('frame.parquet', { name, as: 'number' })).toEqual(ofPandas[name]);
+});
+
+it.each(['patient', 'visit', 'region', 'stage'])('reads the names in %s as pandas does', async (name) => {
+  expect(await cellsAtSite('frame.parquet', { name, as: 'category' })).toEqual(ofPandas[name]);
+});
+
+it.each(['s', 'ms', 'us', 'ns'])('gives durations and times in seconds, from the unit %s', async (unit) => {
+  for (const name of ['stay', 'seen']) {
+    expect(await cellsAtSite(`units/${unit}.parquet`, { name, as: 'number' })).toEqual(ofPandas[name]);
+  }
+});
+
+it('names a time as ISO 8601 does', () => {
+  const times = range(3_000).map((at) => (at - 1_000) * 2_345_678.125);
+  const texts = times.map((seconds) => textOfCell(seconds, { name: 'day', type: 'time' }));
+  expect(texts).toEqual(times.map((seconds) => new Date(1_000 * seconds).toJSON()));
+});
+
+const frame = { dataset: 'parquet:parquet/frame.parquet' } as const;
+const kindsOf = ({ columns }: Encoding): string[] => columns!.map(({ column, texts }) => [column, ...texts].join(' '));
+
+it('takes the kinds of features from the schema, and no index as one', async () => {
+  const { encoding, notes } = await read(frame);
+  expect(kindsOf(encoding!)).toEqual([
+    'icd 007 250 250.0',
+    'region EU NA',
+    'stage 1 10 2',
+    'count',
+    'smokes false true',
+    'dose',
+    'fee',
+    'stay',
+    'vector[0]',
+    'vector[1]',
+  ]);
+  expect(notes).toContain('"visit" is left out: it is the index');
+  expect(notes).toContain('4 of 12 rows are left out');
+});
+
+it('takes an index as the clients or the label by its name', async () => {
+  const byPatient = await read({ ...frame, partition: 'column', partitionBy: 'patient', missing: 'fill' });
+  expect(new Set(byPatient.train.owners).size).toBe(6);
+
+  const path = 'parquet/range.parquet';
+  const { test } = await read({
+    dataset: `parquet:${path}`,
+    testData: path,
+    label: 'number',
+    predict: 'numbers',
+    targets: 'raw',
+  });
+  expect([...test.targets!]).toEqual(range(12).filter((row) => row !== 5));
+});
+
+it('continues a model that learned an index, took codes as amounts, and counted nanoseconds', async () => {
+  const numbers = ['visit', 'icd', 'stay'].map((column) => ({ column, kind: 'number', texts: [] }) as const);
+  const earlier: Encoding = {
+    kind: 'columns',
+    shape: [1, 1, 9],
+    columns: [...numbers, { column: 'patient', kind: 'texts', texts: ['0', '1', '2', '3', '4', '5'] }],
+    label: 'label',
+    predicts: 'classes',
+    outputs: ['ill', 'well'],
+    features: { means: [2 ** 53, ...range(8).map(() => 0)], deviations: [2, 1, 1e14, ...range(6).map(() => 1)] },
+    targets: null,
+  };
+  const model = writeSafetensors([], { 'orrery.encoding': JSON.stringify(earlier) });
+  const folder = folderWith({ 'a.parquet': fixture('parquet/frame.parquet'), 'model.safetensors': model });
+  const words = { dataset: 'parquet:a.parquet', testData: 'a.parquet', ignore: ['count', 'smokes', 'dose'] };
+
+  const { encoding, test } = await read({ ...words, start: 'model.safetensors' }, folder);
+  expect(encoding).toEqual(earlier);
+  expect(valuesOf(test).slice(18, 27)).toEqual(
+    [1, 7, 0.864_02, 0, 1, 0, 0, 0, 0].map((value) => expect.closeTo(value, 4)),
+  );
+});
+
+/** The file of 20,000 nulls, with other bytes in place of some. */
+function patched(from: string, to: string, part: 'page' | 'footer'): Buffer {
+  const hex = fixture('parquet/nulls.parquet').toString('hex');
+  const footerAt = hex.length - 2 * (8 + fixture('parquet/nulls.parquet').readUInt32LE(hex.length / 2 - 8));
+  const [page, footer] = [hex.slice(0, footerAt), hex.slice(footerAt)];
+  return Buffer.from(part === 'page' ? page.replace(from, to) + footer : page + footer.replaceAll(from, to), 'hex');
+}
+
+it.each([
+  ['it has 11,000,000 rows', fixture('parquet/many-rows.parquet')],
+  ['it has 68,000,000 values', fixture('parquet/many-items.parquet')],
+  ['states 1000000 values for a column whose pages hold 20000', patched('c0b802', '80897a', 'footer')],
+  ['a page of more than 128 MiB', patched('15061508', '150615feffffff07', 'page')],
+  ['a run is longer than its page', patched('0000c0b80200', '0000feff7f00', 'page')],
+])('refuses a file because %s', async (why, content) => {
+  await expect(read({ dataset: 'parquet:a.parquet' }, folderWith({ 'a.parquet': content }))).rejects.toThrow(why);
+});
+
+it('refuses part files that are too long together', async () => {
+  const parts = range(11).map((at) => [`t/part-${at}.parquet`, patched('c0b802', '80897a', 'footer')] as const);
+  const reading = read({ dataset: 'parquet:t/' }, folderWith(Object.fromEntries(parts)));
+  await expect(reading).rejects.toThrow('with the other parts of its table it has 11,000,000 rows');
 });

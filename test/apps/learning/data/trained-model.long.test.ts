@@ -16,9 +16,12 @@ import { fixture, folderWith, range } from './own-data.ts';
 
 type Files = Parameters<typeof folderWith>[0];
 
-const encodingOf = (sites: Shape) => declaredEncoding({ dataset: 'sites', model: 'mlp', label: 'label', sites })!;
+type Declared = Shape & { readonly missing?: 'fill' };
 
-async function inputsAtSite(shape: Shape, files: Files): Promise<number[]> {
+const encodingOf = ({ missing, ...sites }: Declared) =>
+  declaredEncoding({ dataset: 'sites', model: 'mlp', label: 'label', sites, ...(missing && { missing }) })!;
+
+async function inputsAtSite(shape: Declared, files: Files): Promise<number[]> {
   const format = formatOf(shape)!;
   const found = await readSites(folderWith(files), { path: '.', format, size: undefined, holds: 'site' });
   const [site] = unpackFolder({ name: 'sites', bytes: (found as { bytes: Uint8Array }).bytes });
@@ -29,11 +32,18 @@ async function inputsAtSite(shape: Shape, files: Files): Promise<number[]> {
 }
 
 /** The numbers that each expression gives, or its refusal. The model's one tensor is named as a Flower client's. */
-function inPython(shape: Shape, files: Files, expressions: readonly string[]): (number[] | string)[] {
+function inPython(
+  shape: Declared,
+  files: Files,
+  expressions: readonly string[],
+  hasNode: boolean = true,
+): (number[] | string)[] {
   const tensors = [{ name: '0000', shape: [1, 1], values: Float32Array.of(7) }];
   const model = writeSafetensors(tensors, { 'orrery.encoding': JSON.stringify(encodingOf(shape)) });
   const script = `
-import json
+import json, os, warnings
+warnings.simplefilter("ignore")
+${hasNode ? '' : 'os.environ["PATH"] = ""'}
 from orrery_trainer import TrainedModel
 model = TrainedModel("model")
 def outcome(expression):
@@ -65,17 +75,19 @@ it('reads the tables of pandas and of spreadsheets', async (context) => {
   };
   const atSites = await Promise.all(Object.entries(files).map(([name, file]) => inputsAtSite(table, { [name]: file })));
   expect(atSites).toEqual(range(4).map(() => [0.0625, 1, 1, 0, 0, 0.75, 0, 0, 1, 0]));
-  expect(inPython(table, files, encodingEach(files))).toEqual(atSites);
+  for (const hasNode of [true, false]) expect(inPython(table, files, encodingEach(files), hasNode)).toEqual(atSites);
 });
 
-it('refuses numbers that it could misread', (context) => {
+it('refuses without Node the numbers that it could misread', (context) => {
   needs(context, 'numpy');
   const files = {
     unclear: `${head}\n1.125;true;2;0`,
     grouped: `${head}\n1.125;true;2;0\n2,5;true;2;0`,
     shifted: 'smokes,ward,daily dose\ntrue,2,1,5',
   };
-  expect(inPython(table, files, [...encodingEach(files), 'TrainedModel("model", "point").encode("unclear")'])).toEqual([
+  expect(
+    inPython(table, files, [...encodingEach(files), 'TrainedModel("model", "point").encode("unclear")'], false),
+  ).toEqual([
     expect.stringContaining('could be a fraction or thousands'),
     expect.stringContaining("'1.125', which is no plain number with a decimal comma"),
     expect.stringContaining('shifted:2 has 4 fields'),
@@ -88,7 +100,54 @@ it('reads each kind of column in Parquet', async (context) => {
   const numbers = { small: 'number', half: 'number', large: 'number', Price: 'number', 'vector[1]': 'number' } as const;
   const columns = { ...numbers, smokes: ['True', 'False'], ward: ['süd', '1,5 "a"; b'] };
   const [shape, files] = [{ columns, classes: ['a', 'b', 'c'] }, { 'a.parquet': fixture('parquet/kinds.parquet') }];
-  expect(inPython(shape, files, encodingEach(files))).toEqual([await inputsAtSite(shape, files)]);
+  const atSite = await inputsAtSite(shape, files);
+  for (const hasNode of [true, false]) expect(inPython(shape, files, encodingEach(files), hasNode)).toEqual([atSite]);
+});
+
+it('reads title rows, units, totals and partitions as a site does', async (context) => {
+  needs(context, 'numpy');
+  const part = (rows: string): string => `Export of 2024;;\n\ndaily dose;smokes;label\n${rows}\nPrinted today\n`;
+  const files = {
+    'v/ward=s%C3%BCd/part-0.csv': part('1.001,00 €;true;0\n3,00 €;false;1\n1.004,00 €;;Total'),
+    'v/ward=2/part-0.csv': part('50 %;true;1'),
+  };
+  const atSite = await inputsAtSite(table, files);
+  expect(atSite).toEqual([-0.25, 1, 0, 0, 1, 500, 1, 1, 0, 0, 1, 0, 1, 0, 0]);
+  expect(inPython(table, files, ['model.encode("v")'])).toEqual([atSite]);
+});
+
+it.for([true, false])(
+  "fills gaps by the model's rule, or keeps their rows; with Node: %s",
+  async (hasNode, context) => {
+    needs(context, 'numpy');
+    const files = { 'a.csv': `${head}\n;true;2;0\n3;NA;nord;1\n5;true;2;0` };
+    const records = '[{"daily dose": float("nan"), "smokes": None, "ward": 2}]';
+    const filling = { ...table, missing: 'fill' } as const;
+    const atSite = await inputsAtSite(filling, files);
+    expect(atSite).toEqual([0, 1, 0, 0, 1, 1, 0, 1, 0, 0, 2, 1, 0, 0, 1]);
+    expect(inPython(filling, files, ['model.encode("a.csv")', `model.encode(${records})`], hasNode)).toEqual([
+      atSite,
+      [0, 0, 0, 0, 1],
+    ]);
+
+    const skipping =
+      '__import__("numpy").array(model.decode(TrainedModel("model", missing="skip").encode("a.csv")[:, :2]))';
+    expect(inPython(table, files, ['model.encode("a.csv")', skipping], hasNode)).toEqual([
+      expect.stringContaining('a missing value'),
+      [null, null, '0'],
+    ]);
+  },
+);
+
+it('reads a DataFrame as its Parquet file', (context) => {
+  needs(context, 'pandas');
+  const scale = { mean: 1, deviation: 2 };
+  const columns = { patient: scale, count: scale, stay: scale, seen: scale, fee: scale, smokes: [true, false] };
+  const shape = { columns: { ...columns, stage: [1, 2, 10] }, classes: 2, missing: 'fill' } as const;
+  const expressions = ['model.encode("a.parquet")', 'model.encode(__import__("pandas").read_parquet("a.parquet"))'];
+  const [ofFile, ofFrame] = inPython(shape, { 'a.parquet': fixture('parquet/frame.parquet') }, expressions);
+  expect(ofFile).toHaveLength(12 * 9);
+  expect(ofFrame).toEqual(ofFile);
 });
 
 const forms: [string, string, number, number[]][] = JSON.parse(fixture('image-forms.json').toString());

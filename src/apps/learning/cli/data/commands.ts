@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
-import type { DataFetchFlags, DataShowFlags } from './flags.ts';
+import type { DataFetchFlags, DataPredictFlags, DataShowFlags } from './flags.ts';
 
 const partitionOption = (): Option =>
   new Option('--partition <name>', 'how samples are divided among workers')
@@ -15,7 +15,10 @@ const collected = (value: string, earlier: readonly string[] = []): readonly str
 export const verbs: Verbs = { data: addData };
 
 function addData(program: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
-  const data = program.command('data').description('list, inspect and download data sets').helpCommand(false);
+  const data = program
+    .command('data')
+    .description('list, inspect and download data sets, and predict from a table')
+    .helpCommand(false);
   data.addHelpText(
     'after',
     examples(['list the data sets', 'orrery data list'], ['download MNIST', 'orrery data fetch mnist']),
@@ -23,6 +26,7 @@ function addData(program: Command, surroundings: Surroundings, end: (exitCode: n
   addList(data, surroundings, end);
   addShow(data, surroundings, end);
   addFetch(data, surroundings, end);
+  addPredict(data, surroundings, end);
 }
 
 function addList(data: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
@@ -57,10 +61,14 @@ function addShow(data: Command, surroundings: Surroundings, end: (exitCode: numb
     .option('--seed <n>', 'the training seed', '1')
     .option('--label <column>', 'the column, array or .npy file to predict; may be repeated for regression', collected)
     .option('--ignore <column>', 'a column to exclude from the features; may be repeated', collected, [])
-    .option('--categories <column>', 'CSV: a categorical column; may be repeated', collected, [])
+    .option('--categories <column>', 'tables: a categorical column; may be repeated', collected, [])
     .addOption(new Option('--decimal <mark>', 'CSV: the decimal separator').choices(['point', 'comma']))
     .addOption(
-      new Option('--missing <way>', 'how to handle incomplete samples and damaged images').choices(['skip', 'refuse']),
+      new Option('--missing <way>', 'how to handle incomplete samples and damaged images').choices([
+        'skip',
+        'refuse',
+        'fill',
+      ]),
     )
     .addOption(new Option('--predict <what>', 'classification or regression').choices(['classes', 'numbers']))
     .addOption(new Option('--targets <way>', 'how regression targets are scaled').choices(['standardised', 'raw']))
@@ -87,6 +95,33 @@ function addShow(data: Command, surroundings: Surroundings, end: (exitCode: numb
     .action(async (name: string, flags: DataShowFlags) => {
       const { showData } = await import('./data-show.ts');
       end(await showData(name, flags, surroundings));
+    });
+}
+
+function addPredict(data: Command, surroundings: Surroundings, end: (exitCode: number) => void): void {
+  data
+    .command('predict')
+    .description("print a trained model's prediction for each row of a table, as CSV")
+    .argument('<model>', 'a model.safetensors that was trained on a table')
+    .argument('<table>', 'a CSV or Parquet file, or a folder of them')
+    .option('--keep <column>', 'a column to copy into the result, such as an id; may be repeated', collected, [])
+    .addOption(new Option('--decimal <mark>', 'CSV: the decimal separator').choices(['point', 'comma']))
+    .addOption(
+      new Option('--missing <way>', 'for a gap that the model does not fill: leave the prediction empty, or refuse')
+        .choices(['skip', 'refuse'])
+        .default('skip'),
+    )
+    .option('--encode', "print the model's inputs before their scaling, in place of predictions")
+    .addHelpText(
+      'after',
+      examples(
+        ['predict with the model of the last run', 'orrery data predict runs/latest/model.safetensors new.csv'],
+        ['keep the ids of a partitioned table', 'orrery data predict model.safetensors visits --keep patient_id'],
+      ),
+    )
+    .action(async (model: string, table: string, flags: DataPredictFlags) => {
+      const { predictTable } = await import('./data-predict.ts');
+      end(await predictTable(model, table, flags, surroundings));
     });
 }
 

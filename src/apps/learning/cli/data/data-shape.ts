@@ -4,6 +4,9 @@ import { printable, printableJson } from '../../../../kernel/plain-words.ts';
 import type { DatasetSplit } from '../../../../ml/data/dataset.ts';
 import { placedColumns, type Encoding, type Scaling } from '../../../../ml/data/encoding.ts';
 import { ownName } from '../../../../ml/data/own-options.ts';
+import { categoryKey } from '../../../../ml/data/sites/site-table.ts';
+import type { FeatureReading, TableReading } from '../../../../ml/data/table/reading.ts';
+import { isMissing } from '../../../../ml/data/table/values.ts';
 import type { ReadingWords } from '../../../../protocols/data-sets/words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
@@ -12,6 +15,7 @@ import type { Terminal } from '../../../../terminal/terminal.ts';
 interface Read {
   readonly split: DatasetSplit;
   readonly encoding: Encoding | undefined;
+  readonly reading: TableReading | undefined;
   readonly notes: readonly string[];
 }
 
@@ -30,14 +34,36 @@ function inByteLevels(scaling: Scaling): Scaling {
   return scaling && { means: scaling.means.map(narrowed), deviations: scaling.deviations.map(narrowed) };
 }
 
-function inputWords({ columns, features, shape, kind }: Encoding, { dataset }: ReadingWords): object {
+/** The categories as sites tell them apart, for which 1 and 01 are one. */
+function distinct(texts: readonly string[]): string[] {
+  return [...Map.groupBy(texts, categoryKey).values()].map(([first]) => first!);
+}
+
+function columnWords(
+  { texts, slot, fill }: FeatureReading & { slot: number },
+  features: Scaling,
+  hasGaps: boolean,
+): unknown {
+  if (texts.length > 0) return hasGaps ? { categories: distinct(texts), fill } : distinct(texts);
+  const scale = roundedScale(features, slot);
+  const isUnscaledFill = scale === 'number' && typeof fill === 'number';
+  return isUnscaledFill ? { mean: 0, deviation: 1, fill: Number(fill.toPrecision(2)) } : scale;
+}
+
+function inputWords(
+  { columns, features, shape, kind, outputs }: Encoding,
+  words: ReadingWords,
+  reading: Read['reading'],
+): object {
+  const { dataset } = words;
   if (columns !== null) {
-    const placed = [...placedColumns(columns).values()];
-    const entries = placed.map(({ column, texts, slot }) => [
-      column,
-      texts.length > 0 ? texts : roundedScale(features, slot),
+    const gaps = reading?.rowsFilled?.columns ?? {};
+    const entries = [...placedColumns(columns).values()].map((one) => [
+      one.column,
+      columnWords(one, features, Object.hasOwn(gaps, one.column)),
     ]);
-    return { columns: Object.fromEntries(entries) };
+    const needsParquet = [...outputs, ...columns.flatMap(({ texts }) => texts)].some(isMissing);
+    return { format: needsParquet ? 'parquet' : undefined, columns: Object.fromEntries(entries) };
   }
   const format = ownName(dataset)?.format;
   const scaling = format === 'images' && kind === 'planes' ? inByteLevels(features) : features;
@@ -79,7 +105,7 @@ export function showShape(words: ReadingWords, read: Read, asJson: boolean, term
     dataset: 'sites',
     ...(encoding.columns === null ? { label, inputs, channels, ignore } : ofTable),
     missing,
-    sites: { ...outputWords(encoding), ...inputWords(encoding, words), vocabulary },
+    sites: { ...outputWords(encoding), ...inputWords(encoding, words, read.reading), vocabulary },
   };
   for (const note of notes) terminal.words(printable(note));
   terminal.words('All sites will see these names and scales. Add the categories and classes that only others have.');

@@ -32,6 +32,7 @@ import { showShape } from './data-shape.ts';
 import { dataWordsOf } from './data-words.ts';
 import { datasetNamed } from './dataset-named.ts';
 import type { DataShowFlags } from './flags.ts';
+import { loadDraft } from './table-draft.ts';
 
 interface Shown {
   readonly split: DatasetSplit;
@@ -50,11 +51,13 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
   const asked = flags.workers === undefined ? undefined : wholeNumber('--workers', flags.workers, 1, limits.nodesMax);
   const { words, folder } = dataWordsOf(given, flags);
   const name = words.dataset;
-  const shown = await load(words, seed, {
-    named: folder,
-    folders: dataFoldersOf(terminal.environment),
-    beside: folder,
-  });
+  const places = { named: folder, folders: dataFoldersOf(terminal.environment), beside: folder };
+  if (flags.sites === true && /^(?:csv|parquet):/u.test(name)) {
+    const draft = await loadDraft(words, (tried) => load(tried, seed, places));
+    return showShape(draft.words, draft.read, flags.json === true, terminal);
+  }
+
+  const shown = await load(words, seed, places);
   if (flags.sites === true) return showShape(words, shown, flags.json === true, terminal);
   const { classNames, reading, clients, notes } = shown;
   const { train, test, scales } = shown.split;
@@ -219,10 +222,11 @@ async function load(words: ReadingWords, seed: number, places: DataPlaces): Prom
     requireFittingWords(words);
     const split = dataset.load(input);
     const samples = dataset.samples?.(input);
+    const encoding = samples && encodingOf(samples, split, ownOptionsOf(words));
     return {
       split,
-      encoding: samples && encodingOf(samples, split, ownOptionsOf(words)),
-      reading: samples?.reading,
+      encoding,
+      reading: samples?.reading && { ...samples.reading, features: encoding!.columns! },
       classNames: samples?.outputs ?? dataset.classNames,
       clients: split.train.owners && inNaturalOrder(samples?.clients ?? []),
       notes: [...notes, ...(samples?.notes ?? []), ...tableAdvice(words)],

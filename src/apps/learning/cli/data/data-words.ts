@@ -3,11 +3,12 @@
  * folder.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { dirname, relative, resolve, sep } from 'node:path';
+import { dirname, join, relative, resolve, sep } from 'node:path';
 import { datasets } from '../../../../ml/data/datasets.ts';
 import { fileEndings, isArrayFile, ownFormats, ownName, type OwnFormat } from '../../../../ml/data/own-options.ts';
 import { imageSideMax, type ReadingWords } from '../../../../protocols/data-sets/words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import { beginsAsParquet } from '../../data/folder-listing.ts';
 import type { DataShowFlags } from './flags.ts';
 
 /** A file or folder may be given by any path, with its format before it or without. Throws `CommandRefused`. */
@@ -55,16 +56,39 @@ export function dataWordsOf(
   };
 }
 
+const formatOfName = (name: string): OwnFormat | undefined =>
+  ownFormats.find((format) => fileEndings[format].test(name));
+
+/** Follows the first inner folder down to a data file. A folder of images may hold tables too, so images win. */
+function firstFormatIn(folder: string): OwnFormat | undefined {
+  const entries = readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !/^[._]/u.test(name));
+  const files = entries.filter((entry) => entry.isFile());
+  const formats = new Set(files.map(({ name }) => formatOfName(name)));
+  if (formats.has('images')) return 'images';
+
+  const inner = entries.find((entry) => entry.isDirectory());
+  if (inner !== undefined) return firstFormatIn(join(folder, inner.name));
+  if (formats.has('csv')) return 'csv';
+  return files.some(({ name }) => beginsAsParquet(join(folder, name))) ? 'parquet' : 'images';
+}
+
 /**
- * The format of a file by its extension, and of a folder by most of what is in it: inner folders count as those of
- * images.
+ * The format of a file by its extension, and of a folder by most of what is in it. An inner folder counts as the
+ * first file that is found in it.
  */
 function formatOf(path: string): OwnFormat {
-  const ofName = (name: string): OwnFormat | undefined => ownFormats.find((format) => fileEndings[format].test(name));
-  if (!statSync(path).isDirectory()) return ofName(path) ?? (/\.(?:pth?|pkl)$/iu.test(path) ? 'safetensors' : 'csv');
+  if (!statSync(path).isDirectory()) {
+    return (
+      formatOfName(path) ??
+      (beginsAsParquet(path) ? 'parquet' : undefined) ??
+      (/\.(?:pth?|pkl)$/iu.test(path) ? 'safetensors' : 'csv')
+    );
+  }
   try {
     const entries = readdirSync(path, { withFileTypes: true }).filter(({ name }) => !name.startsWith('.'));
-    const formats = entries.map((entry) => (entry.isDirectory() ? 'images' : ofName(entry.name)));
+    const formats = entries.map((entry) =>
+      entry.isDirectory() ? firstFormatIn(join(path, entry.name)) : formatOfName(entry.name),
+    );
     const count = (format: OwnFormat): number => formats.filter((one) => one === format).length;
     return ownFormats.reduce<OwnFormat>((best, format) => (count(format) > count(best) ? format : best), 'images');
   } catch (error) {

@@ -27,7 +27,15 @@ export interface DataShowFlags {
   readonly ignore: readonly string[];
   readonly categories: readonly string[];
   readonly decimal?: 'point' | 'comma';
-  readonly missing?: 'skip' | 'refuse';
+  readonly missing?: 'skip' | 'refuse' | 'fill';
   readonly sites?: boolean;
   readonly json?: boolean;
+}
+
+/** Flags of `data predict`. */
+export interface DataPredictFlags {
+  readonly keep: readonly string[];
+  readonly decimal?: 'point' | 'comma';
+  readonly missing: 'skip' | 'refuse';
+  readonly encode?: boolean;
 }

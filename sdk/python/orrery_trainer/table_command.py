@@ -1,0 +1,65 @@
+"""Reads a table through `orrery data predict --encode`, which is the reader of a training."""
+import csv
+import io
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import warnings
+from pathlib import Path
+
+import numpy as np
+
+REFUSED = 2
+
+
+def _command():
+    """The Orrery that holds this SDK, the one of the nearest project, or the one on the path. None without Node."""
+    if (node := shutil.which("node")) is None:
+        return None
+    packages = list(Path(__file__).resolve().parents)[3:4]
+    packages += [folder / "node_modules" / "orrery" for folder in (Path.cwd(), *Path.cwd().parents)]
+    for launcher in (package / "bin" / "orrery.mjs" for package in packages):
+        if launcher.is_file():
+            return [node, str(launcher)]
+    installed = shutil.which("orrery")
+    return installed and [installed]
+
+
+def _run(command, encoding, path):
+    """Hands over a model file without tensors, as the real one may be large, or replaced since it was loaded."""
+    header = json.dumps({"__metadata__": {"orrery.encoding": json.dumps(encoding)}}).encode()
+    with tempfile.TemporaryDirectory() as folder:
+        model = Path(folder) / "model.safetensors"
+        model.write_bytes(len(header).to_bytes(8, "little") + header)
+        return subprocess.run(
+            [*command, str(model), os.path.abspath(path)],
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            encoding="utf-8",
+            errors="replace",
+        )
+
+
+def command_inputs(encoding, path, decimal, missing):
+    """The unscaled inputs, with NaN in the rows that are skipped. None where no Orrery has this command."""
+    if (command := _command()) is None:
+        return None
+    options = ["--encode", "--missing", missing, *(["--decimal", decimal] if decimal else [])]
+    ended = _run([*command, "data", "predict", *options], encoding, path)
+    said = ended.stderr.strip()
+    if ended.returncode == REFUSED and "unknown command" not in said:
+        advice = ' (TrainedModel takes decimal="point" or "comma", and missing="skip")'
+        has_remedy = "decimal mark" in said or "fill gaps" in said
+        raise ValueError(said.replace("orrery: ", "", 1) + (advice if has_remedy else ""))
+    if ended.returncode != 0:
+        warnings.warn(f"Python reads {path} itself, because orrery data predict failed: {said}")
+        return None
+
+    for note in said.splitlines():
+        warnings.warn(note)
+    lines = csv.reader(io.StringIO(ended.stdout))
+    width = len(next(lines)) - 1
+    values = np.fromiter((float(field or "nan") for fields in lines for field in fields[1:]), dtype=np.float64)
+    return values.reshape(-1, width)

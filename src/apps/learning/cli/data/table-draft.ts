@@ -1,0 +1,47 @@
+/** Chooses what the draft of `orrery data show --sites` leaves out of a table, and whether it fills gaps. */
+import { fewOf } from '../../../../ml/data/own-samples.ts';
+import { isNamedForPersons } from '../../../../ml/data/sites/site-table.ts';
+import { wordsOf } from '../../../../ml/data/split-names.ts';
+import type { TableReading } from '../../../../ml/data/table/reading.ts';
+import type { ReadingWords } from '../../../../protocols/data-sets/words.ts';
+
+/** Filling is suggested if at least this share of the rows has gaps. */
+const gapShareMin = 0.1;
+
+/** Such as `patient`, `visit_id`, and the row numbers that pandas leaves behind. */
+function namesIds(column: string): boolean {
+  if (/^(?:unnamed: ?\d+|index|level_\d+)$/iu.test(column)) return true;
+  return isNamedForPersons(column) || /^(?:id|uuid|guid)$/u.test(wordsOf(column).at(-1) ?? '');
+}
+
+interface Loaded {
+  readonly reading: TableReading | undefined;
+  readonly notes: readonly string[];
+}
+
+/** Loads a table without its ids, and with its gaps filled if they are many. Options that the user gave stay. */
+export async function loadDraft<Read extends Loaded>(
+  given: ReadingWords,
+  load: (words: ReadingWords) => Promise<Read>,
+): Promise<{ readonly words: ReadingWords; readonly read: Read }> {
+  const mayFill = given.missing === undefined && given.features !== 'tokens';
+  const filling: ReadingWords = mayFill ? { ...given, missing: 'fill' } : given;
+  const whole = await load(filling);
+
+  const features = whole.reading!.features.map(({ column }) => column);
+  const named = features.filter((column) => namesIds(column) && given.categories?.includes(column) !== true);
+  const ids = named.length < features.length ? named : [];
+  const ignore = [...(given.ignore ?? []), ...ids];
+  const filled = ids.length === 0 ? whole : await load({ ...filling, ignore });
+
+  const { rowsFilled } = filled.reading!;
+  const { rows: gaps = 0, of: rows = 0 } = rowsFilled ?? {};
+  const fills = mayFill && gaps >= gapShareMin * rows;
+  const words = { ...(fills ? filling : given), ignore };
+  const read = mayFill && !fills ? await load(words) : filled;
+
+  const notes = [...read.notes];
+  if (ids.length > 0) notes.push(`Columns that are named like ids are left out: ${fewOf(ids)}.`);
+  if (fills) notes.push(`The draft says missing: fill, because ${gaps} of ${rows} rows would be lost without it.`);
+  return { words, read: { ...read, notes } };
+}

@@ -1,0 +1,91 @@
+/** Lists the data files of a folder, in an order that depends on no file system. */
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { readdir, realpath } from 'node:fs/promises';
+import { join } from 'node:path';
+import { compareText } from '../../../kernel/ids.ts';
+import { DatasetRefused } from '../../../ml/data/dataset.ts';
+import { fileEndings, type OwnFormat } from '../../../ml/data/own-options.ts';
+import { isPartFile } from '../../../ml/data/table/partition-keys.ts';
+import { isJobMarker } from '../../../platform/site-folders.ts';
+
+const entriesMax = 500_000;
+/** What operating systems and editors leave behind, and no user needs to be told of. */
+const litter = /^(?:\.|~\$|__MACOSX$|Thumbs\.db$|desktop\.ini$)/iu;
+/** Hive writes Parquet files without an ending, and the manual of pandas with that of their codec. */
+const mayBeParquet = /^[^.]*$|\.parquet\.(?:gzip|gz|snappy|zstd)$/iu;
+
+export interface ListedFile {
+  /** Its path in the folder, with "/" and in Unicode NFC. */
+  readonly name: string;
+  readonly path: string;
+  readonly bytes: number;
+  readonly format: OwnFormat;
+}
+
+export interface Listing {
+  readonly files: readonly ListedFile[];
+  /** Files of other formats, and inner folders that were not entered. */
+  readonly strays: readonly string[];
+}
+
+/** False too for a file that cannot be read. */
+export function beginsAsParquet(path: string): boolean {
+  const head = Buffer.alloc(4);
+  try {
+    const file = openSync(path, 'r');
+    try {
+      readSync(file, head, 0, head.length, 0);
+    } finally {
+      closeSync(file);
+    }
+  } catch {
+    return false;
+  }
+  return head.toString('latin1') === 'PAR1';
+}
+
+/**
+ * The files of some formats in the order of their names, and the others. `enters` says which inner folders are read, by
+ * their paths in the folder. Throws `DatasetRefused`, and the errors of the file system.
+ */
+export async function listFolder(
+  root: string,
+  formats: readonly OwnFormat[],
+  enters: (name: string) => boolean,
+): Promise<Listing> {
+  const files: ListedFile[] = [];
+  const strays: string[] = [];
+  const hasTables = formats.includes('csv') || formats.includes('parquet');
+  const isIgnored = (own: string): boolean => litter.test(own) || (hasTables && isJobMarker(own));
+  let seen = 0;
+
+  const walk = async (folder: string, prefix: string, above: readonly string[]): Promise<void> => {
+    const real = await realpath(folder);
+    if (above.includes(real)) return; // A link that leads back up.
+    const names = await readdir(folder);
+    seen += names.length;
+    if (seen > entriesMax) throw new DatasetRefused(root, `it has more than ${entriesMax} files`);
+
+    for (const own of names.filter((one) => !isIgnored(one))) {
+      const [name, path] = [prefix + own.normalize('NFC'), join(folder, own)];
+      const named = formats.find((format) => fileEndings[format].test(own));
+      const stats = statSync(path, { throwIfNoEntry: named !== undefined });
+      if (stats?.isDirectory() === true && enters(name)) {
+        await walk(path, `${name}/`, [...above, real]);
+        continue;
+      }
+
+      const isFile = stats?.isFile() === true;
+      if (isFile && stats.size === 0 && hasTables && isPartFile(own)) continue;
+      const isUnnamed = isFile && formats.includes('parquet') && mayBeParquet.test(own) && beginsAsParquet(path);
+      const format = isUnnamed ? 'parquet' : named;
+      if (isFile && format !== undefined) files.push({ name, path, bytes: stats.size, format });
+      else strays.push(name);
+    }
+  };
+  await walk(root, '', []);
+  return {
+    files: files.sort((a, b) => compareText(a.name, b.name) || compareText(a.path, b.path)),
+    strays: strays.sort(compareText),
+  };
+}

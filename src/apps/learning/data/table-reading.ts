@@ -1,0 +1,128 @@
+/** Finds the CSV and Parquet files of a table in a folder, and reads them into the entries of a packed folder. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { fileEndings, type OwnFormat } from '../../../ml/data/own-options.ts';
+import { fewOf } from '../../../ml/data/own-samples.ts';
+import type { FolderEntry } from '../../../ml/data/packed-folder.ts';
+import { isPartFile, isPartitionFolder } from '../../../ml/data/table/partition-keys.ts';
+import { isFolder } from '../../../platform/site-folders.ts';
+import { listFolder, type ListedFile, type Listing } from './folder-listing.ts';
+
+const bytesMax = 1024 * 1024 * 1024;
+
+export const isTableName = (name: string): boolean => fileEndings.csv.test(name) || fileEndings.parquet.test(name);
+
+/** Whether a folder holds the parts of one table, as Spark and PyArrow write them. */
+export function holdsParts(folder: string): boolean {
+  try {
+    const isPart = (name: string): boolean =>
+      isPartFile(name) || (isPartitionFolder(name) && isFolder(join(folder, name)));
+    return readdirSync(folder).some(isPart);
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Lists the files of a table. Inner folders are read if they are partitions or are named like a table, or if `enters`
+ * says so. All are read where the top has no file for which `isMain` holds.
+ */
+export async function listTable(
+  root: string,
+  formats: readonly OwnFormat[],
+  { enters, isMain }: { enters?: (name: string) => boolean; isMain?: (name: string) => boolean } = {},
+): Promise<Listing> {
+  const isWanted = (name: string): boolean => isPartitionFolder(name) || isTableName(name) || enters?.(name) === true;
+
+  // Spark and Delta Lake keep their own files in folders that begin with "_".
+  const isOwn = (name: string): boolean => /(?:^|\/)_[^/=]*$/u.test(name);
+  const near = await listFolder(root, formats, (name) => !isOwn(name) && (name.includes('/') || isWanted(name)));
+  if (near.files.some(({ name }) => isMain?.(name) ?? true)) return near;
+  return listFolder(root, formats, (name) => !isOwn(name));
+}
+
+/** The files as entries, of which some may have a problem, and notes on what they leave out. */
+export interface TableEntries {
+  readonly entries: readonly FolderEntry[];
+  readonly notes: readonly string[];
+}
+
+/** An error that concerns one file, in words without its path. Any other error is thrown. */
+function problemOf(error: unknown): string {
+  const { code, name, message } = error as NodeJS.ErrnoException;
+  if (name === 'ParquetRefused') return `cannot be read as Parquet, because ${message}`;
+  if (code === undefined) throw error;
+  return `cannot be read (${code})`;
+}
+
+/** Reads the footers alone, and finds the Parquet files that are too large, alone or with the others of their table. */
+async function findOversized(
+  files: readonly ListedFile[],
+  tableOf: (name: string) => string,
+): Promise<Map<ListedFile, string>> {
+  const problems = new Map<ListedFile, string>();
+  if (files.length === 0) return problems;
+  const { readExtent, requireExtent } = await import('./parquet/footer.ts');
+  const attempt = (parts: readonly ListedFile[], check: () => void): void => {
+    try {
+      check();
+    } catch (error) {
+      for (const file of parts) if (!problems.has(file)) problems.set(file, problemOf(error));
+    }
+  };
+
+  for (const parts of Map.groupBy(files, ({ name }) => tableOf(name)).values()) {
+    const total = { rows: 0, values: 0 };
+    for (const file of parts) {
+      attempt([file], () => {
+        const { rows, values } = readExtent(file.path);
+        total.rows += rows;
+        total.values += values;
+      });
+    }
+    attempt(parts, () => requireExtent(total, 'with the other parts of its table it has'));
+  }
+  return problems;
+}
+
+/** `tableOf` gives the same name to files that are certainly read together, and share the limits of a table. */
+export async function readTableFiles(
+  files: readonly ListedFile[],
+  tableOf: (name: string) => string = () => '',
+): Promise<TableEntries> {
+  const problems = await findOversized(
+    files.filter(({ format }) => format === 'parquet'),
+    tableOf,
+  );
+  const entries: FolderEntry[] = [];
+  const leftOut = new Set<string>();
+  let roomBytes = bytesMax;
+
+  const read = async (file: ListedFile): Promise<Uint8Array> => {
+    if (file.format !== 'parquet') return readFileSync(file.path);
+    const { decodeParquet } = await import('./parquet/decoding.ts');
+    const table = decodeParquet(readFileSync(file.path));
+    for (const column of table.leftOut) leftOut.add(column);
+    return table.bytes;
+  };
+  for (const file of files) {
+    await nextTurn(); // Signals and heartbeats are served meanwhile.
+    const { name } = file;
+    const refused = (problem: string): FolderEntry => ({ name, bytes: new Uint8Array(), problem });
+    const known =
+      problems.get(file) ?? (file.bytes > roomBytes ? 'is larger than 1 GiB with the files before it' : undefined);
+    const entry =
+      known === undefined
+        ? await read(file).then(
+            (bytes) => ({ name, bytes }),
+            (error: unknown) => refused(problemOf(error)),
+          )
+        : refused(known);
+    roomBytes -= entry.bytes.length;
+    entries.push(entry);
+  }
+
+  const note = `Columns of bytes, records or lists of differing lengths are left out: ${fewOf([...leftOut])}.`;
+  return { entries, notes: leftOut.size === 0 ? [] : [note] };
+}

@@ -1,0 +1,150 @@
+/** Reads a table as the inputs of a trained model, by the reader of the sites and the rule for gaps that it stores. */
+import { counted } from '../../../kernel/plain-words.ts';
+import { DatasetRefused } from '../dataset.ts';
+import type { Gunzip } from '../datasets.ts';
+import { fillOf, placedColumns, type Encoding } from '../encoding.ts';
+import { fewOf, type DataFile } from '../own-samples.ts';
+import { categoryKey } from '../sites/site-table.ts';
+import { modelColumnsOf } from './earlier-model.ts';
+import { columnNamed } from './layout.ts';
+import { NamedColumns, type ColumnValues, type WantedColumn } from './named-columns.ts';
+import type { FeatureReading } from './reading.ts';
+import { isText, openTableFile, type TableFile } from './table-file.ts';
+import { durationFactor } from './typed-cells.ts';
+import { quoted, type Decimal } from './values.ts';
+
+export interface InputOptions {
+  readonly decimal?: Decimal | undefined;
+  /** What becomes of a row with a gap that the model has no rule for. */
+  readonly missing: 'skip' | 'refuse';
+  /** Further columns, whose texts are kept. */
+  readonly keep: readonly string[];
+}
+
+/** Every row of the files, in their order. */
+export interface ModelInputs {
+  readonly rows: number;
+  /** Writes the inputs of a row, not yet scaled. False if the row has a gap that is not filled. */
+  readonly readRow: (row: number, into: Float64Array) => boolean;
+  readonly placeOf: (row: number) => string;
+  /** The texts of the columns of `keep`. */
+  readonly keptAt: (row: number) => readonly string[];
+  readonly notes: readonly string[];
+}
+
+/** Finds the header as the training of a data set does, by a name in it, or else as a site does. */
+function openByName(file: DataFile, name: string, gunzip: Gunzip): TableFile {
+  try {
+    return openTableFile(file, name, gunzip);
+  } catch (error) {
+    if (error instanceof DatasetRefused) return openTableFile(file, null, gunzip);
+    throw error;
+  }
+}
+
+function placesIn({ name, layout: { columns } }: TableFile, names: readonly string[]): number[] {
+  const places = names.map((wanted) => columnNamed(name, columns, wanted));
+  const lacking = names.filter((_, at) => places[at]! < 0);
+  if (lacking.length === 0) return places;
+  throw new DatasetRefused(name, `there is no column ${fewOf(lacking)}, only ${fewOf(columns)}`);
+}
+
+/** The number or the category's place in each row. NaN is a gap, and Infinity a value that the model cannot take. */
+function valuesFor({ texts }: FeatureReading, { categories, values }: ColumnValues, factor: number): Float64Array {
+  if (texts.length === 0) return factor === 1 ? values : values.map((value) => factor * value);
+  const exact = new Map(texts.map((text, place) => [text, place]));
+  const alike = new Map(texts.map((text, place) => [categoryKey(text), place]));
+  const places = categories.map((category) => exact.get(category) ?? alike.get(categoryKey(category)) ?? Infinity);
+  return values.map((value) => places[value] ?? Number.NaN);
+}
+
+interface Input extends FeatureReading {
+  readonly slot: number;
+  readonly values: Float64Array;
+  /** The number or place that a gap becomes. */
+  readonly gap: number | undefined;
+}
+
+/** Says what each column lacks, and what becomes of it. Throws `DatasetRefused` where `missing` says so. */
+function notesOnGaps(input: Input, own: ColumnValues, read: NamedColumns, { missing }: InputOptions): string[] {
+  const { column, texts, values, gap, fill } = input;
+  return [Number.NaN, Infinity].flatMap((mark) => {
+    const first = values.findIndex((value) => Object.is(value, mark));
+    if (first < 0) return [];
+    const misfit =
+      texts.length === 0
+        ? 'a value that is no number'
+        : `${quoted(own.categories[own.values[first]!] ?? '')}, or another value that is not one of ${fewOf(texts)},`;
+    const count = values.reduce((sum, value) => sum + Number(Object.is(value, mark)), 0);
+    const found = `${quoted(column)} has ${Number.isNaN(mark) ? 'a missing value' : misfit} in ${counted(count, 'row')}`;
+
+    if (gap === undefined && missing === 'refuse') {
+      throw new DatasetRefused(read.placeOf(first), `column ${found}, and the model has no rule to fill gaps`);
+    }
+    const filled = typeof fill === 'string' ? quoted(fill) : Number(gap?.toPrecision(6));
+    const outcome = gap === undefined ? 'Such a row gets no prediction' : `It counts as ${filled}`;
+    return [`Column ${found}, first at ${read.placeOf(first)}. ${outcome}.`];
+  });
+}
+
+function writeRow(inputs: readonly Input[], row: number, into: Float64Array): boolean {
+  into.fill(0);
+  for (const { kind, slot, values, gap } of inputs) {
+    const value = Number.isFinite(values[row]) ? values[row] : gap;
+    if (value === undefined) return false;
+    if (kind === 'texts') into[slot + value] = 1;
+    else into[slot] = value;
+  }
+  return true;
+}
+
+/** `encoding` has columns. Throws `DatasetRefused`. */
+export function readModelInputs(
+  files: readonly DataFile[],
+  encoding: Encoding,
+  options: InputOptions,
+  gunzip: Gunzip,
+): ModelInputs {
+  const features = [...placedColumns(encoding.columns!).values()];
+  const wanted = [
+    ...features.map(({ column, texts }): WantedColumn => ({
+      name: column,
+      as: texts.length > 0 ? 'category' : 'number',
+      known: new Set(texts),
+    })),
+    ...options.keep.map((name): WantedColumn => ({ name, as: 'category' })),
+  ];
+  const names = wanted.map(({ name }) => name);
+  const opened = files
+    .map((source) => openByName(source, names[0]!, gunzip))
+    .map((file) => ({ file, order: placesIn(file, names) }));
+
+  const read = new NamedColumns(wanted);
+  for (const { file, order } of opened) read.addFile(file, order, options.decimal);
+  if (read.unclear !== undefined) {
+    const { place, cell } = read.unclear;
+    const why = `${quoted(cell)} could be a fraction or thousands, and no other number tells`;
+    throw new DatasetRefused(place, `${why}: say whether the decimal mark is a point or a comma`);
+  }
+
+  const [{ columns }, model] = [read, modelColumnsOf(encoding)];
+  const notes: string[] = [];
+  const inputs = features.map((feature, at): Input => {
+    const parts = opened.flatMap(({ file, order }) =>
+      isText(file) ? [] : [{ rows: file.rows, column: file.columns[order[at]!]! }],
+    );
+    const factor = durationFactor(parts, model.get(feature.column));
+    if (factor !== 1) {
+      notes.push(`By its scaling, the model counts ${quoted(feature.column)} in the file's own unit, not in seconds.`);
+    }
+    return { ...feature, values: valuesFor(feature, columns[at]!, factor), gap: fillOf(encoding, feature.column) };
+  });
+  const kept = columns.slice(features.length);
+  return {
+    rows: read.rows,
+    readRow: (row, into) => writeRow(inputs, row, into),
+    placeOf: (row) => read.placeOf(row),
+    keptAt: (row) => kept.map(({ categories, values }) => categories[values[row]!] ?? ''),
+    notes: [...notes, ...inputs.flatMap((input, at) => notesOnGaps(input, columns[at]!, read, options))],
+  };
+}

@@ -1,0 +1,106 @@
+/** Opens one file of a table, whether it is text or has typed columns, and adds the keys of its partition. */
+import { DatasetRefused } from '../dataset.ts';
+import type { Gunzip } from '../datasets.ts';
+import { fileEndings } from '../own-options.ts';
+import type { DataFile } from '../own-samples.ts';
+import { columnNamed, knownLayoutOf, layoutOf, plainLayoutOf, type AskedLabel, type Layout } from './layout.ts';
+import { recordsOf } from './records.ts';
+import type { Row } from './rows.ts';
+import { openText, type TableText } from './text.ts';
+import { isTypedTable, textOfCell, unpackTable, type TypedColumn, type TypedTable } from './typed-table.ts';
+import { visibleText, type Decimal } from './values.ts';
+
+interface OpenFile {
+  readonly name: string;
+  /** The keys of a partition are its last columns. */
+  readonly layout: Layout;
+  /** How many of the columns are the file's own. */
+  readonly ownColumns: number;
+}
+
+/** A file of text, whose cells have no types. */
+export interface TextFile extends OpenFile {
+  readonly text: TableText;
+  /** Set where the file's format fixes it. */
+  readonly decimal: Decimal | undefined;
+  /** Its rows of data. `onRemark` gets the line of each remark and total. Throws `DatasetRefused`. */
+  readonly records: (onRemark?: (line: number) => void) => Iterable<Row>;
+}
+
+/** A file with a typed column for each one of its layout. */
+export interface TypedFile extends OpenFile, TypedTable {}
+
+export type TableFile = TextFile | TypedFile;
+
+export const isText = (file: TableFile): file is TextFile => 'text' in file;
+
+/** So many rows are enough to find the one column of texts, which is the label where none is named. */
+const sampledRows = 200;
+
+function typedLayoutOf(name: string, { rows, columns }: TypedTable, asked: AskedLabel): Layout {
+  const fieldsAt = (row: number): string[] => columns.map((column) => textOfCell(column.cellAt(row) ?? '', column));
+  const body = Array.from({ length: asked === undefined ? Math.min(rows, sampledRows) : 0 }, (_, row) => fieldsAt(row));
+  const index = [...columns.keys()].filter((at) => columns[at]!.isIndex === true);
+  return knownLayoutOf(
+    name,
+    columns.map((column) => column.name),
+    new Set(index),
+    body,
+    asked,
+  );
+}
+
+/** Finds the layout of the file's own columns, and appends the keys that it has no column for. */
+function layoutWithKeys(
+  { name, keys = new Map() }: DataFile,
+  findLayout: (asked: AskedLabel) => Layout,
+  asked: AskedLabel,
+): { readonly file: OpenFile; readonly added: readonly (string | null)[] } {
+  const names = [...keys.keys()].map(visibleText);
+  const labelKey = asked === null ? -1 : columnNamed(name, names, asked ?? 'label');
+  const own = findLayout(labelKey < 0 ? asked : null);
+  const added = [...keys].filter(([key]) => columnNamed(name, own.columns, key) < 0);
+
+  const columns = [...own.columns, ...added.map(([key]) => visibleText(key))];
+  const label = labelKey < 0 ? own.label : columnNamed(name, columns, names[labelKey]!);
+  const file = { name, layout: { ...own, columns, label }, ownColumns: own.columns.length };
+  return { file, added: added.map(([, value]) => value) };
+}
+
+function openTyped(source: DataFile, asked: AskedLabel): TypedFile {
+  const table = unpackTable(source);
+  const { file, added } = layoutWithKeys(source, (label) => typedLayoutOf(source.name, table, label), asked);
+  const keys = added.map((value, at): TypedColumn => ({
+    name: file.layout.columns[file.ownColumns + at]!,
+    type: 'category',
+    cellAt: () => value,
+  }));
+  return { ...file, rows: table.rows, columns: [...table.columns, ...keys] };
+}
+
+/** `isDecoded` says that a text was once a Parquet file, as in the runs that earlier versions stored. */
+export function openTableFile(
+  source: DataFile,
+  asked: AskedLabel,
+  gunzip: Gunzip,
+  isDecoded: boolean = fileEndings.parquet.test(source.name),
+): TableFile {
+  const { name, problem } = source;
+  if (problem !== undefined) throw new DatasetRefused(name, problem);
+  if (isTypedTable(source.bytes)) return openTyped(source, asked);
+
+  const text = openText(source, gunzip);
+  const findLayout = isDecoded ? plainLayoutOf : layoutOf;
+  const { file, added } = layoutWithKeys(source, (label) => findLayout(name, text.pieces, label), asked);
+  const own = { ...file.layout, columns: file.layout.columns.slice(0, file.ownColumns) };
+  const records: TextFile['records'] = (onRemark) => {
+    const rows = recordsOf(name, text, own, onRemark);
+    return added.length === 0 ? rows : withKeys(rows, file.ownColumns, added);
+  };
+  return { ...file, text, decimal: isDecoded ? 'point' : undefined, records };
+}
+
+function* withKeys(rows: Iterable<Row>, width: number, keys: readonly (string | null)[]): Generator<Row> {
+  const added = keys.map((value) => value ?? '');
+  for (const { line, fields } of rows) yield { line, fields: [...fields.slice(0, width), ...added] };
+}

@@ -1,0 +1,153 @@
+/**
+ * A table whose columns have types, as a Parquet file gives it and a packed folder holds it. So a stored run does not
+ * depend on a decoder.
+ *
+ * Layout: "ORDT", u32 length of the header, the header as JSON, then for each column its texts as JSON, if it has any,
+ * and one little-endian float for each row. NaN is a gap.
+ */
+import * as Schema from 'effect/Schema';
+import { DatasetRefused, type NamedFile } from '../dataset.ts';
+
+const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
+const meaning = {
+  name: Schema.String,
+  /** A duration is in seconds, and a time in seconds since 1970. A truth value is 0 or 1. */
+  type: Schema.Literals(['number', 'category', 'truth', 'duration', 'time']),
+  /** Set where it is the index of a DataFrame. */
+  isIndex: Schema.optionalKey(Schema.Boolean),
+  /** Of a duration: how many of the file's own units make a second. */
+  ticksPerSecond: Schema.optionalKey(Count),
+};
+const StoredColumn = Schema.Struct({ ...meaning, textBytes: Count, floatBytes: Schema.Literals([4, 8]) });
+const Header = Schema.Struct({ rows: Count, columns: Schema.Array(StoredColumn) });
+
+/** What a column holds. */
+export type ColumnMeaning = Schema.Struct<typeof meaning>['Type'];
+
+/** A column to pack. With `texts`, each value is a place in them: categories, or integers that no double can hold. */
+export interface DecodedColumn extends ColumnMeaning {
+  readonly values: Float64Array;
+  readonly texts?: readonly string[] | undefined;
+}
+
+/** A cell: a number, a text, or null for a gap. */
+export type Cell = number | string | null;
+
+/** A column that is read where it is stored. */
+export interface TypedColumn extends ColumnMeaning {
+  readonly cellAt: (row: number) => Cell;
+}
+
+export interface TypedTable {
+  readonly rows: number;
+  readonly columns: readonly TypedColumn[];
+}
+
+const mark = [0x4f, 0x52, 0x44, 0x54];
+const headerAt = 8;
+const jsonBytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
+const parsedJson = (bytes: Uint8Array): unknown => JSON.parse(new TextDecoder().decode(bytes));
+
+/** Whether bytes are a packed table. No text begins so, as the length of a header ends in a zero byte. */
+export const isTypedTable = (bytes: Uint8Array): boolean =>
+  mark.every((byte, at) => bytes[at] === byte) && bytes[headerAt - 1] === 0;
+
+/** A column in its stored form, in which values take 4 bytes each if that loses nothing. */
+export interface PackedColumn {
+  readonly stored: typeof StoredColumn.Type;
+  readonly bytes: Uint8Array;
+}
+
+export function packColumn({ values, texts, ...named }: DecodedColumn): PackedColumn {
+  const text = texts === undefined ? new Uint8Array() : jsonBytes(texts);
+  const floatBytes = values.every((value) => Math.fround(value) === value || Number.isNaN(value)) ? 4 : 8;
+  const bytes = new Uint8Array(text.length + floatBytes * values.length);
+  bytes.set(text);
+
+  const view = new DataView(bytes.buffer, text.length);
+  for (let row = 0; row < values.length; row += 1) {
+    // NaN has many bit patterns, and the bytes must not depend on the machine.
+    const value = values[row]!;
+    if (Number.isNaN(value)) view.setUint32(floatBytes * (row + 1) - 4, 0x7f_f8_00_00, true);
+    else if (floatBytes === 4) view.setFloat32(4 * row, value, true);
+    else view.setFloat64(8 * row, value, true);
+  }
+  return { stored: { ...named, textBytes: text.length, floatBytes }, bytes };
+}
+
+export function packTable(rows: number, columns: readonly PackedColumn[]): Uint8Array {
+  const header = jsonBytes({ rows, columns: columns.map(({ stored }) => stored) });
+  const parts = [header, ...columns.map(({ bytes }) => bytes)];
+  const packed = new Uint8Array(parts.reduce((sum, { length }) => sum + length, headerAt));
+  packed.set(mark);
+  new DataView(packed.buffer).setUint32(mark.length, header.length, true);
+
+  let at = headerAt;
+  for (const part of parts) {
+    packed.set(part, at);
+    at += part.length;
+  }
+  return packed;
+}
+
+/** The columns, without copying their values. Throws `DatasetRefused`, and so may `cellAt`. */
+export function unpackTable({ name, bytes }: NamedFile): TypedTable {
+  const decode = <Value>(schema: Schema.Codec<Value>, from: number, length: number): Value => {
+    try {
+      return Schema.decodeUnknownSync(schema)(parsedJson(bytes.subarray(from, from + length)));
+    } catch {
+      throw damaged(name);
+    }
+  };
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const headerBytes = view.getUint32(mark.length, true);
+  const { rows, columns: stored } = decode(Header, headerAt, headerBytes);
+
+  let end = headerAt + headerBytes;
+  const columns = stored.map(({ textBytes, floatBytes, ...named }): TypedColumn => {
+    const begin = end + textBytes;
+    end = begin + floatBytes * rows;
+    let texts: readonly string[] | undefined;
+    const cellAt = (row: number): Cell => {
+      const value = floatBytes === 4 ? view.getFloat32(begin + 4 * row, true) : view.getFloat64(begin + 8 * row, true);
+      if (Number.isNaN(value)) return null;
+      if (textBytes === 0) return value;
+      texts ??= decode(Schema.Array(Schema.String), begin - textBytes, textBytes);
+      return texts[value] ?? null;
+    };
+    return { ...named, cellAt };
+  });
+  if (end !== bytes.length || columns.length === 0) throw damaged(name);
+  return { rows, columns };
+}
+
+const damaged = (name: string): DatasetRefused => new DatasetRefused(name, 'this stored copy of a table is damaged');
+
+const dayMs = 86_400_000;
+const padded = (value: number, digits: number): string => String(Math.floor(value)).padStart(digits, '0');
+
+/** In UTC, to the millisecond. The date follows H. Hinnant's `civil_from_days`, whose years begin in March. */
+function isoTextOf(seconds: number): string {
+  const ms = Math.round(1_000 * seconds);
+  const days = Math.floor(ms / dayMs);
+  const era = Math.floor((days + 719_468) / 146_097);
+  const ofEra = days + 719_468 - 146_097 * era;
+  const year = Math.floor(
+    (ofEra - Math.floor(ofEra / 1_460) + Math.floor(ofEra / 36_524) - Math.floor(ofEra / 146_096)) / 365,
+  );
+  const ofYear = ofEra - (365 * year + Math.floor(year / 4) - Math.floor(year / 100));
+  const month = Math.floor((5 * ofYear + 2) / 153);
+  const day = ofYear - Math.floor((153 * month + 2) / 5) + 1;
+  const date = [padded(400 * era + year + Number(month > 9), 4), padded(((month + 2) % 12) + 1, 2), padded(day, 2)];
+
+  const ofDay = ms - dayMs * days;
+  const time = [ofDay / 3_600_000, (ofDay / 60_000) % 60, (ofDay / 1_000) % 60].map((part) => padded(part, 2));
+  return `${date.join('-')}T${time.join(':')}.${padded(ofDay % 1_000, 3)}Z`;
+}
+
+/** A cell as the name of a category. A time is written as in ISO 8601. */
+export function textOfCell(cell: number | string, { type }: ColumnMeaning): string {
+  if (typeof cell === 'string') return cell;
+  if (type === 'truth') return cell === 0 ? 'false' : 'true';
+  return type === 'time' ? isoTextOf(cell) : String(cell);
+}

@@ -1,0 +1,149 @@
+/** `missing: fill`, the drafts that suggest it, and the predictions that apply its rule. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { Encoding } from '../../../../src/ml/data/encoding.ts';
+import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
+import { gunzipData } from '../../../../src/platform/gunzip.ts';
+import { readPersonalRows } from '../../../../src/protocols/learning/private-training/personal-rows.ts';
+import { readingOf } from '../../../../src/protocols/market/home/shape.ts';
+import { TrainerProject } from '../../../support/trainer-project.ts';
+import { fixture, folderWith, range, read, valuesOf } from './own-data.ts';
+
+describe('missing: fill', () => {
+  const train = 'x,w,label\n1,a,p\n2,b,q\n6,b,p\nNA,c,q\n3,-,p\n100,a,\n';
+  const files = { 'train.csv': train, 'test.csv': 'x,w,label\n,a,p\n50,,q\n50,a,q\n50,a,q\n' };
+  const words = { dataset: 'csv:train.csv', testData: 'test.csv', features: 'raw' } as const;
+
+  it('takes the mean and the commonest category of the training rows alone, and stores them', async () => {
+    const { test, encoding, notes } = await read({ ...words, missing: 'fill' }, folderWith(files));
+    expect(valuesOf(test).slice(0, 8)).toEqual([3, 1, 0, 0, 50, 0, 1, 0]);
+    expect(encoding!.columns!.map(({ fill }) => fill)).toEqual([3, 'b']);
+    expect(notes).toMatch(/1 of 10 rows are left out.*Gaps are filled in 4 of 9 rows/u);
+    expect(JSON.stringify((await read(words, folderWith(files))).encoding)).not.toContain('fill');
+  });
+
+  it('keeps the rule of the model that a training starts from', async () => {
+    const { encoding } = await read({ ...words, missing: 'fill' }, folderWith(files));
+    const start = writeSafetensors([], { 'orrery.encoding': JSON.stringify(encoding) });
+    const folder = folderWith({ ...files, 'train.csv': `${train}90,c,p\n90,c,p\n`, 'start.safetensors': start });
+    expect((await read({ ...words, missing: 'fill', start: 'start.safetensors' }, folder)).encoding).toEqual(encoding);
+  });
+
+  it('is refused for token ids and arrays', async () => {
+    const folder = folderWith({ ...files, 'a.npz': '' });
+    for (const other of [{ ...words, features: 'tokens' }, { dataset: 'numpy:a.npz' }] as const) {
+      await expect(read({ ...other, missing: 'fill' }, folder)).rejects.toThrow('of a table can be filled');
+    }
+  });
+
+  it("fills the rows that an owner enrols by the product's shape", () => {
+    const columns = { x: { mean: 2, deviation: 2, fill: 6 }, w: { categories: ['a', 'b'], fill: 'b' } };
+    const { form } = readingOf({ classes: ['p', 'q'], columns, missing: 'fill' });
+    const file = { name: 'rows.csv', bytes: Buffer.from('x,w,label\n,,p\n4,a,q\n4,a,\n') };
+    const { persons, notes } = readPersonalRows(file, form, 'subject', gunzipData);
+    expect(valuesOf(persons.get('')!)).toEqual([2, 1, 1, 0]);
+    expect(notes).toEqual([expect.stringContaining('left out: 1'), expect.stringContaining('filled: 1')]);
+  });
+});
+
+describe('data show --sites', () => {
+  async function draftOf(gaps: number): Promise<{ missing?: string; sites: { columns: object } }> {
+    const project = new TrainerProject({ trainer: undefined });
+    const lineOf = (row: number): string =>
+      `p${row >> 1},${row},${row % 7},${row < gaps ? '' : 'abb'[row % 3]},${row % 2}`;
+    project.write('a.csv', ['patient,visit_id,lipid,ward,label', ...range(40).map(lineOf)].join('\n'));
+    return JSON.parse((await project.orrery('data', 'show', join(project.folder, 'a.csv'), '--sites', '--json')).stdout)
+      .training;
+  }
+
+  it('leaves ids out, and fills gaps only where they are many', async () => {
+    const [few, many] = [await draftOf(1), await draftOf(24)];
+    expect([few.missing, many.missing]).toEqual([undefined, 'fill']);
+    expect(few.sites.columns).toEqual({ lipid: expect.anything(), ward: ['a', 'b'] });
+    expect(many.sites.columns).toEqual({ lipid: expect.anything(), ward: { categories: ['a', 'b'], fill: 'b' } });
+  });
+});
+
+describe('data predict', () => {
+  /** Predicts 10 + 3 · (x − 1) / 2 from one column. */
+  async function predict(
+    column: string,
+    table: string | Uint8Array,
+    more: { fill?: number; flags?: string[]; mean?: number; model?: string } = {},
+  ): Promise<{ lines: string[]; said: string }> {
+    const { fill, flags = [], mean = 1, model = 'softmax' } = more;
+    const encoding: Encoding = {
+      kind: 'columns',
+      shape: [1, 1, 1],
+      columns: [{ column, kind: 'number', texts: [], ...(fill !== undefined && { fill }) }],
+      label: 'y',
+      predicts: 'numbers',
+      outputs: ['y'],
+      features: { means: [mean], deviations: [2] },
+      targets: { means: [10], deviations: [3] },
+    };
+    const tensors = [
+      { name: 'layer1.bias', shape: [1], values: Float32Array.of(0) },
+      { name: 'layer1.weight', shape: [1, 1], values: Float32Array.of(1) },
+    ];
+    const project = new TrainerProject({ trainer: undefined });
+    const [modelPath, tablePath] = [join(project.folder, 'model'), join(project.folder, 'a')];
+    writeFileSync(
+      modelPath,
+      writeSafetensors(tensors, { 'orrery.encoding': JSON.stringify(encoding), 'orrery.model': model }),
+    );
+    writeFileSync(tablePath, table);
+    const { stdout, stderr } = await project.orrery('data', 'predict', modelPath, tablePath, ...flags);
+    return { lines: stdout.split('\n').slice(0, -1), said: stderr };
+  }
+
+  it('gives each row a line, also one with a gap', async () => {
+    const table = 'Title;\nid;x\n007;3,0\n8;\n9;many\n10;5';
+    const { lines, said } = await predict('x', table, { flags: ['--keep', 'id'] });
+    expect(lines).toEqual(['row,id,y', 'a:3,007,13', 'a:4,8,', 'a:5,9,', 'a:6,10,16']);
+    expect(said).toMatch(/missing value in 1 row, first at a:4.*\n.*no number in 1 row, first at a:5/u);
+    expect((await predict('x', table, { fill: 7 })).lines).toEqual(['row,y', 'a:3,13', 'a:4,19', 'a:5,19', 'a:6,16']);
+    expect((await predict('x', table, { flags: ['--missing', 'refuse'] })).said).toContain(
+      'a:4: column "x" has a missing',
+    );
+  });
+
+  it('reads a single column, and guesses no decimal mark', async () => {
+    expect((await predict('x', 'x\n2,5\n3')).lines).toEqual(['row,y', 'a:2,12.25', 'a:3,13']);
+    expect((await predict('x', 'n;x\n1;1.001', { fill: 0 })).said).toContain('could be a fraction or thousands');
+    expect((await predict('x', 'n;x\n1;1.001', { flags: ['--decimal', 'comma'] })).lines[1]).toBe('a:2,1510');
+  });
+
+  it('gives a model the codes, the index and the unit that it learned', async () => {
+    const inputOf = async (column: string, mean: number): Promise<string | undefined> =>
+      (await predict(column, fixture('parquet/frame.parquet'), { mean, flags: ['--encode'] })).lines[3]
+        ?.split(',')
+        .at(-1);
+    expect([await inputOf('icd', 1), await inputOf('patient', 1)]).toEqual(['7', '1']);
+    expect([await inputOf('stay', 2e5), await inputOf('stay', 2e14)]).toEqual(['86402', '86402000000000']);
+  });
+
+  it('refuses a model that it cannot compute, and a table without its columns', async () => {
+    expect((await predict('x', 'x,z\n1,2', { model: 'process' })).said).toContain('TrainedModel');
+    expect((await predict('w', 'x,z\n1,2')).said).toContain('there is no column "w", only "x", "z"');
+  });
+
+  it("has the accuracy that the model's training measured", async () => {
+    const project = new TrainerProject({ trainer: undefined, rounds: 3, testData: 'table.csv' });
+    const at = (name: string): string => join(project.folder, name);
+    const ran = await project.orrery('run', at('small.yaml'), '--no-report', '--out', at('run'));
+    const { stdout } = await project.orrery(
+      'data',
+      'predict',
+      at('run/model.safetensors'),
+      at('table.csv'),
+      '--keep',
+      'label',
+    );
+
+    const right = stdout.split('\n').filter((line) => /^[^,]*,(\w),\1,/u.test(line));
+    expect(right.length).toBeGreaterThan(45);
+    expect(ran.stderr).toContain(`round 3 of 3 · accuracy ${(right.length / 90).toFixed(3)}`);
+  });
+});
