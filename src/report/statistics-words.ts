@@ -58,13 +58,13 @@ export async function statisticsCharts(words: StatisticsWords | undefined): Prom
 
 export function statisticsSections(words: StatisticsWords, charts: readonly PageChart[]): PageSection[] {
   const { title, table, notes, block } = words;
-  const body = html`<div>${listingOf(table)}${notes.map((note) => html`<p>${note}</p>`)}
-    ${block.length > 0 && html`<p>For training.sites:</p><pre>${block.join('\n')}</pre>`}</div>` as VNode;
+  const body = html`<div>${notes.map((note) => html`<p class="lead">${note}</p>`)}${listingOf(table)}
+    ${block.length > 0 && html`<h3>For training.sites</h3><pre>${block.join('\n')}</pre>`}</div>` as VNode;
   const isPart = charts.length < words.charts.length;
   return [
     { title, lead: `From ${runFiles.statistics}.`, body },
     {
-      title: 'Distributions',
+      title: 'Charts of the statistics',
       charts,
       ...(isPart && { lead: `${charts.length} of ${words.charts.length} are drawn.` }),
     },

@@ -7,6 +7,7 @@ import type { ReportDefinition, ReportReader, SeenObservation } from '../system.
 const warningKinds: ReadonlySet<string> = new Set([
   'figures-refused',
   'site-too-small',
+  'failure-hidden',
   'site-missed',
   'sites-absent',
   'metric-missing',

@@ -3,13 +3,22 @@ import type { TaskDefinition } from '../../kernel/tasks.ts';
 import { leakageTask } from '../../ml/tasks/leakage-task.ts';
 import { learningTasks } from '../../ml/tasks/tasks.ts';
 import { acceptanceOf } from '../../protocols/acceptance.ts';
-import { addMaskedTask, mergeTotalsTask, trainPrivatelyTask } from '../../protocols/learning/private-training/tasks.ts';
+import {
+  addMaskedTask,
+  mergeTotalsTask,
+  trainPrivatelyTask,
+  zeroUpdateTask,
+} from '../../protocols/learning/private-training/tasks.ts';
 import { noteTrialsTask, selectTask } from '../../protocols/learning/round-commit/selection-tasks.ts';
 import { admittedLists, countedLists, selectedLists } from '../../protocols/learning/round-commit/worker-lists.ts';
 
 export const roleTasks: readonly TaskDefinition[] = learningTasks.map((task) => task.checkedBy(acceptanceOf));
 
-export const workerTasks: readonly TaskDefinition[] = [...roleTasks, trainPrivatelyTask.checkedBy(acceptanceOf)];
+export const workerTasks: readonly TaskDefinition[] = [
+  ...roleTasks,
+  trainPrivatelyTask.checkedBy(acceptanceOf),
+  zeroUpdateTask,
+];
 
 export const aggregatorTasks: readonly TaskDefinition[] = [
   ...roleTasks,

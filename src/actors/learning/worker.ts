@@ -172,6 +172,7 @@ const working = {
       ],
       computeFailed: [
         { guard: 'mayTrainAgain', target: 'recovering', actions: 'recordFailure' },
+        { guard: 'mustHideFailure', actions: ['recordFailure', 'takeZeroUpdate'] },
         { guard: 'isTrainingOfRound', target: 'resting', actions: ['recordFailure', 'giveUpRound'] },
       ],
       vaultDone: [

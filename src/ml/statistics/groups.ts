@@ -53,7 +53,8 @@ export function groupsOf(rows: PersonalValues, groupMin: number, widthMin: numbe
 
   /** The interval is centre ± 2 · step. It has the rows `inside`, and `all` adds those that have joined it. */
   function divide(centre: number, step: number, inside: Range, all: Range): void {
-    const isDivisible = 4 * step > widthMin && centre + step > centre && isEnough(...inside);
+    const hasHalves = centre + step > centre && Number.isFinite(Math.abs(centre) + step);
+    const isDivisible = hasHalves && 4 * step > widthMin && isEnough(...inside);
     const cut = firstAtLeast(values, inside, centre);
     const hasLower = isDivisible && cut > inside[0] && isEnough(all[0], cut);
     const hasUpper = isDivisible && cut < inside[1] && isEnough(cut, all[1]);

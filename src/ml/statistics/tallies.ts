@@ -51,8 +51,9 @@ const limbMask = (1n << limbBits) - 1n;
 const limbInUpdate = 1 / 1_073_741_824;
 
 const limbsOfCount = 3;
-/** These hold the sums of 2^53 values and of their squares, in units of the smallest binary64 and of its square. */
-const limbsOfMoments = [90, 178] as const;
+
+/** Exact ones hold the sums of 2^53 values and of their squares, in units of the smallest binary64 and of its square. */
+const widthsOfMoments = (areExact: boolean): number[] => (areExact ? [90, 178] : [limbsOfCount, limbsOfCount]);
 
 interface TallyShape {
   readonly cells: number;
@@ -78,7 +79,7 @@ function widthsOf(model: StatisticsModel): number[] {
   const counts = (length: number): number[] => Array<number>(length).fill(limbsOfCount);
   const ofTallies = shapesOf(model).flatMap(({ cells, hasExactMoments }) => [
     ...counts(3),
-    ...(hasExactMoments ? limbsOfMoments : counts(2)),
+    ...widthsOfMoments(hasExactMoments),
     ...counts(cells),
   ]);
   return [...counts(3), ...ofTallies];
@@ -86,8 +87,13 @@ function widthsOf(model: StatisticsModel): number[] {
 
 const totalOf = (numbers: readonly number[]): number => numbers.reduce((sum, one) => sum + one, 0);
 
-/** The length of the vector. */
-export const limbCount = (model: StatisticsModel): number => totalOf(widthsOf(model));
+/** The length of the vector. The limit of every message asks for it, so it lists no cells. */
+export function limbCount(model: StatisticsModel): number {
+  const ofTallies = shapesOf(model).map(
+    ({ cells, hasExactMoments }) => (3 + cells) * limbsOfCount + totalOf(widthsOfMoments(hasExactMoments)),
+  );
+  return 3 * limbsOfCount + totalOf(ofTallies);
+}
 
 function limbsOf(model: StatisticsModel, figures: readonly bigint[]): Float32Array {
   const widths = widthsOf(model);

@@ -9,9 +9,10 @@ import type { Value } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import type { VaultCall } from '../../../kernel/vault.ts';
+import { parameterCount } from '../../../ml/models/models.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import { isAtSites } from '../../../protocols/learning/private-training/options.ts';
-import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
+import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import {
   applyWithdrawals,
   chargeSite,
@@ -31,7 +32,7 @@ import {
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
-import { unitField } from '../../../protocols/learning/training/site-options.ts';
+import { policyOf, unitField } from '../../../protocols/learning/training/site-options.ts';
 import { revokeSubject, type Revoked } from '../../../protocols/personal-data/revocation.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import {
@@ -40,6 +41,7 @@ import {
   compute,
   decline,
   observe,
+  record,
   reject,
   save,
   stampOf,
@@ -228,6 +230,22 @@ export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed'
     ? event.reason
     : `${event.reason.split(/:| "/u, 1)[0]}, so nothing is released`;
 }
+
+/** A crafted model can make one row fail a training, and the noise of DP-FedAvg would not cover the refusal. */
+export const mustHideFailure = ({ context: { options, round }, event }: WorkerArguments): boolean =>
+  event.type === 'computeFailed' &&
+  event.task === trainTask &&
+  event.key === `round-${round}` &&
+  options.sites !== undefined &&
+  options.privacy?.mechanism === 'dp-fedavg';
+
+export const takeZeroUpdate = act<WorkerContext, WorkerEvent>(({ context: { options, round, presence } }) => {
+  const warning = `a training of ${presence.self} has failed, and counts as an update of zero, which the others cannot tell`;
+  const input = { length: parameterCount(options.model), samples: policyOf(options).personsMin };
+  return {
+    commands: [record('failure-hidden', { round, warning }), compute(zeroUpdateTask.name, `round-${round}`, input)],
+  };
+});
 
 // Masking.
 

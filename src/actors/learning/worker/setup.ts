@@ -3,7 +3,7 @@ import { buggify } from '../../../kernel/buggify.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { deviceFailed } from '../../../kernel/tasks.ts';
-import { trainPrivatelyTask } from '../../../protocols/learning/private-training/tasks.ts';
+import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/private-training/tasks.ts';
 import { redirectsAtOnceMax } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, patienceUs } from '../../../protocols/learning/training/transfers.ts';
 import { rememberedByText } from '../../../protocols/remembered.ts';
@@ -61,6 +61,7 @@ import {
   isSealing,
   isWithdrawal,
   mask,
+  mustHideFailure,
   noteRefusal,
   openRows,
   restoreEnrolled,
@@ -68,6 +69,7 @@ import {
   saveSealed,
   sumsSecurely,
   takeMasked,
+  takeZeroUpdate,
   trainOnOpened,
 } from './privacy.ts';
 import { errandActions, isSiteEvaluation } from './site-errands.ts';
@@ -114,7 +116,7 @@ const isReceiptOfRound = ({ context, event }: WorkerArguments): boolean =>
 
 const isTrainingOfRound = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') &&
-  (event.task === trainTask || event.task === trainPrivatelyTask.name) &&
+  [trainTask, trainPrivatelyTask.name, zeroUpdateTask.name].includes(event.task) &&
   event.key === `round-${context.round}`;
 
 const reopensSavedRound = (given: WorkerArguments): boolean =>
@@ -132,6 +134,7 @@ const privacyGuards = {
   isWithdrawal,
   isOpening,
   isMasking,
+  mustHideFailure,
   isOfSum,
   isRevocation,
   diskRefused,
@@ -244,6 +247,7 @@ const actions = {
   noteRefusal,
   mask,
   takeMasked,
+  takeZeroUpdate,
   askVaultForAnswer,
   answerRevocation,
   answerSum,

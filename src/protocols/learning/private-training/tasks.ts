@@ -131,6 +131,19 @@ export const trainPrivatelyTask = defineLearningTask({
   },
 });
 
+/** The result of a training that changes nothing, and counts so many samples. */
+export const zeroUpdateTask: TaskDefinition = {
+  name: 'learning/zero-update',
+  small: () => true,
+  version: 1,
+  work: ({ length }: { readonly length: number }) => length,
+  run: ({ length, samples }: { readonly length: number; readonly samples: number }, context: TaskContext) => ({
+    update: context.write(bytesOfFloats(new Float32Array(length))),
+    samples,
+    loss: 0,
+  }),
+};
+
 type AddMaskedInput = {
   readonly options: SecureSumOptions;
   readonly transcript: BlobRef;

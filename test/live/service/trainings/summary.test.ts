@@ -105,3 +105,9 @@ test("a site's trainer does not start in a folder that the scenario names", asyn
   await pool.call(() => ({ head: { call: 'initialize' }, body: [] }), { timeoutMs: 60_000, log: () => {} });
   expect([folder, elsewhere].map((place) => existsSync(join(place, 'started')))).toEqual([true, false]);
 });
+
+test('a site declines a summary with statistics that its scenario does not name', async () => {
+  const { answer } = await submitted({});
+  const model = { name: 'statistics', of: 'columns', isNoised: false, columns: [] };
+  expect(await answer({ model })).toContain('statistics');
+});
