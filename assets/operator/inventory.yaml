@@ -82,7 +82,7 @@ entries:
     retention: Until the operator removes them.
     deletion: Empty the folder of a training. A deleted folder is fetched again.
   - kind: file
-    names: [metrics.json*, artifact.json*]
+    names: [metrics.json*, artifact.json*, statistics.json*, statistics.txt*]
     roles: [worker, client]
     holds: The pooled metrics and the privacy statement of a finished model
     personal: derived

@@ -54,7 +54,7 @@ function hasUnprotectedModel(folder: string): boolean {
   const trainings = existsSync(models) ? readdirSync(models) : [];
   const hasExactStatistics = (training: string): boolean =>
     has(training, 'statistics.json') &&
-    readFileSync(join(models, training, 'statistics.json'), 'utf8').includes('\n  "noise": null');
+    /"noise":\s*null/u.test(readFileSync(join(models, training, 'statistics.json'), 'utf8'));
   return trainings.some(
     (training) =>
       (has(training, 'model.safetensors') && !has(training, 'artifact.json')) || hasExactStatistics(training),

@@ -149,6 +149,8 @@ const StatisticsColumn = Schema.Struct({
   under: Schema.Literals(['columns', 'classes', 'targets']),
   categories: Schema.optionalKey(Schema.Array(Schema.String).check(Schema.isMaxLength(classesMax))),
   scale: Schema.optionalKey(Schema.Struct({ mean: Schema.Finite, deviation: Schema.Finite })),
+  /** As the scenario writes it. Statistics only repeat it. */
+  fill: Schema.optionalKey(Schema.Union([Schema.String, Schema.Finite, Schema.Boolean])),
 });
 export type StatisticsColumn = typeof StatisticsColumn.Type;
 

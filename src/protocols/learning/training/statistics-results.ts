@@ -30,6 +30,8 @@ const ofColumn = {
   sites: Count,
   count: Count,
   gaps: Count,
+  /** What the scenario declares for gaps in a training. */
+  fill: Schema.optionalKey(Schema.Union([Schema.String, Schema.Finite, Schema.Boolean])),
 };
 const Numbers = Schema.Struct({ ...ofColumn, mean: Figure, deviation: Figure, histogram: Schema.NullOr(Histogram) });
 const Categories = Schema.Struct({
@@ -109,9 +111,9 @@ function noisedDistribution({ scale }: StatisticsColumn, tally: Tally, cells: re
 }
 
 function columnOf(model: StatisticsModel, column: StatisticsColumn, tally: Tally): Numbers | Categories {
-  const { name, under, categories } = column;
+  const { name, under, categories, fill } = column;
   const [count, gaps] = [countIn(model, tally.count), countIn(model, tally.gaps)];
-  const common = { name, under, sites: Number(tally.sites), count, gaps };
+  const common = { name, under, sites: Number(tally.sites), count, gaps, ...(fill !== undefined && { fill }) };
 
   const cells = tally.cells.map((cell) => countIn(model, cell));
   if (categories !== undefined) {
@@ -222,15 +224,24 @@ function rowOf(column: Numbers | Categories): Cell[] {
 const yamlText = (text: string): string =>
   /^(?!(?:true|false|null)$)[a-z][\w-]*$/iu.test(text) ? text : printableJson(text);
 
-/** Both figures have three digits of the deviation. A column without one keeps its values as they are. */
-function declarationOf(column: Numbers | Categories): string {
-  if ('categories' in column) return `[${column.categories.map(({ name }) => yamlText(name)).join(', ')}]`;
-  const { mean, deviation } = column;
-  if (mean === null || !deviation) return 'number';
+/** Both figures have three digits of the deviation. A column that does not vary is only moved by its mean. */
+function scaleOf(mean: number, deviation: number | null): string {
+  if (!deviation) return `mean: ${mean}, deviation: 1`;
 
   const exponentOf = (figure: number): number => Number(figure.toExponential().split('e')[1]);
   const digits = 3 + exponentOf(mean) - exponentOf(deviation);
-  return `{ mean: ${digits < 1 ? 0 : shown(mean, Math.min(17, digits))}, deviation: ${shown(deviation, 3)} }`;
+  return `mean: ${digits < 1 ? 0 : shown(mean, Math.min(17, digits))}, deviation: ${shown(deviation, 3)}`;
+}
+
+function declarationOf(column: Numbers | Categories): string {
+  const { fill } = column;
+  const ofGaps = fill === undefined ? '' : `, fill: ${typeof fill === 'string' ? yamlText(fill) : fill}`;
+  if (!('categories' in column)) {
+    return column.mean === null ? 'number' : `{ ${scaleOf(column.mean, column.deviation)}${ofGaps} }`;
+  }
+
+  const list = `[${column.categories.map(({ name }) => yamlText(name)).join(', ')}]`;
+  return fill === undefined ? list : `{ categories: ${list}${ofGaps} }`;
 }
 
 function blockOf(columns: readonly (Numbers | Categories)[]): string[] {

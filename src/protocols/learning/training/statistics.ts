@@ -70,6 +70,17 @@ function gaussianMechanism(written: NonNullable<PrivateWords['privacy']>): Value
   return { ...privacy, samplingRate: 1, clip: 1 };
 }
 
+/** `missing: fill` needs the mean of each column, which the statistics are to find. Without noise, any will do. */
+function withAnyScales({ sites, missing, privacy }: Words): ValueMap {
+  if (missing !== 'fill' || privacy !== undefined || sites?.columns === undefined) return {};
+  const anyScale = { mean: 0, deviation: 1 };
+  const columns = Object.entries(sites.columns).map(([name, values]) => [
+    name,
+    values === 'number' ? anyScale : values,
+  ]);
+  return { sites: { ...sites, columns: Object.fromEntries(columns) } };
+}
+
 /** Turns the decoded section of any training at sites into that of its statistics, if it asks for them. */
 export function asStatistics(section: ValueMap): ValueMap {
   const { statistics, privacy, secureAggregation } = section as StatisticsWords & PrivateWords;
@@ -79,7 +90,7 @@ export function asStatistics(section: ValueMap): ValueMap {
   return {
     ...Object.fromEntries(Object.entries(section).filter(([key]) => !dropped.includes(key))),
     ...fixedValues,
-    ...(statistics === 'columns' && withoutModel),
+    ...(statistics === 'columns' && { ...withoutModel, ...withAnyScales(section as unknown as Words) }),
     // With noise, each further round would take a part of the budget.
     rounds: privacy === undefined ? 2 : 1,
     secureAggregation: { ...(secureAggregation ?? Schema.decodeUnknownSync(SecureSumWords)({})), groups: 1 },
@@ -110,9 +121,14 @@ export const idleStatisticsKeys: readonly IdleKeys[] = [
     'statistics of columns need no model',
   ),
   idleIf(
-    ['decimal', 'missing', 'sites.heldOut'],
+    ['decimal', 'sites.heldOut'],
     ({ at }) => at('statistics') === 'columns',
     'each site counts all its rows, and reads their numbers in its own way',
+  ),
+  idleIf(
+    ['missing'],
+    ({ at }) => at('statistics') === 'columns' && at('missing') !== 'fill',
+    'statistics of columns count the gaps',
   ),
   idleIf(
     ['privacy.clip', 'privacy.samplingRate', 'privacy.adaptiveClip'],
@@ -170,8 +186,13 @@ function columnsOf(words: SiteWords): StatisticsColumn[] {
       kind === 'number' ? ofNumbers(name, 'columns', features, slot) : { name, under: 'columns', categories: texts },
   );
 
-  if (predicts === 'classes') return [...ofFeatures, { name: label!, under: 'classes', categories: outputs }];
-  return [...ofFeatures, ...outputs.map((name, at) => ofNumbers(name, 'targets', targets, at))];
+  const withFills = ofFeatures.map((column) => {
+    const written = Object(words.sites?.columns?.[column.name]) as Required<Pick<StatisticsColumn, 'fill'>>;
+    return Object.hasOwn(written, 'fill') ? { ...column, fill: written.fill } : column;
+  });
+
+  if (predicts === 'classes') return [...withFills, { name: label!, under: 'classes', categories: outputs }];
+  return [...withFills, ...outputs.map((name, at) => ofNumbers(name, 'targets', targets, at))];
 }
 
 /** Whether the model's file says that DP-SGD has trained it. */

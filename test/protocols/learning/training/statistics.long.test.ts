@@ -70,12 +70,14 @@ test('counts, means and deviations are those of pandas, and the printed block tr
 
   const found = await statisticsOf(project, ofColumns);
   expect(found.columns.map(({ name }: { name: string }) => name)).toEqual(Object.keys(expected));
-  for (const { name, count, gaps, mean, deviation, categories } of found.columns) {
+  for (const { name, count, gaps, categories = [] } of found.columns) {
     const pandas = expected[name];
-    expect({ count, gaps }).toEqual({ count: pandas.count, gaps: pandas.gaps });
-    for (const one of categories ?? []) expect(one.count).toBe(pandas.categories[one.name]);
-    if (categories === undefined)
-      expect([mean / pandas.mean, deviation / pandas.deviation]).toEqual([1, 1].map((one) => expect.closeTo(one, 11)));
+    const counts = Object.fromEntries(categories.map((one: { name: string; count: number }) => [one.name, one.count]));
+    expect([count, gaps, counts]).toEqual([pandas.count, pandas.gaps, pandas.categories ?? {}]);
+  }
+  for (const { name, mean, deviation } of found.columns.slice(0, 4)) {
+    expect(mean / expected[name].mean).toBeCloseTo(1, 11);
+    expect(deviation / expected[name].deviation).toBeCloseTo(1, 11);
   }
   expect(existsSync(join(project.folder, 'run/model.safetensors'))).toBe(false);
 
@@ -84,6 +86,27 @@ test('counts, means and deviations are those of pandas, and the printed block tr
   const expecting = 'expect: [{ eventually: { accuracy: ">= 0.5" } }]';
   project.write('small.yaml', `name: small\nnodes: ${JSON.stringify(nodes)}\n${training}${block}${expecting}`);
   expect((await project.run()).verdict).toBe('pass');
+});
+
+test('the block keeps what fills gaps, which needs no scale beforehand, and has the targets', async () => {
+  const sites = {
+    columns: { age: 'number', sex: { categories: ['m', 'f'], fill: 'f' } },
+    targets: { 'stay: days': 'number' },
+  };
+  const project = fourSites({ statistics: 'columns', missing: 'fill', label: undefined, sites });
+  const rows = patients(40)
+    .replace('outcome', 'stay: days')
+    .replaceAll(/ill|well/gu, '7');
+  for (const site of [0, 1, 2, 3]) project.write(`sites/site-${site}/rows.csv`, rows);
+
+  await statisticsOf(project);
+  expect(project.read('run/statistics.txt').split('For training.sites:\n')[1]!.trimEnd().split('\n')).toEqual([
+    '    columns:',
+    '      age: { mean: 50.8, deviation: 11.6 }',
+    '      sex: { categories: [m, f], fill: f }',
+    '    targets:',
+    '      "stay: days": { mean: 7, deviation: 1 }',
+  ]);
 });
 
 const net = `
