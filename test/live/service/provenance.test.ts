@@ -116,6 +116,11 @@ test('an artifact has the weakest settings that trained its model, and metrics h
   expect(artifact).toMatchObject(truth);
   project.write('false.json', JSON.stringify(withHash({ ...(artifact as object), noiseMultiplier: 20 })));
   expect(await project.refusal('privacy verify false.json --model model.safetensors')).toContain('2 instead of 20');
+  const text = JSON.stringify(artifact);
+  project.write('false.json', JSON.stringify(withHash(JSON.parse(text.replaceAll(String(spent), '0.01')))));
+  expect(await project.refusal('privacy verify false.json')).toContain('it states ε = 0.01, but its 2 steps cost');
+  project.write('false.json', JSON.stringify(withHash(JSON.parse(text.replace('steps = 2', 'steps = 1')))));
+  expect(await project.refusal('privacy verify false.json --model model.safetensors')).toContain('2 instead of 1');
 
   const [port] = await freePorts(1);
   await project.start('worker-00', {}, { control: `127.0.0.1:${port}` });

@@ -4,12 +4,14 @@ import { readFileSync } from 'node:fs';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { describe, expect, test } from 'vitest';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
+import { recomputeEpsilon } from '../../../src/protocols/learning/private-training/artifact-steps.ts';
 import {
   Artifact,
   artifactOf,
   artifactSchemaId,
   assumptionLines,
   contradictionIn,
+  findVersion,
   roundsWithinBudget,
   trainingArtifact,
 } from '../../../src/protocols/learning/private-training/artifact.ts';
@@ -77,6 +79,37 @@ test('a round that a worker paid twice counts twice, and no ε is above the budg
     2,
     2,
   ]);
+});
+
+test.each([
+  ['dp-sgd', sgd, 12, loss(0.25, 4, 12)],
+  ['dp-fedavg', fedAvg, 3, loss(1, 2, 3)],
+  ['a budget that ends the training', { ...fedAvg, epsilon: 1.5 }, 3, 1.5],
+])('ε follows from the file alone, under %s', (_name, privacy, steps, epsilon) => {
+  const made = artifactOf(optionsOf(privacy), { ...finished, orrery: '1.2.3' });
+  expect(recomputeEpsilon(made)).toEqual({ kind: 'confirmed', steps, epsilon });
+  expect(findVersion(made)).toBe('1.2.3');
+  for (const guarantee of made.guarantees) {
+    const figures = /steps = (\d+) .*noiseMultiplier = ([\d.]+) and samplingRate = ([\d.]+)/u.exec(
+      guarantee.assumes.join(),
+    )!;
+    const [count, noiseMultiplier, samplingRate] = figures.slice(1).map(Number) as [number, number, number];
+    expect(guarantee.epsilon).toBe(Math.min(made.budget, loss(samplingRate, noiseMultiplier, count)));
+  }
+});
+
+test.each([
+  ['steps cost', /"epsilon":[\d.]+/gu, '"epsilon":0.5'],
+  ['steps cost', 'steps = 12', 'steps = 24'],
+  ['steps cost', 'steps = 12', 'steps = 300000000000'],
+  ['steps cost', '"delta":0.00001', '"delta":1e-9'],
+  ['no multiple', 'steps = 12', 'steps = 0'],
+  ['no multiple', '"rounds":3', '"rounds":24'],
+  ['do not fit', '"noiseMultiplier":4', '"noiseMultiplier":1'],
+  ['do not fit', /(noiseMultiplier(?:":| = ))4/gu, '$10.001'],
+])('recomputing says "%s" of %s as %s', (reason, stated, edited) => {
+  const forged = JSON.parse(JSON.stringify(artifact).replace(stated, edited));
+  expect(recomputeEpsilon(forged)).toEqual({ kind: 'contradicted', reason: expect.stringContaining(reason) });
 });
 
 const start = { blob: 'b'.repeat(64) };

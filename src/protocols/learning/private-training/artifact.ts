@@ -8,6 +8,7 @@ import { boundWords, Delta, Epsilon, epsilonOf, type Charge } from '../../person
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';
 import { described } from '../../quantities.ts';
 import type { TrainingOptions } from '../training/options.ts';
+import { isStepsAssumption, stepsAssumption } from './artifact-steps.ts';
 import { chargeOf, type PrivacyOptions } from './options.ts';
 import { isNoised, termsOf, type PrivateTerms } from './terms.ts';
 
@@ -139,6 +140,14 @@ export function guaranteesOf(options: PrivateTraining, rounds: number): readonly
 }
 
 function guaranteesUnder(terms: PrivateTerms, rounds: number): readonly Guarantee[] {
+  const steps = rounds * terms.privacy.steps;
+  return guaranteesWithoutSteps(terms, rounds).map((guarantee) => ({
+    ...guarantee,
+    assumes: [...guarantee.assumes, stepsAssumption(terms.privacy, guarantee, steps)],
+  }));
+}
+
+function guaranteesWithoutSteps(terms: PrivateTerms, rounds: number): readonly Guarantee[] {
   const { privacy, isEnrolled, sharesPersons } = terms;
   const { mechanism, samplingRate, delta, colluders } = privacy;
   if (privacy.mock === true) return [];
@@ -284,7 +293,8 @@ export function artifactLines({ guarantees, delta, notPrivateBecause }: Artifact
 /** A line each. One that only a later guarantee needs names it. */
 export function assumptionLines(guarantees: readonly Guarantee[]): string[] {
   return guarantees.flatMap(({ observer, assumes }, index) => {
-    const own = assumes.filter((words) => index === 0 || !guarantees[0]!.assumes.includes(words));
+    const isNew = (words: string): boolean => index === 0 || !guarantees[0]!.assumes.includes(words);
+    const own = assumes.filter((words) => isNew(words) && !isStepsAssumption(words));
     const lead =
       index === 0 ? '' : `For the ε ${observer === 'outsider' ? 'against an outsider' : "of a worker's whole data"}: `;
     return own.map((words) => `  ${capitalized(lead + printable(words))}.`);

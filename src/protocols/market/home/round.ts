@@ -8,6 +8,7 @@ import { bytesOfFloats } from '../../../ml/floats.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { asTaskRefusal } from '../../../ml/tasks/task-definition.ts';
+import { isStepsAssumption } from '../../learning/private-training/artifact-steps.ts';
 import { artifactUnder, noRefusalAssumption, type Artifact } from '../../learning/private-training/artifact.ts';
 import { trainByDpSgd } from '../../learning/private-training/tasks.ts';
 import { termsText } from '../../learning/private-training/terms.ts';
@@ -72,8 +73,12 @@ function checkedWeights(input: RoundInput, context: TaskContext): Float32Array {
 function artifactOf({ lease, round, plan, isSimulated, atUs }: RoundInput, model: BlobRef): Artifact {
   const finished = { job: lease, modelDigest: model.blob, round, isSimulated, atUs };
   const artifact = artifactUnder(plan.terms, plan.model.name, finished, []);
-  // A trainer may still fail on a row, where the other models skip it.
-  const isNeeded = (words: string): boolean => words !== noRefusalAssumption || plan.model.name === 'process';
+  const isNeeded = (words: string): boolean => {
+    // The artifact of a simulated lease is part of its trace, which a new release must not change.
+    if (isStepsAssumption(words)) return !isSimulated;
+    // A trainer may still fail on a row, where the other models skip it.
+    return words !== noRefusalAssumption || plan.model.name === 'process';
+  };
   const guarantees = artifact.guarantees.map((guarantee) => ({
     ...guarantee,
     assumes: [...guarantee.assumes.filter(isNeeded), ...leaseAssumptions],

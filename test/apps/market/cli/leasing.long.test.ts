@@ -104,5 +104,6 @@ test('a leased model verifies offline, after a change of validators, and bad inp
   for (const name of ['first', 'second']) {
     const verified = await passes(`privacy verify ${name} --checkpoint chain/genesis.json --consent all.jsonl`);
     expect(verified).toContain('all.jsonl has all of them');
+    expect(verified).toMatch(/Recomputed from its \d+ steps/u);
   }
 });

@@ -6,6 +6,7 @@ import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safet
 import { addVersion, removeVersion } from '../../../../platform/model-version.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import { version } from '../../../../platform/version.ts';
+import { recomputeEpsilon } from '../../../../protocols/learning/private-training/artifact-steps.ts';
 import {
   Artifact,
   artifactLines,
@@ -23,6 +24,7 @@ import {
   provenanceMarks,
   trainedOf,
 } from '../../../../protocols/learning/training/provenance.ts';
+import { boundWords } from '../../../../protocols/personal-data/budget.ts';
 import { consentFaults, faultOfConsent } from '../../../../protocols/personal-data/consent.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
@@ -97,6 +99,18 @@ function isOtherExport(model: Uint8Array, document: Artifact): boolean {
   return earlierForms.some((bytes) => toHex(sha256Node(bytes)) === document.model.sha256);
 }
 
+/** Says what the accountant makes of the artifact's own figures. Throws `CommandRefused` if they give a larger ε. */
+function recomputedLines(where: string, document: Artifact): string[] {
+  if (document.epsilon === null) return [];
+
+  const recomputed = recomputeEpsilon(document);
+  if (recomputed.kind === 'contradicted') {
+    throw new CommandRefused(`${where} is not a valid artifact: ${recomputed.reason}`);
+  }
+  if (recomputed.kind === 'unstated') return ['It states no number of steps, so its ε cannot be recomputed.'];
+  return [`Recomputed from its ${counted(recomputed.steps, 'step')}: ${boundWords(recomputed.epsilon)}.`];
+}
+
 export function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   const { where, value } = found;
   if (schemaIdOf(found) === artifactSchemaId && ((value as Partial<Artifact>).seedDigest ?? '') === '') {
@@ -118,14 +132,17 @@ export function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
   const { job, mechanism, rounds, guarantees } = document;
   const ofModel = model === undefined ? 'its model was not checked' : 'the model is its own';
   const orrery = findVersion(document);
+  const ofRecord =
+    document.private && bytes !== undefined ? compareWithRecord(document, model!, marksIn(bytes) ?? {}) : [];
   return [
     `The artifact of ${printable(job)} (${mechanism}, ${counted(rounds, 'round')}) is intact; ${ofModel}.`,
     ...artifactLines(document),
+    ...recomputedLines(where, document),
     orrery === undefined
       ? unnamedWriter
       : `Orrery ${orrery} wrote it. If an earlier version began the training, its warnings apply.`,
     ...(document.private ? ['This assumes:', ...assumptionLines(guarantees)] : []),
-    ...(document.private && bytes !== undefined ? compareWithRecord(document, model!, marksIn(bytes) ?? {}) : []),
+    ...ofRecord,
   ];
 }
 

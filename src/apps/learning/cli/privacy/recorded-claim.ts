@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import { parseJson } from '../../../../ml/data/encoding.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safetensors-reader.ts';
 import type { Metadata } from '../../../../ml/models/safetensors.ts';
+import { findSteps } from '../../../../protocols/learning/private-training/artifact-steps.ts';
 import { roundsWithinBudget, type Artifact } from '../../../../protocols/learning/private-training/artifact.ts';
 import {
   isNoised,
@@ -75,7 +76,10 @@ export function compareWithRecord(artifact: Artifact, file: string, metadata: Me
   }
   const { mechanism, delta, clip, noiseMultiplier, samplingRate } = artifact;
   const { privacy } = claim.terms;
-  const difference = noiseDifference(privacy, { ...privacy, mechanism, delta, clip, noiseMultiplier, samplingRate });
+  const statedSteps = findSteps(artifact);
+  const steps = statedSteps ? statedSteps / artifact.rounds : privacy.steps;
+  const stated = { ...privacy, mechanism, delta, clip, noiseMultiplier, samplingRate, steps };
+  const difference = noiseDifference(privacy, stated);
   const why = difference ?? claim.doubts[0];
   if (why === undefined) return [];
   throw new CommandRefused(`the record in ${file} contradicts its artifact (${why}): write the artifact again`);
