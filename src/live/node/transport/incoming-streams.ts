@@ -117,6 +117,8 @@ function answerLong(
   link: Link,
   replyTo: NonNullable<TransportOptions['answers']>[string],
 ): Promise<void> {
+  // These answers hold the files of trainings, which are for members only.
+  const reply: Reply = (question) => (isStrangerId(link.peerId) ? null : replyTo(link.peerId, question ?? null));
   const { timeoutMs, bytesMax } = longQuestions;
-  return answer(stream, timeoutMs, (question) => replyTo(link.peerId, question ?? null), bytesMax);
+  return answer(stream, timeoutMs, reply, bytesMax);
 }

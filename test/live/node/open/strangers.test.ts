@@ -50,6 +50,15 @@ it('gives a stranger only the blobs that were named to it', async () => {
   await expect(curious.transport.fetch(founder.id, [blob])).rejects.toThrow('no longer has');
 });
 
+it('answers the questions of its service, such as for the files of a training, only to members', async () => {
+  const nodes = await OpenNodes.of(2);
+  const founder = await nodes.founder(0, undefined, { answers: { piece: () => 'a model' } });
+  const askers = [await nodes.founder(1, founder), await nodes.stranger(keyOf(), founder)];
+  for (const node of askers) await senderSeen(node, founder);
+  const answers = await Promise.all(askers.map(({ transport }) => transport.ask!(founder.id, 'piece', null)));
+  expect(answers).toEqual(['a model', null]);
+});
+
 it('lets a crowd from one network displace only its own', async () => {
   skipWithout('loopbackRange');
   const nodes = await OpenNodes.of(2);
