@@ -98,6 +98,14 @@ entries:
     retention: Until the operator removes them.
     deletion: Remove the files.
   - kind: file
+    names: [earlier-memberships/*]
+    holds: The key, records, journals and results that a node had before it joined again
+    personal: derived
+    purpose: Joining again destroys nothing.
+    retention: Until the operator removes them.
+    deletion: Remove the folder.
+    inNotices: false
+  - kind: file
     names: [best-model.safetensors*, earlier-models/*]
     roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, client]
     holds: The model of the best round, and the models of earlier trainings

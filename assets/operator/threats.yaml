@@ -59,11 +59,12 @@ boundaries:
       - id: link-invitation
         category: spoofing
         threat: Somebody joins with a used, expired or withdrawn invitation, or returns after a removal.
-        control: The registrar signs one key for an invitation. The keys of invitations and of removed nodes get no link.
+        control: The registrar signs one key for an invitation. The keys of open invitations and of removed nodes get no link, and those of other invitations no connection.
         remaining: The thief of an unused invitation can join in the site's place. The site is then refused, and can report it.
         tests:
           test/live/service/membership/joining.long.test.ts:
             - an invitation admits one key, until it expires or is withdrawn, and joining can be repeated
+            - the key of an invitation gets no roster, and no connection once it is used, withdrawn or expired
             - running nodes admit an unforeseen site and cut off a removed one, and a node that was down catches up
       - id: link-submitted-code
         category: elevation of privilege
@@ -679,6 +680,15 @@ boundaries:
         tests:
           test/protocols/learning/private-training/site-budget.test.ts: [no later scenario raises or dodges the limit of a site]
           test/live/service/trainings/summary.test.ts: ['a site declines a summary that protects less than its scenario: %s']
+      - id: site-budget-renewed
+        category: detecting
+        threat: A coordinator removes a site and invites it again, so that its rows get a new budget.
+        control: The site joins again in its folder, where its account stays under the new id and in another network.
+        remaining: An owner who joins in a new folder begins a new account.
+        tests:
+          test/live/service/membership/rejoining.long.test.ts:
+            - the account, the settings and the log outlast a removal and a change of the network
+            - a kill at any write of a join to %s network loses no charge
       - id: person-disclosed
         category: data disclosure
         threat: Rows are used for another purpose, or chat texts stay on a disk.

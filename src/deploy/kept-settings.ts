@@ -1,6 +1,6 @@
 /**
  * A repeated `orrery deploy` keeps the settings that an operator has added to a node.yaml, and names those that it
- * replaces.
+ * replaces. A site that joins again keeps them too.
  */
 import { isMap, parseDocument, stringify } from 'yaml';
 import { counted, printable } from '../kernel/plain-words.ts';
@@ -12,6 +12,17 @@ function settingsIn(text: string): Record<string, unknown> | undefined {
   return document.errors.length === 0 && isMap(document.contents)
     ? (document.toJS() as Record<string, unknown>)
     : undefined;
+}
+
+/** The text of a valid node.yaml with these values. Its other settings and its comments stay. */
+export function withSettings(text: string, settings: Readonly<Record<string, unknown>>): string {
+  const before = settingsIn(text)!;
+  const changes = Object.entries(settings).filter(([key, value]) => stringify(value) !== stringify(before[key]));
+  if (changes.length === 0) return text;
+
+  const document = parseDocument(text);
+  for (const [key, value] of changes) document.set(key, document.createNode(value));
+  return yamlText(document);
 }
 
 /**

@@ -38,6 +38,8 @@ export interface RecoveryRule {
    */
   readonly asksIfDiskIsUnused?: boolean;
   readonly amend?: (stored: Stored, restoring: Restoring) => Stored;
+  /** The vault with which a node joins another network under a new key. It is kept as it is by default. */
+  readonly inAnotherNetwork?: (vault: ValueMap) => ValueMap;
 }
 
 export const withoutPrefixes = (map: ValueMap, prefixes: readonly string[]): ValueMap =>

@@ -7,7 +7,7 @@ import { dimensions, readQuantity } from '../../kernel/units.ts';
 import { invitationSecondsMax } from '../../live/node/control/roster-operations.ts';
 import { invitationFileOf } from '../../live/service/membership/invitation.ts';
 import { keepFileOutOfGit } from '../../platform/git-ignore.ts';
-import { FolderRefused } from '../../platform/refused.ts';
+import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { createFile } from '../../platform/whole-file.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
@@ -34,12 +34,12 @@ export async function invite(role: string, flags: InviteFlags, terminal: Termina
   if (parseNodeId(node) === undefined) throw new CommandRefused('the answer of the registrar names no node');
   const file = named ?? invitationFileOf(node);
   try {
+    orRefuse('write', file, () => keepFileOutOfGit(file));
     createFile(file, invitation, { mode: 0o600, flush: true });
   } catch (error) {
     if (!(error instanceof FolderRefused)) throw error;
     throw new CommandRefused(`${error.message}. Repeat it as orrery node invite ${node} --out FILE`);
   }
-  keepFileOutOfGit(file);
   terminal.result(file);
   terminal.words(`It admits ${node} once, until ${printable(expires)}. Send it to the site in secret, which runs:`);
   terminal.words(`  npx orrery node join ${shellWord(file)}`);

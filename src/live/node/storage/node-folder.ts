@@ -11,6 +11,9 @@ import { forEachBlobRef, type BlobRef } from '../../../kernel/blobs.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { RecordChange } from '../../../kernel/contract.ts';
 
+/** The folder in which a node that has joined again keeps the keys and files of its earlier ids. */
+export const earlierMembershipsName = 'earlier-memberships';
+
 /** What a node or peer stores in its folder (assets/operator/inventory.yaml), as patterns of a .gitignore. */
 export const nodeFileNames: readonly string[] = [
   'identity.pem*',
@@ -35,6 +38,7 @@ export const nodeFileNames: readonly string[] = [
   'metrics.json*',
   'artifact.json*',
   'earlier-models',
+  earlierMembershipsName,
   'trainings.json*',
   'trainings',
   'models',

@@ -2,7 +2,7 @@
  * The transport's part in a roster that changes: it compares rosters on every connection, keeps the connections that
  * news needs, and lets guests in for a moment.
  *
- * A guest has the key of an invitation or of a removed node. It gets no link, so no frame, blob or address.
+ * A guest has the key of an open invitation or of a removed node. It gets no link, so no frame, blob or address.
  */
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
 import type { Value } from '../../../kernel/codec.ts';
@@ -10,7 +10,7 @@ import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 import type { Link } from './link.ts';
 import type { TransportLimits } from './options.ts';
 import { answer, askLong, longQuestions, streamNameOfQuestion } from './questions.ts';
-import type { Roster } from './roster.ts';
+import type { Guest, Roster } from './roster.ts';
 import type { Peer } from './transport.ts';
 
 export type AskPeer = (question: Value) => Promise<Value>;
@@ -20,7 +20,7 @@ export interface ChangingRoster {
   /** No version has more nodes. */
   readonly peersMax: number;
   peers(): readonly Peer[];
-  guests(): readonly NodeKey[];
+  guests(): readonly Guest[];
   /** Returns the function that ends the calls. */
   onChange(listener: () => void): () => void;
   /** Leaves both nodes with the newer roster. It is repeated if it rejects. */

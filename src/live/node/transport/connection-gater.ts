@@ -20,6 +20,8 @@ export interface GaterParts {
   readonly stillness: Stillness;
   /** Decides about a key outside the roster. */
   readonly admits?: (peer: PeerId, remote: string) => boolean;
+  /** Is told when a dialed node of the roster has proved its key. */
+  readonly proved?: ((node: NodeId) => void) | undefined;
   /** Decides about each address of a dial. */
   readonly mayDial?: (address: Multiaddr) => boolean;
 }
@@ -45,7 +47,7 @@ function hasStrangeRelay(address: Multiaddr, roster: Roster): boolean {
 }
 
 export function connectionGaterOf(parts: GaterParts): Gater {
-  const { roster, events, guard, mayTalk, stillness, admits, mayDial } = parts;
+  const { roster, events, guard, mayTalk, stillness, admits, mayDial, proved } = parts;
   const dialed = new Set<string>();
   const handshakes = new Handshakes(guard, events);
   return {
@@ -60,6 +62,7 @@ export function connectionGaterOf(parts: GaterParts): Gater {
       if (node === undefined) throw new StrangerAnswered(`${peerId.toString()} is not in the roster`);
       if (!mayTalk(node) || guard.isGreylisted(node)) throw new Overtaken(`${node} is blocked`);
       claim(dialed, peerId, connection);
+      proved?.(node);
       const host = hostOf(connection.remoteAddr.toString());
       if (host !== undefined) guard.locate(node, host);
       return false;

@@ -31,6 +31,7 @@ import { batchWindowUpdates, joinWrites } from './lean-frames.ts';
 import { peersMaxOf, type Relaying, type TransportLimits, type TransportOptions } from './options.ts';
 import { proxiedTcp } from './proxied-tcp.ts';
 import { withFlowControl } from './relay-flow.ts';
+import type { Roster } from './roster.ts';
 import type { SharedPorts } from './shared-ports.ts';
 
 /** libp2p resets a paused stream whose buffer exceeds its limit, so the window has to stay below that. */
@@ -83,7 +84,7 @@ function unhurriedNoise(parts: NoiseParts): ConnectionEncrypter {
  * Yamux whose connections can be aborted at any time. Its own `abort` sends a goodbye over a connection that
  * may be closed already, and throws; libp2p does not catch that error, and the socket stays open.
  */
-function patientYamux(circuitsMax: number, { streamOpened, isMember, buffersOf }: NodeParts): StreamMuxerFactory {
+function patientYamux(circuitsMax: number, { streamOpened, roster, buffersOf }: NodeParts): StreamMuxerFactory {
   // 1,000 is yamux's own limit for the streams that this end opens.
   const inner = yamux({
     maxInboundStreams: streamsMax + circuitsMax,
@@ -95,7 +96,7 @@ function patientYamux(circuitsMax: number, { streamOpened, isMember, buffersOf }
     protocol: inner.protocol,
     createStreamMuxer: (stream) => {
       const peer = peersOfStreams.get(stream)!;
-      const muxer = (isMember(peer) ? inner : narrow).createStreamMuxer(stream);
+      const muxer = (roster.nodeOf(peer) === undefined ? narrow : inner).createStreamMuxer(stream);
       batchWindowUpdates(muxer);
       catchWindowUpdates(muxer);
       onRemoteStream(muxer, () => streamOpened(peer));
@@ -149,7 +150,7 @@ function onRemoteStream(muxer: object, opened: () => void): void {
 
 export interface NodeParts {
   readonly streamOpened: (peer: PeerId) => void;
-  readonly isMember: (peer: PeerId) => boolean;
+  readonly roster: Roster;
   /** What bounds a new connection of the peer. */
   readonly buffersOf: (peer: PeerId) => Buffers;
   /** Those of an open network. */

@@ -73,6 +73,8 @@ export interface TransportOptions {
   readonly wallClock?: WallClock;
   /** Receives whether peers can dial this node; without it no peer is asked. */
   readonly reach?: HearReach;
+  /** Is told when a dialed peer has proved its key. If no link follows, that peer has refused this node's key. */
+  readonly proved?: (peer: NodeId) => void;
   /** Receives log lines about errors that the node survived. */
   readonly log?: (line: string) => void;
 }

@@ -17,6 +17,12 @@ export interface KnownPeer extends Peer {
   readonly rank: number;
 }
 
+/** A key outside the roster that may connect for a moment. */
+export interface Guest extends NodeKey {
+  /** When it expires, in ms since 1970. */
+  readonly untilMs?: number;
+}
+
 const peerIdOfKey = ({ publicKey }: NodeKey): PeerId => peerIdFromPublicKey(publicKeyFromRaw(publicKey));
 
 export class Roster {
@@ -24,7 +30,7 @@ export class Roster {
   readonly #byBytes = new Map<string, PeerId>();
   readonly #strangers = new Map<string, NodeId>();
   readonly #self: NodeId;
-  #guests = new Map<string, NodeKey>();
+  #guests = new Map<string, Guest>();
 
   /** `self` may be among the peers, as in lists that all nodes share, and is left out. */
   constructor(self: NodeId, peers: readonly Peer[]) {
@@ -32,7 +38,7 @@ export class Roster {
     this.replace(peers, []);
   }
 
-  replace(peers: readonly Peer[], guests: readonly NodeKey[]): void {
+  replace(peers: readonly Peer[], guests: readonly Guest[]): void {
     this.#guests = new Map(guests.map((guest) => [peerIdOfKey(guest).toString(), guest]));
     this.#byPeerId.clear();
     this.#byBytes.clear();
@@ -53,7 +59,8 @@ export class Roster {
 
   /** A key that may connect only to ask about its place in the roster (changing-roster.ts). */
   guestOf(peerId: PeerId): NodeKey | undefined {
-    return this.#guests.get(peerId.toString());
+    const guest = this.#guests.get(peerId.toString());
+    return Date.now() < (guest?.untilMs ?? Infinity) ? guest : undefined;
   }
 
   /** A node outside the roster that has a place at this one (open/strangers.ts). */

@@ -297,7 +297,7 @@ export async function startTransport(options: TransportOptions): Promise<Started
   await Promise.all(options.listen.map((address) => leaving.get(address)));
   const hasProxy = options.proxy !== undefined;
   const limits: TransportLimits = { ...defaultLimits, ...(hasProxy ? proxyLimits : {}), ...options.limits };
-  const { id, peers, open } = options;
+  const { id, peers, open, proved } = options;
   const openCode = open && (await import('../open/open-network.ts'));
   const roster = new Roster(id, openCode?.withRememberedAddresses(peers, open?.folder) ?? peers);
   const events = hushable(options.events);
@@ -307,7 +307,7 @@ export async function startTransport(options: TransportOptions): Promise<Started
   const admits = (peer: PeerId, remote: string): boolean => transport.open?.strangers.admits(peer, remote) === true;
   const mayDial = (address: Multiaddr): boolean => transport.open?.mayDial(address) !== false;
   const pace = async (peer: PeerId): Promise<void> => transport.open?.pace(peer);
-  const gater = connectionGaterOf({ roster, events, guard, mayTalk, stillness, admits, mayDial });
+  const gater = connectionGaterOf({ roster, events, guard, mayTalk, stillness, admits, mayDial, proved });
   const directory: Directory = new Directory({
     key,
     roster,
@@ -331,13 +331,10 @@ export async function startTransport(options: TransportOptions): Promise<Started
     proxy,
     over,
     streamOpened: (peer) => transport.streamOpened(peer),
-    isMember: (peer) => roster.nodeOf(peer) !== undefined,
+    roster,
     buffersOf: (peer) => transport.buffersOf(peer),
     services: open && openCode?.kademliaServices({ opening: open, roster, isServer: !isStrangerId(id), pace }),
   });
-  const protocols = new Map(options.protocols.map((protocol) => [protocol.name, protocol]));
-  const { punching } = node.services;
-  const turns = new Turns(limits.dialsMax);
   const parts: Parts = {
     options,
     limits,
@@ -345,14 +342,14 @@ export async function startTransport(options: TransportOptions): Promise<Started
     events,
     node,
     directory,
-    protocols,
+    protocols: new Map(options.protocols.map((protocol) => [protocol.name, protocol])),
     now,
     log,
     life,
     over,
     ports,
-    punching,
-    turns,
+    punching: node.services.punching,
+    turns: new Turns(limits.dialsMax),
     stillness,
     hasProxy,
     guard,

@@ -35,7 +35,8 @@ import {
 type Place = Pick<NodeConfiguration, 'id' | 'roster' | 'data'>;
 
 const removalWords = (id: NodeId): string =>
-  `${id} was removed from the network. To take part again, ask for a new invitation and join in a new folder`;
+  `${id} was removed from the network. To take part again, ask for a new invitation and run orrery node join ` +
+  'in the same folder, which keeps its settings and its privacy account';
 
 /** `membership` is undefined if the roster is not signed. Nothing is written yet. */
 export async function openMembership(

@@ -99,7 +99,9 @@ export function redeemed(roster: SignedRoster, entry: Entry, application: Applic
     throw refusal(`was already used, with another key: ask for a new one, and have ${id} removed if that was not you`);
   }
   const owner = roster.nodes.find((other) => other.publicKey === publicKey || other.invitation?.key === publicKey);
-  if (owner !== undefined) throw refusal(`came with the key of ${owner.id}: join in a new folder`);
+  if (owner !== undefined) {
+    throw refusal(`came with the key of ${owner.id}: join where that node's node.yaml and roster.json are`);
+  }
   if (roster.roles[roleOf(entry)]!.needsAddress && addresses.length === 0 && !usesRelay) {
     throw refusal('is for a node that others dial: add --listen /ip4/ADDRESS/tcp/PORT, and --announce behind NAT');
   }

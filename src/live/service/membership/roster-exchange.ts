@@ -11,13 +11,14 @@ import type { NodeId, NodeKey } from '../../../kernel/ids.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { buildName } from '../../../scenario/identity.ts';
 import type { AskPeer, ChangingRoster } from '../../node/transport/changing-roster.ts';
+import type { Guest } from '../../node/transport/roster.ts';
 import { OperationDeclined } from '../host-operations.ts';
 import type { Membership } from './membership.ts';
 import { Application, redeemed, standingOf, withEntries } from './roster-changes.ts';
 import { entriesMax, entryOf, signedRosterText, type Entry } from './signed-roster.ts';
 
 const isSummary = Schema.is(Schema.Struct({ version: Schema.Int, signature: Schema.String }));
-const isRemoval = Schema.is(Schema.Struct({ removed: Schema.String }));
+export const isRemoval = Schema.is(Schema.Struct({ removed: Schema.String }));
 export const hasRoster = Schema.is(Schema.Struct({ roster: Schema.String }));
 export const hasBuild = Schema.is(Schema.Struct({ build: Schema.String }));
 export const isRefusal = Schema.is(
@@ -40,9 +41,11 @@ export function changingRosterOf(membership: Membership): ChangingRoster {
   };
 }
 
-function guestsOf({ id, publicKey, invitation, removed }: Entry, isRegistrar: boolean): NodeKey[] {
-  const keys = [removed === undefined ? undefined : publicKey, isRegistrar ? invitation?.key : undefined];
-  return keys.flatMap((key) => (key === undefined ? [] : [{ id, publicKey: fromHex(key) }]));
+/** A removed node may come to hear of its removal. An invitation admits its holder only while it can be redeemed. */
+function guestsOf({ id, publicKey, invitation, removed }: Entry, isRegistrar: boolean): Guest[] {
+  if (publicKey !== undefined) return removed === undefined ? [] : [{ id, publicKey: fromHex(publicKey) }];
+  if (!isRegistrar || invitation === undefined || removed !== undefined) return [];
+  return [{ id, publicKey: fromHex(invitation.key), untilMs: Date.parse(invitation.expires) }];
 }
 
 async function compare(membership: Membership, peer: NodeId, ask: AskPeer): Promise<void> {

@@ -2,10 +2,21 @@
  * A restored worker cannot know who withdrew, what was spent or which rounds it masked after its backup, so it releases
  * nothing.
  */
-import type { RecoveryRule } from '../../../kernel/recovery.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { withoutPrefixes, type RecoveryRule } from '../../../kernel/recovery.ts';
 import { timestampOf } from '../../personal-data/documents.ts';
 import { entriesAfterRestore, personalRowsKey } from '../../personal-data/store.ts';
 import { everyRoundMasked } from '../secure-sum/client.ts';
+import { siteAccountHandle } from './site-budget.ts';
+
+/** Another network counts its trainings and rounds from 1 again. The charges and the limit of the site stay. */
+function withoutTrainingNumbers(vault: ValueMap): ValueMap {
+  const account = vault[siteAccountHandle] as ValueMap | undefined;
+  return {
+    ...withoutPrefixes(vault, ['secure-sum/']),
+    ...(account !== undefined && { [siteAccountHandle]: { ...account, training: 0, chargesOfTraining: [] } }),
+  };
+}
 
 export const workerRecovery: RecoveryRule = {
   about: 'trains again, but has no enrolled persons, opens no privacy budget and joins no secure sum',
@@ -15,4 +26,5 @@ export const workerRecovery: RecoveryRule = {
     records,
     vault: { ...vault, ...entriesAfterRestore(timestampOf(atUs)), ...everyRoundMasked },
   }),
+  inAnotherNetwork: withoutTrainingNumbers,
 };

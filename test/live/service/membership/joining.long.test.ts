@@ -4,9 +4,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { fromHex } from '../../../../src/kernel/bytes.ts';
 import { ControlClient } from '../../../../src/live/client/node-client.ts';
 import { startTransport } from '../../../../src/live/node/transport/start-transport.ts';
-import { newLiveBlobStore } from '../../../../src/live/service/incarnation.ts';
 import { peerOf } from '../../../../src/live/service/membership/signed-roster.ts';
 import { simulatedMachine } from '../../../end-to-end/accidents/machines.ts';
+import { LiveNode } from '../../../support/live-nodes.ts';
 import { patiently } from '../../../support/patience.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { project } from './network.ts';
@@ -73,7 +73,11 @@ test('an invitation admits one key, until it expires or is withdrawn, and joinin
   expect(existsSync(at('b/site-00'))).toBe(false);
   expect(await refused('node join live/invitations/site-00.invitation')).toContain('already used');
   expect(existsSync(at('site-00/identity.pem'))).toBe(true);
-  expect(await refused(joining('live/invitations/site-01', 'a'))).toContain('a/node.yaml exists with other settings');
+  expect(await refused(joining('live/invitations/site-01', 'a'))).toContain('site-00, which is still a member');
+  expect(await refused(`${line} --log json`)).toContain('a/node.yaml exists with other settings');
+  expect(await refused(`node join live/invitations/site-01.invitation --config ${registrarAt}/node.yaml`)).toContain(
+    'which cannot become site-01',
+  );
 
   writeFileSync(at('site-02.invitation'), 'mine');
   expect(await refused('node invite site --config live')).toContain('orrery node invite site-02 --out');
@@ -83,10 +87,10 @@ test('an invitation admits one key, until it expires or is withdrawn, and joinin
   await expect.poll(() => done('node roster --config live'), patiently).toMatch(/site-01 +expired/u);
   // The registrar decides, whatever the file says.
   writeFileSync(at('site-01.invitation'), read('site-01.invitation').replace(/"expires": "2/u, '"expires": "3'));
-  expect(await refused(joining('site-01', 'b'))).toContain('invitation of site-01 expired');
+  expect(await refused(joining('site-01', 'b'))).toContain('or has expired');
   expect(existsSync(at('b/site-01'))).toBe(false);
   await done('node remove site-01 --config live');
-  expect(await refused(joining('site-01', 'b'))).toContain('site-01 was removed');
+  expect(await refused(joining('site-01', 'b'))).toContain('withdrawn');
 
   expect(await refused('node invite hub --config live')).toContain('does not handle rosterChanged');
   expect(await refused('node remove hub-00 --config live')).toContain('it is the registrar');
@@ -146,22 +150,24 @@ test('a join that is killed at any write can be repeated', async () => {
   expect(await done('node roster --config live')).toMatch(/site-08 +member/u);
 });
 
-test('the key of an invitation gets no roster before it is redeemed', async () => {
-  const { read } = await running();
-  const { secret, registrar } = JSON.parse(read('live/invitations/site-00.invitation'));
-  const ignore = (): void => {};
-  const guest = await startTransport({
-    id: 'site-00',
-    secret: fromHex(secret),
-    peers: [peerOf(registrar)],
-    medium: 'tcp',
-    listen: [],
-    protocols: [],
-    blobs: newLiveBlobStore(),
-    events: { arrived: async () => {}, linkUp: ignore, linkDown: ignore, refused: ignore, turnedAway: ignore },
-  });
-  onTestFinished(() => guest.abort());
-  expect(await guest.ask('hub-00', 'roster', { version: 0, signature: '' })).toEqual({
-    refused: 'the application of site-00 is malformed',
-  });
+test('the key of an invitation gets no roster, and no connection once it is used, withdrawn or expired', async () => {
+  const { read, done } = await running();
+  async function askWith(file: string): Promise<unknown> {
+    const { node, secret, registrar } = JSON.parse(read(`${file}.invitation`));
+    const { options, happened } = new LiveNode(node);
+    const peers = [peerOf(registrar)];
+    const guest = await startTransport({ ...options, secret: fromHex(secret), peers, medium: 'tcp', listen: [] });
+    onTestFinished(() => guest.abort());
+    return guest.ask('hub-00', 'roster', { version: 0, signature: '' }).catch(() => ({ links: happened }));
+  }
+  const [used, withdrawn] = ['live/invitations/site-00', 'live/invitations/site-01'];
+  expect(await askWith(used)).toEqual({ refused: 'the application of site-00 is malformed' });
+
+  await done(joining(used, 'a'));
+  await done('node remove site-01 --config live');
+  await done('node invite site --valid 1s --config live');
+  await expect.poll(() => done('node roster --config live'), patiently).toMatch(/site-02 +expired/u);
+  for (const file of [used, withdrawn, 'site-02']) expect(await askWith(file)).toEqual({ links: [] });
+  await done('node remove site-00 --config live');
+  expect(await askWith(used)).toEqual({ links: [] });
 });

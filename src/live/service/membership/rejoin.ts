@@ -1,0 +1,158 @@
+/**
+ * Gives the folder of a former member a new key, so that the site joins again where it was.
+ *
+ * The vault with the privacy account never moves and is never copied, so no kill can lose or double a budget. The old
+ * key leaves first and the new one arrives last: in between no node starts, and `orrery node join` can be repeated.
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { toHex } from '../../../kernel/bytes.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { RecoveryRule } from '../../../kernel/recovery.ts';
+import { ed25519Node } from '../../../platform/ed25519.ts';
+import { orRefuse } from '../../../platform/refused.ts';
+import { publishDraft, syncFolder } from '../../../platform/whole-file.ts';
+import { identityFileName, readKey } from '../../node/storage/identity.ts';
+import { earlierMembershipsName } from '../../node/storage/node-folder.ts';
+import { peekVaultFile, settleVaultFile, writeVaultFile } from '../../node/storage/vault-file.ts';
+import type { NodeConfiguration } from '../node-configuration.ts';
+import { NodeRefused } from '../node-refused.ts';
+import { invitedEntry, type Invitation } from './invitation.ts';
+import { keptRosterName } from './roster-store.ts';
+import { networkKeyOf, parseSignedRoster, type SignedRoster } from './signed-roster.ts';
+
+/** What a node's folder was before an invitation. */
+export interface EarlierMembership {
+  /** Undefined if a killed join has set the key aside already. */
+  readonly member?: { readonly id: NodeId; readonly secret: Uint8Array; readonly isRegistrar: boolean };
+  /** Whether the invitation is to another network. */
+  readonly changesNetwork: boolean;
+}
+
+/** What a node stores under its id. The roster comes last, because it shows whether the network changes. */
+const namesOfMember = [
+  'records.sqlite-wal',
+  'records.sqlite-shm',
+  'records.sqlite',
+  'journal',
+  'prepared.cbor',
+  'addresses.txt',
+  'settings.json',
+  'control.json',
+  'trainings.json',
+  'trainings',
+  'approval-request.json',
+  'approval.json',
+  'roster-versions.json',
+  keptRosterName,
+];
+
+/** Results, whose names another network may use again. */
+const namesOfResults = [
+  'models',
+  'model.safetensors',
+  'best-model.safetensors',
+  'metrics.json',
+  'artifact.json',
+  'statistics.json',
+  'statistics.txt',
+];
+
+function signedRostersIn(files: readonly string[]): SignedRoster[] {
+  return files.filter(existsSync).flatMap((file) => {
+    const roster = parseSignedRoster(orRefuse('read', file, () => readFileSync(file, 'utf8')));
+    return typeof roster === 'string' ? [] : [roster];
+  });
+}
+
+/** Undefined if the folder is new, or is that of the invited node. Throws `FolderRefused`. */
+export function findEarlierMembership(
+  { data, roster: file }: Pick<NodeConfiguration, 'data' | 'roster'>,
+  invitation: Invitation,
+): EarlierMembership | undefined {
+  const rosters = signedRostersIn([join(data, keptRosterName), file]);
+  const isOfOtherNetwork = (roster: SignedRoster): boolean => networkKeyOf(roster) !== invitation.registrar.publicKey;
+  const keyFile = join(data, identityFileName);
+  if (!existsSync(keyFile)) {
+    const wasInterrupted = existsSync(join(data, earlierMembershipsName));
+    return wasInterrupted ? { changesNetwork: rosters.some(isOfOtherNetwork) } : undefined;
+  }
+
+  const secret = readKey(keyFile);
+  const publicKey = toHex(ed25519Node.signerOf(secret).publicKey);
+  for (const roster of rosters) {
+    const id = roster.nodes.find((entry) => entry.publicKey === publicKey)?.id;
+    const changesNetwork = isOfOtherNetwork(roster);
+    if (id !== undefined && (id !== invitation.node || changesNetwork)) {
+      return { member: { id, secret, isRegistrar: id === roster.registrar }, changesNetwork };
+    }
+  }
+  return undefined;
+}
+
+/** The steps in a node's folder, which the caller has locked. They throw `FolderRefused`. */
+export class Rejoining {
+  /** Where the files of the earlier membership go. */
+  readonly archive: string;
+  /** Where the new key waits. */
+  readonly keyFolder: string;
+  readonly #data: string;
+
+  constructor(data: string, invitation: Invitation) {
+    // Two networks may invite the same id.
+    const name = `before-${invitation.node}-${invitedEntry(invitation).invitation!.key.slice(0, 8)}`;
+    this.#data = data;
+    this.archive = join(data, earlierMembershipsName, name);
+    this.keyFolder = join(this.archive, 'next-key');
+  }
+
+  /** Makes the folders, which are on the disk before the new key is. */
+  begin(): void {
+    orRefuse('make', this.keyFolder, () => {
+      mkdirSync(this.keyFolder, { recursive: true, mode: 0o700 });
+      for (const folder of [this.archive, join(this.#data, earlierMembershipsName), this.#data]) syncFolder(folder);
+    });
+  }
+
+  /** Moves the old key and the files of its id into the archive. `rule` is that of the node's role. */
+  setAside({ changesNetwork }: EarlierMembership, rule: RecoveryRule | undefined): void {
+    // Whether an unfinished write of the vault counts is noted in the records.
+    settleVaultFile(this.#data);
+    this.#archive([identityFileName]);
+
+    if (changesNetwork) {
+      if (rule?.inAnotherNetwork !== undefined) this.#amendVault(rule.inAnotherNetwork);
+      this.#archive(namesOfResults);
+    }
+    this.#archive(namesOfMember);
+  }
+
+  /** Puts the new key in place, after which the node can start. */
+  finish(): void {
+    orRefuse('write', this.#data, () => {
+      publishDraft(join(this.keyFolder, identityFileName), join(this.#data, identityFileName), { flush: true });
+      rmSync(this.keyFolder, { recursive: true });
+    });
+  }
+
+  #archive(names: readonly string[]): void {
+    orRefuse('write', this.archive, () => {
+      for (const name of names) {
+        if (existsSync(join(this.#data, name))) publishDraft(join(this.#data, name), join(this.archive, name));
+      }
+      for (const folder of [this.archive, this.#data]) syncFolder(folder);
+    });
+  }
+
+  #amendVault(amend: NonNullable<RecoveryRule['inAnotherNetwork']>): void {
+    const entries = peekVaultFile(this.#data);
+    if (entries.length === 0) return;
+
+    const amended = amend(Object.fromEntries(entries.map(({ handle, value }) => [handle, value])));
+    const kept = Object.entries(amended).map(([handle, value]) => ({ handle, value, keep: 'disk' }) as const);
+    if (writeVaultFile(this.#data, kept) === undefined) return;
+    throw new NodeRefused(
+      `the vault in ${this.#data} cannot be written: make room on the disk, and repeat the command`,
+    );
+  }
+}
