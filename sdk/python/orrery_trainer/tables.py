@@ -189,12 +189,25 @@ def _problem(is_gap, texts, decimal):
     return f"which is no plain number with a decimal {decimal}: fill or convert it"
 
 
-def table_inputs(rows, columns, decimal, missing):
+def _warn_of_ticks(records, column, magnitude):
+    """Earlier versions counted a duration in the unit of its file, which a timedelta no longer tells."""
+    durations = [cell for cell in _cells(records, column["column"]) if isinstance(cell, datetime.timedelta)]
+    if 0 < 100 * max((abs(cell.total_seconds()) for cell in durations), default=0) < magnitude:
+        warnings.warn(f"{column['column']!r} is read in seconds, but the model's numbers are near {magnitude:.3g}")
+
+
+def table_inputs(rows, encoding, decimal, missing):
     """The unscaled inputs, one line for each row. A row that is skipped has NaN in all of them."""
     records, separator = _records(rows)
     records = [_flat(record) for record in records]
+    columns, scaling = encoding["columns"], encoding["features"]
     if decimal is None:
         decimal = "point" if separator is None else _decimal_of(records, columns, separator)
     inputs = np.hstack([_column_inputs(records, column, decimal, missing) for column in columns])
     inputs[np.isnan(inputs).any(axis=1)] = math.nan
+
+    slot = 0
+    for column in columns if scaling else []:
+        _warn_of_ticks(records, column, max(abs(scaling["means"][slot]), scaling["deviations"][slot]))
+        slot += len(column["texts"]) if column["kind"] == "texts" else 1
     return inputs

@@ -82,7 +82,7 @@ class TrainedModel:
         values = None
         if isinstance(rows, (str, os.PathLike)) and os.path.exists(rows):
             values = command_inputs(self._encoding, rows, self._decimal, self._missing)
-        return table_inputs(rows, self._encoding["columns"], self._decimal, self._missing) if values is None else values
+        return table_inputs(rows, self._encoding, self._decimal, self._missing) if values is None else values
 
     def _samples(self, rows):
         if isinstance(rows, (str, os.PathLike)):

@@ -57,7 +57,7 @@ export function placedColumns(columns: readonly FeatureReading[]): Map<string, F
   );
 }
 
-/** What a gap in a feature column becomes: a raw number, or a place in its `texts`. Undefined if gaps are not filled. */
+/** What a gap in a feature column becomes: a raw number, or a place in its `texts`. Undefined if none is filled. */
 export function fillOf({ columns }: Encoding, column: string): number | undefined {
   const { fill, texts = [] } = columns?.find((one) => one.column === column) ?? {};
   return typeof fill === 'string' ? texts.indexOf(fill) : fill;

@@ -62,7 +62,7 @@ function readSamples(format: OwnFormat, sources: readonly Source[], options: Own
   }
   const { files, notes } = filesOf(sources, entries);
   const samples = samplesIn(format, path, files, options, input);
-  return { ...samples, notes: [...notes, ...samples.notes] };
+  return options.hasToldRoles === true ? samples : { ...samples, notes: [...notes, ...samples.notes] };
 }
 
 /** A folder may be named like a Parquet file, and then needs no "/" at its end. */

@@ -31,6 +31,8 @@ export interface OwnOptions extends TableOptions {
   readonly given?: 'column' | 'files' | undefined;
   /** Whether the classes are declared elsewhere, so that the data may have only one of them. */
   readonly mayLackClasses?: boolean;
+  /** Whether the roles of the files were told elsewhere, so that no note repeats them. */
+  readonly hasToldRoles?: boolean;
   readonly channels?: 'first' | 'last' | undefined;
   readonly colour?: 'grey' | 'rgb' | undefined;
   readonly imageSize?: ImageSize | undefined;

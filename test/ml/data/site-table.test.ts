@@ -84,15 +84,21 @@ describe('the roles of files', () => {
     'hold-out.csv',
     'test_visits.csv',
     'test/part-0.parquet',
-    'year=2024/split=test/part-0.parquet',
   ])('holds out %s', (name) => {
     const { files, notes } = rolesOf(name, 'visits.parquet');
     expect(files.map(({ isTest }) => isTest)).toEqual([false, true]);
     expect(notes).toEqual(['For training: "visits.parquet".', `For testing: "${name}".`]);
   });
 
-  it.each(['latest.csv', 'contest.csv', 'interval.csv', 'kind=test/part-0.parquet'])('trains on %s', (name) => {
+  it.each(['latest.csv', 'contest.csv', 'interval.csv'])('trains on %s', (name) => {
     expect(rolesOf(name, 'a.csv').notes).toEqual([`For training: "${name}", "a.csv".`]);
+  });
+
+  it('takes a role only from a key that names a split', () => {
+    expect(rolesOf('kind=test/part-0.parquet', 'y=1/split=test/part-0.parquet').notes).toEqual([
+      'For training: 1 file in "kind=test/".',
+      'For testing: 1 file in "y=1/split=test/".',
+    ]);
   });
 
   it('points out a doubtful name, and counts part files', () => {

@@ -9,7 +9,7 @@ import { packFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts'
 import { siteNamesIn } from '../../../platform/site-folders.ts';
 import type { FoundFile } from '../../../scenario/services.ts';
 import { notesOnStrays, readFolder } from './folder-reading.ts';
-import { readSiteTables } from './site-tables.ts';
+import { readSiteTables, tableFileWords } from './site-tables.ts';
 import { isTableName } from './table-reading.ts';
 
 const bytesMax = 1024 * 1024 * 1024;
@@ -25,11 +25,10 @@ const hasTables = ({ format }: FolderRequest): boolean => format === 'csv' || fo
 
 async function packSiteTables(parent: string, { path, format }: FolderRequest): Promise<FoundFile | string> {
   const { entries, notes, strays } = await readSiteTables(parent, path, format);
-  const what = '.csv, .tsv or .parquet file';
   if (entries.length > 0) {
-    return { bytes: packFolder(entries), notes: [...notesOnStrays(path, what, strays), ...notes] };
+    return { bytes: packFolder(entries), notes: [...notesOnStrays(path, tableFileWords, strays), ...notes] };
   }
-  return `which has no ${what}${strays.length === 0 ? '' : `, only ${fewOf(strays)}`}`;
+  return `which has no ${tableFileWords}${strays.length === 0 ? '' : `, only ${fewOf(strays)}`}`;
 }
 
 async function readSite(parent: string, request: FolderRequest): Promise<FoundFile | string> {

@@ -14,6 +14,9 @@ import { isPolicyFile } from '../../../platform/site-folders.ts';
 import { beginsAsParquet, type ListedFile } from './folder-listing.ts';
 import { holdsParts, listTable, readTableFiles, type TableEntries } from './table-reading.ts';
 
+/** The files that a site's table may have, for messages. */
+export const tableFileWords = '.csv, .tsv or .parquet file';
+
 /** What exports call the tables that describe the data. */
 const describingWords = ['codebook', 'dictionary', 'readme', 'schema', 'meta', 'lookup'];
 
@@ -64,7 +67,7 @@ function markOtherTables(
 
   const groupOf = (file: ListedFile): string =>
     `${file.format} ${isAtTop(file) && !hasWord(file.name, describingWords) ? '' : topOf(file.name)}`;
-  const needsCheck = (file: ListedFile): boolean => groupOf(file) !== groupOf(main) && !isNamedTest(file.name);
+  const needsCheck = (file: ListedFile): boolean => groupOf(file) !== groupOf(main);
   const columns = files.some(needsCheck) ? columnsIn(entries[files.indexOf(main)]!) : undefined;
   return entries.map((entry, at) => {
     const file = files[at]!;

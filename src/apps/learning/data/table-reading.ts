@@ -48,6 +48,8 @@ export interface TableEntries {
   readonly notes: readonly string[];
 }
 
+const unreadEntry = (name: string, problem: string): FolderEntry => ({ name, bytes: new Uint8Array(), problem });
+
 /** An error that concerns one file, in words without its path. Any other error is thrown. */
 function problemOf(error: unknown): string {
   const { code, name, message } = error as NodeJS.ErrnoException;
@@ -99,26 +101,23 @@ export async function readTableFiles(
   const leftOut = new Set<string>();
   let roomBytes = bytesMax;
 
-  const read = async (file: ListedFile): Promise<Uint8Array> => {
-    if (file.format !== 'parquet') return readFileSync(file.path);
-    const { decodeParquet } = await import('./parquet/decoding.ts');
-    const table = decodeParquet(readFileSync(file.path));
-    for (const column of table.leftOut) leftOut.add(column);
-    return table.bytes;
+  const read = async ({ name, path, format }: ListedFile): Promise<FolderEntry> => {
+    try {
+      if (format !== 'parquet') return { name, bytes: readFileSync(path) };
+      const { decodeParquet } = await import('./parquet/decoding.ts');
+      const table = decodeParquet(readFileSync(path));
+      for (const column of table.leftOut) leftOut.add(column);
+      return { name, bytes: table.bytes };
+    } catch (error) {
+      return unreadEntry(name, problemOf(error));
+    }
   };
+
   for (const file of files) {
     await nextTurn(); // Signals and heartbeats are served meanwhile.
-    const { name } = file;
-    const refused = (problem: string): FolderEntry => ({ name, bytes: new Uint8Array(), problem });
-    const known =
-      problems.get(file) ?? (file.bytes > roomBytes ? 'is larger than 1 GiB with the files before it' : undefined);
-    const entry =
-      known === undefined
-        ? await read(file).then(
-            (bytes) => ({ name, bytes }),
-            (error: unknown) => refused(problemOf(error)),
-          )
-        : refused(known);
+    const oversize = file.bytes > roomBytes ? 'makes the table larger than 1 GiB' : undefined;
+    const problem = problems.get(file) ?? oversize;
+    const entry = problem === undefined ? await read(file) : unreadEntry(file.name, problem);
     roomBytes -= entry.bytes.length;
     entries.push(entry);
   }

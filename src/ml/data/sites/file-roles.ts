@@ -31,11 +31,14 @@ export function testFilesAmong(paths: readonly string[]): (path: string) => bool
   return (path) => endsInTest.test(path) || partsOf(path).some(isTestPart);
 }
 
-/** Names files briefly: those of one inner folder are counted. */
+/** Names files briefly: those of one inner folder, and those of partitions, are counted. */
 export function filesInWords(paths: readonly string[]): string {
   const groups = Map.groupBy(paths, (path) => path.replace(/\/.*/su, '/'));
-  const names = [...groups].map(([top, members]) => (members.length === 1 ? members[0]! : top));
-  return names.length < paths.length ? `${counted(paths.length, 'file')} in ${fewOf(names)}` : fewOf(names);
+  const shortened = (path: string): string => path.replace(/(=[^/]*\/)[^/]*$/u, '$1');
+  const names = [...groups].map(([top, members]) => (members.length === 1 ? shortened(members[0]!) : top));
+  return names.some((name) => name.endsWith('/'))
+    ? `${counted(paths.length, 'file')} in ${fewOf(names)}`
+    : fewOf(names);
 }
 
 /** The paths that have a word such as "test" in them. */

@@ -9,6 +9,9 @@ import type { TableText } from './text.ts';
 import { Totals } from './totals.ts';
 import { isMissing } from './values.ts';
 
+/** So many lines tell whether the first column has numbers. Then a row that begins with "#" is a comment. */
+const inspectedLines = 1_000;
+
 /** `onRemark` gets the line of each remark and total. Throws `DatasetRefused`. */
 export function* recordsOf(
   name: string,
@@ -34,9 +37,9 @@ function* filledRowsOf(
   let beginsWithNumbers = false;
   for (const row of rowsOf(name, text.pieces(), layout.separator)) {
     const { line, fields } = row;
-    if (line < layout.firstLine || isBlank(fields)) continue;
-
     const first = fields[0]!;
+    if (line < layout.firstLine || (first.trim() === '' && isBlank(fields))) continue;
+
     const fits = fields.length === width || (fields.length > width && isBlank(fields.slice(width)));
     const isComment = first.startsWith('#') && (!fits || (beginsWithNumbers && !isMissing(first)));
     if (isComment || (!fits && isRemark(fields))) {
@@ -45,7 +48,7 @@ function* filledRowsOf(
     }
 
     if (!fits) throw misfit(name, row, layout);
-    beginsWithNumbers ||= isNumber(first);
+    beginsWithNumbers ||= line <= layout.firstLine + inspectedLines && isNumber(first);
     yield row;
   }
 }

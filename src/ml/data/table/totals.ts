@@ -55,7 +55,10 @@ export class Totals {
 
   /** Whether a row begins or ends with a word such as "Total" that is new in its column, and holds sums. */
   isTotal({ line, fields }: Row): boolean {
-    const ends = [fields.findIndex((field) => field !== ''), fields.length - 1];
+    const first = fields[0] === '' ? fields.findIndex((field) => field !== '') : 0;
+    if (!totalWord.test(fields[first]!) && !totalWord.test(fields.at(-1)!)) return false;
+
+    const ends = [first, fields.length - 1];
     const captions = ends.filter((at) => totalWord.test(fields[at]!)).map((at) => `${at} ${fields[at]}`);
     if (captions.every((caption) => this.#ordinary.has(caption))) return false;
 

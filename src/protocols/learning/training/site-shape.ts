@@ -65,14 +65,17 @@ export const Shape = Schema.Struct({
     Schema.Record(Schema.String, Quantity),
     'In place of classes, the numbers to predict: number or { mean, deviation }.',
   ),
-  heldOut: optional(Share, 'The share that a site without test data keeps for evaluation; 20% where it is left out.'),
+  heldOut: optional(
+    Share,
+    "0% asks sites to train on all rows. Any other share is each site's own choice, in its policy.",
+  ),
   samplesMax: optional(
     between(1, 1_000_000_000_000),
     'The largest count that one site may report; 10,000,000 where it is left out.',
   ),
   folder: optional(
     FilePath,
-    'For `orrery run`: the folder that has one folder a site; beside a format, sites by default.',
+    'For `orrery run`: the folder that has one folder or file a site; beside a format, sites by default.',
   ),
 });
 export type Shape = typeof Shape.Type;

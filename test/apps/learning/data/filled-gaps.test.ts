@@ -57,6 +57,24 @@ describe('data show --sites', () => {
       .training;
   }
 
+  it("reads a site's folder as the site does", async () => {
+    const files = {
+      'v/year=1/part-0.parquet': fixture('parquet/frame.parquet'),
+      'test.csv': 'icd,dose,label\n1,2,ill',
+    };
+    const folder = folderWith({ ...files, 'policy.yaml': '' });
+    const { stdout, stderr } = await new TrainerProject({ trainer: undefined }).orrery(
+      'data',
+      'show',
+      folder,
+      '--sites',
+      '--json',
+    );
+    const { format, columns } = JSON.parse(stdout).training.sites;
+    expect([format, columns.region, columns.patient]).toEqual(['parquet', ['EU', 'NA'], undefined]);
+    expect(stderr).toMatch(/^For training: 1 file in "v\/year=1\/"\.\nFor testing: "test.csv"\.\n"seen"/u);
+  });
+
   it('leaves ids out, and fills gaps only where they are many', async () => {
     const [few, many] = [await draftOf(1), await draftOf(24)];
     expect([few.missing, many.missing]).toEqual([undefined, 'fill']);
@@ -129,21 +147,30 @@ describe('data predict', () => {
     expect((await predict('w', 'x,z\n1,2')).said).toContain('there is no column "w", only "x", "z"');
   });
 
-  it("has the accuracy that the model's training measured", async () => {
-    const project = new TrainerProject({ trainer: undefined, rounds: 3, testData: 'table.csv' });
-    const at = (name: string): string => join(project.folder, name);
-    const ran = await project.orrery('run', at('small.yaml'), '--no-report', '--out', at('run'));
-    const { stdout } = await project.orrery(
-      'data',
-      'predict',
-      at('run/model.safetensors'),
-      at('table.csv'),
-      '--keep',
-      'label',
-    );
+  it.each([{}, { model: { layers: ['dense 8', 'relu', 'dense 3'] } }])(
+    'has the accuracy that a training with %j measured',
+    async (model) => {
+      const project = new TrainerProject({
+        trainer: undefined,
+        rounds: 12,
+        rate: 0.3,
+        testData: 'table.csv',
+        ...model,
+      });
+      const at = (name: string): string => join(project.folder, name);
+      const ran = await project.orrery('run', at('small.yaml'), '--no-report', '--out', at('run'));
+      const { stdout } = await project.orrery(
+        'data',
+        'predict',
+        at('run/model.safetensors'),
+        at('table.csv'),
+        '--keep',
+        'label',
+      );
 
-    const right = stdout.split('\n').filter((line) => /^[^,]*,(\w),\1,/u.test(line));
-    expect(right.length).toBeGreaterThan(45);
-    expect(ran.stderr).toContain(`round 3 of 3 · accuracy ${(right.length / 90).toFixed(3)}`);
-  });
+      const right = stdout.split('\n').filter((line) => /^[^,]*,(\w),\1,/u.test(line));
+      expect(right.length).toBeGreaterThan(45);
+      expect(ran.stderr).toContain(`round 12 of 12 · accuracy ${Number((right.length / 90).toFixed(3))} `);
+    },
+  );
 });

@@ -153,6 +153,7 @@ it.each([
   ['it has 11,000,000 rows', fixture('parquet/many-rows.parquet')],
   ['it has 68,000,000 values', fixture('parquet/many-items.parquet')],
   ['states 1000000 values for a column whose pages hold 20000', patched('c0b802', '80897a', 'footer')],
+  ['list more than 2000000 items', patched('191c191c26001c', '19fc8087a70e1c', 'footer')],
   ['a page of more than 128 MiB', patched('15061508', '150615feffffff07', 'page')],
   ['a run is longer than its page', patched('0000c0b80200', '0000feff7f00', 'page')],
 ])('refuses a file because %s', async (why, content) => {

@@ -103,6 +103,7 @@ describe('a site', () => {
     [{ 'part-0.parquet': part, 'policy.yaml': '', ...markers }, 2, 0, 'For training: "part-0.parquet".'],
     [{ 'a.csv': rows, 'a.parquet': part }, 6, 0, 'Not read, as a CSV file has the same name: "a.parquet"'],
     [{ 'a.csv': rows, 'b.parquet': fixture('parquet/units/s.parquet') }, 6, 0, 'not those of a.csv: "b.parquet"'],
+    [{ 'a.csv': rows, 'eval/scores.csv': 'run,auc\n1,0.9' }, 6, 0, 'not those of a.csv: "eval/scores.csv"'],
     [{ 'codebook.csv': 'name,meaning\na,b\nc,d', 'v/part-0.parquet': part }, 2, 0, ': "codebook.csv"'],
   ])('%# gives each file its role', async (files, training, testing, note) => {
     const { sites, notes } = await sitesIn(folderWith(inside('s', files)), 's', 'site');

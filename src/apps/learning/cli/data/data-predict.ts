@@ -1,9 +1,7 @@
 /** `orrery data predict MODEL TABLE`: a CSV file with a line for each row of the table, in the same order. */
-import { basename, dirname, resolve } from 'node:path';
 import { printable } from '../../../../kernel/plain-words.ts';
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { inputsOf, type Encoding } from '../../../../ml/data/encoding.ts';
-import { fewOf, type DataFile } from '../../../../ml/data/own-samples.ts';
 import { withoutOtherTables } from '../../../../ml/data/sites/file-roles.ts';
 import { readModelInputs, type ModelInputs } from '../../../../ml/data/table/model-inputs.ts';
 import { partitionKeysOf } from '../../../../ml/data/table/partition-keys.ts';
@@ -11,9 +9,8 @@ import { gunzipData } from '../../../../platform/gunzip.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
-import { notesOnStrays } from '../../data/folder-reading.ts';
-import { readSiteTables } from '../../data/site-tables.ts';
 import type { DataPredictFlags } from './flags.ts';
+import { readGivenTables } from './given-tables.ts';
 import { predictorOf, readTableModel, type TableModel } from './table-model.ts';
 
 /** The columns of the result after the place of a row, and their fields for a row with all inputs. */
@@ -41,26 +38,6 @@ function encodedOf({ columns }: Encoding): Result {
     kind === 'number' ? [column] : (kind === 'texts' ? texts : [texts[1]]).map((text) => `${column}=${text}`),
   );
   return { names, fieldsOf: (inputs) => [...inputs] };
-}
-
-/** The files of a table, found as those of a site are. Throws `CommandRefused` and `DatasetRefused`. */
-async function readFiles(given: string): Promise<{ files: DataFile[]; notes: string[] }> {
-  const path = resolve(given);
-  const read = await readSiteTables(dirname(path), basename(path), 'csv').catch((error: NodeJS.ErrnoException) => {
-    throw error.code === undefined
-      ? error
-      : new CommandRefused(`${error.path ?? given} cannot be read (${error.code})`);
-  });
-  const what = '.csv, .tsv or .parquet file';
-  if (read.entries.length === 0) {
-    throw new CommandRefused(
-      `${given} has no ${what}${read.strays.length === 0 ? '' : `, only ${fewOf(read.strays)}`}`,
-    );
-  }
-
-  const { entries, notes } = withoutOtherTables(read.entries);
-  const files = entries.map((entry) => ({ ...entry, isTest: false, keys: partitionKeysOf(entry.name) }));
-  return { files, notes: [...notesOnStrays(given, what, read.strays), ...read.notes, ...notes] };
 }
 
 function csvLine(fields: readonly (string | number)[]): string {
@@ -98,10 +75,13 @@ export async function predictTable(
 ): Promise<number> {
   const model = readTableModel(modelPath);
   const result = flags.encode === true ? encodedOf(model.encoding) : predictionsOf(model);
+  const given = await readGivenTables(tablePath);
+  const { entries, notes } = withoutOtherTables(given.entries);
+  const files = entries.map((entry) => ({ ...entry, isTest: false, keys: partitionKeysOf(entry.name) }));
+
   try {
-    const { files, notes } = await readFiles(tablePath);
     const table = readModelInputs(files, model.encoding, flags, gunzipData);
-    for (const note of [...notes, ...table.notes]) terminal.words(printable(note));
+    for (const note of [...given.notes, ...notes, ...table.notes]) terminal.words(printable(note));
     await terminal.bytes(resultPieces(table, inputsOf(model.encoding), flags.keep, result));
     return exitCodes.pass;
   } catch (error) {

@@ -16,6 +16,7 @@ import { alphaBounds, samplesOfShares, type Partition } from '../../../../ml/dat
 import type { FeatureReading, TableReading } from '../../../../ml/data/table/reading.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
+import { isFolder } from '../../../../platform/site-folders.ts';
 import {
   ownOptionsOf,
   requireFittingWords,
@@ -25,6 +26,7 @@ import {
 import { SectionRefused } from '../../../../protocols/define.ts';
 import { readNamedFiles, type DataPlaces } from '../../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
+import type { FoundFile } from '../../../../scenario/services.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
@@ -32,7 +34,7 @@ import { showShape } from './data-shape.ts';
 import { dataWordsOf } from './data-words.ts';
 import { datasetNamed } from './dataset-named.ts';
 import type { DataShowFlags } from './flags.ts';
-import { loadDraft } from './table-draft.ts';
+import { loadDraft, packSiteFolder } from './table-draft.ts';
 
 interface Shown {
   readonly split: DatasetSplit;
@@ -53,7 +55,9 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
   const name = words.dataset;
   const places = { named: folder, folders: dataFoldersOf(terminal.environment), beside: folder };
   if (flags.sites === true && /^(?:csv|parquet):/u.test(name)) {
-    const draft = await loadDraft(words, (tried) => load(tried, seed, places));
+    const isSiteFolder = isFolder(given) && words.testData === undefined;
+    const site = isSiteFolder ? await packSiteFolder(given) : undefined;
+    const draft = await loadDraft(words, (tried) => load(tried, seed, places, site));
     return showShape(draft.words, draft.read, flags.json === true, terminal);
   }
 
@@ -213,9 +217,14 @@ function partitionOf({ partition, alpha, gamma }: DataShowFlags, workers: number
   return { name: partition };
 }
 
-async function load(words: ReadingWords, seed: number, places: DataPlaces): Promise<Shown> {
-  const dataset = datasetNamed(words.dataset, ownOptionsOf(words));
-  const { files, problems, notes } = await readNamedFiles(dataset.files, places);
+/** `site` is a packed folder whose files have their roles already, and stands for that of the data set. */
+async function load(words: ReadingWords, seed: number, places: DataPlaces, site?: FoundFile): Promise<Shown> {
+  const name = site === undefined ? words.dataset : words.dataset.replace(/^parquet:/u, 'csv:');
+  const dataset = datasetNamed(name, { ...ownOptionsOf(words), ...(site && { hasToldRoles: true }) });
+  const { files, problems, notes } =
+    site === undefined
+      ? await readNamedFiles(dataset.files, places)
+      : { files: new Map([[dataset.files[0]!, site.bytes]]), problems: [], notes: site.notes };
   if (problems.length > 0) throw new CommandRefused(`${words.dataset} needs the data file ${problems[0]}`);
   const input = { files, gunzip: gunzipData, seed };
   try {

@@ -1,9 +1,15 @@
 /** Chooses what the draft of `orrery data show --sites` leaves out of a table, and whether it fills gaps. */
 import { fewOf } from '../../../../ml/data/own-samples.ts';
+import { packFolder } from '../../../../ml/data/packed-folder.ts';
+import { assignFileRoles } from '../../../../ml/data/sites/file-roles.ts';
 import { isNamedForPersons } from '../../../../ml/data/sites/site-table.ts';
 import { wordsOf } from '../../../../ml/data/split-names.ts';
 import type { TableReading } from '../../../../ml/data/table/reading.ts';
+import { isTypedTable } from '../../../../ml/data/table/typed-table.ts';
 import type { ReadingWords } from '../../../../protocols/data-sets/words.ts';
+import type { FoundFile } from '../../../../scenario/services.ts';
+import { CommandRefused } from '../../../../terminal/command-refused.ts';
+import { readGivenTables } from './given-tables.ts';
 
 /** Filling is suggested if at least this share of the rows has gaps. */
 const gapShareMin = 0.1;
@@ -12,6 +18,17 @@ const gapShareMin = 0.1;
 function namesIds(column: string): boolean {
   if (/^(?:unnamed: ?\d+|index|level_\d+)$/iu.test(column)) return true;
   return isNamedForPersons(column) || /^(?:id|uuid|guid)$/u.test(wordsOf(column).at(-1) ?? '');
+}
+
+/** The training files of a site's folder, packed as a data set. Of two formats, a draft takes the first. */
+export async function packSiteFolder(path: string): Promise<FoundFile> {
+  const given = await readGivenTables(path);
+  const { files, notes } = assignFileRoles(given.entries);
+  const unread = files.find(({ problem }) => problem !== undefined);
+  if (unread !== undefined) throw new CommandRefused(`${unread.name} ${unread.problem}`);
+
+  const taken = files.filter(({ isTest, bytes }) => !isTest && isTypedTable(bytes) === isTypedTable(files[0]!.bytes));
+  return { bytes: packFolder(taken.map(({ name, bytes }) => ({ name, bytes }))), notes: [...given.notes, ...notes] };
 }
 
 interface Loaded {

@@ -32,22 +32,32 @@ interface Layer {
   readonly biases: Float32Array;
 }
 
-/** The dense layers of `mlp` or `softmax`. Throws `CommandRefused` for another model. */
+/** The names of the layers of a network that has ReLU between dense layers and nothing else; none for any other. */
+function denseLayerNames(kind: string): string[] {
+  if (kind === 'softmax') return ['layer1'];
+  if (kind.startsWith('mlp ')) return ['layer1', 'layer2'];
+
+  const layers = /^layers \((.*)\) with /u.exec(kind)?.[1]?.split(', ') ?? [];
+  const alternates = layers.every((layer, at) => (at % 2 === 0 ? /^dense(?: \d+)?$/u.test(layer) : layer === 'relu'));
+  return alternates && layers.length % 2 === 1 ? [...layers.keys()].filter((at) => at % 2 === 0).map(String) : [];
+}
+
+/** Throws `CommandRefused` for another kind of model. */
 function layersOf({ path, tensors, metadata, encoding }: TableModel): Layer[] {
-  const kind = metadata[provenanceMarks.model];
-  const count = /^(?:mlp|softmax)\b/u.test(kind ?? '') ? tensors.length / 2 : 0;
   const valuesOf = (name: string): Float32Array =>
     tensors.find((one) => one.name === name)?.values ?? new Float32Array();
-  const layers = Array.from({ length: count }, (_, at) => ({
-    weights: valuesOf(`layer${at + 1}.weight`),
-    biases: valuesOf(`layer${at + 1}.bias`),
+  const layers = denseLayerNames(metadata[provenanceMarks.model] ?? '').map((name) => ({
+    weights: valuesOf(`${name}.weight`),
+    biases: valuesOf(`${name}.bias`),
   }));
 
   const widths = [inputsOf(encoding), ...layers.map(({ biases }) => biases.length)];
   const fit = layers.every(({ weights }, at) => weights.length > 0 && weights.length === widths[at]! * widths[at + 1]!);
-  if (count > 0 && fit && widths.at(-1) === encoding.outputs.length) return layers;
+  if (layers.length > 0 && fit && widths.at(-1) === encoding.outputs.length) return layers;
   const remedy = 'use TrainedModel of the Python SDK, or take its inputs from --encode';
-  throw new CommandRefused(`this command computes the models mlp and softmax, and ${path} holds another: ${remedy}`);
+  throw new CommandRefused(
+    `this command computes dense layers with ReLU between them, and ${path} holds another model: ${remedy}`,
+  );
 }
 
 function applyLayer({ weights, biases }: Layer, inputs: Float64Array, outputs: Float64Array, rectifies: boolean): void {

@@ -96,7 +96,7 @@ function withOwnTexts(
   return { values: values.map((place) => places.get(place) ?? Number.NaN), texts: used.map((place) => texts[place]!) };
 }
 
-/** The chunks of each field. Throws unless the pages have what the footer states, so that no memory is taken for less. */
+/** The chunks of each field. Throws unless the pages have what the footer states before memory is taken. */
 function findChunks(view: DataView, { metadata }: Footer, fields: readonly Field[]): Chunk[][] {
   const groups = metadata.row_groups.filter((group) => group.num_rows > 0);
   let unpackedBytes = 0;

@@ -4,6 +4,7 @@ import { parquetMetadata, type FileMetaData } from 'hyparquet';
 import { grouped, printable, truncated } from '../../../../kernel/plain-words.ts';
 import { samplesMax } from '../../../../ml/data/dataset.ts';
 import { cellsMax } from '../../../../ml/data/table/cells.ts';
+import { checkThrift } from './thrift-bounds.ts';
 
 /** Says why a file cannot be read as Parquet, in words that follow "because". */
 export class ParquetRefused extends Error {
@@ -41,6 +42,8 @@ export function requireExtent({ rows, values }: Extent, subject: string = 'it ha
 const footerBytesMax = 32 * 1024 * 1024;
 /** A file ends with the length of its footer and the mark "PAR1". */
 const tailBytes = 8;
+const hasEndMark = (bytes: Uint8Array): boolean =>
+  bytes.length >= tailBytes && Buffer.from(bytes.subarray(-4)).toString('latin1') === 'PAR1';
 
 function extentOf({ num_rows: stated, row_groups: groups }: FileMetaData): Extent {
   const sumOf = (counts: readonly bigint[]): number => {
@@ -60,6 +63,10 @@ export interface Footer extends Extent {
 /** `bytes` are the file, or its end. Throws `ParquetRefused`. */
 export function parseFooter(bytes: Uint8Array): Footer {
   return refuseDamage(() => {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    if (!hasEndMark(bytes)) throw new Error('it does not end in PAR1');
+    checkThrift(view, bytes.length - tailBytes - view.getUint32(bytes.length - tailBytes, true));
+
     const metadata = parquetMetadata(bytes, { geoparquet: false });
     return { metadata, ...extentOf(metadata) };
   });
@@ -77,7 +84,7 @@ export function readExtent(path: string): Extent {
     };
 
     const tail = readEnd(tailBytes);
-    const footerBytes = size >= tailBytes && tail.toString('latin1', 4) === 'PAR1' ? tail.readUInt32LE(0) : 0;
+    const footerBytes = hasEndMark(tail) ? tail.readUInt32LE(0) : 0;
     if (footerBytes > footerBytesMax) {
       throw new ParquetRefused('its footer is larger than 32 MiB: write larger row groups');
     }

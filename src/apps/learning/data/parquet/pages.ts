@@ -1,4 +1,4 @@
-/** Decodes the pages of a Parquet column through hyparquet, after their headers have been checked against the footer. */
+/** Decodes the pages of a Parquet column through hyparquet, after their headers are checked against the footer. */
 import { brotliDecompressSync, gunzipSync, zstdDecompressSync } from 'node:zlib';
 import type { ColumnChunk, ColumnMetaData, Compressors, SchemaElement } from 'hyparquet';
 import { compressors as inJavaScript } from 'hyparquet-compressors';
@@ -9,6 +9,7 @@ import { getMaxDefinitionLevel, getMaxRepetitionLevel } from 'hyparquet/src/sche
 import { ParquetRefused } from './footer.ts';
 import { checkPageRuns, type Levels } from './runs.ts';
 import { annotationOf, type Field } from './schema.ts';
+import { checkThrift } from './thrift-bounds.ts';
 
 const pageBytesMax = 128 * 1024 * 1024;
 
@@ -59,6 +60,7 @@ export function findPages(view: DataView, { meta_data: metadata }: ColumnChunk):
   const pages: Page[] = [];
   let [values, unpackedBytes] = [0, 0];
   while (values < metadata.num_values && reader.offset < end) {
+    checkThrift(view, reader.offset);
     const page = { header: parquetHeader(reader), offset: reader.offset };
     values += valuesIn(page);
     unpackedBytes += page.header.uncompressed_page_size;

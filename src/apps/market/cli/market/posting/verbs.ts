@@ -13,7 +13,7 @@ const tableFlags = (): Option[] => [
   repeated('--ignore <column>', 'a column to exclude from the features'),
   repeated('--categories <column>', 'a column of names that look like numbers'),
   new Option('--decimal <mark>', 'the decimal separator').choices(['point', 'comma']),
-  new Option('--missing <way>', 'how to handle incomplete rows').choices(['skip', 'refuse']),
+  new Option('--missing <way>', 'how to handle incomplete rows').choices(['skip', 'refuse', 'fill']),
   new Option('--test-data <file>', 'rows on which the model is measured (default: a fifth of the table)'),
   new Option('--batch <rows>', 'the rows of a step (default: 32, or more for a large table)'),
   new Option('--rate <number>', 'the first learning rate (default: 0.2)'),
