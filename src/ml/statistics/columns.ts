@@ -20,17 +20,26 @@ export interface ColumnSummary {
   readonly groups: readonly Group[];
 }
 
-/** If all but a few persons have one value, the mean would give away those of the few. They then get that value too. */
-function withoutLoneValues(rows: PersonalValues, groupMin: number): PersonalValues {
-  const oneOfEach = new Map(Array.from(rows.persons, (person, row) => [person, rows.values[row]!]));
-  const median = Float64Array.from(oneOfEach.values()).sort()[Math.floor(oneOfEach.size / 2)]!;
-
-  const others = rows.persons.filter((_, row) => rows.values[row] !== median);
-  return hasPersons(others, groupMin) ? rows : { ...rows, values: rows.values.map(() => median) };
+/** The values that enough persons have, the most frequent first. */
+function commonValues({ values, persons }: PersonalValues, groupMin: number): Set<number> {
+  const common = [...Map.groupBy(persons, (_, row) => values[row]!)].filter(([, own]) => hasPersons(own, groupMin));
+  return new Set(common.sort(([, a], [, b]) => b.length - a.length).map(([value]) => value));
 }
 
-function summaryOfNumbers(given: PersonalValues, groupMin: number): ColumnSummary {
-  const rows = withoutLoneValues(given, groupMin);
+/**
+ * If the rare values are those of too few persons, these get the most frequent value. Otherwise the sum of a column,
+ * less the values that its counts show, would be one person's value.
+ */
+function withoutLoneValues(rows: PersonalValues, groupMin: number): PersonalValues {
+  const common = commonValues(rows, groupMin);
+  const [usual] = common;
+  const ofRareValues = rows.persons.filter((_, row) => !common.has(rows.values[row]!));
+
+  if (usual === undefined || hasPersons(ofRareValues, groupMin)) return rows;
+  return { ...rows, values: rows.values.map((value) => (common.has(value) ? value : usual)) };
+}
+
+function summaryOfNumbers(rows: PersonalValues, groupMin: number): ColumnSummary {
   const moments = momentsOf(rows.values);
 
   // Half the width of the bins of `gridOf`, so that groups fit into them also where other sites spread less.
@@ -38,30 +47,21 @@ function summaryOfNumbers(given: PersonalValues, groupMin: number): ColumnSummar
   return { tally: { ...emptyTally, ...moments }, groups: groupsOf(rows, groupMin, widthMin) };
 }
 
-/**
- * Rare categories go into the last cell, beside undeclared ones. If even all rare ones have too few persons, they count
- * as the site's largest category. Neither step depends on which categories are declared.
- */
+/** Rare categories go into the last cell, beside undeclared ones, whichever are declared. */
 function categoryCells(rows: PersonalValues, cellOf: readonly number[], cells: number, groupMin: number): bigint[] {
-  const byCategory = Map.groupBy(rows.persons, (_, row) => rows.values[row]!);
-  const common = [...byCategory].filter(([, persons]) => hasPersons(persons, groupMin));
-  const rare = [...byCategory.values()].filter((persons) => !hasPersons(persons, groupMin)).flat();
-
-  const counts = Array<bigint>(cells).fill(0n);
-  for (const [category, persons] of common) counts[cellOf[category]!]! += BigInt(persons.length);
-
-  const [largest] = common.sort(([, a], [, b]) => b.length - a.length);
-  const isHidden = largest !== undefined && !hasPersons(rare, groupMin);
-  counts[isHidden ? cellOf[largest[0]]! : cells - 1]! += BigInt(rare.length);
-  return counts;
+  const common = commonValues(rows, groupMin);
+  const counts = Array<number>(cells).fill(0);
+  for (const value of rows.values) counts[common.has(value) ? cellOf[value]! : cells - 1]! += 1;
+  return counts.map(BigInt);
 }
 
 /** A column in which too few persons have a value contributes nothing. */
 export function summarize(column: StatisticsColumn, all: ColumnValues, minimums: Minimums): ColumnSummary {
   const { personsMin, groupMin } = minimums;
-  const rows = rowsWhere(all, (row) => Number.isFinite(all.values[row]));
-  if (!hasPersons(rows.persons, Math.max(1, personsMin, groupMin))) return { tally: emptyTally, groups: [] };
+  const given = rowsWhere(all, (row) => Number.isFinite(all.values[row]));
+  if (!hasPersons(given.persons, Math.max(1, personsMin, groupMin))) return { tally: emptyTally, groups: [] };
 
+  const rows = withoutLoneValues(given, groupMin);
   const counts = { sites: 1n, count: BigInt(rows.values.length), gaps: BigInt(all.values.length - rows.values.length) };
   if (column.categories !== undefined) {
     const cells = categoryCells(rows, all.cellOf!, column.categories.length + 1, groupMin);

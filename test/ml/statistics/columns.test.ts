@@ -83,10 +83,13 @@ describe('numbers', () => {
     expect(notes[0]).toBe('x leaves out 1 site, where too few persons have a value.');
   });
 
-  test('the mean does not give away the only dose that is not zero', () => {
-    const doses = columnOf([...times(19, () => 0), 37.25]);
-    expect(columnIn([doses]).mean).toBe(0);
-    expect(columnIn([doses], {}, unguarded).mean * 20).toBe(37.25);
+  test.each([
+    ['all others are 0', times(19, () => 0)],
+    ['the counts show all others', times(19, (row) => row % 3)],
+  ])('the mean does not give away the one rare dose where %s, unless the policy allows it', (_, others) => {
+    const doses = columnOf([...others, 37.25]);
+    expect(columnIn([doses]).mean * 20 - sumOf(others)).toBeCloseTo(0);
+    expect(columnIn([doses], {}, unguarded).mean * 20 - sumOf(others)).toBeCloseTo(37.25);
   });
 });
 

@@ -146,7 +146,7 @@ function ofColumns(model: StatisticsModel & { of: 'columns' }, sums: Sums): Pick
   else if (sitesOfBins !== sites || sums.tallies.some((tally) => rowsIn(tally) !== Number(tally.count))) {
     notes.push(`The histograms are of the ${counted(sitesOfBins!, 'site')} of the second round.`);
   }
-  notes.push(`Where a bin or category has ${smallGroups}, a site counts them in another.`);
+  notes.push(`Where a bin, a category or all rare values have ${smallGroups}, a site counts them with others.`);
   return { columns, notes };
 }
 
