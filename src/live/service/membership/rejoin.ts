@@ -18,12 +18,12 @@ import { peekVaultFile, settleVaultFile, writeVaultFile } from '../../node/stora
 import type { NodeConfiguration } from '../node-configuration.ts';
 import { NodeRefused } from '../node-refused.ts';
 import { invitedEntry, type Invitation } from './invitation.ts';
-import { keptRosterName } from './roster-store.ts';
+import { keptRosterName, versionsName } from './roster-store.ts';
 import { networkKeyOf, parseSignedRoster, type SignedRoster } from './signed-roster.ts';
 
 /** What a node's folder was before an invitation. */
 export interface EarlierMembership {
-  /** Undefined if a killed join has set the key aside already. */
+  /** Undefined if the key is lost, or a killed join has set it aside already. */
   readonly member?: { readonly id: NodeId; readonly secret: Uint8Array; readonly isRegistrar: boolean };
   /** Whether the invitation is to another network. */
   readonly changesNetwork: boolean;
@@ -43,7 +43,7 @@ const namesOfMember = [
   'trainings',
   'approval-request.json',
   'approval.json',
-  'roster-versions.json',
+  versionsName,
   keptRosterName,
 ];
 
@@ -74,8 +74,8 @@ export function findEarlierMembership(
   const isOfOtherNetwork = (roster: SignedRoster): boolean => networkKeyOf(roster) !== invitation.registrar.publicKey;
   const keyFile = join(data, identityFileName);
   if (!existsSync(keyFile)) {
-    const wasInterrupted = existsSync(join(data, earlierMembershipsName));
-    return wasInterrupted ? { changesNetwork: rosters.some(isOfOtherNetwork) } : undefined;
+    const wasMember = [earlierMembershipsName, versionsName].some((name) => existsSync(join(data, name)));
+    return wasMember ? { changesNetwork: rosters.some(isOfOtherNetwork) } : undefined;
   }
 
   const secret = readKey(keyFile);

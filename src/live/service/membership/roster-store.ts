@@ -22,7 +22,7 @@ import {
 } from './signed-roster.ts';
 
 export const keptRosterName = 'roster.json';
-const versionsName = 'roster-versions.json';
+export const versionsName = 'roster-versions.json';
 const Versions = Schema.Struct({ configured: Schema.Int, newest: Schema.Int });
 
 export interface StoredRoster {

@@ -1,6 +1,15 @@
 /** A site joins again in its folder, and keeps its privacy account. */
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, cpSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { readKey } from '../../../../src/live/node/storage/identity.ts';
@@ -77,6 +86,19 @@ test('the account, the settings and the log outlast a removal and a change of th
   const unignored = execFileSync('git', ['status', '--short', '--untracked-files=all'], { cwd: net.at('.') });
   expect(String(unignored)).toContain('site-0/node.yaml');
   expect(String(unignored)).not.toMatch(/\.invitation|\.pem|vault/u);
+});
+
+test('a site that has lost its key joins again in its folder', async () => {
+  const net = await runningNetwork([]);
+  const site = await net.join(0, ...flags);
+  await site.says('listening');
+  await site.stop();
+  rmSync(net.at('site-0/worker-00/identity.pem'));
+  expect(await net.start('site-0').ended).toContain('runs orrery node join with a new invitation');
+
+  await net.done('node invite worker --config live');
+  expect(await net.done('node join worker-03.invitation --config site-0/node.yaml')).toContain('site-0/worker-00');
+  await net.start('site-0').says('listening');
 });
 
 test.each(['the same', 'another'])('a kill at any write of a join to %s network loses no charge', async (which) => {
