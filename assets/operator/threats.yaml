@@ -672,6 +672,14 @@ boundaries:
         tests:
           test/actors/learning/adversaries/curious.long.test.ts: ['changes no model, and finds less in a sum']
           test/protocols/personal-data/store.test.ts: ['a budget pays until the next charge would exceed it, and nothing refunds it']
+      - id: site-person-isolated
+        category: detecting
+        threat: A coordinator chooses a split, columns, categories or a batch that set one person of a site apart.
+        control: The site chooses its rows, and its policy sets the fewest persons behind any release. A few odd rows change no count and no refusal.
+        remaining: Without noise, crafted weights or the comparison of many releases can still recover single rows.
+        tests:
+          test/actors/learning/coordinator-keys.long.test.ts: [every key is listed]
+          test/ml/data/site-policy.test.ts: [what the coordinator hears is the same with and without one odd value]
       - id: site-limit-dodged
         category: detecting
         threat: A coordinator submits further trainings with a larger ε, or without noise.

@@ -12,7 +12,10 @@ const folderOf = (id: string): string => `net/127.0.0.1/${id}`;
 async function trained(training: object) {
   const patient = { joinTimeout: 'off', roundTimeout: 'off', suspectAt: 'off' };
   const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
-  const project = new Project(new HospitalProject({ ...training, ...patient }, { nodes }).folder);
+  const hospitals = new HospitalProject({ ...training, ...patient }, { nodes });
+  // The stored metrics are of a training in which one site's last batch had a single row.
+  hospitals.write('sites/policy.yaml', 'groupMin: 1');
+  const project = new Project(hospitals.folder);
   await project.deploy('systemd', `--port ${await freeRange(12)}`);
   const start = (id: string, control: string = 'off') => {
     const stop = new AbortController();

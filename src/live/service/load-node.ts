@@ -61,8 +61,8 @@ export interface LoadedNode {
   readonly isWithoutData: boolean;
   /** Why its site takes no part, in words that quote nothing of it. The node runs, to tell the others. */
   readonly siteRefusal?: string | undefined;
-  /** Whether its site takes part in a submitted training only with its owner's approval. */
-  readonly needsApproval?: boolean | undefined;
+  /** Set if its site takes part in a submitted training only with its owner's approval: what it found in its data. */
+  readonly notesForApproval?: readonly string[] | undefined;
   /** The id of the network, which is the same for all of its nodes, also where they run different code. */
   readonly run: string;
   /** The id of the code, including the scenario's own roles. */
@@ -165,7 +165,7 @@ export async function loadNodeOf(
     const code = codeId(roleFilesOf(scenario, file)).slice(0, 12);
     const [ownRoles, program] = [ownRolesOf(scenario, file), data.program];
     const node = { network, specification, self, transportOptions, ownRoles, program, run, code, notes };
-    const ofSite = { siteRefusal: own.refused, needsApproval: own.needsApproval };
+    const ofSite = { siteRefusal: own.refused, notesForApproval: own.needsApproval === true ? own.notes : undefined };
     const isWithoutData = needsOf(loaded, id).some(({ isUsed }) => !isUsed);
     return { kind: 'loaded', node: { ...node, ...ofSite, isWithoutData } };
   } catch (error) {

@@ -47,8 +47,8 @@ function heardOf(readSite: () => SiteParts) {
 
 test('the held-out persons are those whose ids have the lowest SHA-256, with all their visits', () => {
   const ids = [...new Set(visits.map(({ patient }) => String(patient)))];
-  const lowest = ids.toSorted((a, b) => hash('sha256', a).localeCompare(hash('sha256', b))).slice(0, 6);
-  const expected = visits.filter(({ patient }) => lowest.includes(String(patient))).map(({ row }) => row);
+  const lowest = new Set(ids.toSorted((a, b) => hash('sha256', a).localeCompare(hash('sha256', b))).slice(0, 6));
+  const expected = visits.filter(({ patient }) => lowest.has(String(patient))).map(({ row }) => row);
   expect(rowsOf(read({}, visits, { policy: byPatient }).test)).toEqual(expected);
   expect(rowsOf(read({}, visits.toReversed(), { policy: byPatient }).test)).toEqual(expected.toReversed());
 });
@@ -92,7 +92,8 @@ test('what the coordinator hears is the same with and without one odd value', ()
       const given = { protectsRows, options: probe.missing ? { missing: probe.missing } : {} };
       const heard = (rows: Row[]) => heardOf(() => read(probe.columns, rows, given, probe.learned));
       // Under DP-SGD no test figures leave, so the test set may lack the row.
-      const expected = [48, protectsRows ? expect.any(Number) : 12, true];
+      const anyCount = expect.any(Number);
+      const expected = [48, protectsRows ? anyCount : 12, true];
       expect([heard(changed(at, oddity)), heard(visits)]).toEqual([expected, expected]);
     }),
   );
@@ -130,6 +131,16 @@ test('no weight of an update belongs to one person, unless the owner lowers grou
   const withRareClass = read({}, changed(at!, { y: 'dead' }), {}, { classes: [...classes, 'dead'] });
   expect([withRareClass.train.labels.includes(2), rowsOf(withRareClass.train).includes(at!)]).toEqual([false, false]);
   expect(withRareClass.warnings.join()).toContain('classes with fewer persons than its groupMin of 3: "dead"');
+});
+
+test('an extreme value for gaps marks no single person', () => {
+  const [first, second, third] = rowsOf(read({}).train);
+  const largest = (gaps: readonly unknown[]) => {
+    const rows = visits.map((visit) => (gaps.includes(visit.row) ? { ...visit, dose: '' } : visit));
+    const { train } = read({ dose: { mean: 0, deviation: 1, fill: 1e6 } }, rows, { options: { missing: 'fill' } });
+    return Math.max(...featuresOf(train));
+  };
+  expect([largest([first]), largest([first, second, third])]).toEqual([59, 1e6]);
 });
 
 test('the minimum counts persons, and not their visits', () => {
@@ -183,6 +194,8 @@ test.each([
   [{ mean: 62, deviation: 15 }, 0],
   [{ mean: 50 / 2.2, deviation: 8 / 2.2 }, 1],
   [{ mean: 50 * 18, deviation: 8 * 18 }, 1],
+  // Pooled with three sites whose unit is 88 times as large.
+  [{ mean: 13, deviation: 22 }, 1],
   [{ mean: 500, deviation: 1_000 }, 1],
 ])('beside the declared scale %j, ages around 50 get %i warnings and no refusal', (age, count) => {
   const { warnings } = read({ age }, visits, { policy: byPatient });
@@ -201,7 +214,7 @@ test('no step of a training has fewer rows than groupMin', () => {
     fc.property(fc.integer({ min: 1, max: 70 }), fc.integer({ min: 5, max: 500 }), (batch, rows) => {
       const size = batchAtSite(batch, rows, defaultPolicy);
       expect(rows % size || size).toBeGreaterThanOrEqual(3);
-      if (batch >= 3 && (rows % batch || batch) >= 3) expect(size).toBe(batch);
+      expect(size === batch).toBe(batch >= 3 && (rows % batch || batch) >= 3);
     }),
   );
 });

@@ -64,22 +64,30 @@ export type TrainedRound = {
   readonly toEvaluate: readonly { readonly name: string; readonly weights: BlobRef; readonly test: BlobRef | null }[];
 };
 
-/** What the host of a deployed worker adds to its configuration, and no scenario can set. */
+/** What the host of a deployed worker adds to its configuration, or its site's policy, and no scenario can set. */
 export type HostSettings = {
   /** The number of the training, in a network that has several. */
   readonly trainingNumber?: number;
   /** The key of that name in the node's configuration or the site's policy; the lower one if both have it. */
   readonly epsilonMax?: number | 'off';
+  /** Set if either has `masks: required`. */
+  readonly requiresMasks?: true;
 };
 
 export function hostSettingsOf(config: ValueMap): HostSettings {
   const { trainingRun, epsilonMax: ofNode } = config as HostSettings & {
     readonly trainingRun?: { readonly number: number };
   };
-  const limits = [ofNode, (config['training'] as SiteOptions).policy?.epsilonMax];
+  const { policy } = config['training'] as SiteOptions;
+  const limits = [ofNode, policy?.epsilonMax];
   const numbers = limits.filter((limit) => typeof limit === 'number');
   const epsilonMax = numbers.length > 0 ? Math.min(...numbers) : limits.find((limit) => limit === 'off');
-  return { ...(trainingRun && { trainingNumber: trainingRun.number }), ...(epsilonMax && { epsilonMax }) };
+  const requiresMasks = config['masks'] === 'required' || policy?.masks === 'required';
+  return {
+    ...(trainingRun && { trainingNumber: trainingRun.number }),
+    ...(epsilonMax && { epsilonMax }),
+    ...(requiresMasks && { requiresMasks }),
+  };
 }
 
 /** A site's evaluation of the model of a round, for the aggregator that asked last. */

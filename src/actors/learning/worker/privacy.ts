@@ -32,7 +32,8 @@ import {
 import { answerRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { Place } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
-import { policyOf, unitField } from '../../../protocols/learning/training/site-options.ts';
+import { policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
+import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import { revokeSubject, type Revoked } from '../../../protocols/personal-data/revocation.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import {
@@ -231,17 +232,22 @@ export function failureWords(event: Extract<WorkerEvent, { type: 'computeFailed'
     : `${event.reason.split(/:| "/u, 1)[0]}, so nothing is released`;
 }
 
-/** A crafted model can make one row fail a training, and the noise of DP-FedAvg would not cover the refusal. */
-export const mustHideFailure = ({ context: { options, round }, event }: WorkerArguments): boolean =>
-  event.type === 'computeFailed' &&
-  event.task === trainTask &&
-  event.key === `round-${round}` &&
-  options.sites !== undefined &&
-  options.privacy?.mechanism === 'dp-fedavg';
+/**
+ * A crafted model or rate can make one row fail a training, and neither the noise of DP-FedAvg nor the masks that an
+ * owner requires would cover the refusal. Masks hide a zero update only if it weighs as much as a real one.
+ */
+export function mustHideFailure({ context: { options, round, requiresMasks }, event }: WorkerArguments): boolean {
+  const hasFailed = event.type === 'computeFailed' && event.task === trainTask && event.key === `round-${round}`;
+  if (!hasFailed || options.sites === undefined) return false;
+  return options.privacy?.mechanism === 'dp-fedavg' || (requiresMasks === true && siteDataOf(options).samples > 0);
+}
 
 export const takeZeroUpdate = act<WorkerContext, WorkerEvent>(({ context: { options, round, presence } }) => {
   const warning = `a training of ${presence.self} has failed, and counts as an update of zero, which the others cannot tell`;
-  const input = { length: parameterCount(options.model), samples: policyOf(options).personsMin };
+  const input = {
+    length: parameterCount(options.model) * vectorsOfUpdate(options),
+    samples: Math.max(siteDataOf(options).samples, policyOf(options).personsMin),
+  };
   return {
     commands: [record('failure-hidden', { round, warning }), compute(zeroUpdateTask.name, `round-${round}`, input)],
   };

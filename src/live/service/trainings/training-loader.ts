@@ -140,11 +140,12 @@ export class TrainingLoader {
     // A process that was killed while it waited has left its request.
     removeRequest(folder);
     const loaded = await this.#loadNode(training);
-    if (loaded.needsApproval !== true || readAnswer(folder, digest) === true) return loaded;
+    const { notesForApproval: notes } = loaded;
+    if (notes === undefined || readAnswer(folder, digest) === true) return loaded;
 
     if (readAnswer(folder, digest) === undefined) {
       const scenario = readFileSync(files.inputPath(training.scenario), 'utf8');
-      saveRequest(folder, { number, name, digest, scenario, notes: loaded.notes.map(withoutPlace) });
+      saveRequest(folder, { number, name, digest, scenario, notes });
       log.say('warn', `training ${number} (${name}) waits for this site's owner: run orrery node training approve`);
       await stopIdlePrograms();
       while (!signal.aborted && readAnswer(folder, digest) === undefined) await pause(0, signal);

@@ -8,6 +8,8 @@ import type { SiteTable } from './site-table.ts';
 /** Patients differ between sites, but seldom by so much. Units do: mg/dL and mmol/L of glucose by a factor of 18. */
 const shiftMaxInDeviations = 3;
 const spreadRatioMax = 4;
+/** Scales from pooled statistics include a site's other unit, which then lies only one or two deviations away. */
+const meanRatioMax = 2;
 /** Fewer values say little about their spread. */
 const spreadValuesMin = 10;
 
@@ -24,14 +26,17 @@ export function checkScale({ name, scale, values }: DeclaredColumn): string[] {
   for (const value of numbers) squares += (value - mean) * (value - mean);
   const deviation = Math.sqrt(squares / numbers.length);
 
-  const isShifted = Math.abs(mean - scale.mean) > shiftMaxInDeviations * scale.deviation;
+  const shift = (mean - scale.mean) / scale.deviation;
+  const isAmount = scale.mean > 0 && numbers.every((value) => value >= 0);
+  const isMultiple = isAmount && shift > 1 && mean > meanRatioMax * scale.mean;
+  const isShifted = isMultiple || Math.abs(shift) > shiftMaxInDeviations;
   const isWider = deviation > spreadRatioMax * scale.deviation;
   const isNarrower = numbers.length >= spreadValuesMin && deviation * spreadRatioMax < scale.deviation;
   if (!isShifted && !isWider && !isNarrower) return [];
   return [
     `Its column ${quoted(name)} has the mean ${rounded(mean)} and the deviation ${rounded(deviation)}, but the ` +
       `scenario declares ${scale.mean} and ${scale.deviation}. If it has another unit, or codes such as 999 for ` +
-      'gaps, correct the export: it would harm the model of all sites.',
+      "gaps, correct the export. If not, tell the coordinator: the scale, or another site's unit, is wrong.",
   ];
 }
 

@@ -33,11 +33,15 @@ export function dropRowsWithGaps(
 }
 
 /** Gives a value to each of the rows that has a gap or a misfit in this feature. */
-export function fillFeature(rows: readonly number[], column: DeclaredColumn, { protectsRows }: FillRules): void {
+export function fillFeature(rows: readonly number[], column: DeclaredColumn, rules: FillRules): void {
   const { values, fill } = column;
   const lacking = rows.filter((row) => !Number.isFinite(values[row]));
   if (lacking.length === 0) return;
-  const value = fill ?? (protectsRows === true ? declaredValue(column) : usualValue(rows, column));
+
+  // An extreme value for gaps, which the coordinator declares, would set a few persons apart.
+  const mayTakeFill = fill !== undefined && countPersons(lacking, rules.persons) >= rules.policy.groupMin;
+  const ownValue = (): number => (mayTakeFill ? fill : usualValue(rows, column));
+  const value = rules.protectsRows === true ? (fill ?? declaredValue(column)) : ownValue();
   for (const row of lacking) values[row] = value;
 }
 

@@ -56,9 +56,9 @@ export function splitSite(samples: OwnSamples, persons: Persons, rules: SplitRul
   return { train: rows.filter((row) => !isHeldOut(row)), test: rows.filter(isHeldOut) };
 }
 
-/** Both parts have enough persons for a release, or else nothing is held out. */
+/** Both parts have enough persons for a release. A site holds out nothing if that takes more than a third of them. */
 function heldOutCount(persons: number, { heldOut = usualShare, personsMin }: SitePolicy): number {
-  if (heldOut === 0 || persons < 2 * personsMin) return 0;
+  if (heldOut === 0 || persons < 3 * personsMin) return 0;
   return Math.min(persons - personsMin, Math.max(personsMin, Math.round(heldOut * persons)));
 }
 

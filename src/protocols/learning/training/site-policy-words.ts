@@ -74,5 +74,5 @@ export const whyModelIsDeclined = ({ models }: SitePolicy, name: string): string
 export function reportUnappliedKeys(policy: SitePolicy): string[] {
   const keys = (['person', 'heldOut', 'files', 'columns'] as const).filter((key) => policy[key] !== undefined);
   if (keys.length === 0) return [];
-  return [`Its trainer reads the data itself, so these keys of its policy have no effect: ${keys.join(', ')}.`];
+  return [`The site's trainer reads the data itself, so these keys of its policy have no effect: ${keys.join(', ')}.`];
 }

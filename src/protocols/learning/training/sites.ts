@@ -319,9 +319,10 @@ export function siteOfNode(words: Words, node: string): SiteDefinition | undefin
     const wanted = wantedStatistics(words, { prepared: model });
     const encoding = (wanted?.of === 'columns' ? declaredEncoding(words) : parseEncoding(modelProvenance?.encoding))!;
     const policy = policyOf(prepared);
-    const parts = readOneSite(words, encoding, sitesIn(folderOf(words), bytes)[0]!, policy, gunzip, wanted);
+    const site = sitesIn(folderOf(words), bytes)[0]!;
+    const parts = readOneSite(words, encoding, site, policy, gunzip, wanted);
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
-    const warnings = parts.warnings.map((warning) => `warning: This site: ${warning}`);
+    const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
     const notes = [`This site has ${describeParts(parts, words, policy)}`, ...warnings];
     return { options: { site: written(parts, write) }, notes };
   };
@@ -336,7 +337,7 @@ function admitTraining(words: Words, prepared: ValueMap, owner: SiteOwner): Site
   const refused = whyDeclined(policy, words) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
   if (refused !== undefined) return { refused, notes: [] };
   const warnings = formatOf(words.sites) === null ? reportUnappliedKeys(policy) : [];
-  return { options: { policy }, notes: warnings.map((warning) => `warning: This site: ${warning}`) };
+  return { options: { policy }, notes: warnings.map((warning) => `warning: ${warning}`) };
 }
 
 function whyOtherProgram(prepared: ValueMap, head: Readonly<Record<string, unknown>>): string | undefined {
