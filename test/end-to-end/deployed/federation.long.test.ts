@@ -114,10 +114,15 @@ test('hospitals rehearse, train behind masks, grow, lose one, train privately an
   context.skip(!canHide(), 'this user cannot make mount namespaces');
   const { hub, sites } = machines();
   expect((await sites[0]!.run('ls ..')).stdout).toBe('north\n');
-  expect((await hub.run(command('orrery run'))).stdout).toContain('verdict=pass');
+  const runWithoutWarning = async (line: string) => {
+    const { stdout, stderr } = await hub.run(line);
+    expect(stderr).not.toMatch(/warning/iu);
+    return stdout;
+  };
+  expect(await runWithoutWarning(command('orrery run'))).toContain('verdict=pass');
 
   await hub.run('rm -r sites runs');
-  await hub.run(`${command('deploy').replace('hub.example.org', '127.0.0.1')} --port ${await freeRange(6)}`);
+  await runWithoutWarning(`${command('deploy').replace('hub.example.org', '127.0.0.1')} --port ${await freeRange(6)}`);
   const hubNodes = ['aggregator-00', 'bootstrap-00', 'client-00'].map((id) =>
     hub.start(`env PATH=/nowhere ${command('node.yaml').replace('node.yaml', `net/127.0.0.1/${id}/node.yaml`)}`),
   );
@@ -144,7 +149,7 @@ test('hospitals rehearse, train behind masks, grow, lose one, train privately an
   await siteNodes[1]!.kill();
   for (const site of sites) site.write({ gate: '6' });
   await closed(6, 3);
-  await hub.run(command('training submit'));
+  await runWithoutWarning(command('training submit'));
   siteNodes.push(sites[1]!.start(command('node.yaml')));
   const models = await Promise.all(sites.map((site, at) => expectPredictions(site, `worker-0${at}`)));
   for (const ofSite of models) expect(ofSite).toEqual(models[0]);
