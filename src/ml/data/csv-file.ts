@@ -39,7 +39,7 @@ import { countGaps, fillGaps, rowReader } from './table/feature-rows.ts';
 import type { Layout } from './table/layout.ts';
 import type { TableOptions, TableReading } from './table/reading.ts';
 import { readTable, type ReadTable } from './table/table-files.ts';
-import { isWeaklyMissing, quoted } from './table/values.ts';
+import { isMissing, isWeaklyMissing, quoted } from './table/values.ts';
 
 export interface CsvTable extends OwnSamples {
   readonly reading: TableReading;
@@ -58,7 +58,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const table = readTable(name, files, options, gunzip);
   const { cells, layout, encoding, decimal, outputs, client, trainingRows } = table;
   const hasTargets = options.predict === 'numbers';
-  const ofAllRows = columnsOf(cells, table.unused, options, client === undefined ? outputs : [...outputs, client]);
+  const ofAllRows = columnsOf(table, options, client === undefined ? outputs : [...outputs, client]);
   for (const [at, file] of table.lacking) {
     const column = layout.columns[at]!;
     if (ofAllRows.leftOut.some((one) => one.column === column)) continue;
@@ -283,6 +283,10 @@ function notesOf(
   }
   for (const { column, why } of leftOut) if (why !== 'as asked') notes.push(`${quoted(column)} is left out: ${why}.`);
   if (surplus.length > 0) notes.push(`Columns that the first file lacks are left out: ${fewOf(surplus)}.`);
+  const marks = classes.names.filter(isMissing);
+  if (marks.length > 0) {
+    notes.push(`Labels that look like gaps are classes: ${fewOf(marks)}; store them as nulls if they are gaps.`);
+  }
   notes.push(...notesOnNegativeLabels(classes.names));
   const single = classes.names.filter((_, index) => classes.counts[index] === 1);
   const areNumbers = classes.names.every((name) => !Number.isNaN(Number(name)));

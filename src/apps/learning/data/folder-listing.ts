@@ -24,8 +24,14 @@ export interface ListedFile {
 
 export interface Listing {
   readonly files: readonly ListedFile[];
-  /** Files of other formats, and inner folders that were not entered. */
+  /** Files of other formats, and inner folders that were not entered. Among tables these end in "/". */
   readonly strays: readonly string[];
+}
+
+/** What lies in one folder, by the paths in the listed one. */
+export interface Neighbours {
+  readonly files: readonly string[];
+  readonly folders: readonly string[];
 }
 
 /** False too for a file that cannot be read. */
@@ -45,13 +51,13 @@ export function beginsAsParquet(path: string): boolean {
 }
 
 /**
- * The files of some formats in the order of their names, and the others. `enters` says which inner folders are read, by
- * their paths in the folder. Throws `DatasetRefused`, and the errors of the file system.
+ * The files of some formats in the order of their names, and the others. `entered` chooses the inner folders that are
+ * read, from what lies in each folder. Throws `DatasetRefused`, and the errors of the file system.
  */
 export async function listFolder(
   root: string,
   formats: readonly OwnFormat[],
-  enters: (name: string) => boolean,
+  entered: (neighbours: Neighbours) => readonly string[],
 ): Promise<Listing> {
   const files: ListedFile[] = [];
   const strays: string[] = [];
@@ -66,12 +72,14 @@ export async function listFolder(
     seen += names.length;
     if (seen > entriesMax) throw new DatasetRefused(root, `it has more than ${entriesMax} files`);
 
+    const folders: { name: string; path: string }[] = [];
+    const filesBefore = files.length;
     for (const own of names.filter((one) => !isIgnored(one))) {
       const [name, path] = [prefix + own.normalize('NFC'), join(folder, own)];
       const named = formats.find((format) => fileEndings[format].test(own));
       const stats = statSync(path, { throwIfNoEntry: named !== undefined });
-      if (stats?.isDirectory() === true && enters(name)) {
-        await walk(path, `${name}/`, [...above, real]);
+      if (stats?.isDirectory() === true) {
+        folders.push({ name, path });
         continue;
       }
 
@@ -81,6 +89,13 @@ export async function listFolder(
       const format = isUnnamed ? 'parquet' : named;
       if (isFile && format !== undefined) files.push({ name, path, bytes: stats.size, format });
       else strays.push(name);
+    }
+
+    const ownFiles = files.slice(filesBefore).map(({ name }) => name);
+    const chosen = new Set(entered({ files: ownFiles, folders: folders.map(({ name }) => name) }));
+    for (const { name, path } of folders) {
+      if (chosen.has(name)) await walk(path, `${name}/`, [...above, real]);
+      else strays.push(hasTables ? `${name}/` : name);
     }
   };
   await walk(root, '', []);

@@ -44,7 +44,9 @@ export async function readFolder(
     if (!stats.isDirectory()) return `which is not a folder: ${root}`;
 
     const isTable = format === 'csv' || format === 'parquet';
-    const listing = await (isTable ? listTable(root, [format]) : listFolder(root, [format], () => format === 'images'));
+    const listing = await (isTable
+      ? listTable(root, [format])
+      : listFolder(root, [format], ({ folders }) => (format === 'images' ? folders : [])));
     const { files } = listing;
     const strays = listing.strays.filter((name) => holds === undefined || !isPolicyFile(name));
     if (files.length === 0) {
@@ -73,8 +75,10 @@ export async function readFolder(
 
 /** The note on files that are left out, if there are any. `what` says what they are not. */
 export function notesOnStrays(path: string, what: string, strays: readonly string[]): string[] {
-  const notes = strays.length === 0 ? [] : [`${path}: Anything that is not a ${what} is left out: ${fewOf(strays)}.`];
-  if (!strays.some((name) => name.endsWith('_delta_log'))) return notes;
+  const { folders = [], files = [] } = Object.groupBy(strays, (name) => (name.endsWith('/') ? 'folders' : 'files'));
+  const notes = files.length === 0 ? [] : [`${path}: Anything that is not a ${what} is left out: ${fewOf(files)}.`];
+  if (folders.length > 0) notes.push(`${path}: Inner folders that are not read: ${fewOf(folders)}.`);
+  if (!folders.some((name) => name.endsWith('_delta_log/'))) return notes;
   return [
     ...notes,
     `${path}: The log of Delta Lake is not read, so deleted and replaced rows count too: export the table.`,

@@ -24,7 +24,7 @@ function unreadable(error: unknown): string {
 const hasTables = ({ format }: FolderRequest): boolean => format === 'csv' || format === 'parquet';
 
 async function packSiteTables(parent: string, { path, format }: FolderRequest): Promise<FoundFile | string> {
-  const { entries, notes, strays } = await readSiteTables(parent, path, format);
+  const { entries, notes, strays } = await readSiteTables(parent, path, { format });
   if (entries.length > 0) {
     return { bytes: packFolder(entries), notes: [...notesOnStrays(path, tableFileWords, strays), ...notes] };
   }

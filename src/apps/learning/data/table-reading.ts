@@ -1,13 +1,14 @@
 /** Finds the CSV and Parquet files of a table in a folder, and reads them into the entries of a packed folder. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileEndings, type OwnFormat } from '../../../ml/data/own-options.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import type { FolderEntry } from '../../../ml/data/packed-folder.ts';
+import { hasWord, testWords, trainWords } from '../../../ml/data/split-names.ts';
 import { isPartFile, isPartitionFolder } from '../../../ml/data/table/partition-keys.ts';
 import { isFolder } from '../../../platform/site-folders.ts';
-import { listFolder, type ListedFile, type Listing } from './folder-listing.ts';
+import { listFolder, type ListedFile, type Listing, type Neighbours } from './folder-listing.ts';
 
 const bytesMax = 1024 * 1024 * 1024;
 
@@ -24,22 +25,31 @@ export function holdsParts(folder: string): boolean {
   }
 }
 
-/**
- * Lists the files of a table. Inner folders are read if they are partitions or are named like a table, or if `enters`
- * says so. All are read where the top has no file for which `isMain` holds.
- */
-export async function listTable(
+/** Whether a folder is named for training or for testing. */
+export const namesSplit = (name: string): boolean => hasWord(basename(name), [...trainWords, ...testWords]);
+
+/** Spark and Delta Lake keep their own files in folders that begin with "_". */
+const isOfJob = (name: string): boolean => /^_[^=]*$/u.test(basename(name));
+const isPartition = (name: string): boolean => isPartitionFolder(basename(name));
+
+/** Partitions are always read. Other folders are if no file lies beside them, and beside a table only as splits. */
+function foldersOfTable({ files, folders }: Neighbours): readonly string[] {
+  if (files.length > 0) return folders.filter(isPartition);
+  const isTable = (name: string): boolean => isPartition(name) || isTableName(name);
+  const hasTable = folders.some((name) => isTable(name) && (isPartition(name) || !namesSplit(name)));
+  return hasTable ? folders.filter((name) => isTable(name) || namesSplit(name)) : folders;
+}
+
+/** Lists the files of a table. `atTop` chooses the folders at the top, in place of the usual rule. */
+export function listTable(
   root: string,
   formats: readonly OwnFormat[],
-  { enters, isMain }: { enters?: (name: string) => boolean; isMain?: (name: string) => boolean } = {},
+  atTop: (neighbours: Neighbours) => readonly string[] = foldersOfTable,
 ): Promise<Listing> {
-  const isWanted = (name: string): boolean => isPartitionFolder(name) || isTableName(name) || enters?.(name) === true;
-
-  // Spark and Delta Lake keep their own files in folders that begin with "_".
-  const isOwn = (name: string): boolean => /(?:^|\/)_[^/=]*$/u.test(name);
-  const near = await listFolder(root, formats, (name) => !isOwn(name) && (name.includes('/') || isWanted(name)));
-  if (near.files.some(({ name }) => isMain?.(name) ?? true)) return near;
-  return listFolder(root, formats, (name) => !isOwn(name));
+  return listFolder(root, formats, ({ files, folders }) => {
+    const choose = folders[0]?.includes('/') === true ? foldersOfTable : atTop;
+    return choose({ files, folders: folders.filter((name) => !isOfJob(name)) });
+  });
 }
 
 /** The files as entries, of which some may have a problem, and notes on what they leave out. */

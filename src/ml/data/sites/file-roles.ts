@@ -7,13 +7,24 @@ import { partitionKeysOf, type PartitionKeys } from '../table/partition-keys.ts'
 
 /** Such as `test.csv` and `2024_test.npz`. */
 const endsInTest = /^(?:[^/]*[-_.])?test\.[^/]*$/iu;
-/** The keys of a partition that name a split, as in `split=test/`. */
-const splitKey = /^(?:split|set|subset|fold|part|partition|role)=/iu;
+/** The keys of a partition that may name a split, as in `split=test/`. */
+const mayNameSplit = (key: string): boolean => /^(?:split|set|subset|fold|part|partition|role)$/iu.test(key);
+
+type KeyTest = (key: string) => boolean;
+
+/** Makes the test of whether a key names a split: each of its values in these paths has a word for one. */
+function splitKeysAmong(paths: readonly string[]): KeyTest {
+  const keys = paths.flatMap((path) => [...partitionKeysOf(path)]);
+  const ofData = new Set(keys.filter(([, value]) => !hasWord(value ?? '', splitWords)).map(([key]) => key));
+  return (key) => mayNameSplit(key) && !ofData.has(key);
+}
 
 /** The folders and the file of a path, without the file's ending and without partitions by other keys. */
-function partsOf(path: string): string[] {
+function partsOf(path: string, isSplitKey: KeyTest): string[] {
   const parts = path.replace(/(?:\.(?:snappy|gzip|zstd))?\.\w+(?:\.gz)?$/iu, '').split('/');
-  return parts.map((part) => part.replace(splitKey, '')).filter((part) => !part.includes('='));
+  return parts
+    .map((part) => part.replace(/^([^=]+)=/u, (whole, key: string) => (isSplitKey(key) ? '' : whole)))
+    .filter((part) => !part.includes('='));
 }
 
 const namesTest = (part: string): boolean => hasWord(part, testWords) && !hasWord(part, trainWords);
@@ -23,12 +34,13 @@ const namesTest = (part: string): boolean => hasWord(part, testWords) && !hasWor
  * beside a file that is named for training, or that has the same name without that word.
  */
 export function testFilesAmong(paths: readonly string[]): (path: string) => boolean {
-  const others = [...new Set(paths.flatMap(partsOf))].filter((part) => !namesTest(part));
+  const isSplitKey = splitKeysAmong(paths);
+  const others = [...new Set(paths.flatMap((path) => partsOf(path, isSplitKey)))].filter((part) => !namesTest(part));
   const hasTrainingName = others.some((part) => hasWord(part, trainWords));
   const stems = new Set(['', ...others.map(stemOf)]);
 
   const isTestPart = (part: string): boolean => namesTest(part) && (hasTrainingName || stems.has(stemOf(part)));
-  return (path) => endsInTest.test(path) || partsOf(path).some(isTestPart);
+  return (path) => endsInTest.test(path) || partsOf(path, isSplitKey).some(isTestPart);
 }
 
 /** Names files briefly: those of one inner folder, and those of partitions, are counted. */
@@ -43,7 +55,7 @@ export function filesInWords(paths: readonly string[]): string {
 
 /** The paths that have a word such as "test" in them. */
 export const namedLikeTests = (paths: readonly string[]): string[] =>
-  paths.filter((path) => partsOf(path).some((part) => hasWord(part, testWords)));
+  paths.filter((path) => partsOf(path, mayNameSplit).some((part) => hasWord(part, testWords)));
 
 /** Leaves out the entries that are set aside, unless no other is left to train on. */
 export function withoutOtherTables(all: readonly FolderEntry[]): { entries: readonly FolderEntry[]; notes: string[] } {
@@ -62,21 +74,20 @@ export function withoutOtherTables(all: readonly FolderEntry[]): { entries: read
 }
 
 /** The keys of a file's partition, without one that gives the file its role. */
-function dataKeysOf(path: string): PartitionKeys {
-  const keys = [...partitionKeysOf(path)];
-  return new Map(keys.filter(([key, value]) => !splitKey.test(`${key}=`) || !hasWord(value ?? '', splitWords)));
-}
+const dataKeysOf = (path: string, isSplitKey: KeyTest): PartitionKeys =>
+  new Map([...partitionKeysOf(path)].filter(([key]) => !isSplitKey(key)));
 
 /** Gives each file of a site its role, test files last. `notes` tell the owner the role of each file. */
 export function assignFileRoles(all: readonly FolderEntry[]): { files: DataFile[]; notes: string[] } {
   const { entries, notes: leftOut } = withoutOtherTables(all);
   const paths = entries.map(({ name }) => name);
   const isNamedTest = testFilesAmong(paths);
+  const isSplitKey = splitKeysAmong(paths);
   const hasTrainingFile = !paths.every(isNamedTest);
   const files = entries.map((entry) => ({
     ...entry,
     isTest: hasTrainingFile && isNamedTest(entry.name),
-    keys: dataKeysOf(entry.name),
+    keys: dataKeysOf(entry.name, isSplitKey),
   }));
   const [training, testing] = [files.filter(({ isTest }) => !isTest), files.filter(({ isTest }) => isTest)];
 

@@ -58,13 +58,9 @@ export function gapsOf(texts: ColumnTexts | undefined, isNumeric: boolean): Read
   return gaps;
 }
 
-/**
- * Classifies every column except those that are `taken` for labels and clients. `unused` has the reasons for those that
- * are left out regardless of their cells. Throws `DatasetRefused`.
- */
+/** Classifies every column except those that are `taken` for labels and clients. Throws `DatasetRefused`. */
 export function columnsOf(
-  cells: TableCells,
-  unused: ReadonlyMap<number, string>,
+  { cells, unused, keys }: { cells: TableCells; unused: ReadonlyMap<number, string>; keys: ReadonlySet<number> },
   options: TableOptions,
   taken: readonly number[],
 ): Columns {
@@ -75,7 +71,8 @@ export function columnsOf(
   let width = 0;
   for (const [at, column] of cells.columns.entries()) {
     if (taken.includes(at)) continue;
-    const reading = ignored.has(at) ? 'as asked' : (unused.get(at) ?? readingOf(cells, at, asked.has(at)));
+    const hasNames = asked.has(at) || keys.has(at);
+    const reading = ignored.has(at) ? 'as asked' : (unused.get(at) ?? readingOf(cells, at, hasNames));
     if (typeof reading === 'string') {
       if (asked.has(at) && !ignored.has(at)) {
         throw new DatasetRefused(cells.name, `column ${quoted(column)} gives no categories: ${reading}`);

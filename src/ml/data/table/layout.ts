@@ -27,7 +27,7 @@ export interface Layout {
 const headRows = 200;
 const headLines = 20_000;
 /** Names that a label column usually has. */
-const labelNames = ['label', 'labels', 'class', 'target'];
+export const labelNames = ['label', 'labels', 'class', 'target'];
 const unnamed = /^(?:unnamed: ?\d+)?$/iu;
 
 const folded = (name: string): string =>

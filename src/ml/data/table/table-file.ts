@@ -3,7 +3,15 @@ import { DatasetRefused } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import { fileEndings } from '../own-options.ts';
 import type { DataFile } from '../own-samples.ts';
-import { columnNamed, knownLayoutOf, layoutOf, plainLayoutOf, type AskedLabel, type Layout } from './layout.ts';
+import {
+  columnNamed,
+  knownLayoutOf,
+  labelNames,
+  layoutOf,
+  plainLayoutOf,
+  type AskedLabel,
+  type Layout,
+} from './layout.ts';
 import { recordsOf } from './records.ts';
 import type { Row } from './rows.ts';
 import { openText, type TableText } from './text.ts';
@@ -50,6 +58,21 @@ function typedLayoutOf(name: string, { rows, columns }: TypedTable, asked: Asked
   );
 }
 
+/** The key that is the label, or −1. Where none is asked for, the usual names count in their order, as in any table. */
+function labelKeyOf(
+  where: string,
+  keys: readonly string[],
+  ownColumns: () => readonly string[],
+  asked: AskedLabel,
+): number {
+  if (asked === null) return -1;
+  if (asked !== undefined) return columnNamed(where, keys, asked);
+
+  const isAmong = (columns: readonly string[]) => (name: string) => columnNamed(where, columns, name) >= 0;
+  if (!labelNames.some(isAmong(keys))) return -1;
+  return columnNamed(where, keys, labelNames.find(isAmong([...new Set([...keys, ...ownColumns()])]))!);
+}
+
 /** Finds the layout of the file's own columns, and appends the keys that it has no column for. */
 function layoutWithKeys(
   { name, keys = new Map() }: DataFile,
@@ -57,7 +80,7 @@ function layoutWithKeys(
   asked: AskedLabel,
 ): { readonly file: OpenFile; readonly added: readonly (string | null)[] } {
   const names = [...keys.keys()].map(visibleText);
-  const labelKey = asked === null ? -1 : columnNamed(name, names, asked ?? 'label');
+  const labelKey = labelKeyOf(name, names, () => findLayout(null).columns, asked);
   const own = findLayout(labelKey < 0 ? asked : null);
   const added = [...keys].filter(([key]) => columnNamed(name, own.columns, key) < 0);
 

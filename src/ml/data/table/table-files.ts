@@ -34,6 +34,8 @@ export interface ReadTable {
   readonly surplus: readonly string[];
   /** Columns that are no features regardless of their cells, each with the reason. */
   readonly unused: ReadonlyMap<number, string>;
+  /** The keys of partitions, which are categories even where they look like numbers. */
+  readonly keys: ReadonlySet<number>;
 }
 
 interface ColumnUses extends Pick<ReadTable, 'outputs' | 'client'> {
@@ -194,6 +196,7 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
     client,
     trainingRows,
     unused: unusedColumns(first, typed),
+    keys: new Set([...layout.columns.keys()].filter(isKey)),
     ...differencesOf(matched, client),
   };
 }

@@ -17,13 +17,14 @@ export function numberReader({ cellAt }: TypedColumn, factor: number = 1): CellR
   };
 }
 
-/** With a `model`, categories are spelled as it knows them. */
+/** An empty text is a gap. With a `model`, categories are spelled as it knows them. */
 export function categoryReader(column: TypedColumn, model?: ModelColumn): CellReader {
   const spell = model === undefined ? undefined : spellingFor(model);
   return (row) => {
     const cell = column.cellAt(row);
     if (cell === null) return null;
     const text = visibleText(textOfCell(cell, column));
+    if (text === '') return null;
     return spell === undefined ? text : spell(text);
   };
 }

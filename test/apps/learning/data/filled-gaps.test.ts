@@ -1,5 +1,4 @@
 /** `missing: fill`, the drafts that suggest it, and the predictions that apply its rule. */
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Encoding } from '../../../../src/ml/data/encoding.ts';
@@ -75,6 +74,14 @@ describe('data show --sites', () => {
     expect(stderr).toMatch(/^For training: 1 file in "v\/year=1\/"\.\nFor testing: "test.csv"\.\n"seen"/u);
   });
 
+  it.each(['visits.csv', 'wards.csv'])('takes the table with most rows, and not %s', async (name) => {
+    const folder = folderWith({ 'visits.parquet': fixture('parquet/frame.parquet'), [name]: 'ward,beds\na,1\nb,2' });
+    const project = new TrainerProject({ trainer: undefined });
+    const { stdout, stderr } = await project.orrery('data', 'show', folder, '--sites', '--json');
+    expect(JSON.parse(stdout).training.sites).toMatchObject({ format: 'parquet', columns: { region: ['EU', 'NA'] } });
+    expect(stderr).toMatch(new RegExp(`Not read, .*"${name}"`, 'u'));
+  });
+
   it('leaves ids out, and fills gaps only where they are many', async () => {
     const [few, many] = [await draftOf(1), await draftOf(24)];
     expect([few.missing, many.missing]).toEqual([undefined, 'fill']);
@@ -87,7 +94,7 @@ describe('data predict', () => {
   /** Predicts 10 + 3 · (x − 1) / 2 from one column. */
   async function predict(
     column: string,
-    table: string | Uint8Array,
+    table: string | Uint8Array | Parameters<typeof folderWith>[0],
     more: { fill?: number; flags?: string[]; mean?: number; model?: string } = {},
   ): Promise<{ lines: string[]; said: string }> {
     const { fill, flags = [], mean = 1, model = 'softmax' } = more;
@@ -106,12 +113,10 @@ describe('data predict', () => {
       { name: 'layer1.weight', shape: [1, 1], values: Float32Array.of(1) },
     ];
     const project = new TrainerProject({ trainer: undefined });
-    const [modelPath, tablePath] = [join(project.folder, 'model'), join(project.folder, 'a')];
-    writeFileSync(
-      modelPath,
-      writeSafetensors(tensors, { 'orrery.encoding': JSON.stringify(encoding), 'orrery.model': model }),
-    );
-    writeFileSync(tablePath, table);
+    const marks = { 'orrery.encoding': JSON.stringify(encoding), 'orrery.model': model };
+    const modelPath = join(folderWith({ model: writeSafetensors(tensors, marks) }), 'model');
+    const isFile = typeof table === 'string' || table instanceof Uint8Array;
+    const tablePath = isFile ? join(folderWith({ a: table }), 'a') : folderWith(table);
     const { stdout, stderr } = await project.orrery('data', 'predict', modelPath, tablePath, ...flags);
     return { lines: stdout.split('\n').slice(0, -1), said: stderr };
   }
@@ -125,6 +130,17 @@ describe('data predict', () => {
     expect((await predict('x', table, { flags: ['--missing', 'refuse'] })).said).toContain(
       'a:4: column "x" has a missing',
     );
+  });
+
+  it.each([
+    ['wards.csv', `ward,beds\n${'a,1\n'.repeat(20)}`],
+    ['visits.csv', 'dose,label\n1,a'],
+  ])("takes the largest table with the model's columns, and not %s", async (name, other) => {
+    const { lines, said } = await predict('dose', {
+      'visits.parquet': fixture('parquet/frame.parquet'),
+      [name]: other,
+    });
+    expect([lines.length, said]).toEqual([13, expect.stringMatching(new RegExp(`Not read, .*"${name}"`, 'u'))]);
   });
 
   it('reads a single column, and guesses no decimal mark', async () => {

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
 import { readSiteTables } from '../../../../src/apps/learning/data/site-tables.ts';
+import { parseCsv } from '../../../../src/ml/data/csv-file.ts';
 import type { Encoding } from '../../../../src/ml/data/encoding.ts';
 import { assignFileRoles } from '../../../../src/ml/data/sites/file-roles.ts';
 import { readSiteTable, type SiteColumn, type WantedColumn } from '../../../../src/ml/data/sites/site-table.ts';
-import { textOfCell } from '../../../../src/ml/data/table/typed-table.ts';
+import { packColumn, packTable, textOfCell } from '../../../../src/ml/data/table/typed-table.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { gunzipData } from '../../../../src/platform/gunzip.ts';
 import { fixture, fixtures, folderWith, range, read, valuesOf } from './own-data.ts';
@@ -55,7 +56,7 @@ const ofPandas: Record<string, (number | string | null)[]> = JSON.parse(fixture(
 
 /** The cells of one column, as a site reads them. */
 async function cellsAtSite(path: string, wanted: WantedColumn): Promise<(number | string | null)[]> {
-  const { entries } = await readSiteTables(`${fixtures}/parquet`, path, 'csv');
+  const { entries } = await readSiteTables(`${fixtures}/parquet`, path, {});
   const [{ categories, values }] = readSiteTable(assignFileRoles(entries).files, [wanted], {}, gunzipData).columns as [
     SiteColumn,
   ];
@@ -101,6 +102,15 @@ it('takes the kinds of features from the schema, and no index as one', async () 
   ]);
   expect(notes).toContain('"visit" is left out: it is the index');
   expect(notes).toContain('4 of 12 rows are left out');
+});
+
+it('takes an empty label as a gap, and points out one that looks like a gap', () => {
+  const columnOf = (name: string, texts: string[]) =>
+    packColumn({ name, type: 'category', texts, values: Float64Array.from(range(24), (row) => row % texts.length) });
+  const bytes = packTable(24, [columnOf('ward', ['a', 'b', 'c']), columnOf('label', ['EU', 'NA', '', ' '])]);
+  const { outputs, notes } = parseCsv({ name: 'a.parquet', bytes }, {}, gunzipData);
+  expect(outputs).toEqual(['EU', 'NA']);
+  expect(notes.join()).toMatch(/12 of 24 rows are left out.*look like gaps are classes: "NA"/u);
 });
 
 it('takes an index as the clients or the label by its name', async () => {

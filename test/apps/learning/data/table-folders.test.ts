@@ -62,6 +62,41 @@ describe('a data set', () => {
     expect(notes).toContain('is left out: "notes.txt".');
   });
 
+  it.each([
+    [
+      ['2023', '2024'],
+      [['dose'], ['year', '2023', '2024']],
+    ],
+    [['2024'], [['dose']]],
+  ])('takes the keys %j of CSV files as categories, unless they are constant', async (years, columns) => {
+    const folder = folderWith(Object.fromEntries(years.map((year) => [`t/year=${year}/part-0.csv`, rows])));
+    const { encoding } = await read({ dataset: 'csv:t/' }, folder);
+    expect(encoding!.columns!.map(({ column, texts }) => [column, ...texts])).toEqual(columns);
+  });
+
+  it.each([
+    ['target', 'mood', 'target'],
+    ['Class', 'mood', 'Class'],
+    ['labels', 'target', 'labels'],
+    ['class', 'label', 'label'],
+  ])('with the key %s and the column %s learns %s', async (key, column, label) => {
+    const table = rows.replace('label', column);
+    const folder = folderWith({ [`t/${key}=a/0.csv`]: table, [`t/${key}=b/0.csv`]: table });
+    expect((await read({ dataset: 'csv:t/' }, folder)).encoding!.label).toBe(label);
+  });
+
+  it.each([
+    [['a.csv', 'old.csv/a.csv'], 6, 'not read: "old.csv/"'],
+    [['y=1/a.csv', 'y=1/backup/a.csv'], 6, 'not read: "y=1/backup/"'],
+    [['y=1/a.csv', 'backup/a.csv'], 6, 'not read: "backup/"'],
+    [['y=1/a.csv', 'test/a.csv'], 12, 'For testing: "test/a.csv"'],
+    [['north/2024/a.csv', 'south/a.csv'], 12, 'For training: "north/2024/a.csv", "south/a.csv"'],
+  ])('of %j has %i rows', async (names, count, note) => {
+    const folder = folderWith(Object.fromEntries(names.map((name) => [`t/${name}`, rows])));
+    const { train, test, notes } = await read({ dataset: 'csv:t/' }, folder);
+    expect([train.labels.length + test.labels.length, notes]).toEqual([count, expect.stringContaining(note)]);
+  });
+
   it('holds out a folder test/, and says that it trains on a file test.csv of a flat folder', async () => {
     const folder = folderWith({
       'a/train/1.csv': rows,
@@ -73,7 +108,7 @@ describe('a data set', () => {
     const [nested, flat] = [await read({ dataset: 'csv:a/' }, folder), await read({ dataset: 'csv:b/' }, folder)];
     expect([nested.test.labels.length, flat.train.labels.length]).toEqual([6, 10]);
     expect(nested.notes).toContain('For testing: "test/1.csv"');
-    expect(flat.notes).toMatch(/left out: "old".*may mean test data: "test.csv"; training.testData/u);
+    expect(flat.notes).toMatch(/not read: "old\/".*may mean test data: "test.csv"; training.testData/u);
   });
 });
 
@@ -81,8 +116,9 @@ async function sitesIn(
   folder: string,
   path: string,
   holds: 'site' | 'sites',
+  format: 'csv' | 'parquet' = 'csv',
 ): Promise<{ sites: readonly FolderEntry[]; notes: readonly string[] }> {
-  const found = (await readSites(folder, { path, format: 'csv', size: undefined, holds })) as FoundFile;
+  const found = (await readSites(folder, { path, format, size: undefined, holds })) as FoundFile;
   return { sites: unpackFolder({ name: path, bytes: found.bytes }), notes: found.notes };
 }
 
@@ -111,11 +147,32 @@ describe('a site', () => {
     expect(notes).toEqual([]);
   });
 
+  const wards = `ward,beds\n${range(20)
+    .map((at) => `w${at},${at}\n`)
+    .join('')}`;
+
+  it.each<[Files, 'csv' | 'parquet', number, string]>([
+    [{ 'a.csv': rows, 'a.parquet': part }, 'parquet', 2, 'as a Parquet file has the same name: "a.csv"'],
+    [{ 'a.csv': rows, 'a/part-0.parquet': part }, 'parquet', 2, 'the same name: "a.csv"'],
+    [{ 'y=1/0.parquet': part, 'wards.csv': wards }, 'parquet', 2, 'not those of y=1/0.parquet: "wards.csv"'],
+    [{ 'y=1/0.csv': rows, 'a.csv': 'ward,beds\na,1' }, 'csv', 6, 'not those of y=1/0.csv: "a.csv"'],
+    [{ 'a.csv': rows, 'old.csv/a.csv': rows }, 'csv', 6, 'For training: "a.csv".'],
+    [{ 'role=admin/0.csv': rows, 'role=dev/0.csv': rows }, 'csv', 12, 'For training: 2 files'],
+    [{ 'role=train/0.csv': rows, 'role=dev/0.csv': rows }, 'csv', 6, 'For testing: 1 file in "role=dev/"'],
+  ])('%# chooses its table by the format, and then by size', async (files, format, training, note) => {
+    const { sites } = await sitesIn(folderWith(inside('s', files)), 's', 'site', format);
+    const [trained, , notes] = partsOf(unpackFolder(sites[0]!));
+    expect([trained, notes]).toEqual([training, expect.stringContaining(note)]);
+  });
+
   it('names what it does not read, and keeps the problem of a file with that file', async () => {
     const files = { 'a.csv': rows, 'b.parquet': 'damaged', 'old/a.csv': rows, 'c.xlsx': '' };
     const { sites, notes } = await sitesIn(folderWith(inside('s', files)), 's', 'site');
     const entries = unpackFolder(sites[0]!);
-    expect(notes).toEqual([expect.stringContaining('is left out: "c.xlsx", "old".')]);
+    expect(notes).toEqual([
+      expect.stringContaining('is left out: "c.xlsx".'),
+      's: Inner folders that are not read: "old/".',
+    ]);
     expect(() => partsOf(entries)).toThrow('b.parquet: cannot be read as Parquet');
     expect(partsOf(entries.filter(({ name }) => name === 'a.csv'))[0]).toBe(6);
   });

@@ -75,7 +75,7 @@ export async function predictTable(
 ): Promise<number> {
   const model = readTableModel(modelPath);
   const result = flags.encode === true ? encodedOf(model.encoding) : predictionsOf(model);
-  const given = await readGivenTables(tablePath);
+  const given = await readGivenTables(tablePath, { columns: model.encoding.columns!.map(({ column }) => column) });
   const { entries, notes } = withoutOtherTables(given.entries);
   const files = entries.map((entry) => ({ ...entry, isTest: false, keys: partitionKeysOf(entry.name) }));
 

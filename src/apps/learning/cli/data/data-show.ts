@@ -57,7 +57,8 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
   if (flags.sites === true && /^(?:csv|parquet):/u.test(name)) {
     const isSiteFolder = isFolder(given) && words.testData === undefined;
     const site = isSiteFolder ? await packSiteFolder(given) : undefined;
-    const draft = await loadDraft(words, (tried) => load(tried, seed, places, site));
+    const dataset = site === undefined ? name : name.replace(/^\w+/u, site.format);
+    const draft = await loadDraft({ ...words, dataset }, (tried) => load(tried, seed, places, site));
     return showShape(draft.words, draft.read, flags.json === true, terminal);
   }
 

@@ -20,15 +20,20 @@ function namesIds(column: string): boolean {
   return isNamedForPersons(column) || /^(?:id|uuid|guid)$/u.test(wordsOf(column).at(-1) ?? '');
 }
 
-/** The training files of a site's folder, packed as a data set. Of two formats, a draft takes the first. */
-export async function packSiteFolder(path: string): Promise<FoundFile> {
-  const given = await readGivenTables(path);
+/** The training files of a site's folder, packed as a data set. Of two formats, a draft takes that of most rows. */
+export async function packSiteFolder(path: string): Promise<FoundFile & { readonly format: 'csv' | 'parquet' }> {
+  const given = await readGivenTables(path, {});
   const { files, notes } = assignFileRoles(given.entries);
   const unread = files.find(({ problem }) => problem !== undefined);
   if (unread !== undefined) throw new CommandRefused(`${unread.name} ${unread.problem}`);
 
-  const taken = files.filter(({ isTest, bytes }) => !isTest && isTypedTable(bytes) === isTypedTable(files[0]!.bytes));
-  return { bytes: packFolder(taken.map(({ name, bytes }) => ({ name, bytes }))), notes: [...given.notes, ...notes] };
+  const isParquet = given.format === 'parquet';
+  const taken = files.filter(({ isTest, bytes }) => !isTest && isTypedTable(bytes) === isParquet);
+  return {
+    bytes: packFolder(taken.map(({ name, bytes }) => ({ name, bytes }))),
+    notes: [...given.notes, ...notes],
+    format: isParquet ? 'parquet' : 'csv',
+  };
 }
 
 interface Loaded {
