@@ -18,6 +18,7 @@ function addJoin(node: Command, terminal: Terminal, end: End): void {
     .description('make a key, redeem an invitation, and write node.yaml with any flags of orrery node')
     .argument('<invitation>', 'the file from the coordinator')
     .option('--config <file>', 'the configuration file to write (default: node.yaml)')
+    .option('--leave', "give up this folder's membership, for another network or after the loss of its key")
     .addHelpText(
       'after',
       examples(

@@ -12,15 +12,19 @@ import { toHex } from '../../kernel/bytes.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { shellWord } from '../../kernel/plain-words.ts';
 import type { RecoveryRule } from '../../kernel/recovery.ts';
-import { identityFileName, openIdentity } from '../../live/node/storage/identity.ts';
-import { nodeFileNames } from '../../live/node/storage/node-folder.ts';
-import { lockFolder, refuseHalfRestored } from '../../live/node/storage/open-node-folder.ts';
-import { NodeFolderRefused } from '../../live/node/storage/refused.ts';
+import { identityFileName, openIdentity, readKey } from '../../live/node/storage/identity.ts';
+import { guardName, lockFolder, refuseHalfRestored } from '../../live/node/storage/open-node-folder.ts';
+import { NodeFolderInUse, NodeFolderRefused } from '../../live/node/storage/refused.ts';
 import { peekVaultFile } from '../../live/node/storage/vault-file.ts';
 import { transportOptionsOf } from '../../live/service/load-node.ts';
 import { parseInvitation, type Invitation } from '../../live/service/membership/invitation.ts';
-import { InvitationSpent, isStillMember, redeem, type Applicant } from '../../live/service/membership/redeem.ts';
-import { findEarlierMembership, Rejoining, type EarlierMembership } from '../../live/service/membership/rejoin.ts';
+import { InvitationSpent, askStanding, redeem, type Applicant } from '../../live/service/membership/redeem.ts';
+import {
+  findEarlierMembership,
+  findRosterWith,
+  Rejoining,
+  type EarlierMembership,
+} from '../../live/service/membership/rejoin.ts';
 import {
   networkKeyOf,
   parseSignedRoster,
@@ -32,7 +36,7 @@ import { flagOf, nodeKeyNames, nodeKeys } from '../../live/service/node-keys.ts'
 import type { NodeFlags } from '../../live/service/node-layers.ts';
 import { NodeRefused } from '../../live/service/node-refused.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
-import { gitIgnoreName, keepFileOutOfGit, keepFolderOutOfGit } from '../../platform/git-ignore.ts';
+import { gitIgnoreName, keepFileOutOfGit } from '../../platform/git-ignore.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { createFile, replaceFile } from '../../platform/whole-file.ts';
 import { readText } from '../../scenario/load.ts';
@@ -46,24 +50,30 @@ import type { NodeVerbFlags } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import { refusalOfProblems } from './registrar-client.ts';
 
+export interface JoinFlags extends NodeVerbFlags {
+  /** Allows giving up a membership whose removal the registrar has not confirmed. */
+  readonly leave?: boolean;
+}
+
 /** What one call of the command works with. */
 interface Joining {
   readonly invitation: Invitation;
   readonly configuration: NodeConfiguration;
   readonly terminal: Terminal;
+  readonly mayLeave: boolean;
   /** Writes node.yaml. */
   readonly saveSettings: () => void;
 }
 
-export async function joinNetwork(file: string, flags: NodeVerbFlags, terminal: Terminal): Promise<number> {
-  const { config = 'node.yaml', ...given } = flags;
+export async function joinNetwork(file: string, flags: JoinFlags, terminal: Terminal): Promise<number> {
+  const { config = 'node.yaml', leave = false, ...given } = flags;
   const invitation = await readInvitation(file);
   checkFlags(given);
   ignoreInvitation(file, terminal);
 
   try {
     const { earlier, ...settings } = await planSettings(config, given, invitation);
-    const joining = { ...settings, invitation, terminal };
+    const joining = { ...settings, invitation, terminal, mayLeave: leave };
     const secret = await (earlier === undefined ? joinFirst(joining) : joinAgain(joining, earlier));
     terminal.result(
       `${invitation.node} has joined with the public key ${toHex(ed25519Node.signerOf(secret).publicKey)}.`,
@@ -99,13 +109,20 @@ async function planSettings(config: string, given: NodeFlags, invitation: Invita
   const { node: id } = invitation;
   const folder = dirname(config);
   const roster = join(folder, 'roster.json');
+  // Other nodes of an earlier network may share its roster's file, so that file stays as it is.
+  const rosterAfter = (earlier: EarlierMembership | undefined): NodeFlags =>
+    earlier?.changesNetwork === true
+      ? { roster: join(folder, `roster-${invitation.registrar.publicKey.slice(0, 8)}.json`) }
+      : {};
   const found = contentOf(config)?.toString();
   if (found === undefined) {
     // A site listens on no port unless it is told to, so several can share a machine. `data` may be a folder of its own.
-    const flags = { id, roster, data: join(folder, id), listen: [], control: 'off', ...given };
+    const defaults = { id, roster, data: join(folder, id), listen: [], control: 'off' };
+    const earlier = findEarlierMembership(await configurationOf({ ...defaults, ...given }), undefined, invitation);
+    const flags = { ...defaults, ...rosterAfter(earlier), ...given };
     const configuration = { ...(await configurationOf(flags)), ...(given.listen === undefined && { listen: [] }) };
     const saveSettings = (): void => createFile(config, yamlText(settingsOf(flags, folder)), { flush: true });
-    return { configuration, saveSettings, earlier: findEarlierMembership(configuration, invitation) };
+    return { configuration, saveSettings, earlier };
   }
 
   const advice = `edit it if this site has joined already. ${secondSiteAdvice}`;
@@ -115,9 +132,8 @@ async function planSettings(config: string, given: NodeFlags, invitation: Invita
   const { data } = read.configuration;
   if (resolve(String(given.data ?? data)) !== resolve(data)) throw refusal;
 
-  const earlier = findEarlierMembership(read.configuration, invitation);
-  // Other nodes of the earlier network may share its roster's file.
-  const flags = { id, ...(earlier && { data }), ...(earlier?.changesNetwork === true && { roster }), ...given };
+  const earlier = findEarlierMembership(read.configuration, read.configuration.id, invitation);
+  const flags = { id, ...(earlier && { data }), ...rosterAfter(earlier), ...given };
   const text = withSettings(found, settingsOf(flags, folder));
   if (earlier === undefined && text !== found) throw refusal;
 
@@ -133,22 +149,55 @@ const secondSiteAdvice = 'A second node, with other data, joins with --config FO
 async function joinFirst(joining: Joining): Promise<Uint8Array> {
   const { invitation, configuration } = joining;
   const { data, roster: file } = configuration;
-  const earlierVersion = versionAt(file, invitation, false);
+  const earlierVersion = versionAt(file, invitation);
   const applicant = applicantOf(joining);
 
   const hadFolder = existsSync(resolve(data));
   orRefuse('make', data, () => mkdirSync(data, { recursive: true, mode: 0o700 }));
-  keepFolderOutOfGit(data, nodeFileNames);
-  const secret = openIdentity(data, {}, false);
-  const roster = await redeem(invitation, { ...applicant, secret }).catch((error: unknown) => {
-    if (error instanceof InvitationSpent && !hadFolder) removeUnusedKey(data);
-    throw error;
-  });
+  const unlock = tryLock(data);
+  if (unlock === undefined) return repeatBesideNode(joining, earlierVersion);
 
-  saveRoster(file, roster, earlierVersion);
-  joining.saveSettings();
+  let isKeyUnused = false;
+  try {
+    const secret = openIdentity(data, {}, false);
+    saveRoster(file, await redeem(invitation, { ...applicant, secret }), earlierVersion);
+    joining.saveSettings();
+    return secret;
+  } catch (error) {
+    isKeyUnused = error instanceof InvitationSpent && !hadFolder;
+    throw error;
+  } finally {
+    unlock();
+    if (isKeyUnused) removeUnusedKey(data);
+  }
+}
+
+/** A dial with the key of a running node would end its session at the registrar, so its own roster is used. */
+function repeatBesideNode({ invitation, configuration, saveSettings }: Joining, earlierVersion: number): Uint8Array {
+  const keyFile = join(configuration.data, identityFileName);
+  if (!existsSync(keyFile)) throw inUse(configuration.data);
+
+  const secret = readKey(keyFile);
+  const roster = findRosterWith(secret, configuration, invitation);
+  if (roster === undefined) throw inUse(configuration.data);
+
+  saveRoster(configuration.roster, roster, earlierVersion);
+  saveSettings();
   return secret;
 }
+
+/** Returns the function that unlocks the folder, or undefined if another process has the lock. */
+function tryLock(data: string): (() => void) | undefined {
+  try {
+    return lockFolder(data);
+  } catch (error) {
+    if (error instanceof NodeFolderInUse) return undefined;
+    throw error;
+  }
+}
+
+const inUse = (data: string): CommandRefused =>
+  new CommandRefused(`${data} is in use: stop its node first, if that node is to join again. ${secondSiteAdvice}`);
 
 /** The same in the folder of a former member. Its key and files stay in use until the registrar has taken the new key. */
 async function joinAgain(joining: Joining, earlier: EarlierMembership): Promise<Uint8Array> {
@@ -156,22 +205,25 @@ async function joinAgain(joining: Joining, earlier: EarlierMembership): Promise<
   const { data, roster: file } = configuration;
   const applicant = applicantOf(joining);
   const rule = await recoveryRuleOf(invitation.node);
-  await refuseNeededMember(joining, earlier, applicant);
+  refuseOtherRole(joining, earlier);
 
-  const unlock = lockFolder(data);
+  const unlock = tryLock(data);
+  if (unlock === undefined) throw inUse(data);
   try {
+    const rejoining = new Rejoining(data, invitation);
+    if (!rejoining.isUnderWay) await refuseValidMembership(joining, earlier, applicant);
+
     // What could fail later must fail before the invitation is spent.
     refuseHalfRestored(data);
-    versionAt(file, invitation, earlier.changesNetwork);
+    versionAt(file, invitation);
     if (earlier.changesNetwork) peekVaultFile(data);
 
-    const rejoining = new Rejoining(data, invitation);
     rejoining.begin();
     const secret = openIdentity(rejoining.keyFolder, {}, false);
     const roster = await redeem(invitation, { ...applicant, secret });
 
     rejoining.setAside(earlier, rule);
-    saveRoster(file, roster, versionAt(file, invitation, earlier.changesNetwork));
+    saveRoster(file, roster, versionAt(file, invitation));
     joining.saveSettings();
     rejoining.finish();
     terminal.words(
@@ -183,21 +235,37 @@ async function joinAgain(joining: Joining, earlier: EarlierMembership): Promise<
   }
 }
 
-/** An invitation that was meant for a further node must not end the membership of this one. */
-async function refuseNeededMember(
+function refuseOtherRole(
   { invitation, configuration: { data } }: Joining,
-  { member, changesNetwork }: EarlierMembership,
+  { id, isRegistrar }: EarlierMembership,
+): void {
+  if (id === undefined) return;
+  if (!isRegistrar && roleOf(id) === roleOf(invitation.node)) return;
+  throw new CommandRefused(
+    `${data} is the folder of ${id}, which cannot become ${invitation.node}. ${secondSiteAdvice}`,
+  );
+}
+
+/** An invitation that was meant for a further node must not end the membership of this one. */
+async function refuseValidMembership(
+  { invitation, configuration: { data }, mayLeave }: Joining,
+  { id, secret, changesNetwork }: EarlierMembership,
   applicant: Omit<Applicant, 'secret'>,
 ): Promise<void> {
-  if (member === undefined) return;
-
-  const owner = `${data} is the folder of ${member.id}`;
-  if (member.isRegistrar || roleOf(member.id) !== roleOf(invitation.node)) {
-    throw new CommandRefused(`${owner}, which cannot become ${invitation.node}. ${secondSiteAdvice}`);
-  }
-  if (!changesNetwork && (await isStillMember(invitation, { ...applicant, secret: member.secret }))) {
+  const canAsk = secret !== undefined && !changesNetwork;
+  const standing = canAsk ? await askStanding(invitation, { ...applicant, secret }) : 'unknown';
+  const owner = `${data} is the folder of ${id ?? 'a node'}`;
+  if (standing === 'member') {
     throw new CommandRefused(`${owner}, which is still a member: have it removed first. ${secondSiteAdvice}`);
   }
+  if (standing === 'removed' || mayLeave) return;
+
+  let doubt = 'whose removal the registrar has not confirmed';
+  if (secret === undefined) doubt = 'whose key is missing';
+  if (changesNetwork) doubt = 'which has joined another network';
+  const advice = 'add --leave to give up that membership and keep the privacy account';
+  const warning = 'A new folder would give the same rows a new budget';
+  throw new CommandRefused(`${owner}, ${doubt}: ${advice}. ${warning}. ${secondSiteAdvice}`);
 }
 
 const roleOf = (id: NodeId): string => parseNodeId(id)!.role;
@@ -209,7 +277,7 @@ async function recoveryRuleOf(id: NodeId): Promise<RecoveryRule | undefined> {
 }
 
 function removeUnusedKey(folder: string): void {
-  const hasOnlyKey = readdirSync(folder).every((name) => name === identityFileName || name === gitIgnoreName);
+  const hasOnlyKey = readdirSync(folder).every((name) => [identityFileName, gitIgnoreName, guardName].includes(name));
   if (hasOnlyKey) rmSync(folder, { recursive: true });
 }
 
@@ -274,14 +342,13 @@ function saveRoster(file: string, roster: SignedRoster, earlierVersion: number):
   if (roster.version > earlierVersion) replaceFile(file, signedRosterText(roster), { flush: true });
 }
 
-/** 0 where there is no file. A roster of another network is replaced only for a node that leaves that network. */
-function versionAt(file: string, { registrar }: Invitation, changesNetwork: boolean): number {
+/** 0 where there is no file. Any file but a roster of this network is refused. */
+function versionAt(file: string, { registrar }: Invitation): number {
   const content = contentOf(file);
   if (content === undefined) return 0;
 
   const roster = parseSignedRoster(String(content));
   if (typeof roster !== 'string' && networkKeyOf(roster) === registrar.publicKey) return roster.version;
-  if (typeof roster !== 'string' && changesNetwork) return 0;
   const advice = 'name another file with --roster, and the folder of a site that has joined before with --data';
   throw new CommandRefused(`${file} is no roster of this network, and stays as it is: ${advice}`);
 }

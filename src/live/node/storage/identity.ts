@@ -61,7 +61,7 @@ function refuseLostKey(path: string, publicKey: Uint8Array | undefined, hasLived
       : `others know the node by the public key ${toHex(publicKey)}`;
   const advice =
     'restore the file from a backup, or give its secret; for a new key begin with an empty folder and tell the others. ' +
-    'A site keeps its folder, with its privacy account, and runs orrery node join with a new invitation';
+    'A site keeps its folder, with its privacy account, and runs orrery node join --leave with a new invitation';
   throw new IdentityRefused(`${path} is missing, but ${known}: ${advice}`, path);
 }
 

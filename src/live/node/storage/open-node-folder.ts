@@ -116,7 +116,7 @@ class OpenNodeFolder implements NodeFolder {
  * The file with the lock. This process must never open it by node:fs: POSIX drops a process's locks on a file
  * when it closes any of its descriptors.
  */
-const guardName = 'node.lock';
+export const guardName = 'node.lock';
 
 /** SQLITE_BUSY: another connection has the lock. */
 const busy = 5;

@@ -61,6 +61,8 @@ export async function redeem(invitation: Invitation, applicant: Applicant): Prom
   const answer = await apply(invitation, { publicKey, proof, addresses, usesRelay, hasScenario }, applicant);
   if (isRemoval(answer)) throw new NodeRefused(`${node} was removed: ask for a new invitation`);
   if (isRefusal(answer)) {
+    // A spent invitation normally fails at the handshake. A final refusal comes only if it was spent during this
+    // connection, or from a registrar of an earlier version.
     const words = printable(answer.refused.slice(0, 500));
     throw answer.isFinal === true ? new InvitationSpent(words) : new NodeRefused(words);
   }
@@ -80,14 +82,17 @@ export async function redeem(invitation: Invitation, applicant: Applicant): Prom
   return roster;
 }
 
-/** Whether the registrar still counts a key among its members. Throws `NodeRefused`. */
-export async function isStillMember(invitation: Invitation, caller: Caller): Promise<boolean> {
+/**
+ * What the registrar says of a key. A refused handshake gives `unknown`, because the registrar's limits also refuse
+ * members. Throws `NodeRefused`.
+ */
+export async function askStanding(invitation: Invitation, caller: Caller): Promise<'member' | 'removed' | 'unknown'> {
   let refusals = 0;
   for await (const _attempt of attempts(caller.signal)) {
     const outcome = await askRegistrar(invitation, rosterRequest, caller);
-    if (outcome.kind === 'answered') return !isRemoval(outcome.answer);
+    if (outcome.kind === 'answered') return isRemoval(outcome.answer) ? 'removed' : 'member';
     if (outcome.kind === 'refused') refusals += 1;
-    if (refusals === refusalsMin) return false;
+    if (refusals === refusalsMin) return 'unknown';
   }
   throw new NodeRefused(silenceWords(invitation));
 }
@@ -120,7 +125,13 @@ async function* attempts(signal: AbortSignal): AsyncGenerator<void, void> {
 
 type Caller = Pick<Applicant, 'secret' | 'route' | 'signal'>;
 
-/** `refused` is the caller's key. A connection that has `broken` may have delivered the question. */
+/**
+ * How one question to the registrar has ended.
+ *
+ * - `unreachable`: no handshake with the registrar was completed.
+ * - `refused`: the registrar closed the connection after the handshake, as it does for a key that it does not admit.
+ * - `broken`: the connection was admitted and then lost, so the question may have arrived.
+ */
 type Outcome =
   | { readonly kind: 'answered'; readonly answer: Value }
   | { readonly kind: 'unreachable' | 'refused' | 'broken' };

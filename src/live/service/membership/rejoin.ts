@@ -23,8 +23,11 @@ import { networkKeyOf, parseSignedRoster, type SignedRoster } from './signed-ros
 
 /** What a node's folder was before an invitation. */
 export interface EarlierMembership {
-  /** Undefined if the key is lost, or a killed join has set it aside already. */
-  readonly member?: { readonly id: NodeId; readonly secret: Uint8Array; readonly isRegistrar: boolean };
+  /** Undefined if neither a key nor a node.yaml shows it. */
+  readonly id: NodeId | undefined;
+  readonly isRegistrar: boolean;
+  /** Absent if the key is lost, or a killed join has set it aside already. */
+  readonly secret?: Uint8Array;
   /** Whether the invitation is to another network. */
   readonly changesNetwork: boolean;
 }
@@ -58,33 +61,54 @@ const namesOfResults = [
   'statistics.txt',
 ];
 
-function signedRostersIn(files: readonly string[]): SignedRoster[] {
-  return files.filter(existsSync).flatMap((file) => {
+type Places = Pick<NodeConfiguration, 'data' | 'roster'>;
+
+function signedRostersAt({ data, roster: configured }: Places): SignedRoster[] {
+  return [join(data, keptRosterName), configured].filter(existsSync).flatMap((file) => {
     const roster = parseSignedRoster(orRefuse('read', file, () => readFileSync(file, 'utf8')));
     return typeof roster === 'string' ? [] : [roster];
   });
 }
 
-/** Undefined if the folder is new, or is that of the invited node. Throws `FolderRefused`. */
+function idOfKey(secret: Uint8Array, roster: SignedRoster): NodeId | undefined {
+  const publicKey = toHex(ed25519Node.signerOf(secret).publicKey);
+  return roster.nodes.find((entry) => entry.publicKey === publicKey)?.id;
+}
+
+/** A stored roster which shows that this key has redeemed the invitation. Throws `FolderRefused`. */
+export function findRosterWith(secret: Uint8Array, places: Places, invitation: Invitation): SignedRoster | undefined {
+  return signedRostersAt(places).find(
+    (roster) => networkKeyOf(roster) === invitation.registrar.publicKey && idOfKey(secret, roster) === invitation.node,
+  );
+}
+
+/**
+ * Undefined if the folder is new, or is that of the invited node. `configuredId` is the id in an existing node.yaml.
+ * Throws `FolderRefused`.
+ */
 export function findEarlierMembership(
-  { data, roster: file }: Pick<NodeConfiguration, 'data' | 'roster'>,
+  places: Places,
+  configuredId: NodeId | undefined,
   invitation: Invitation,
 ): EarlierMembership | undefined {
-  const rosters = signedRostersIn([join(data, keptRosterName), file]);
+  const { data } = places;
+  const rosters = signedRostersAt(places);
   const isOfOtherNetwork = (roster: SignedRoster): boolean => networkKeyOf(roster) !== invitation.registrar.publicKey;
   const keyFile = join(data, identityFileName);
   if (!existsSync(keyFile)) {
     const wasMember = [earlierMembershipsName, versionsName].some((name) => existsSync(join(data, name)));
-    return wasMember ? { changesNetwork: rosters.some(isOfOtherNetwork) } : undefined;
+    if (!wasMember) return undefined;
+
+    const isRegistrar = rosters.some(({ registrar }) => registrar === configuredId);
+    return { id: configuredId, isRegistrar, changesNetwork: rosters.some(isOfOtherNetwork) };
   }
 
   const secret = readKey(keyFile);
-  const publicKey = toHex(ed25519Node.signerOf(secret).publicKey);
   for (const roster of rosters) {
-    const id = roster.nodes.find((entry) => entry.publicKey === publicKey)?.id;
+    const id = idOfKey(secret, roster);
     const changesNetwork = isOfOtherNetwork(roster);
     if (id !== undefined && (id !== invitation.node || changesNetwork)) {
-      return { member: { id, secret, isRegistrar: id === roster.registrar }, changesNetwork };
+      return { id, isRegistrar: id === roster.registrar, secret, changesNetwork };
     }
   }
   return undefined;
@@ -104,6 +128,11 @@ export class Rejoining {
     this.#data = data;
     this.archive = join(data, earlierMembershipsName, name);
     this.keyFolder = join(this.archive, 'next-key');
+  }
+
+  /** Whether an earlier call with this invitation has passed all checks, and left the folder without a key. */
+  get isUnderWay(): boolean {
+    return existsSync(this.keyFolder) && !existsSync(join(this.#data, identityFileName));
   }
 
   /** Makes the folders, which are on the disk before the new key is. */

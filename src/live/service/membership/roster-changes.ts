@@ -94,6 +94,8 @@ export function redeemed(roster: SignedRoster, entry: Entry, application: Applic
   if (!isSignatureOf(publicKey, applicationOf(networkKeyOf(roster), id), proof)) {
     throw refusal('came with a key that the site has not proved');
   }
+
+  // A used invitation gets no new connection, so these two cases arise only on one that was open when it was used.
   if (entry.publicKey === publicKey) return entry;
   if (standing === 'member') {
     throw refusal(`was already used, with another key: ask for a new one, and have ${id} removed if that was not you`);

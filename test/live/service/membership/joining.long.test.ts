@@ -98,6 +98,55 @@ test('an invitation admits one key, until it expires or is withdrawn, and joinin
   expect(registrar.log()).not.toContain(JSON.parse(read('site-01.invitation')).secret);
 });
 
+test('a folder without its key keeps its role, also with --leave', async () => {
+  const { start, refused, registrar, at, read } = await running();
+  const other = start(otherAt);
+  await other.says('listening');
+  await Promise.all([registrar.stop(), other.stop()]);
+  writeFileSync(at('hub.invitation'), read('live/invitations/site-00.invitation').replace('site-00', 'hub-02'));
+
+  for (const [place, invitation] of [
+    [otherAt, 'live/invitations/site-00'],
+    [registrarAt, 'hub'],
+  ]) {
+    rmSync(at(`${place}/data/identity.pem`));
+    const line = `node join ${invitation}.invitation --config ${place}/node.yaml --leave`;
+    expect(await refused(line)).toContain('which cannot become');
+  }
+});
+
+test('join does not dial with the key of a running node', async () => {
+  const { done, refused, start, registrar, at } = await running();
+  const line = joining('live/invitations/site-00', 'a');
+  const welcome = await done(line);
+  await start('a').says('listening');
+  // Any dial would fail from now on.
+  await registrar.stop();
+
+  rmSync(at('a/roster.json'));
+  expect(await done(line)).toBe(welcome);
+  expect(existsSync(at('a/roster.json'))).toBe(true);
+  expect(await refused(joining('live/invitations/site-01', 'a'))).toContain('is in use: stop its node');
+});
+
+test('a refused handshake is no proof of a removal', async () => {
+  const { done, refused, start, registrar, at } = await running();
+  await registrar.stop();
+  cpSync(at(`${registrarAt}/data`), at('before'), { recursive: true });
+  const later = start(registrarAt);
+  await later.says('listening');
+  await done(joining('live/invitations/site-00', 'a'));
+
+  // With its earlier folder, the registrar does not know the site's key.
+  await later.stop();
+  rmSync(at(`${registrarAt}/data`), { recursive: true });
+  cpSync(at('before'), at(`${registrarAt}/data`), { recursive: true });
+  await start(registrarAt).says('listening');
+  const line = joining('live/invitations/site-01', 'a');
+  expect(await refused(line)).toContain('has not confirmed: add --leave');
+  expect(await done(`${line} --leave`)).toContain('site-01 has joined');
+});
+
 test('a backup has the roster, and a restored registrar takes up the removals that came after it', async () => {
   const { done, start, registrar, otherSees, at, read } = await running();
   await done(joining('live/invitations/site-00', 'a'));

@@ -38,7 +38,7 @@ const flags = ['--site', 'rows.csv', '--epsilon-max', '3'];
 
 test('the account, the settings and the log outlast a removal and a change of the network', async () => {
   const net = await runningNetwork();
-  const joinAtSite = (invitation: string) => orreryHere(['node', 'join', invitation], { folder: net.at('site-0') });
+  const joinAtSite = (...words: string[]) => orreryHere(['node', 'join', ...words], { folder: net.at('site-0') });
   const account = async () => JSON.parse(await net.done('privacy spent site-0/worker-00 --json')).site;
   const site = await net.join(0, ...flags);
   for (const index of [1, 2]) await net.join(index, ...flags);
@@ -49,7 +49,7 @@ test('the account, the settings and the log outlast a removal and a change of th
 
   await net.done('node invite worker --config live');
   const invitation = net.at('worker-03.invitation');
-  expect((await joinAtSite(invitation)).stderr).toContain('worker-00, which is still a member');
+  expect((await joinAtSite(invitation)).stderr).toContain('is in use: stop its node');
   await net.done('node remove worker-00 --config live');
   expect(await site.ended).toContain('orrery node join in the same folder');
   const releases = net.read('site-0/worker-00/releases.jsonl');
@@ -72,7 +72,12 @@ test('the account, the settings and the log outlast a removal and a change of th
   const otherInvitation = other.at('live/invitations/worker-00.invitation');
   expect((await joinAtSite(otherInvitation)).stderr).toContain('is in use');
   await returned.stop();
-  expect(await joinAtSite(otherInvitation)).toMatchObject({ exitCode: 0 });
+  const before = ['node.yaml', 'roster.json'].map((name) => net.read(`site-0/${name}`));
+  expect((await joinAtSite(otherInvitation)).stderr).toMatch(/another network: add --leave.*a new budget/su);
+  expect(net.read('site-0/node.yaml')).toBe(before[0]);
+  expect((await joinAtSite(otherInvitation, '--leave', '--roster', 'roster.json')).stderr).toContain('stays as it is');
+  expect(await joinAtSite(otherInvitation, '--leave')).toMatchObject({ exitCode: 0 });
+  expect(net.read('site-0/roster.json')).toBe(before[1]);
   net.start('site-0');
   for (const index of [1, 2]) await other.join(index, ...flags);
   expect(await other.training('wait')).not.toContain('declined');
@@ -94,10 +99,12 @@ test('a site that has lost its key joins again in its folder', async () => {
   await site.says('listening');
   await site.stop();
   rmSync(net.at('site-0/worker-00/identity.pem'));
-  expect(await net.start('site-0').ended).toContain('runs orrery node join with a new invitation');
+  expect(await net.start('site-0').ended).toContain('runs orrery node join --leave with a new invitation');
 
   await net.done('node invite worker --config live');
-  expect(await net.done('node join worker-03.invitation --config site-0/node.yaml')).toContain('site-0/worker-00');
+  const line = 'node join worker-03.invitation --config site-0/node.yaml';
+  expect(await net.refused(line)).toContain('worker-00, whose key is missing: add --leave');
+  expect(await net.done(`${line} --leave`)).toContain('site-0/worker-00');
   await net.start('site-0').says('listening');
 });
 
@@ -122,7 +129,7 @@ test.each(['the same', 'another'])('a kill at any write of a join to %s network 
     cpSync(template, folder, { recursive: true });
     const file = `${(invitations += 1)}.invitation`;
     await second.done(`node invite worker --config live --out ${file}`);
-    const call = { folder, line: `node join ${second.at(file)}` };
+    const call = { folder, line: `node join ${second.at(file)}${which === 'another' ? ' --leave' : ''}` };
     const { archive } = new Rejoining(data, JSON.parse(second.read(file)));
 
     const stopped = await accident(call, archive);
@@ -135,8 +142,9 @@ test.each(['the same', 'another'])('a kill at any write of a join to %s network 
     expect(readdirSync(archive)).toContain('trainings.json');
     const [, id, key] = /(worker-\d+) has joined with the public key (\w+)/u.exec(repeated.output)!;
     expect(await second.done('node roster --config live')).toMatch(new RegExp(`${id} +member +${key}`, 'u'));
-    expect(readFileSync(join(folder, 'roster.json'), 'utf8')).toContain(key);
-    expect(readFileSync(join(folder, 'node.yaml'), 'utf8')).toContain(`id: ${id}`);
+    const settings = readFileSync(join(folder, 'node.yaml'), 'utf8');
+    expect(settings).toContain(`id: ${id}`);
+    expect(readFileSync(join(folder, /^roster: (.+)$/mu.exec(settings)![1]!), 'utf8')).toContain(key);
     return stopped.exitCode !== 0;
   }
 
