@@ -163,6 +163,10 @@ export class BlobStore {
     this.#isPrivate = true;
   }
 
+  get isPrivate(): boolean {
+    return this.#isPrivate;
+  }
+
   /** Lets a peer have the blobs that a value names, for as long as they are in the store. */
   share(value: Value, peer: string): void {
     forEachBlobRef(value, (ref) => {
@@ -181,9 +185,9 @@ export class BlobStore {
     return this.has(ref) && this.#sharedWith.get(ref.blob)?.has(peer) === true;
   }
 
-  /** Whether a blob that a peer names need not be fetched from it. */
-  hasFor(ref: BlobRef, peer: string): boolean {
-    return this.#isPrivate ? this.isSharedWith(ref, peer) : this.has(ref);
+  /** Whether a blob that a peer names has to be fetched from it. */
+  mustFetch(ref: BlobRef, peer: string): boolean {
+    return this.#isPrivate ? !this.isSharedWith(ref, peer) : !this.has(ref);
   }
 
   #nameOf(bytes: Uint8Array): string {

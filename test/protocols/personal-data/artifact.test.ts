@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { describe, expect, test } from 'vitest';
+import { verifyArtifact } from '../../../src/apps/learning/cli/privacy/artifacts.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
 import { recomputeEpsilon } from '../../../src/protocols/learning/private-training/artifact-steps.ts';
 import {
@@ -15,7 +16,7 @@ import {
   roundsWithinBudget,
   trainingArtifact,
 } from '../../../src/protocols/learning/private-training/artifact.ts';
-import { epsilonOf } from '../../../src/protocols/personal-data/budget.ts';
+import { boundWords, epsilonOf } from '../../../src/protocols/personal-data/budget.ts';
 import { Consent, consentSchemaId, grantConsent, revokeConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { hasOwnHash } from '../../../src/protocols/personal-data/documents.ts';
 import { decodeStrictly } from '../../../src/scenario/schema-problems.ts';
@@ -84,7 +85,7 @@ test('a round that a worker paid twice counts twice, and no ε is above the budg
 test.each([
   ['dp-sgd', sgd, 12, loss(0.25, 4, 12)],
   ['dp-fedavg', fedAvg, 3, loss(1, 2, 3)],
-  ['a budget that ends the training', { ...fedAvg, epsilon: 1.5 }, 3, 1.5],
+  ['a budget that ends the training', { ...fedAvg, epsilon: 1.5 }, 3, loss(1, 2, 3)],
 ])('ε follows from the file alone, under %s', (_name, privacy, steps, epsilon) => {
   const made = artifactOf(optionsOf(privacy), { ...finished, orrery: '1.2.3' });
   expect(recomputeEpsilon(made)).toEqual({ kind: 'confirmed', steps, epsilon });
@@ -110,6 +111,23 @@ test.each([
 ])('recomputing says "%s" of %s as %s', (reason, stated, edited) => {
   const forged = JSON.parse(JSON.stringify(artifact).replace(stated, edited));
   expect(recomputeEpsilon(forged)).toEqual({ kind: 'contradicted', reason: expect.stringContaining(reason) });
+});
+
+test('recomputing reads the figures of the steps, whatever the words between them', () => {
+  const text = JSON.stringify(artifact).replace(
+    'of the Gaussian mechanism, with noiseMultiplier = 4',
+    'at noiseMultiplier = 4.0',
+  );
+  expect(text).toContain('= 4.0 ');
+  expect(recomputeEpsilon(JSON.parse(text))).toEqual({ kind: 'confirmed', steps: 12, epsilon: loss(0.25, 4, 12) });
+});
+
+test('verify prints the cost of the steps, and the budget if that is less', () => {
+  const wordsOf = (value: object): string => verifyArtifact({ where: 'artifact.json', value }, {}).join('\n');
+  const stopped = artifactOf(optionsOf({ ...fedAvg, epsilon: 1.5 }), finished);
+
+  expect(wordsOf(stopped)).toContain(`3 steps: ${boundWords(loss(1, 2, 3))}. The stated ε ≤ 1.5 is its budget`);
+  expect(wordsOf(artifact)).toContain(`12 steps: ${boundWords(loss(0.25, 4, 12))}.\n`);
 });
 
 const start = { blob: 'b'.repeat(64) };

@@ -159,7 +159,7 @@ export class LiveNode {
       hosted: this.#hosted,
       journal,
       mailbox: this.#mailbox,
-      hasBlob: (ref, peer) => (peer === specification.id ? blobs.has(ref) : blobs.hasFor(ref, peer)),
+      hasBlob: (ref, peer) => (peer === specification.id ? blobs.has(ref) : !blobs.mustFetch(ref, peer)),
       transport: () => this.#transport,
       received: (bytes) => this.#device?.count(bytes),
     });

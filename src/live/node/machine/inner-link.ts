@@ -46,7 +46,7 @@ interface Session {
   readonly foreign: Set<string>;
   /** The reason of `linkDown`, if this end has ended the link. */
   ending?: string;
-  cutOff?: ReturnType<typeof setTimeout>;
+  disconnectTimer?: ReturnType<typeof setTimeout>;
 }
 
 /** With so many bytes that the node has not taken, a link is full. A local one holds no copies, and counts frames. */
@@ -115,7 +115,7 @@ export class InnerLink {
   ended(reason: string): void {
     const { events, hearsOfLinks } = this.#parts;
     const told = this.#session?.ending ?? reason;
-    clearTimeout(this.#session?.cutOff);
+    clearTimeout(this.#session?.disconnectTimer);
     for (const parcel of this.#session?.early?.splice(0) ?? []) this.#count(parcel, -1);
     this.#session = undefined;
     this.#hasGreeted = false;
@@ -202,7 +202,8 @@ export class InnerLink {
   }
 
   #ignore(session: Session, reason: string): void {
-    if (session === this.#session) session.cutOff ??= setTimeout(() => this.disconnect(reason), ignoredMs).unref();
+    if (session !== this.#session) return;
+    session.disconnectTimer ??= setTimeout(() => this.disconnect(reason), ignoredMs).unref();
   }
 
   /** Puts blobs of the frame that the node is taking into its store. Returns whether all are there and sound. */

@@ -137,7 +137,7 @@ export class Discovery {
   /** One round of upkeep. A holder that has restarted has lost its records, so the node connects to it again. */
   tend(): void {
     const { self, links } = this.#parts;
-    const connected = [...links.values()].filter(({ isUp }) => isUp).map(({ peerId }) => peerId);
+    const connected = [...links.values()].filter(({ isUp }) => isUp).map(({ nodeId }) => nodeId);
     const absent = this.located().filter(({ isUp }) => !isUp);
     this.#rounds += 1;
     if (connected.length === 0) for (const link of absent) void link.connect();

@@ -125,7 +125,7 @@ export class OpenNetwork {
     const given = addresses.map(async (address) => this.#parts.node.dial(multiaddr(address), { signal }));
     const remembered = this.#discovery.located().map(async (link) => {
       await link.connect();
-      return link.connection ?? Promise.reject(new Error(`${link.peerId} does not answer`));
+      return link.connection ?? Promise.reject(new Error(`${link.nodeId} does not answer`));
     });
     await Promise.any([...given, ...remembered].map(async (dialed) => this.#discovery.greet(await dialed)));
   }

@@ -86,10 +86,13 @@ export class BlobExchange {
   async #bring(peer: NodeId, ref: BlobRef, signal: AbortSignal): Promise<void> {
     const { blobs, limits } = this.#parts;
     let awaited: ComingBlob | undefined;
-    while (!blobs.hasFor(ref, peer)) {
+    while (blobs.mustFetch(ref, peer)) {
       const other = this.#coming.get(ref.blob);
       if (other === undefined || other === awaited) return this.#begin(peer, ref, signal);
       if (other.peer === peer) return other.done;
+      // In a private store, what another peer sends does not count for this one.
+      if (blobs.isPrivate) return this.#begin(peer, ref, signal);
+
       // Where another peer cannot send it, or is slow, this peer is asked as well.
       awaited = other;
       await Promise.race([other.done.catch(() => {}), sleep(limits.blobPatienceMs, undefined, { ref: false })]);
@@ -135,7 +138,7 @@ export class BlobExchange {
       bytes = await patiently(stream, signal, async () => {
         stream.send(joinPieces([encode(ref)]));
         const whole = await readWhole(stream, ref.bytes, received);
-        cutOff(stream);
+        abortOnMoreBytes(stream);
         await stream.close({ signal });
         return whole;
       });
@@ -214,7 +217,7 @@ async function readWhole(
 const tooMuch = (): Error => new Error('more bytes arrived than were requested');
 
 /** Aborts a stream as soon as more bytes arrive: they are not expected and would fill a buffer. */
-function cutOff(stream: Stream): void {
+function abortOnMoreBytes(stream: Stream): void {
   stream.addEventListener('message', () => stream.abort(tooMuch()), { once: true });
   resume(stream);
 }

@@ -105,7 +105,10 @@ export class Buffers {
   constructor(parts: BuffersParts) {
     this.#parts = parts;
     this.#budget = new MemoryBudget(parts.limits.heldBytesMax, () => [
-      { heldBytes: Math.max(0, this.bytes - (parts.circuitBytes?.() ?? 0)), shed: () => this.#cutOff('flood') },
+      {
+        heldBytes: Math.max(0, this.bytes - (parts.circuitBytes?.() ?? 0)),
+        shed: () => this.#abortConnections('flood'),
+      },
     ]);
   }
 
@@ -124,7 +127,7 @@ export class Buffers {
       this.#messageBytes = message.byteLength;
       this.#grow(message.byteLength);
       decode(message);
-      if (announcedLengthOf(yamux) > this.#parts.limits.windowBytesMax) this.#cutOff('tooLarge');
+      if (announcedLengthOf(yamux) > this.#parts.limits.windowBytesMax) this.#abortConnections('tooLarge');
     };
 
     const [create, accept] = [yamux.onCreateStream.bind(yamux), yamux.onRemoteStream.bind(yamux)];
@@ -176,7 +179,7 @@ export class Buffers {
     this.#parts.grew?.(bytes + chunkOverheadBytes);
   }
 
-  #cutOff(excess: Excess): void {
+  #abortConnections(excess: Excess): void {
     const connections = [...this.#connections];
     if (connections.length === 0) return;
 

@@ -21,11 +21,10 @@ function limit(connection: RawConnection): void {
   };
 }
 
-function lift(connection: RawConnection): false {
+function lift(connection: RawConnection): void {
   delete connection.onData;
   // From now on, the bytes of a relayed connection count in its own buffers.
   if (connection.stream !== undefined) reportHeld(connection.stream, () => 0);
-  return false;
 }
 
 /** Adds the limit to a gater, which libp2p calls before and after each handshake. */
@@ -36,11 +35,17 @@ export function withHandshakeLimit<Gater extends ConnectionGater>(gater: Gater):
       limit(connection);
       return gater.denyInboundConnection?.(connection) ?? false;
     },
-    denyOutboundConnection: (_peer, connection) => {
+    denyOutboundConnection: (peer, connection) => {
       limit(connection);
-      return false;
+      return gater.denyOutboundConnection?.(peer, connection) ?? false;
     },
-    denyInboundUpgradedConnection: (_peer, connection) => lift(connection),
-    denyOutboundUpgradedConnection: (_peer, connection) => lift(connection),
+    denyInboundUpgradedConnection: (peer, connection) => {
+      lift(connection);
+      return gater.denyInboundUpgradedConnection?.(peer, connection) ?? false;
+    },
+    denyOutboundUpgradedConnection: (peer, connection) => {
+      lift(connection);
+      return gater.denyOutboundUpgradedConnection?.(peer, connection) ?? false;
+    },
   } satisfies Gater;
 }

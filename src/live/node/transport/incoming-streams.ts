@@ -64,7 +64,7 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
   const admits = settings && settingsGate(settings, limits.questionTimeoutMs);
   for (const protocol of protocols) {
     await handle(streamNameOf(protocol), frameStreamsMax, async (stream, link, connection) => {
-      if (admits === undefined || isStrangerId(link.peerId) || (await admits(link.peerId, connection))) {
+      if (admits === undefined || isStrangerId(link.nodeId) || (await admits(link.nodeId, connection))) {
         link.accept(protocol.name, stream, connection);
       } else stream.abort(new Error('the settings of the peer do not fit'));
     });
@@ -72,7 +72,7 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
   if (settings !== undefined) {
     await reply(settingsStreamName, async (question, link) => {
       // A node that is ignored gets no frames, and would not learn the reason otherwise.
-      if (question !== undefined && !isStrangerId(link.peerId)) await settings.accepts(link.peerId, question);
+      if (question !== undefined && !isStrangerId(link.nodeId)) await settings.accepts(link.nodeId, question);
       return settings.own();
     });
   }
@@ -80,7 +80,7 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
     answerPulse(stream, () => link.heard(connection)),
   );
   await handle(blobStreamName, questionStreamsMax, (stream, link, connection) =>
-    blobs.answer(link.peerId, stream, connection, (ref, gone) => link.grants(ref, gone)),
+    blobs.answer(link.nodeId, stream, connection, (ref, gone) => link.grants(ref, gone)),
   );
   await reply(directoryStreamName, (question, _link, connection) => directory.reply(question, connection.remotePeer));
   await reply(versionsStreamName, (question, link) => ownVersionFor(question, link, protocols));
@@ -94,8 +94,8 @@ export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
       punching.answer(stream, connection),
     );
   }
-  await reply(reachStreamName, (question, { peerId }, connection) =>
-    isStrangerId(peerId) ? reach.replyToStranger(question, connection) : reach.reply(question, connection.remotePeer),
+  await reply(reachStreamName, (question, { nodeId }, connection) =>
+    isStrangerId(nodeId) ? reach.replyToStranger(question, connection) : reach.reply(question, connection.remotePeer),
   );
   for (const [name, replyTo] of Object.entries(parts.answers ?? {})) {
     await handle(streamNameOfQuestion(name), longQuestions.streamsMax, (stream, link) =>
@@ -118,7 +118,7 @@ function answerLong(
   replyTo: NonNullable<TransportOptions['answers']>[string],
 ): Promise<void> {
   // These answers hold the files of trainings, which are for members only.
-  const reply: Reply = (question) => (isStrangerId(link.peerId) ? null : replyTo(link.peerId, question ?? null));
+  const reply: Reply = (question) => (isStrangerId(link.nodeId) ? null : replyTo(link.nodeId, question ?? null));
   const { timeoutMs, bytesMax } = longQuestions;
   return answer(stream, timeoutMs, reply, bytesMax);
 }

@@ -62,7 +62,7 @@ export class Link {
     this.#allowance = parts.guard.allowanceOf(peer.id);
   }
 
-  get peerId(): KnownPeer['id'] {
+  get nodeId(): KnownPeer['id'] {
     return this.#peer.id;
   }
 

@@ -4,16 +4,17 @@
  * The vault with the privacy account never moves and is never copied, so no kill can lose or double a budget. The old
  * key leaves first and the new one arrives last: in between no node starts, and `orrery node join` can be repeated.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join, matchesGlob } from 'node:path';
 import { toHex } from '../../../kernel/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecoveryRule } from '../../../kernel/recovery.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
+import { gitIgnoreName } from '../../../platform/git-ignore.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { publishDraft, syncFolder } from '../../../platform/whole-file.ts';
 import { identityFileName, readKey } from '../../node/storage/identity.ts';
-import { earlierMembershipsName } from '../../node/storage/node-folder.ts';
+import { earlierMembershipsName, nodeFileNames, restoreMarkName } from '../../node/storage/node-folder.ts';
 import { peekVaultFile, settleVaultFile, writeVaultFile } from '../../node/storage/vault-file.ts';
 import type { NodeConfiguration } from '../node-configuration.ts';
 import { NodeRefused } from '../node-refused.ts';
@@ -32,34 +33,80 @@ export interface EarlierMembership {
   readonly changesNetwork: boolean;
 }
 
-/** What a node stores under its id. The roster comes last, because it shows whether the network changes. */
-const namesOfMember = [
-  'records.sqlite-wal',
-  'records.sqlite-shm',
-  'records.sqlite',
-  'journal',
-  'prepared.cbor',
-  'addresses.txt',
-  'settings.json',
-  'control.json',
-  'trainings.json',
-  'trainings',
-  'approval-request.json',
-  'approval.json',
-  versionsName,
-  keptRosterName,
-];
-
-/** Results, whose names another network may use again. */
-const namesOfResults = [
-  'models',
+/** The files of one result. */
+const resultNames = [
   'model.safetensors',
   'best-model.safetensors',
   'metrics.json',
   'artifact.json',
   'statistics.json',
   'statistics.txt',
+  'earlier-models',
 ];
+
+/** What becomes of each of `nodeFileNames` when the id changes. */
+export const namesByFate = {
+  /** Archived first. */
+  key: [identityFileName],
+  /** Archived if the network changes, because another network may use their names again. */
+  ofNetwork: ['models', ...resultNames],
+  /** Always archived. The roster comes last, because it shows whether the network changes. */
+  ofMember: [
+    'records.sqlite-wal',
+    'records.sqlite-shm',
+    'records.sqlite',
+    'journal',
+    'prepared.cbor',
+    'addresses.txt',
+    'settings.json',
+    'control.json',
+    'trainings.json',
+    'trainings',
+    'approval-request.json',
+    'approval.json',
+    versionsName,
+    keptRosterName,
+  ],
+  /** Of the site or its folder, whatever its id. */
+  kept: [
+    'vault',
+    'vault.new',
+    'vault.with-*',
+    'releases.jsonl',
+    'node.lock',
+    'run.lock',
+    'probe',
+    restoreMarkName,
+    earlierMembershipsName,
+  ],
+} as const;
+
+/** A node does not always write these, so in a folder that it shares they may be the user's. */
+const commonNames = new Set([...resultNames, 'addresses.txt', 'settings.json', 'control.json']);
+
+/** What a node writes in the folder `trainings`. */
+const namesInTrainings = ['inputs', 'uploads', 'results', 'declines.json'];
+
+const entriesOf = (folder: string): string[] =>
+  statSync(folder, { throwIfNoEntry: false })?.isDirectory() === true ? readdirSync(folder) : [];
+
+const isOfNode = (name: string): boolean =>
+  name === gitIgnoreName || nodeFileNames.some((pattern) => matchesGlob(name, pattern));
+
+function isDeliveredResult(folder: string): boolean {
+  const names = entriesOf(folder);
+  const isComplete = ['metrics.json', 'model.safetensors'].every((name) => names.includes(name));
+  return (isComplete || names.includes('statistics.json')) && names.every((name) => resultNames.includes(name));
+}
+
+/** The paths under a name that are the node's, in a folder which also has files of the user, as with `data: .`. */
+function ownPathsUnder(data: string, name: string): string[] {
+  if (name === 'trainings') return namesInTrainings.map((entry) => join(name, entry));
+  if (name !== 'models') return commonNames.has(name) ? [] : [name];
+
+  const paths = entriesOf(join(data, name)).map((entry) => join(name, entry));
+  return paths.filter((path) => isDeliveredResult(join(data, path)));
+}
 
 type Places = Pick<NodeConfiguration, 'data' | 'roster'>;
 
@@ -147,13 +194,13 @@ export class Rejoining {
   setAside({ changesNetwork }: EarlierMembership, rule: RecoveryRule | undefined): void {
     // Whether an unfinished write of the vault counts is noted in the records.
     settleVaultFile(this.#data);
-    this.#archive([identityFileName]);
+    this.#archive(namesByFate.key);
 
     if (changesNetwork) {
       if (rule?.inAnotherNetwork !== undefined) this.#amendVault(rule.inAnotherNetwork);
-      this.#archive(namesOfResults);
+      this.#archive(namesByFate.ofNetwork);
     }
-    this.#archive(namesOfMember);
+    this.#archive(namesByFate.ofMember);
   }
 
   /** Puts the new key in place, after which the node can start. */
@@ -166,10 +213,18 @@ export class Rejoining {
 
   #archive(names: readonly string[]): void {
     orRefuse('write', this.archive, () => {
-      for (const name of names) {
-        if (existsSync(join(this.#data, name))) publishDraft(join(this.#data, name), join(this.archive, name));
+      const isShared = !readdirSync(this.#data).every(isOfNode);
+      const paths = isShared ? names.flatMap((name) => ownPathsUnder(this.#data, name)) : names;
+      const changed = new Set([this.archive, this.#data]);
+      for (const path of paths) {
+        const [from, to] = [join(this.#data, path), join(this.archive, path)];
+        if (!existsSync(from)) continue;
+
+        mkdirSync(dirname(to), { recursive: true, mode: 0o700 });
+        publishDraft(from, to);
+        changed.add(dirname(to)).add(dirname(from));
       }
-      for (const folder of [this.archive, this.#data]) syncFolder(folder);
+      for (const folder of changed) syncFolder(folder);
     });
   }
 

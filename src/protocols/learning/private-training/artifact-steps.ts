@@ -6,10 +6,11 @@
 import * as Schema from 'effect/Schema';
 import { Charge, epsilonOf } from '../../personal-data/budget.ts';
 import type { Artifact, Guarantee } from './artifact.ts';
+import { chargeOf } from './options.ts';
 
 type Settings = Pick<Artifact, 'mechanism' | 'noiseMultiplier' | 'samplingRate'>;
 
-const stepsPattern = /^steps = (\d{1,15}) of the Gaussian mechanism, /u;
+const stepsPattern = /^steps = (\d{1,15}) /u;
 
 /** One for each observer and unit of dp-fedavg. */
 const guaranteesMax = 3;
@@ -17,17 +18,18 @@ const guaranteesMax = 3;
 /** Another accountant, or a later version of this one, may round in another way. */
 const relativeTolerance = 0.001;
 
-/** What so many steps cost under a guarantee. Under dp-fedavg, one person can move an update by twice the norm. */
+/** What so many steps cost under a guarantee. One about a person holds also where a worker has several. */
 function chargeUnder(settings: Settings, { unit, amplified }: Guarantee, steps: number): Charge {
-  const sensitivity = settings.mechanism === 'dp-fedavg' && unit === 'person' ? 2 : 1;
-  return {
-    samplingRate: amplified ? settings.samplingRate : 1,
-    noiseMultiplier: settings.noiseMultiplier / sensitivity,
-    steps,
-  };
+  const charge = chargeOf({ ...settings, steps }, unit === 'person' ? 2 : 1);
+  return { ...charge, samplingRate: amplified ? settings.samplingRate : 1 };
 }
 
-/** The assumption with all that an accountant needs beside δ. `steps` are those of all rounds together. */
+/**
+ * The assumption with all that an accountant needs beside δ. `steps` are those of all rounds together.
+ *
+ * Its form is frozen, because stored artifacts are read by it: it begins with `steps = N`, and has `NAME = NUMBER` for
+ * the other two figures.
+ */
 export function stepsAssumption(settings: Settings, guarantee: Guarantee, steps: number): string {
   const { noiseMultiplier, samplingRate } = chargeUnder(settings, guarantee, steps);
   return `steps = ${steps} of the Gaussian mechanism, with noiseMultiplier = ${noiseMultiplier} and samplingRate = ${samplingRate}`;
@@ -35,13 +37,20 @@ export function stepsAssumption(settings: Settings, guarantee: Guarantee, steps:
 
 export const isStepsAssumption = (assumption: string): boolean => stepsPattern.test(assumption);
 
+/** Whether a guarantee states the figures of this charge. */
+function statesCharge({ assumes }: Guarantee, charge: Charge): boolean {
+  const stated = assumes.find(isStepsAssumption) ?? '';
+  const figureOf = (name: string): number => Number(new RegExp(`\\b${name} = ([\\d.e+-]+)`, 'u').exec(stated)?.[1]);
+  return (['steps', 'noiseMultiplier', 'samplingRate'] as const).every((name) => figureOf(name) === charge[name]);
+}
+
 /** The steps of all rounds together. Artifacts of earlier versions, and those without noise, state none. */
 export function findSteps({ guarantees }: Artifact): number | undefined {
   const stated = guarantees[0]?.assumes.find(isStepsAssumption);
   return stated === undefined ? undefined : Number(stepsPattern.exec(stated)![1]);
 }
 
-/** `epsilon` is that of the first guarantee. */
+/** `epsilon` is what the steps cost under the first guarantee. It may exceed the budget, at which workers stop. */
 export type Recomputed =
   | { readonly kind: 'confirmed'; readonly steps: number; readonly epsilon: number }
   | { readonly kind: 'unstated' }
@@ -63,14 +72,14 @@ export function recomputeEpsilon(artifact: Artifact): Recomputed {
   for (const guarantee of guarantees) {
     const charge = chargeUnder(artifact, guarantee, steps);
     const isAccountable = Schema.is(Charge)({ ...charge, steps: 1 });
-    if (!isAccountable || !guarantee.assumes.includes(stepsAssumption(artifact, guarantee, steps))) {
+    if (!isAccountable || !statesCharge(guarantee, charge)) {
       return contradicted('the steps of a guarantee do not fit "noiseMultiplier" and "samplingRate"');
     }
 
     // Workers stop at the budget, and sampling never raises ε.
     const costs = steps === 0 ? [0] : [charge, { ...charge, samplingRate: 1 }].map((one) => epsilonOf([one], delta));
-    const epsilon = Math.min(budget, ...costs);
-    if (guarantee.epsilon < epsilon * (1 - relativeTolerance)) {
+    const epsilon = Math.min(...costs);
+    if (guarantee.epsilon < Math.min(budget, epsilon) * (1 - relativeTolerance)) {
       return contradicted(`it states ε = ${guarantee.epsilon}, but its ${steps} steps cost ${epsilon}`);
     }
     epsilons.push(epsilon);

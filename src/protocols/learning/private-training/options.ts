@@ -151,7 +151,7 @@ export const sumsSecurely = ({ secureAggregation, privacy }: PrivateWords): bool
  * amplifies nothing. One of several persons can move a clipped update by twice the norm.
  */
 export function chargeOf(
-  { mechanism, samplingRate, noiseMultiplier, steps }: PrivacyOptions,
+  { mechanism, samplingRate, noiseMultiplier, steps }: Pick<PrivacyOptions, 'mechanism' | keyof Charge>,
   persons: number = 1,
 ): Charge {
   if (mechanism === 'dp-sgd') return { samplingRate, noiseMultiplier, steps };

@@ -1,11 +1,11 @@
 import type { Connection } from '@libp2p/interface';
 import * as fc from 'fast-check';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { streamNameIn } from '../../../../src/live/node/open/kademlia.ts';
 import { directoryStreamName } from '../../../../src/live/node/transport/directory.ts';
 import { encodeEnvelope } from '../../../../src/live/node/transport/envelope.ts';
 import { joinPieces } from '../../../../src/live/node/transport/framing.ts';
-import { MemoryBudget } from '../../../../src/live/node/transport/memory-budget.ts';
+import { MemoryBudget, unmeasuredShare } from '../../../../src/live/node/transport/memory-budget.ts';
 import type { LiveNode } from '../../../support/live-nodes.ts';
 import { RawPeer } from '../../../support/raw-peer.ts';
 import { addressOf, keyOf, opening, OpenNodes, senderSeen } from './open-nodes.ts';
@@ -29,11 +29,29 @@ it('keeps the sum of all holders within the limit, and ends only the largest', a
         held[index] = Math.max(0, held[index]! + bytes);
         if (bytes > 0) budget.grew(bytes);
         await Promise.resolve();
-        expect(sum()).toBeLessThanOrEqual(1_000);
+        expect(sum()).toBeLessThanOrEqual(1_000 * (1 + unmeasuredShare));
       }
       expect(wronged).toEqual([]);
     }),
   );
+});
+
+it('ends no holder at the limit, and does not measure it with every message', async () => {
+  const holder = { heldBytes: 6_400, shed: vi.fn<() => void>() };
+  const measure = vi.fn<() => (typeof holder)[]>(() => [holder]);
+  const budget = new MemoryBudget(6_400, measure);
+  budget.grew(6_400);
+  for (let message = 0; message < 1_000; message += 1) {
+    budget.grew(1);
+    await Promise.resolve();
+  }
+  expect(holder.shed).not.toHaveBeenCalled();
+  expect(measure).toHaveBeenCalledTimes(10);
+
+  holder.heldBytes += 101;
+  budget.grew(101);
+  await Promise.resolve();
+  expect(holder.shed).toHaveBeenCalledOnce();
 });
 
 interface Scene {

@@ -65,7 +65,7 @@ it('makes a peer that names a private blob send it, unless the two have exchange
   await owner.transport.fetch(buyer.id, [model]);
 
   await expect(owner.transport.fetch(auditor.id, [model])).rejects.toThrow(refusal);
-  expect(owner.blobs.hasFor(model, auditor.id)).toBe(false);
+  expect(owner.blobs.mustFetch(model, auditor.id)).toBe(true);
   await owner.transport.fetch(auditor.id, [auditor.offer(owner.id, owner.blobs.get(model))]);
-  expect(owner.blobs.hasFor(model, auditor.id)).toBe(true);
+  expect(owner.blobs.mustFetch(model, auditor.id)).toBe(false);
 });

@@ -11,7 +11,7 @@ import type { ChangingRoster } from '../../../../src/live/node/transport/changin
 import { directoryStreamName } from '../../../../src/live/node/transport/directory.ts';
 import { encodeEnvelope } from '../../../../src/live/node/transport/envelope.ts';
 import { joinPieces, resume } from '../../../../src/live/node/transport/framing.ts';
-import { handshakeBytesMax } from '../../../../src/live/node/transport/handshake-bytes.ts';
+import { handshakeBytesMax, withHandshakeLimit } from '../../../../src/live/node/transport/handshake-bytes.ts';
 import { ask } from '../../../../src/live/node/transport/questions.ts';
 import { clockStreamName } from '../../../../src/live/node/transport/wall-clock.ts';
 import { LiveNode, LiveNodes, secretOf } from '../../../support/live-nodes.ts';
@@ -214,4 +214,18 @@ it('a relay takes no more from a sender than its windows hold while the receiver
 
   hidden.transport.resume();
   expect(await ask(relayed, clockStreamName, null, AbortSignal.timeout(120_000))).toEqual(expect.any(Number));
+});
+
+it.each([
+  'denyInboundConnection',
+  'denyOutboundConnection',
+  'denyInboundUpgradedConnection',
+  'denyOutboundUpgradedConnection',
+] as const)('the limit of a handshake keeps the answer of %s', (hook) => {
+  const connection = { onData: () => {} };
+  const given = hook === 'denyInboundConnection' ? [connection] : ['peer', connection];
+  const deny = vi.fn<() => boolean>(() => true);
+
+  expect(Reflect.apply(withHandshakeLimit({ [hook]: deny })[hook]!, undefined, given)).toBe(true);
+  expect(deny).toHaveBeenCalledWith(...given);
 });

@@ -57,19 +57,24 @@ it.each([
   expect(a.blobs.has(zeros)).toBe(lengths[0] === 1_000);
 });
 
-it('waits for nobody who names a blob and keeps it back, where somebody else has it', async () => {
-  const nodes = await LiveNodes.of('tcp', 3);
-  const a = await nodes.start(0, { limits: { blobPatienceMs: 10, blobTimeoutMs: 3_600_000 } });
-  const b = await nodes.start(1);
-  const miser = await rawPeer('peer-02');
-  await miser.node.handle('/orrery/blobs/1', () => {});
-  await miser.connect(a.transport.addresses[0]!);
-  await a.until(() => a.happened.length === 1);
-  const blob = b.offer(a.id, Uint8Array.of(1, 2, 3));
-  void a.transport.fetch('peer-02', [blob]).catch(() => {}); // It is still waiting when the test is over.
-  await a.transport.fetch(b.id, [blob]);
-  expect(a.blobs.has(blob)).toBe(true);
-});
+it.each(['shared', 'private'])(
+  'waits for nobody who keeps back a blob that another has, in a %s store',
+  async (kind) => {
+    const nodes = await LiveNodes.of('tcp', 3);
+    const blobPatienceMs = kind === 'private' ? 3_600_000 : 10;
+    const a = await nodes.start(0, { limits: { blobPatienceMs, blobTimeoutMs: 3_600_000 } });
+    if (kind === 'private') a.blobs.keepPrivate();
+    const b = await nodes.start(1);
+    const miser = await rawPeer('peer-02');
+    await miser.node.handle('/orrery/blobs/1', () => {});
+    await miser.connect(a.transport.addresses[0]!);
+    await a.until(() => a.happened.length === 1);
+    const blob = b.offer(a.id, Uint8Array.of(1, 2, 3));
+    void a.transport.fetch('peer-02', [blob]).catch(() => {}); // It is still waiting when the test is over.
+    await a.transport.fetch(b.id, [blob]);
+    expect(a.blobs.has(blob)).toBe(true);
+  },
+);
 
 it('believes nobody about where others are', async () => {
   const nodes = await LiveNodes.of('tcp', 3);

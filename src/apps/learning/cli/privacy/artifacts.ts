@@ -108,7 +108,12 @@ function recomputedLines(where: string, document: Artifact): string[] {
     throw new CommandRefused(`${where} is not a valid artifact: ${recomputed.reason}`);
   }
   if (recomputed.kind === 'unstated') return ['It states no number of steps, so its ε cannot be recomputed.'];
-  return [`Recomputed from its ${counted(recomputed.steps, 'step')}: ${boundWords(recomputed.epsilon)}.`];
+
+  const cost = `Recomputed from its ${counted(recomputed.steps, 'step')}: ${boundWords(recomputed.epsilon)}.`;
+  if (recomputed.epsilon <= document.budget) return [cost];
+  return [
+    `${cost} The stated ${boundWords(document.budget)} is its budget, and holds only if each worker stopped there.`,
+  ];
 }
 
 export function verifyArtifact(found: Found, { model }: VerifyFlags): string[] {
