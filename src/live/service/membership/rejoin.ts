@@ -67,7 +67,7 @@ export const namesByFate = {
     versionsName,
     keptRosterName,
   ],
-  /** Of the site or its folder, whatever its id. */
+  /** These belong to the site or its folder, and stay under every id. */
   kept: [
     'vault',
     'vault.new',
