@@ -27,9 +27,9 @@ def _command():
     return installed and [installed]
 
 
-def _run(command, encoding, path):
+def _run(command, marks, path):
     """Hands over a model file without tensors, as the real one may be large, or replaced since it was loaded."""
-    header = json.dumps({"__metadata__": {"orrery.encoding": json.dumps(encoding)}}).encode()
+    header = json.dumps({"__metadata__": marks}).encode()
     with tempfile.TemporaryDirectory() as folder:
         model = Path(folder) / "model.safetensors"
         model.write_bytes(len(header).to_bytes(8, "little") + header)
@@ -42,12 +42,13 @@ def _run(command, encoding, path):
         )
 
 
-def command_inputs(encoding, path, decimal, missing):
+def command_inputs(encoding, path, decimal, missing, version=None):
     """The unscaled inputs, with NaN in the rows that are skipped. None where no Orrery has this command."""
     if (command := _command()) is None:
         return None
     options = ["--encode", "--missing", missing, *(["--decimal", decimal] if decimal else [])]
-    ended = _run([*command, "data", "predict", *options], encoding, path)
+    marks = {"orrery.encoding": json.dumps(encoding), **({"orrery.version": version} if version else {})}
+    ended = _run([*command, "data", "predict", *options], marks, path)
     said = ended.stderr.strip()
     if ended.returncode == REFUSED and "unknown command" not in said:
         advice = ' (TrainedModel takes decimal="point" or "comma", and missing="skip")'

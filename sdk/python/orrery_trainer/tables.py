@@ -11,10 +11,19 @@ import warnings
 
 import numpy as np
 
-PLAIN_NUMBER = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?")
-FRACTION_OR_THOUSANDS = re.compile(r"[+-]?[1-9]\d{0,2}[.,]\d{3}")
+PLAIN_NUMBER = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?", re.ASCII)
+# Digits in groups, by the decimal mark. These rules and `_written_number` are those of src/ml/data/table/values.ts.
+OTHER_GROUPS = r"[1-9]\d{0,2}(?:'\d{3})+|[1-9]\d{0,2}(?: \d{3})+"
+GROUPED_NUMBERS = {
+    "point": re.compile(r"([+-]?)([1-9]\d{0,2}(?:,\d{2,3})*,\d{3}|" + OTHER_GROUPS + r")((?:\.\d*)?)"),
+    "comma": re.compile(r"([+-]?)([1-9]\d{0,2}(?:\.\d{3})+|" + OTHER_GROUPS + r")((?:,\d*)?)"),
+}
 SWAPPED_MARKS = str.maketrans(".,", ",.")
-GAP_MARKS = {"", "?", "-", "NA", "N/A", "n/a", "NaN", "nan", "null", "NULL", "None", "<NA>", "#N/A", "NaT"}
+PLAIN_SIGNS = str.maketrans("−–’`", "--''")
+FLOAT32_MAX = float(np.finfo(np.float32).max)
+# The durations of a column are taken to lie between a millisecond and a century.
+USUAL_SECONDS_MIN, USUAL_SECONDS_MAX = 1e-3, 3.2e9
+TICKS_PER_SECOND = {"s": 1, "ms": 1e3, "us": 1e6, "ns": 1e9}
 OTHER_FILES = "With Node and the npm package orrery, every file that a training takes is read."
 
 
@@ -27,7 +36,7 @@ def _folded(name):
 
 
 def _number(cell, decimal):
-    """None unless the cell is a finite number without groups of digits or a unit."""
+    """None unless the cell is a number that fits float32, without groups of digits or a unit."""
     if isinstance(cell, datetime.timedelta):
         return cell.total_seconds()
     if isinstance(cell, datetime.date) and str(cell) != "NaT":
@@ -36,7 +45,25 @@ def _number(cell, decimal):
     text = _text(int(cell) if isinstance(cell, (bool, np.bool_)) else cell)
     if decimal == "comma" and isinstance(cell, str):
         text = text.translate(SWAPPED_MARKS)
-    return float(text) if PLAIN_NUMBER.fullmatch(text) and math.isfinite(float(text)) else None
+    return float(text) if PLAIN_NUMBER.fullmatch(text) and abs(float(text)) <= FLOAT32_MAX else None
+
+
+def _written_number(cell, decimal):
+    """Also reads a number as people write it: 1,234.5, $12, 50% or (12)."""
+    if (plain := _number(cell, decimal)) is not None or not isinstance(cell, str):
+        return plain
+    text = unicodedata.normalize("NFKC", cell).strip().translate(PLAIN_SIGNS)
+    is_negative = text.startswith("(") and text.endswith(")")
+    text = text[1:-1] if is_negative else text
+    is_percent = text.endswith("%")
+    text = text[:-1] if is_percent else text
+
+    text = "".join("$" if unicodedata.category(letter) == "Sc" else letter for letter in text)
+    text = re.sub(r" ?\$$", "", re.sub(r"^([+-]?)\$ ?", r"\1", text)).strip()
+    if groups := GROUPED_NUMBERS[decimal].fullmatch(text):
+        text = groups[1] + re.sub(r"[ ,.']", "", groups[2]) + groups[3]
+    value = _number(text, decimal)
+    return None if value is None else (-value if is_negative else value) / (100 if is_percent else 1)
 
 
 def _category(cell, decimal):
@@ -65,9 +92,13 @@ def _csv_records(path, text):
     first_line = re.match(r"[^\r\n]*", text.lstrip("\r\n")).group()
     separator = max(",;\t|", key=re.sub(r'"[^"]*"', "", first_line).count)
     reader = csv.reader(io.StringIO(text, newline=""), delimiter=separator)
-    lines = (fields for fields in reader if "".join(fields).strip())
-    names, records = next(lines, []), []
-    for fields in lines:
+    names = next((fields for fields in reader if "".join(fields).strip()), [])
+    records, empty_lines = [], []
+    for fields in reader:
+        if not "".join(fields).strip():
+            if len(fields) > 1:
+                empty_lines.append(reader.line_num)
+            continue
         if len(fields) < len(names) or any(fields[len(names) :]):
             raise ValueError(
                 f"{path}:{reader.line_num} has {len(fields)} fields, and the header {len(names)}: "
@@ -78,6 +109,8 @@ def _csv_records(path, text):
         for name, field in zip(names, fields):
             record.setdefault(name, field)
         records.append(record)
+    if empty_lines:
+        warnings.warn(f"Rows without any value are left out: {len(empty_lines)}, first at {path}:{empty_lines[0]}.")
     return records, separator
 
 
@@ -138,17 +171,19 @@ def _decimal_of(records, columns, separator):
     unclear = None
     names = [column["column"] for column in columns if column["kind"] == "number"]
     for text in (cell.strip() for name in names for cell in _cells(records, name)):
-        if FRACTION_OR_THOUSANDS.fullmatch(text):
-            if separator != "," or "," in text:
-                unclear = text
-        elif "," in text or "." in text:
-            return "comma" if "," in text else "point"
+        if "," not in text and "." not in text:
+            continue
+        marks = [mark for mark in ("point", "comma") if _written_number(text, mark) is not None]
+        if len(marks) == 1:
+            return marks[0]
+        if marks and (separator != "," or "," in text):
+            unclear = text
     if unclear is not None:
         raise ValueError(f'{unclear!r} could be a fraction or thousands: give TrainedModel decimal="point" or "comma"')
     return "point"
 
 
-def _column_inputs(records, column, decimal, missing):
+def _column_inputs(records, column, decimal, missing, ticks_per_second):
     """A number or one of two categories takes one input; more categories take one each. NaN marks a skipped row."""
     name, texts, fill = column["column"], column["texts"], column.get("fill")
     exact = {text: index for index, text in enumerate(texts)}
@@ -156,16 +191,18 @@ def _column_inputs(records, column, decimal, missing):
     inputs = np.zeros((len(records), len(texts) if column["kind"] == "texts" else 1))
     problems = []
     for row, cell in enumerate(_cells(records, name)):
-        if cell is None:
+        if _is_null(cell):
             value = None
+        elif texts:
+            value = exact.get(_text(cell), alike.get(_category(cell, decimal)))
+        elif isinstance(cell, datetime.timedelta):
+            value = cell.total_seconds() * ticks_per_second
         else:
-            value = exact.get(_text(cell), alike.get(_category(cell, decimal))) if texts else _number(cell, decimal)
+            value = _written_number(cell, decimal)
 
         if value is None:
-            # A training may read a text such as "1,200" or "5 %" as a number, so filling it would be wrong.
-            is_gap = cell is None or _text(cell) in GAP_MARKS
-            problems.append(f"column {name!r} of row {row + 1} holds {cell!r}, {_problem(is_gap, texts, decimal)}")
-            if not (is_gap or texts) or (fill is None and missing == "refuse"):
+            problems.append(f"column {name!r} of row {row + 1} holds {cell!r}, {_problem(cell, texts, decimal)}")
+            if fill is None and missing == "refuse":
                 raise ValueError(problems[-1])
             value = exact[fill] if isinstance(fill, str) else fill
 
@@ -181,33 +218,55 @@ def _column_inputs(records, column, decimal, missing):
     return inputs
 
 
-def _problem(is_gap, texts, decimal):
-    if is_gap:
+def _is_null(cell):
+    """Whether a cell is None, or one of the nulls of NumPy and pandas."""
+    return not isinstance(cell, str) and str(cell) in ("None", "nan", "NaN", "NaT", "<NA>")
+
+
+def _problem(cell, texts, decimal):
+    if _is_null(cell) or _text(cell) == "":
         return "a missing value"
     if texts:
         return f"and the model knows only {texts}"
-    return f"which is no plain number with a decimal {decimal}: fill or convert it"
+    return f"which is no number with a decimal {decimal}"
 
 
-def _warn_of_ticks(records, column, magnitude):
-    """Earlier versions counted a duration in the unit of its file, which a timedelta no longer tells."""
-    durations = [cell for cell in _cells(records, column["column"]) if isinstance(cell, datetime.timedelta)]
-    if 0 < 100 * max((abs(cell.total_seconds()) for cell in durations), default=0) < magnitude:
-        warnings.warn(f"{column['column']!r} is read in seconds, but the model's numbers are near {magnitude:.3g}")
+def _ticks_per_second(records, encoding, name, slot, version):
+    """How many of the model's units make a second, by the rules of src/ml/data/table/earlier-model.ts."""
+    duration = next((cell for cell in _cells(records, name) if isinstance(cell, datetime.timedelta)), None)
+    recorded = {one["column"]: one["ticksPerSecond"] for one in encoding.get("durations", [])}
+    if duration is None or name in recorded:
+        return recorded.get(name, 1)
+
+    scaling = encoding["features"]
+    magnitude = max(abs(scaling["means"][slot]), scaling["deviations"][slot]) if scaling else 0
+    unit = getattr(duration, "unit", None)
+    if (version is not None or unit == "s") and magnitude < USUAL_SECONDS_MAX:
+        return 1
+
+    units = {1, TICKS_PER_SECOND[unit]} if unit in TICKS_PER_SECOND else TICKS_PER_SECOND.values()
+    usual = [ticks for ticks in units if ticks * USUAL_SECONDS_MIN <= magnitude < ticks * USUAL_SECONDS_MAX]
+    if len(usual) != 1:
+        raise ValueError(
+            f"this earlier model does not tell in which unit it counts the duration {name!r}: "
+            "give the column as numbers, in the unit of the file that it learned from"
+        )
+    return usual[0]
 
 
-def table_inputs(rows, encoding, decimal, missing):
+def table_inputs(rows, encoding, decimal, missing, version=None):
     """The unscaled inputs, one line for each row. A row that is skipped has NaN in all of them."""
     records, separator = _records(rows)
     records = [_flat(record) for record in records]
-    columns, scaling = encoding["columns"], encoding["features"]
+    columns = encoding["columns"]
     if decimal is None:
         decimal = "point" if separator is None else _decimal_of(records, columns, separator)
-    inputs = np.hstack([_column_inputs(records, column, decimal, missing) for column in columns])
-    inputs[np.isnan(inputs).any(axis=1)] = math.nan
 
-    slot = 0
-    for column in columns if scaling else []:
-        _warn_of_ticks(records, column, max(abs(scaling["means"][slot]), scaling["deviations"][slot]))
-        slot += len(column["texts"]) if column["kind"] == "texts" else 1
+    parts, slot = [], 0
+    for column in columns:
+        ticks = 1 if column["texts"] else _ticks_per_second(records, encoding, column["column"], slot, version)
+        parts.append(_column_inputs(records, column, decimal, missing, ticks))
+        slot += parts[-1].shape[1]
+    inputs = np.hstack(parts)
+    inputs[np.isnan(inputs).any(axis=1)] = math.nan
     return inputs

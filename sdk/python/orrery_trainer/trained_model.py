@@ -13,7 +13,7 @@ HEADER_BYTES_MAX = 100_000_000
 
 
 def _read(path):
-    """The tensors and the encoding of a safetensors file of float32, and whether it needs a frozen base."""
+    """The tensors, the encoding and all metadata of a safetensors file of float32."""
     with open(path, "rb") as file:
         length = int.from_bytes(file.read(8), "little")
         try:
@@ -28,7 +28,7 @@ def _read(path):
                     raise ValueError(f"{name} is not float32")
                 begin, end = entry["data_offsets"]
                 weights[name] = values[begin // 4 : end // 4].reshape(entry["shape"])
-            return weights, json.loads(metadata.get("orrery.encoding", "null")), "orrery.base" in metadata
+            return weights, json.loads(metadata.get("orrery.encoding", "null")), metadata
         except (AttributeError, KeyError, TypeError, ValueError) as error:
             raise ValueError(f"{path} is damaged, or no model of Orrery: {error}") from None
 
@@ -43,8 +43,9 @@ class TrainedModel:
     than tables, an array with one sample per row. Images have values from 0 to 255, and their channels come first.
     Orrery's own reader reads the files where it is installed, and Python reads plain ones without it.
 
-    `decimal`, "point" or "comma", is for a CSV file whose numbers leave that open. A gap or an unknown category is
-    filled by the model's rule. Without one it is an error, or with `missing="skip"` its row gets None or NaN.
+    `decimal`, "point" or "comma", is for a CSV file whose numbers leave that open. A gap, an unknown category or a
+    text among numbers is filled by the model's rule. Without one it is an error, or with `missing="skip"` its row gets
+    None or NaN.
     """
 
     def __init__(self, path, decimal=None, missing="refuse"):
@@ -53,7 +54,8 @@ class TrainedModel:
         if missing not in ("refuse", "skip"):
             raise ValueError(f'missing is "refuse" or "skip", not {missing!r}')
         self._decimal, self._missing = decimal, missing
-        self.weights, self._encoding, self._has_base = _read(path)
+        self.weights, self._encoding, metadata = _read(path)
+        self._has_base, self._version = "orrery.base" in metadata, metadata.get("orrery.version")
         encoding = self._encoding or {}
         self.columns = [column["column"] for column in encoding.get("columns") or []]
         self.classes = encoding.get("outputs", [])
@@ -79,10 +81,10 @@ class TrainedModel:
         return values.reshape(len(values), *shape).astype(np.float32)
 
     def _table(self, rows):
-        values = None
-        if isinstance(rows, (str, os.PathLike)) and os.path.exists(rows):
-            values = command_inputs(self._encoding, rows, self._decimal, self._missing)
-        return table_inputs(rows, self._encoding, self._decimal, self._missing) if values is None else values
+        options = (self._decimal, self._missing, self._version)
+        is_path = isinstance(rows, (str, os.PathLike)) and os.path.exists(rows)
+        values = command_inputs(self._encoding, rows, *options) if is_path else None
+        return table_inputs(rows, self._encoding, *options) if values is None else values
 
     def _samples(self, rows):
         if isinstance(rows, (str, os.PathLike)):

@@ -35,6 +35,7 @@ import type { OwnOptions } from './own-options.ts';
 import { fewOf, type DataFile, type OwnSamples } from './own-samples.ts';
 import { otherText, type TableCells } from './table/cells.ts';
 import { columnsOf, gapsOf, withCategoriesIn, type Columns } from './table/columns.ts';
+import { notesOnUnit } from './table/earlier-model.ts';
 import { countGaps, fillGaps, rowReader } from './table/feature-rows.ts';
 import type { Layout } from './table/layout.ts';
 import type { TableOptions, TableReading } from './table/reading.ts';
@@ -59,14 +60,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const { cells, layout, encoding, decimal, outputs, client, trainingRows } = table;
   const hasTargets = options.predict === 'numbers';
   const ofAllRows = columnsOf(table, options, client === undefined ? outputs : [...outputs, client]);
-  for (const [at, file] of table.lacking) {
-    const column = layout.columns[at]!;
-    if (ofAllRows.leftOut.some((one) => one.column === column)) continue;
-    throw new DatasetRefused(
-      file,
-      `there is no column ${quoted(column)}, which ${files[0]!.name} has: add it, or use training.ignore`,
-    );
-  }
+  requireColumns(table, ofAllRows, files[0]!.name);
   if (hasTargets) requireNumbers(cells, outputs, 'training.predict is numbers');
   if (options.features === 'tokens') {
     requireNumbers(
@@ -83,6 +77,10 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const learned = outputs.map((column) => layout.columns[column]!);
   const trained = kept.rows.filter((row) => row < trainingRows);
   const filled = options.missing === 'fill' ? countGaps(cells, columns, kept.rows) : undefined;
+  const units = [...columns.features.map(({ at }) => at), ...outputs].flatMap((at) => {
+    const unit = table.units[at];
+    return unit === undefined ? [] : [{ column: layout.columns[at]!, ...unit }];
+  });
   const { separator, headerLine } = layout;
   const reading: TableReading = {
     file: name,
@@ -96,7 +94,11 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     columnsLeftOut: columns.leftOut,
     rowsLeftOut: { rows: cells.rows - kept.rows.length, columns: kept.gaps },
     ...(filled && { rowsFilled: filled }),
-    notes: [...notesOf(table, columns, kept, classes), ...notesOnFilling(filled)],
+    notes: [
+      ...notesOf(table, columns, kept, classes),
+      ...notesOnFilling(filled),
+      ...units.flatMap((unit) => notesOnUnit(unit.column, unit)),
+    ],
   };
   const byColumn = client !== undefined && options.given !== 'files';
   const clientOf = (row: number): string =>
@@ -108,6 +110,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     classes: hasTargets ? learned.length : classes.names.length,
     outputs: hasTargets ? learned : classes.names,
     labels: classes.labels,
+    durations: units.map(({ column, ticksPerSecond }) => ({ column, ticksPerSecond })),
     readRow: rowReader(cells, columns, kept.rows),
     ...(options.missing === 'fill' && { fillGaps: (rows) => fillGaps(cells, columns, kept.rows, rows, options) }),
     readTargets: hasTargets
@@ -119,6 +122,18 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     notes: reading.notes,
     reading,
   };
+}
+
+/** Refuses a file that lacks a column of the first one, unless that column is left out. */
+function requireColumns({ layout, lacking }: ReadTable, { leftOut }: Columns, firstFile: string): void {
+  for (const [at, file] of lacking) {
+    const column = layout.columns[at]!;
+    if (leftOut.some((one) => one.column === column)) continue;
+    throw new DatasetRefused(
+      file,
+      `there is no column ${quoted(column)}, which ${firstFile} has: add it, or use training.ignore`,
+    );
+  }
 }
 
 function requireNumbers(cells: TableCells, columns: readonly number[], why: string): void {

@@ -23,6 +23,10 @@ const Column = Schema.Struct({
   texts: Names,
   fill: Schema.optionalKey(Schema.Union([Schema.Finite, Schema.String])),
 });
+const Duration = Schema.Struct({
+  column: Schema.String,
+  ticksPerSecond: Schema.Int.check(Schema.isGreaterThan(0)),
+});
 
 const Encoding = Schema.Struct({
   kind: Schema.Literals(['columns', 'planes', 'pixels', 'tokens']),
@@ -34,6 +38,8 @@ const Encoding = Schema.Struct({
   outputs: Names,
   features: Scaling,
   targets: Scaling,
+  /** The features and targets that were read from durations, and how many of the model's units make a second. */
+  durations: Schema.optionalKey(Schema.Array(Duration)),
 });
 
 export type Encoding = typeof Encoding.Type;
@@ -80,6 +86,7 @@ export function encodingOf(samples: OwnSamples, { scales, fills }: DatasetSplit,
     reading,
     outputs,
     readTargets,
+    durations = [],
   } = samples;
   return {
     kind,
@@ -90,6 +97,7 @@ export function encodingOf(samples: OwnSamples, { scales, fills }: DatasetSplit,
     outputs,
     features: options.features === 'raw' ? null : scalingOf(scales?.features, kind === 'planes' ? height * width : 1),
     targets: scalingOf(scales?.targets),
+    ...(durations.length > 0 && { durations }),
   };
 }
 
@@ -228,7 +236,9 @@ export function fitTo(data: Encoding, model: Encoding): Fit | string {
   const notes: string[] = [];
   const columns = model.columns && fittedColumns(data.columns ?? [], model.columns, notes);
   const outputs = withNewNames(data.outputs, model.outputs, model.predicts, notes);
-  const named = { ...model, columns, label: data.label, outputs, features: data.features };
+  const { durations: _, ...kept } = model;
+  const units = data.durations && { durations: data.durations };
+  const named = { ...kept, columns, label: data.label, outputs, features: data.features, ...units };
   const why = whyUnmatched(data, named);
   if (why !== undefined) return why;
   if (data.predicts === 'classes' && model.label !== null && data.label !== model.label) {

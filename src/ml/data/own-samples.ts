@@ -37,6 +37,8 @@ export interface DataFile extends NamedFile {
 export interface OwnSamples extends LabelledTable {
   /** Columns are scaled individually and planes per channel; pixels are kept as bytes and share one scale. */
   readonly kind: 'columns' | 'planes' | 'pixels' | 'tokens';
+  /** The features and targets that were read from durations, and how many of their units make a second. */
+  readonly durations?: readonly { readonly column: string; readonly ticksPerSecond: number }[];
   /** The names of the classes or regression targets. */
   readonly outputs: readonly string[];
   /** Writes the regression targets of a row; undefined for classification. */

@@ -5,12 +5,14 @@ import type { Gunzip } from '../datasets.ts';
 import { fillOf, placedColumns, type Encoding } from '../encoding.ts';
 import { fewOf, type DataFile } from '../own-samples.ts';
 import { categoryKey } from '../sites/site-table.ts';
-import { modelColumnsOf } from './earlier-model.ts';
+import { placeIn } from './cells.ts';
+import { modelColumnsOf, notesOnUnit } from './earlier-model.ts';
 import { columnNamed } from './layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from './named-columns.ts';
 import type { FeatureReading } from './reading.ts';
 import { isText, openTableFile, type TableFile } from './table-file.ts';
-import { durationFactor } from './typed-cells.ts';
+import { durationUnitOf } from './typed-cells.ts';
+import { textOfCell } from './typed-table.ts';
 import { quoted, type Decimal } from './values.ts';
 
 export interface InputOptions {
@@ -19,6 +21,8 @@ export interface InputOptions {
   readonly missing: 'skip' | 'refuse';
   /** Further columns, whose texts are kept. */
   readonly keep: readonly string[];
+  /** Whether the model's file names the version that wrote it. */
+  readonly hasVersion: boolean;
 }
 
 /** Every row of the files, in their order. */
@@ -98,6 +102,42 @@ function writeRow(inputs: readonly Input[], row: number, into: Float64Array): bo
   return true;
 }
 
+interface OpenedFile {
+  readonly file: TableFile;
+  /** The places of the model's features, and of the columns that are kept. */
+  readonly order: readonly number[];
+  readonly kept: readonly number[];
+}
+
+/** The kept cells of every row as the files have them, and a note on the lines that are no rows. */
+function readKept(files: readonly OpenedFile[]): { cells: string[]; notes: string[] } {
+  const cells: string[] = [];
+  let [omitted, firstPlace] = [0, ''];
+  for (const { file, kept } of files) {
+    if (isText(file)) {
+      const omit = (line: number): void => {
+        omitted += 1;
+        firstPlace ||= placeIn(file.name, line, false);
+      };
+      for (const { fields } of file.records({ onRemark: omit, onEmptyRow: omit })) {
+        for (const at of kept) cells.push(fields[at]!);
+      }
+      continue;
+    }
+    const columns = kept.map((at) => file.columns[at]!);
+    for (let row = 0; row < file.rows; row += 1) {
+      for (const column of columns) cells.push(textOfCell(column.cellAt(row) ?? '', column));
+    }
+  }
+  const note = `Remarks, totals and rows without any value are left out: ${counted(omitted, 'line')}`;
+  return { cells, notes: omitted === 0 ? [] : [`${note}, first at ${firstPlace}.`] };
+}
+
+function unknownUnit(file: string, column: string): DatasetRefused {
+  const why = `this earlier model does not tell in which unit it counts the duration ${quoted(column)}`;
+  return new DatasetRefused(file, `${why}: store the column as numbers, in the unit of the file that it learned from`);
+}
+
 /** `encoding` has columns. Throws `DatasetRefused`. */
 export function readModelInputs(
   files: readonly DataFile[],
@@ -106,18 +146,15 @@ export function readModelInputs(
   gunzip: Gunzip,
 ): ModelInputs {
   const features = [...placedColumns(encoding.columns!).values()];
-  const wanted = [
-    ...features.map(({ column, texts }): WantedColumn => ({
-      name: column,
-      as: texts.length > 0 ? 'category' : 'number',
-      known: new Set(texts),
-    })),
-    ...options.keep.map((name): WantedColumn => ({ name, as: 'category' })),
-  ];
+  const wanted = features.map(({ column, texts }): WantedColumn => ({
+    name: column,
+    as: texts.length > 0 ? 'category' : 'number',
+    known: new Set(texts),
+  }));
   const names = wanted.map(({ name }) => name);
   const opened = files
     .map((source) => openByName(source, names[0]!, gunzip))
-    .map((file) => ({ file, order: placesIn(file, names) }));
+    .map((file) => ({ file, order: placesIn(file, names), kept: placesIn(file, options.keep) }));
 
   const read = new NamedColumns(wanted);
   for (const { file, order } of opened) read.addFile(file, order, options.decimal);
@@ -127,24 +164,23 @@ export function readModelInputs(
     throw new DatasetRefused(place, `${why}: say whether the decimal mark is a point or a comma`);
   }
 
-  const [{ columns }, model] = [read, modelColumnsOf(encoding)];
+  const [{ columns }, model] = [read, modelColumnsOf(encoding, options.hasVersion)];
   const notes: string[] = [];
   const inputs = features.map((feature, at): Input => {
-    const parts = opened.flatMap(({ file, order }) =>
-      isText(file) ? [] : [{ rows: file.rows, column: file.columns[order[at]!]! }],
-    );
-    const factor = durationFactor(parts, model.get(feature.column));
-    if (factor !== 1) {
-      notes.push(`By its scaling, the model counts ${quoted(feature.column)} in the file's own unit, not in seconds.`);
-    }
+    const parts = opened.flatMap(({ file, order }) => (isText(file) ? [] : [file.columns[order[at]!]!]));
+    const unit = feature.kind === 'number' ? durationUnitOf(parts, model.get(feature.column)) : undefined;
+    if (unit?.isDoubtful === true) throw unknownUnit(files[0]!.name, feature.column);
+    if (unit !== undefined) notes.push(...notesOnUnit(feature.column, unit));
+
+    const factor = unit?.ticksPerSecond ?? 1;
     return { ...feature, values: valuesFor(feature, columns[at]!, factor), gap: fillOf(encoding, feature.column) };
   });
-  const kept = columns.slice(features.length);
+  const kept = readKept(opened);
   return {
     rows: read.rows,
     readRow: (row, into) => writeRow(inputs, row, into),
     placeOf: (row) => read.placeOf(row),
-    keptAt: (row) => kept.map(({ categories, values }) => categories[values[row]!] ?? ''),
-    notes: [...notes, ...inputs.flatMap((input, at) => notesOnGaps(input, columns[at]!, read, options))],
+    keptAt: (row) => kept.cells.slice(row * options.keep.length, (row + 1) * options.keep.length),
+    notes: [...kept.notes, ...notes, ...inputs.flatMap((input, at) => notesOnGaps(input, columns[at]!, read, options))],
   };
 }

@@ -12,16 +12,19 @@ import { isMissing } from './values.ts';
 /** So many lines tell whether the first column has numbers. Then a row that begins with "#" is a comment. */
 const inspectedLines = 1_000;
 
-/** `onRemark` gets the line of each remark and total. Throws `DatasetRefused`. */
-export function* recordsOf(
-  name: string,
-  text: TableText,
-  layout: Layout,
-  onRemark: (line: number) => void = () => {},
-): Generator<Row> {
-  const totals = new Totals(() => filledRowsOf(name, text, layout, () => {}));
-  for (const row of filledRowsOf(name, text, layout, onRemark)) {
-    if (totals.isTotal(row)) onRemark(row.line);
+/** Hears of the lines below the header that are no rows. */
+export interface OmittedLines {
+  /** A remark or a total. */
+  readonly onRemark?: (line: number) => void;
+  /** A line that has separators and no value. */
+  readonly onEmptyRow?: (line: number) => void;
+}
+
+/** Throws `DatasetRefused`. */
+export function* recordsOf(name: string, text: TableText, layout: Layout, omitted: OmittedLines = {}): Generator<Row> {
+  const totals = new Totals(() => filledRowsOf(name, text, layout, {}));
+  for (const row of filledRowsOf(name, text, layout, omitted)) {
+    if (totals.isTotal(row)) omitted.onRemark?.(row.line);
     else yield row;
   }
 }
@@ -31,19 +34,23 @@ function* filledRowsOf(
   name: string,
   text: TableText,
   layout: Layout,
-  onRemark: (line: number) => void,
+  { onRemark, onEmptyRow }: OmittedLines,
 ): Generator<Row> {
   const width = layout.columns.length;
   let beginsWithNumbers = false;
   for (const row of rowsOf(name, text.pieces(), layout.separator)) {
     const { line, fields } = row;
     const first = fields[0]!;
-    if (line < layout.firstLine || (first.trim() === '' && isBlank(fields))) continue;
+    if (line < layout.firstLine) continue;
+    if (first.trim() === '' && isBlank(fields)) {
+      if (fields.length > 1) onEmptyRow?.(line);
+      continue;
+    }
 
     const fits = fields.length === width || (fields.length > width && isBlank(fields.slice(width)));
     const isComment = first.startsWith('#') && (!fits || (beginsWithNumbers && !isMissing(first)));
     if (isComment || (!fits && isRemark(fields))) {
-      onRemark(line);
+      onRemark?.(line);
       continue;
     }
 

@@ -12,7 +12,7 @@ import {
   type AskedLabel,
   type Layout,
 } from './layout.ts';
-import { recordsOf } from './records.ts';
+import { recordsOf, type OmittedLines } from './records.ts';
 import type { Row } from './rows.ts';
 import { openText, type TableText } from './text.ts';
 import { isTypedTable, textOfCell, unpackTable, type TypedColumn, type TypedTable } from './typed-table.ts';
@@ -31,8 +31,8 @@ export interface TextFile extends OpenFile {
   readonly text: TableText;
   /** Set where the file's format fixes it. */
   readonly decimal: Decimal | undefined;
-  /** Its rows of data. `onRemark` gets the line of each remark and total. Throws `DatasetRefused`. */
-  readonly records: (onRemark?: (line: number) => void) => Iterable<Row>;
+  /** Its rows of data. Throws `DatasetRefused`. */
+  readonly records: (omitted?: OmittedLines) => Iterable<Row>;
 }
 
 /** A file with a typed column for each one of its layout. */
@@ -58,7 +58,7 @@ function typedLayoutOf(name: string, { rows, columns }: TypedTable, asked: Asked
   );
 }
 
-/** The key that is the label, or −1. Where none is asked for, the usual names count in their order, as in any table. */
+/** The key that is the label, or −1. Where none is asked for, the usual names count in their order. */
 function labelKeyOf(
   where: string,
   keys: readonly string[],
@@ -116,8 +116,8 @@ export function openTableFile(
   const findLayout = isDecoded ? plainLayoutOf : layoutOf;
   const { file, added } = layoutWithKeys(source, (label) => findLayout(name, text.pieces, label), asked);
   const own = { ...file.layout, columns: file.layout.columns.slice(0, file.ownColumns) };
-  const records: TextFile['records'] = (onRemark) => {
-    const rows = recordsOf(name, text, own, onRemark);
+  const records: TextFile['records'] = (omitted) => {
+    const rows = recordsOf(name, text, own, omitted);
     return added.length === 0 ? rows : withKeys(rows, file.ownColumns, added);
   };
   return { ...file, text, decimal: isDecoded ? 'point' : undefined, records };

@@ -7,13 +7,14 @@ import type { Gunzip } from '../datasets.ts';
 import type { DataFile } from '../own-samples.ts';
 import { TableCells } from './cells.ts';
 import { columnsNamed } from './columns.ts';
+import type { DurationUnit } from './earlier-model.ts';
 import { columnNamed, type Layout } from './layout.ts';
 import { isPartFile } from './partition-keys.ts';
 import type { TableOptions } from './reading.ts';
 import { rowsOf } from './rows.ts';
 import { isText, openTableFile, type TableFile, type TextFile } from './table-file.ts';
 import type { Encoding, TableText } from './text.ts';
-import { categoryReader, durationFactor, numberReader, type CellReader, type ColumnPart } from './typed-cells.ts';
+import { categoryReader, durationUnitOf, numberReader, type CellReader } from './typed-cells.ts';
 import type { TypedColumn } from './typed-table.ts';
 import { decimalShownBy, quoted, type Decimal } from './values.ts';
 
@@ -36,6 +37,8 @@ export interface ReadTable {
   readonly unused: ReadonlyMap<number, string>;
   /** The keys of partitions, which are categories even where they look like numbers. */
   readonly keys: ReadonlySet<number>;
+  /** For each column its unit, if it has durations that are read as numbers. */
+  readonly units: readonly (DurationUnit | undefined)[];
 }
 
 interface ColumnUses extends Pick<ReadTable, 'outputs' | 'client'> {
@@ -85,6 +88,7 @@ function matchFile(source: DataFile, file: TableFile, first: TableFile): Matched
 interface TypedUse {
   readonly readerOf: (column: TypedColumn) => CellReader;
   readonly unused?: string;
+  readonly unit?: DurationUnit | undefined;
 }
 
 const noCell: CellReader = () => null;
@@ -93,14 +97,14 @@ const noCell: CellReader = () => null;
 function typedUseOf(
   at: number,
   name: string,
-  parts: readonly ColumnPart[],
+  parts: readonly TypedColumn[],
   uses: ColumnUses,
   options: TableOptions,
 ): TypedUse {
   const model = options.modelColumns?.find(([column]) => column === name)?.[1];
-  const has = (type: TypedColumn['type']): boolean => parts.some(({ column }) => column.type === type);
-  const factor = durationFactor(parts, model);
-  const asNumbers: TypedUse = { readerOf: (column) => numberReader(column, factor) };
+  const has = (type: TypedColumn['type']): boolean => parts.some((column) => column.type === type);
+  const unit = durationUnitOf(parts, model);
+  const asNumbers: TypedUse = { readerOf: (column) => numberReader(column, unit?.ticksPerSecond), unit };
   const hasNames = model !== undefined && model.texts.length > 0;
   const asCategories: TypedUse = { readerOf: (column) => categoryReader(column, hasNames ? model : undefined) };
   const skipped = (unused: string): TypedUse => ({ readerOf: () => noCell, unused });
@@ -109,17 +113,15 @@ function typedUseOf(
   if (uses.texts.includes(at)) return asCategories;
   if (uses.outputs.includes(at)) return asNumbers;
   if (model !== undefined && !hasNames) return asNumbers;
-  if (model === undefined && parts.some(({ column }) => column.isIndex === true)) {
+  if (model === undefined && parts.some((column) => column.isIndex === true)) {
     return skipped('it is the index of the DataFrame');
   }
   if (has('time')) return skipped('it holds dates or times');
   return (has('category') || has('truth')) && options.features !== 'tokens' ? asCategories : asNumbers;
 }
 
-function partsAt(at: number, files: readonly MatchedFile[]): ColumnPart[] {
-  return files.flatMap(({ file, order }) =>
-    isText(file) || order[at]! < 0 ? [] : [{ rows: file.rows, column: file.columns[order[at]!]! }],
-  );
+function partsAt(at: number, files: readonly MatchedFile[]): TypedColumn[] {
+  return files.flatMap(({ file, order }) => (isText(file) || order[at]! < 0 ? [] : [file.columns[order[at]!]!]));
 }
 
 function unusedColumns(first: TableFile, typed: readonly TypedUse[]): Map<number, string> {
@@ -197,13 +199,14 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
     trainingRows,
     unused: unusedColumns(first, typed),
     keys: new Set([...layout.columns.keys()].filter(isKey)),
+    units: typed.map(({ unit }) => unit),
     ...differencesOf(matched, client),
   };
 }
 
 function addRows(cells: TableCells, file: TableFile, order: readonly number[], typed: readonly TypedUse[]): void {
   if (isText(file)) {
-    for (const row of file.records((line) => cells.addRemark(line))) cells.add(row);
+    for (const row of file.records({ onRemark: (line) => cells.addRemark(line) })) cells.add(row);
     return;
   }
   if (typed.length === 0) throw new DatasetRefused(file.name, 'it has typed columns, and the first file is text');

@@ -1,5 +1,5 @@
 /** Reads the cells of a typed column as numbers or as categories, whichever its use needs. */
-import { countsTicks, spellingFor, type ModelColumn } from './earlier-model.ts';
+import { durationUnitFor, spellingFor, type DurationUnit, type ModelColumn } from './earlier-model.ts';
 import { textOfCell, type Cell, type TypedColumn } from './typed-table.ts';
 import { isMissing, isWeaklyMissing, visibleText, writtenNumber } from './values.ts';
 
@@ -29,22 +29,11 @@ export function categoryReader(column: TypedColumn, model?: ModelColumn): CellRe
   };
 }
 
-/** A typed column of one of the files of a table. */
-export interface ColumnPart {
-  readonly rows: number;
-  readonly column: TypedColumn;
-}
-
-/** What the seconds of a duration are multiplied by for a model: 1, unless it counts the ticks of the file. */
-export function durationFactor(parts: readonly ColumnPart[], model: ModelColumn | undefined): number {
-  const ticksPerSecond = parts[0]?.column.ticksPerSecond;
-  if (model === undefined || ticksPerSecond === undefined) return 1;
-
-  let longestSeconds = 0;
-  for (const { rows, column } of parts) {
-    for (let row = 0; row < rows; row += 1) {
-      longestSeconds = Math.max(longestSeconds, Math.abs(Number(column.cellAt(row))));
-    }
-  }
-  return countsTicks(model, longestSeconds, ticksPerSecond) ? ticksPerSecond : 1;
+/** The unit for a model of a column, given as it is in each file. Undefined if it holds no durations. */
+export function durationUnitOf(
+  parts: readonly TypedColumn[],
+  model: ModelColumn | undefined,
+): DurationUnit | undefined {
+  const ticksPerSecond = parts[0]?.ticksPerSecond;
+  return ticksPerSecond === undefined ? undefined : durationUnitFor(model, ticksPerSecond);
 }

@@ -51,7 +51,8 @@ export const dataFiles = (words: ReadingWords & Pick<DataWords, 'model'>): reado
 
 /** The scenario's options, with the columns of the model of `start` or `resume`. */
 export function readingOptionsOf(words: DataWords, files: PrepareInput['files']): OwnOptions {
-  const columns = modelColumnsOf(encodingIn(earlierMarks(words, files) ?? {}));
+  const marks = earlierMarks(words, files) ?? {};
+  const columns = modelColumnsOf(encodingIn(marks), 'orrery.version' in marks);
   return { ...ownOptionsOf(words), ...(columns.size > 0 && { modelColumns: [...columns] }) };
 }
 

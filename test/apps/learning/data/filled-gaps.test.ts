@@ -95,9 +95,9 @@ describe('data predict', () => {
   async function predict(
     column: string,
     table: string | Uint8Array | Parameters<typeof folderWith>[0],
-    more: { fill?: number; flags?: string[]; mean?: number; model?: string } = {},
+    more: { fill?: number; flags?: string[]; mean?: number; model?: string; version?: string; ticks?: number } = {},
   ): Promise<{ lines: string[]; said: string }> {
-    const { fill, flags = [], mean = 1, model = 'softmax' } = more;
+    const { fill, flags = [], mean = 1, model = 'softmax', version, ticks } = more;
     const encoding: Encoding = {
       kind: 'columns',
       shape: [1, 1, 1],
@@ -107,13 +107,18 @@ describe('data predict', () => {
       outputs: ['y'],
       features: { means: [mean], deviations: [2] },
       targets: { means: [10], deviations: [3] },
+      ...(ticks && { durations: [{ column, ticksPerSecond: ticks }] }),
     };
     const tensors = [
       { name: 'layer1.bias', shape: [1], values: Float32Array.of(0) },
       { name: 'layer1.weight', shape: [1, 1], values: Float32Array.of(1) },
     ];
     const project = new TrainerProject({ trainer: undefined });
-    const marks = { 'orrery.encoding': JSON.stringify(encoding), 'orrery.model': model };
+    const marks = {
+      'orrery.encoding': JSON.stringify(encoding),
+      'orrery.model': model,
+      ...(version && { 'orrery.version': version }),
+    };
     const modelPath = join(folderWith({ model: writeSafetensors(tensors, marks) }), 'model');
     const isFile = typeof table === 'string' || table instanceof Uint8Array;
     const tablePath = isFile ? join(folderWith({ a: table }), 'a') : folderWith(table);
@@ -156,6 +161,26 @@ describe('data predict', () => {
         .at(-1);
     expect([await inputOf('icd', 1), await inputOf('patient', 1)]).toEqual(['7', '1']);
     expect([await inputOf('stay', 2e5), await inputOf('stay', 2e14)]).toEqual(['86402', '86402000000000']);
+  });
+
+  it.each([
+    [{ mean: 1e9, version: '0.1.2' }, '86402'],
+    [{ mean: 1e9, ticks: 1 }, '86402'],
+    [{ mean: 1e9, version: '0.1.2', ticks: 1e6 }, '86402000000'],
+    [{ mean: 1e10 }, '86402000'],
+    [{ mean: 1e9 }, expect.stringContaining('does not tell in which unit')],
+  ])('takes the unit of a duration from the model %j, and not from the rows', async (model, wanted) => {
+    const { lines, said } = await predict('stay', fixture('parquet/units/ms.parquet'), {
+      ...model,
+      flags: ['--encode'],
+    });
+    expect(lines[3]?.split(',').at(-1) ?? said).toEqual(wanted);
+  });
+
+  it('copies kept cells as they are, and counts the lines that are no rows', async () => {
+    const { lines, said } = await predict('x', 'id,x\nNA,1\n"1,5",1\n007,1\n,\n\n#12,1\n', { flags: ['--keep', 'id'] });
+    expect(lines).toEqual(['row,id,y', 'a:2,NA,10', 'a:3,"1,5",10', 'a:4,007,10']);
+    expect(said).toContain('left out: 2 lines, first at a:5');
   });
 
   it('refuses a model that it cannot compute, and a table without its columns', async () => {

@@ -4,6 +4,7 @@ import { parseCsv } from '../../../../src/ml/data/csv-file.ts';
 import type { Encoding } from '../../../../src/ml/data/encoding.ts';
 import { assignFileRoles } from '../../../../src/ml/data/sites/file-roles.ts';
 import { readSiteTable, type SiteColumn, type WantedColumn } from '../../../../src/ml/data/sites/site-table.ts';
+import { modelColumnsOf, type ModelColumn } from '../../../../src/ml/data/table/earlier-model.ts';
 import { packColumn, packTable, textOfCell } from '../../../../src/ml/data/table/typed-table.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { gunzipData } from '../../../../src/platform/gunzip.ts';
@@ -145,10 +146,34 @@ it('continues a model that learned an index, took codes as amounts, and counted 
   const words = { dataset: 'parquet:a.parquet', testData: 'a.parquet', ignore: ['count', 'smokes', 'dose'] };
 
   const { encoding, test } = await read({ ...words, start: 'model.safetensors' }, folder);
-  expect(encoding).toEqual(earlier);
+  expect(encoding).toEqual({ ...earlier, durations: [{ column: 'stay', ticksPerSecond: 1e9 }] });
   expect(valuesOf(test).slice(18, 27)).toEqual(
     [1, 7, 0.864_02, 0, 1, 0, 0, 0, 0].map((value) => expect.closeTo(value, 4)),
   );
+});
+
+it('records the unit of a duration, and keeps it when the training is continued', async () => {
+  const tableOf = (seconds: number, ticksPerSecond: number): Uint8Array =>
+    packTable(6, [
+      packColumn({ name: 'stay', type: 'duration', ticksPerSecond, values: new Float64Array(6).fill(seconds) }),
+      packColumn({ name: 'label', type: 'number', values: Float64Array.from(range(6), (row) => row % 2) }),
+    ]);
+  const continued = (model: Partial<ModelColumn>) => {
+    const modelColumns = [['stay', { texts: [], magnitude: 86_400, ...model }] as const];
+    const table = parseCsv({ name: 'a.parquet', bytes: tableOf(600, 1e3) }, { modelColumns }, gunzipData);
+    const row = new Float64Array(1);
+    table.readRow(0, row);
+    return [row[0], table.durations![0]!.ticksPerSecond, table.notes.join()];
+  };
+  const { encoding } = await read(frame);
+  expect(encoding!.durations).toEqual([{ column: 'stay', ticksPerSecond: 1 }]);
+  expect(continued({ ticksPerSecond: modelColumnsOf(encoding, false).get('stay')!.ticksPerSecond })).toEqual([
+    600,
+    1,
+    '',
+  ]);
+  expect(continued({})).toEqual([600_000, 1e3, expect.stringContaining('does not record its own')]);
+  expect((await whole('codecs/none.parquet')).encoding).not.toHaveProperty('durations');
 });
 
 /** The file of 20,000 nulls, with other bytes in place of some. */

@@ -37,9 +37,10 @@ function inPython(
   files: Files,
   expressions: readonly string[],
   hasNode: boolean = true,
+  marks: Record<string, string> = { 'orrery.version': '0.1.2' },
 ): (number[] | string)[] {
   const tensors = [{ name: '0000', shape: [1, 1], values: Float32Array.of(7) }];
-  const model = writeSafetensors(tensors, { 'orrery.encoding': JSON.stringify(encodingOf(shape)) });
+  const model = writeSafetensors(tensors, { 'orrery.encoding': JSON.stringify(encodingOf(shape)), ...marks });
   const script = `
 import json, os, warnings
 warnings.simplefilter("ignore")
@@ -89,7 +90,7 @@ it('refuses without Node the numbers that it could misread', (context) => {
     inPython(table, files, [...encodingEach(files), 'TrainedModel("model", "point").encode("unclear")'], false),
   ).toEqual([
     expect.stringContaining('could be a fraction or thousands'),
-    expect.stringContaining("'1.125', which is no plain number with a decimal comma"),
+    [562, 1, 0, 0, 1, 0.75, 1, 0, 0, 1],
     expect.stringContaining('shifted:2 has 4 fields'),
     [0.0625, 1, 0, 0, 1],
   ]);
@@ -148,6 +149,42 @@ it('reads a DataFrame as its Parquet file', (context) => {
   const [ofFile, ofFrame] = inPython(shape, { 'a.parquet': fixture('parquet/frame.parquet') }, expressions);
   expect(ofFile).toHaveLength(12 * 9);
   expect(ofFrame).toEqual(ofFile);
+});
+
+it('reads texts among numbers alike from a path, without Node, and from a DataFrame', (context) => {
+  needs(context, 'pandas');
+  const gaps = ['abc', 'a1', '', 'NA', 'N.A.', '#DIV/0!', '--', 'None', 'inf', '1e39', '1,2', '5 kg'];
+  const numbers = { '2.5': 2.5, '1,200': 1_200, "1'200.5": 1_200.5, '50 %': 0.5, '-€3': -3, '(4)': -4, '−2': -2 };
+  const cells = [...Object.keys(numbers), ...gaps];
+  const files = { 'a.csv': `n,x\n${cells.map((cell) => `1,"${cell}"`).join('\n')}` };
+  const sources = ['"a.csv"', `__import__("pandas").DataFrame({"x": ${JSON.stringify(cells)}})`];
+  const shape = { columns: { x: { mean: 0, deviation: 1 } }, classes: 2 } as const;
+  const filling = { ...shape, columns: { x: { ...shape.columns.x, fill: 9 } }, missing: 'fill' } as const;
+
+  const encoded = sources.map((rows) => `model.encode(${rows})`);
+  const skipped = sources.map(
+    (rows) => `__import__("numpy").nan_to_num(TrainedModel("model", missing="skip").encode(${rows}), nan=9)`,
+  );
+  const wanted = [...Object.values(numbers), ...gaps.map(() => 9)];
+  const refusal = expect.stringMatching(/column .x. /u);
+  for (const hasNode of [true, false]) {
+    expect(inPython(filling, files, encoded, hasNode)).toEqual([wanted, wanted]);
+    expect(inPython(shape, files, [...skipped, ...encoded], hasNode)).toEqual([wanted, wanted, refusal, refusal]);
+  }
+});
+
+it('gives a duration the same unit from a path and from a DataFrame', (context) => {
+  needs(context, 'pandas');
+  const files = { 'a.parquet': fixture('parquet/units/ms.parquet') };
+  const sources = ['"a.parquet"', '__import__("pandas").read_parquet("a.parquet")'];
+  const thirdRows = (deviation: number, marks?: Record<string, string>): (number[] | string)[] => {
+    const expressions = sources.map((rows) => `model.encode(${rows})[2] * ${deviation}`);
+    const shape = { columns: { stay: { mean: 0, deviation } }, classes: 2, missing: 'fill' } as const;
+    return inPython(shape, files, expressions, true, marks);
+  };
+  expect(thirdRows(2 ** 26)).toEqual([[86_402], [86_402]]);
+  expect(thirdRows(2 ** 33, {})).toEqual([[86_402_000], [86_402_000]]);
+  expect(thirdRows(2 ** 26, {})).toEqual(sources.map(() => expect.stringContaining('in which unit')));
 });
 
 const forms: [string, string, number, number[]][] = JSON.parse(fixture('image-forms.json').toString());

@@ -80,7 +80,8 @@ export async function predictTable(
   const files = entries.map((entry) => ({ ...entry, isTest: false, keys: partitionKeysOf(entry.name) }));
 
   try {
-    const table = readModelInputs(files, model.encoding, flags, gunzipData);
+    const options = { ...flags, hasVersion: 'orrery.version' in model.metadata };
+    const table = readModelInputs(files, model.encoding, options, gunzipData);
     for (const note of [...given.notes, ...notes, ...table.notes]) terminal.words(printable(note));
     await terminal.bytes(resultPieces(table, inputsOf(model.encoding), flags.keep, result));
     return exitCodes.pass;
