@@ -36,14 +36,22 @@ function tableOfSites(latest: ReadonlyMap<string, SiteEvaluated>): Table {
   return { columns: ['site', 'round', 'samples', ...names], rows };
 }
 
+function warningOfFailure({ kind, data }: SeenObservation): string | undefined {
+  if (kind !== 'update-refused' || data['reason'] !== 'failedTraining') return undefined;
+  return `a round went on without ${String(data['worker'])}, whose training failed: see its log`;
+}
+
 function readAlso(reader: ReportReader): ReportReader {
   const latest = new Map<string, SiteEvaluated>();
   const warnings = new Map<string, number>();
+  /** Other trainings have failed workers too, and report them elsewhere. */
+  const ofFailures = new Set<unknown>();
   const note = (observation: SeenObservation): void => {
     const { node, kind, data } = observation;
-    const { warning } = data;
     if (isKind(observation, 'site-evaluated') && observation.data.figures) latest.set(node, observation.data);
-    if (!warningKinds.has(kind) || typeof warning !== 'string') return;
+    const warning = warningKinds.has(kind) ? data['warning'] : warningOfFailure(observation);
+    if (typeof warning !== 'string') return;
+    if (kind === 'update-refused') ofFailures.add(warning);
     if (warnings.has(warning) || warnings.size < warningsMax) warnings.set(warning, (warnings.get(warning) ?? 0) + 1);
   };
   return {
@@ -56,7 +64,9 @@ function readAlso(reader: ReportReader): ReportReader {
       'site-figures': tableOfSites(latest),
       'site-warnings': tableOf(
         ['times', 'warning'],
-        Array.from(warnings, ([warning, times]) => ({ warning, times })),
+        Array.from(warnings, ([warning, times]) => ({ warning, times })).filter(
+          ({ warning }) => latest.size > 0 || !ofFailures.has(warning),
+        ),
       ),
     }),
     spans: (endUs) => reader.spans(endUs),
@@ -70,7 +80,7 @@ export function withSites(report: ReportDefinition): ReportDefinition {
     listings: [
       {
         title: 'Sites',
-        lead: 'The last model that each site evaluated on its own data.',
+        lead: 'The last model that each site evaluated on its own data, also the figures that its policy keeps there.',
         data: 'site-figures',
         isInSummary: true,
       },

@@ -66,14 +66,17 @@ export async function withSite(
     const read = await readSite(definition, { site, owner, section, shared, program });
     const options = 'refused' in read ? definition.refusing(read.refused) : read.options;
     const own = { ...sections, [key]: { ...section, ofNodes: { [id]: options } } };
+    // Even a refusal tells the coordinator something of the data.
+    const needsApproval = owner.written?.['approval'] === 'required';
     if ('refused' in read) {
       const lines = [`${id} is refused: ${read.refused}.`, ...read.notes].filter((line) => line !== '');
-      return { sections: own, notes: lines.map((line) => printable(`warning: ${line}`)), refused: read.refused };
+      const notes = lines.map((line) => printable(`warning: ${line}`));
+      return { sections: own, notes, refused: read.refused, needsApproval };
     }
     const ofPolicy =
       policyFile === undefined ? 'This site has the default policy.' : `This site follows ${policyFile}.`;
     const notes = [ofPolicy, ...read.notes].map((note) => printable(note));
-    return { sections: own, notes, needsApproval: owner.written?.['approval'] === 'required' };
+    return { sections: own, notes, needsApproval };
   }
 
   // A trainer could read the site's data in such a scenario too, past the policy.

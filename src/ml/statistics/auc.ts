@@ -7,7 +7,6 @@
  */
 import { exp, log } from '../../kernel/arithmetic.ts';
 import { binned, clamped, groupsOf, hasPersons, rowsWhere, type PersonalValues } from './groups.ts';
-import { powerOfTwoBelow } from './moments.ts';
 import { sharesOf, type BoundedTally } from './noise.ts';
 import { binCounts, emptyTally, scoredClasses, type Tally } from './tallies.ts';
 
@@ -39,10 +38,10 @@ const smallestOctave = 1 / 256;
 const logOddsMax = 127.9;
 
 /** The place of log-odds on a fixed grid, from 0 to `bins`. Bins grow with the magnitude, as floats are spaced. */
-function placeOf(logOdds: number): number {
+function placeOnGrid(logOdds: number): number {
   const magnitude = Math.min(Math.abs(logOdds), logOddsMax) / smallestOctave;
   const octave = 32 - Math.clz32(magnitude);
-  const octaves = octave === 0 ? magnitude : octave - 1 + magnitude / powerOfTwoBelow(magnitude);
+  const octaves = octave === 0 ? magnitude : octave - 1 + magnitude / (1 << (octave - 1));
   return bins / 2 + Math.sign(logOdds) * binsPerOctave * octaves;
 }
 
@@ -53,7 +52,7 @@ function sidesOf(rows: ScoredRows, groupMin: number): PersonalValues[] {
   const common = new Set([...byClass.keys()].filter((label) => hasPersons(byClass.get(label)!, groupMin)));
 
   return scoredClasses(classes).flatMap((chosen) => {
-    const all = { values: logOddsOfRows(rows, chosen).map(placeOf), persons };
+    const all = { values: logOddsOfRows(rows, chosen).map(placeOnGrid), persons };
     const side = (isInside: boolean): PersonalValues =>
       rowsWhere(all, (row) => common.has(labels[row]!) && (labels[row] === chosen) === isInside);
     return [side(true), side(false)];
@@ -130,6 +129,12 @@ export function aucOf(inside: Tally, outside: Tally): { readonly auc: number | n
   const placementOf = ({ sum, count }: Tally): number => Number(sum) / Number(count) / placementSteps;
   const auc = isCorrected ? placementOf(inside) + (1 - placementOf(outside)) - ofBins : ofBins;
   return { auc: clamped(auc, 0, 1), isCorrected };
+}
+
+/** Half of the share of pairs that lie in one bin. They count as ties, so the AUC may be off by so much. */
+export function errorOfTies(inside: Tally, outside: Tally): number {
+  const tied = inside.cells.reduce((sum, cell, bin) => sum + Number(cell) * Number(outside.cells[bin]), 0);
+  return clamped(tied / rowsIn(inside) / rowsIn(outside), 0, 1) / 2;
 }
 
 /** How far noise with this deviation on each cell moves the AUC, to first order. Both sides have rows. */

@@ -1,9 +1,9 @@
 /** Reads a site's files for statistics, as far as its policy allows. */
 import { counted } from '../../kernel/plain-words.ts';
 import type { FolderEntry } from '../data/packed-folder.ts';
-import { dropRowsWithGaps, fillFeature } from '../data/sites/column-filling.ts';
+import { dropRowsWithGaps, fillFeatures } from '../data/sites/column-filling.ts';
 import { scaledPart } from '../data/sites/scaled-part.ts';
-import { refusingUnreadable } from '../data/sites/site-data.ts';
+import { refusingUnreadable, unfitRows } from '../data/sites/site-data.ts';
 import { openSite, openSiteTable, type SiteReading } from '../data/sites/site-opening.ts';
 import { allows } from '../data/sites/site-policy.ts';
 import { SiteRefused } from '../data/sites/site-refused.ts';
@@ -28,14 +28,12 @@ export interface SiteStatistics {
   readonly warnings: readonly string[];
 }
 
-const tooFew = 'it has fewer persons than its policy requires';
-
 function readColumns(
   site: FolderEntry,
   reading: SiteReading,
   wanted: WantedStatistics & { of: 'columns' },
 ): SiteStatistics {
-  // With a decimal mark of its choice, the coordinator could turn a single cell into a gap, and subtract two sums.
+  // With a decimal mark of its choice, the coordinator could change a single 1.234, and subtract two sums.
   const opened = openSiteTable(site, { ...reading, options: {} });
   const { table, warnings, notes } = opened;
   const { policy } = reading;
@@ -43,7 +41,7 @@ function readColumns(
   const persons = Uint32Array.from({ length: table.rows }, (_, row) => opened.persons.of(row));
   const count = new Set(persons).size;
   if (count < policy.personsMin) {
-    throw new SiteRefused(tooFew, `It has ${counted(count, 'person')}, and personsMin is ${policy.personsMin}.`);
+    throw new SiteRefused(unfitRows, `It has ${counted(count, 'person')}, and personsMin is ${policy.personsMin}.`);
   }
 
   const values = wanted.columns.map(({ name, categories }): ColumnValues => {
@@ -68,18 +66,18 @@ function readHeldOut(
   const { policy, encoding, vocabulary } = reading;
   if (!allows(policy.metrics, 'auc')) throw new SiteRefused('its policy does not allow the metric auc');
 
-  const opened = openSite(site, { ...reading, protectsRows: wanted.followsDpSgd });
+  const opened = openSite(site, { ...reading, splitsByContent: wanted.followsDpSgd });
   const { samples, columns, split, persons, isLearnable, notes, warnings } = opened;
-  const rules = { policy, persons, protectsRows: wanted.isNoised };
+  const rules = { policy, persons, treatsRowsSingly: wanted.isNoised };
   const complete = dropRowsWithGaps(split.test, columns, rules);
   const rows = complete.filter(isLearnable);
-  for (const column of columns.filter(({ isLearned }) => !isLearned)) fillFeature(complete, column, rules);
+  fillFeatures(columns, { train: split.train, test: complete }, rules);
 
   // The size of the split alone decides on a refusal, since the scenario can move that of `rows` to the limit.
   const heldOut = countPersons(split.test, persons);
   if (heldOut < policy.personsMin) {
     const detail = `It holds out ${counted(heldOut, 'person')}, and personsMin is ${policy.personsMin}.`;
-    throw new SiteRefused('it holds out fewer persons than its policy requires', detail);
+    throw new SiteRefused(unfitRows, detail);
   }
 
   const scored = wanted.isNoised || countPersons(rows, persons) >= policy.personsMin ? rows : [];

@@ -139,7 +139,7 @@ export function sumAtSite(
 
   const sums = noise === undefined ? exactSums(input, packed, context) : noisedSums(input, packed, noise, context);
 
-  // The site has at least so many. Its true count could be found by refusals at different limits.
+  // This is no count, but the least that the gate lets out. The true one could be found by refusals at different limits.
   const samples = packed.personsMin;
   return { update: context.write(bytesOfFloats(updateOf(model, sums))), samples, loss: 0 };
 }

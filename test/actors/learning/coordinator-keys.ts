@@ -14,7 +14,7 @@ const income = (columns: object, target: unknown = 'number') => ({
   sites: { columns, targets: { income: target } },
 });
 const withGap = shaped({ columns: { dose: { mean: 5, deviation: 3 } } });
-const dpSgd = { mechanism: 'dp-sgd', epsilon: 1_000_000, noiseMultiplier: 0.2, samplingRate: '100%' };
+const dpSgd = { mechanism: 'dp-sgd', epsilon: 100, noiseMultiplier: 0.2, samplingRate: '100%' };
 const dpFedAvg = { mechanism: 'dp-fedavg', epsilon: 1_000_000, noiseMultiplier: 0.2 };
 
 /** With it, an update is too large to be summed only if a row has an income of millions. */
@@ -74,7 +74,11 @@ export const extremes: Extremes = {
   ]),
   ...values('compression', [{ name: 'top-k', keep: '1%' }]),
   ...values('secureAggregation', [{ threshold: 2 }, { protocol: 'lightsecagg' }]),
-  privacy: [{ privacy: dpSgd }, { ...overflowing, privacy: dpFedAvg }],
+  privacy: [
+    { privacy: dpSgd },
+    { ...withGap, privacy: { ...dpSgd, epsilon: 1_000_000 } },
+    { ...overflowing, privacy: dpFedAvg },
+  ],
   ...values('statistics', ['columns'], { ...withGap, rounds: undefined }),
   ...values('quorum', ['1%']),
 };

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readingSites, SiteProject } from '../../support/site-project.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
+import { overflowing } from './coordinator-keys.ts';
 import { rowsOfSite, siteProject, stepsOfSite } from './site-releases.ts';
 
 test('the gate is the only file of the worker that sends', () => {
@@ -106,4 +107,10 @@ test('a trainer that reads its own data is held to a policy by its counts, and w
   // The trainer evaluates on one sample.
   const pooled = JSON.parse((await project.events('evaluation-committed')).at(-1)!);
   expect(JSON.stringify(pooled.observations)).toMatch(/"sites":1\b/u);
+});
+
+test('the summary of a run names a site whose training fails', async () => {
+  const project = siteProject({ ...overflowing, quorum: '50%' }, undefined, true);
+  const { stderr } = await project.orrery('run', 'small.yaml', '--threads', '1');
+  expect(stderr).toContain('a round went on without worker-00, whose training failed');
 });

@@ -69,11 +69,13 @@ test('learning: untidy sites are told what is wrong, train, and predict from the
   }
   const sites = await joinSites(coordinator);
   const [, east, south, west] = sites;
-  const guessed = printedColumns(await coordinator.run('node training wait --config net'));
+  const firstLook = await coordinator.run('node training wait --config net');
+  expect(firstLook.match(/(?<=Most values of )\w+/gu)).toEqual(['creatinine']);
+  const guessed = printedColumns(firstLook);
 
   // A first training shows each owner what is wrong with its export.
   coordinator.write('first.yaml', scenario(guessed, { model: 'softmax', rounds: 1 }));
-  expect(await submit('first.yaml')).toMatch(/worker-01 declined: too few of its rows fit/u);
+  await submit('first.yaml');
   await east!.node.waitFor(/rows are left out for gaps in "crp".*missing: fill/u);
   await south!.node.waitFor(/"patient_id" seems to name persons/u);
   await west!.node.waitFor(/column "creatinine" has the mean 11\d .*another unit/u);
@@ -107,6 +109,8 @@ test('learning: untidy sites are told what is wrong, train, and predict from the
     const predicted = rows.toSorted(([a], [b]) => a! - b!).map((row) => row.at(-1));
     const computed: number[] = inPython('predict', name, join(owner.folder, model));
     expect(predicted).toEqual(computed.map((probability) => expect.closeTo(probability, 5)));
-    expect(owner.read(`${id}/releases.jsonl`)).toContain('"what":"masked update"');
+    expect(owner.read(`${id}/releases.jsonl`)).toMatch(
+      /masked statistics of columns.*masked update.*masked statistics of auc/su,
+    );
   }
 });

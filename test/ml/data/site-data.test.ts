@@ -12,7 +12,12 @@ import { file, readEntries } from './site-files.ts';
 /** These sites have too few rows for the default policy. */
 function read(sites: Shape, entries: readonly FolderEntry[], label?: string, protectsRows = false): SiteParts {
   const policy = { personsMin: 1, groupMin: 1, heldOut: sites.heldOut ?? 0 };
-  return readEntries(sites, entries, { policy, protectsRows, options: { label } });
+  return readEntries(sites, entries, {
+    policy,
+    splitsByContent: protectsRows,
+    treatsRowsSingly: protectsRows,
+    options: { label },
+  });
 }
 
 const table: Shape = {

@@ -17,7 +17,7 @@ export function readEntries(
 ): SiteParts {
   const { missing } = given.options ?? {};
   const encoding = declaredEncoding({ dataset: 'sites', model: 'mlp', label, sites, ...(missing && { missing }) })!;
-  const form = { format: formatOf(sites)!, encoding, vocabulary: sites.vocabulary };
+  const form = { format: formatOf(sites)!, encoding, vocabulary: sites.vocabulary, scaledColumns: ['age'] };
   const usual = { policy: defaultPolicy, options: {}, gunzip: gunzipSync, sha256: sha256Node };
   return readSite({ name: 'site', bytes: packFolder(entries) }, { ...form, ...usual, ...given });
 }

@@ -53,19 +53,22 @@ test('the held-out persons are those whose ids have the lowest SHA-256, with all
   expect(rowsOf(read({}, visits.toReversed(), { policy: byPatient }).test)).toEqual(expected.toReversed());
 });
 
-test.each([defaultPolicy, byPatient])('no label, class or column moves a row to the other part: %j', (policy) => {
-  const withGap = changed(7, { dose: '' });
-  const splits = [
-    read({}, withGap, { policy }),
-    read({ dose: 'number' }, withGap, { policy }),
-    read({ dose: 'number' }, withGap, { policy, options: { missing: 'skip' } }),
-    read({ age: [40, 50] }, withGap, { policy }, { classes: classes.toReversed() }),
-    read({}, withGap, { policy, label: 'ward' }, { classes: ['a', 'b'] }),
-    read({}, withGap, { policy }, { targets: { age: 'number' } }),
-  ].map(({ train, test: tested }) => [rowsOf(train), rowsOf(tested)]);
-  expect(new Set(splits.map(String)).size).toBe(1);
-  expect(splits[0]![1]).toHaveLength(12);
-});
+test.each([{}, { policy: byPatient }, { splitsByContent: true }])(
+  'no label, class or column moves a row to the other part: %j',
+  (way) => {
+    const withGap = changed(7, { dose: '' });
+    const splits = [
+      read({}, withGap, way),
+      read({ dose: 'number' }, withGap, way),
+      read({ dose: 'number' }, withGap, { ...way, options: { missing: 'skip' } }),
+      read({ age: [40, 50] }, withGap, way, { classes: classes.toReversed() }),
+      read({}, withGap, { ...way, label: 'ward' }, { classes: ['a', 'b'] }),
+      read({}, withGap, way, { targets: { age: 'number' } }),
+    ].map(({ train, test: tested }) => [rowsOf(train), rowsOf(tested)]);
+    expect(new Set(splits.map(String)).size).toBe(1);
+    expect(splits[0]![1]).toHaveLength(12);
+  },
+);
 
 const oddities = fc.constantFrom<Partial<Row>>(
   { age: 89 },
@@ -89,7 +92,11 @@ const probes = fc.record({
 test('what the coordinator hears is the same with and without one odd value', () => {
   fc.assert(
     fc.property(fc.nat(59), oddities, probes, fc.boolean(), (at, oddity, probe, protectsRows) => {
-      const given = { protectsRows, options: probe.missing ? { missing: probe.missing } : {} };
+      const given = {
+        splitsByContent: protectsRows,
+        treatsRowsSingly: protectsRows,
+        options: probe.missing ? { missing: probe.missing } : {},
+      };
       const heard = (rows: Row[]) => heardOf(() => read(probe.columns, rows, given, probe.learned));
       // Under DP-SGD no test figures leave, so the test set may lack the row.
       const anyCount = expect.any(Number);
@@ -115,7 +122,7 @@ test('the gaps of many persons drop their rows, or are filled, or refuse the sit
     return train.labels.length + tested.labels.length;
   };
   expect([count('skip'), count('fill')]).toEqual([24, 60]);
-  expect(() => read(columns, rows)).toThrow(
+  expect(() => read(columns, rows, { options: { missing: 'refuse' } })).toThrow(
     expect.objectContaining({ detail: expect.stringContaining('36 of 60 rows are left out for gaps in "dose"') }),
   );
 });
@@ -141,6 +148,51 @@ test('an extreme value for gaps marks no single person', () => {
     return Math.max(...featuresOf(train));
   };
   expect([largest([first]), largest([first, second, third])]).toEqual([59, 1e6]);
+});
+
+/** How many rows differ between two readings, in any feature or label. */
+function countDiffering(a: SiteParts, b: SiteParts): number {
+  const linesOf = ({ train, test: tested }: SiteParts) =>
+    [train, tested].flatMap((part) => {
+      const features = featuresOf(part);
+      return Array.from(part.labels, (label, row) =>
+        [label, ...features.slice(row * part.width, (row + 1) * part.width)].join(),
+      );
+    });
+  const [first, second] = [linesOf(a), linesOf(b)];
+  return first.filter((line) => !second.includes(line)).length + second.filter((line) => !first.includes(line)).length;
+}
+
+test.each(['train', 'test'] as const)('declaring the value of one person in the %s part changes no row', (part) => {
+  const [at, ...others] = rowsOf(read({})[part]);
+  const rows = changed(at!, { ward: 'icu' }).map((visit) =>
+    others.slice(0, 3).includes(Number(visit.row)) ? { ...visit, ward: '' } : visit,
+  );
+  const withWards = (third: string, fill: string) =>
+    read({ ward: { categories: ['a', 'b', third, 'q'], fill } }, rows, { options: { missing: 'fill' } });
+  expect(countDiffering(withWards('icu', 'q'), withWards('none', 'q'))).toBe(0);
+  expect(countDiffering(withWards('icu', 'icu'), withWards('none', 'none'))).toBe(0);
+
+  const withClass = (third: string) => read({}, changed(at!, { y: 'hiv' }), {}, { classes: [...classes, third] });
+  expect(countDiffering(withClass('hiv'), withClass('none'))).toBe(0);
+
+  const withMark = (decimal: 'point' | 'comma') =>
+    read({ dose: 'number' }, changed(at!, { dose: 37.5 }), { options: { decimal } });
+  expect(countDiffering(withMark('point'), withMark('comma'))).toBe(0);
+});
+
+test.each([
+  [defaultPolicy, false],
+  [{ ...defaultPolicy, groupMin: 1 }, true],
+])('under %j, columns whose gaps differ by one person give rows that do too: %s', (policy, leaks) => {
+  const gaps = rowsOf(read({}).train).slice(0, 6);
+  const rows = visits.map((visit, row) => ({
+    ...visit,
+    ...(gaps.includes(row) && { age: '' }),
+    ...(gaps.slice(1).includes(row) && { dose: '' }),
+  }));
+  const withColumn = (name: string) => read({ [name]: { mean: 0, deviation: 1e300 } }, rows, { policy });
+  expect(countDiffering(withColumn('age'), withColumn('dose')) === 1).toBe(leaks);
 });
 
 test('the minimum counts persons, and not their visits', () => {
@@ -185,6 +237,9 @@ test.each([
   ['./visits/', 'visits/year=2023/part-0.parquet', true],
   ['visits', 'visits-secret.csv', false],
   ['a.csv', 'abcsv', false],
+  ['**/*.csv', 'a.csv', true],
+  ['**/*.csv', 'visits/year=1/a.csv', true],
+  ['./', 'a.csv', true],
 ])('the pattern %s allows %s: %s', (pattern, path, isAllowed) => {
   expect(allowsFile({ ...defaultPolicy, files: [pattern] }, path)).toBe(isAllowed);
 });
@@ -196,6 +251,10 @@ test.each([
   [{ mean: 50 * 18, deviation: 8 * 18 }, 1],
   // Pooled with three sites whose unit is 88 times as large.
   [{ mean: 13, deviation: 22 }, 1],
+  // Pounds among three sites with kilograms, and the reverse.
+  [{ mean: 29.5, deviation: 13 }, 1],
+  [{ mean: 95, deviation: 31 }, 1],
+  [{ mean: 0, deviation: 1 }, 1],
   [{ mean: 500, deviation: 1_000 }, 1],
 ])('beside the declared scale %j, ages around 50 get %i warnings and no refusal', (age, count) => {
   const { warnings } = read({ age }, visits, { policy: byPatient });

@@ -91,9 +91,10 @@ function screenUpdate({ options }: WorkerContext, submitted: Outgoing<'UpdateSub
   const { metrics, ...bare } = submitted;
   const hasMetrics = metrics !== undefined && allows(policyOf(options).metrics, 'train.loss');
   const { round, update, samples } = submitted;
+  const { model } = options;
   const isMasked = options.secureAggregation !== undefined;
   const logged = {
-    what: isMasked ? 'masked update' : 'update',
+    what: `${isMasked ? 'masked ' : ''}${model.name === 'statistics' ? `statistics of ${model.of}` : 'update'}`,
     round,
     sha256: update.blob,
     bytes: update.bytes,

@@ -38,6 +38,9 @@ function withoutTrainersWords(problem: Problem): Problem {
   return { ...problem, message: 'it does not start', output: [message, ...output] };
 }
 
+const refusalOfSite = (message: string): TrainingRefused =>
+  new TrainingRefused([{ at: { file: 'site' }, path: '', message }]);
+
 export class TrainingLoader {
   readonly #parts: LoaderParts;
 
@@ -76,6 +79,7 @@ export class TrainingLoader {
       if (signal.aborted) return undefined;
       const loaded = await this.#loadApproved(training, signal);
       if (loaded === undefined) return undefined;
+      if (loaded.siteRefusal !== undefined) throw refusalOfSite(loaded.siteRefusal);
       log.say('info', `is ready for training ${number}`);
       await exchange.report({ number, reason: null }, signal);
       await queue?.begin(number, foundersOf(loaded.network.scenario), signal);
@@ -154,7 +158,7 @@ export class TrainingLoader {
     if (signal.aborted) return undefined;
     // The owner may have corrected the data or the policy in the meantime.
     if (readAnswer(folder, digest) === true) return this.#loadNode(training);
-    throw new TrainingRefused([{ at: { file: 'policy' }, path: '', message: 'its owner has declined it' }]);
+    throw refusalOfSite('its owner has declined it');
   }
 
   async #loadNode(training: TrainingEntry): Promise<LoadedNode> {
@@ -166,11 +170,7 @@ export class TrainingLoader {
     const options = { membership, dataFolders, summaryPath, trainingRun: { number: training.number } };
     const loading = await loadNodeOf(scenario, installation.configuration, options);
     if (loading.kind === 'refused') throw new TrainingRefused(loading.problems.map(withoutTrainersWords));
-    const { notes, siteRefusal } = loading.node;
-    logNotes(this.#parts.log, notes.map(withoutPlace));
-    if (siteRefusal !== undefined) {
-      throw new TrainingRefused([{ at: { file: 'site' }, path: '', message: siteRefusal }]);
-    }
+    logNotes(this.#parts.log, loading.node.notes.map(withoutPlace));
     return loading.node;
   }
 }

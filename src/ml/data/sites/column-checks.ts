@@ -9,16 +9,16 @@ import type { SiteTable } from './site-table.ts';
 const shiftMaxInDeviations = 3;
 const spreadRatioMax = 4;
 /** Scales from pooled statistics include a site's other unit, which then lies only one or two deviations away. */
-const meanRatioMax = 2;
-/** Fewer values say little about their spread. */
-const spreadValuesMin = 10;
+const meanRatioMax = 1.5;
+/** Fewer values show only a shift of many deviations. */
+const valuesMin = 10;
 
 const rounded = (value: number): number => Number(value.toPrecision(3));
 
 /** A warning if the column's numbers lie far from its declared scale. */
 export function checkScale({ name, scale, values }: DeclaredColumn): string[] {
-  const numbers = scale === undefined ? [] : values.filter((value) => Number.isFinite(value));
-  if (scale === undefined || numbers.length === 0) return [];
+  const numbers = values.filter((value) => Number.isFinite(value));
+  if (numbers.length === 0) return [];
 
   let [sum, squares] = [0, 0];
   for (const value of numbers) sum += value;
@@ -27,11 +27,12 @@ export function checkScale({ name, scale, values }: DeclaredColumn): string[] {
   const deviation = Math.sqrt(squares / numbers.length);
 
   const shift = (mean - scale.mean) / scale.deviation;
-  const isAmount = scale.mean > 0 && numbers.every((value) => value >= 0);
-  const isMultiple = isAmount && shift > 1 && mean > meanRatioMax * scale.mean;
+  const hasMany = numbers.length >= valuesMin;
+  const isAmount = hasMany && scale.mean > 0 && numbers.every((value) => value >= 0);
+  const isMultiple = isAmount && Math.abs(shift) > 1 && Math.max(mean / scale.mean, scale.mean / mean) > meanRatioMax;
   const isShifted = isMultiple || Math.abs(shift) > shiftMaxInDeviations;
   const isWider = deviation > spreadRatioMax * scale.deviation;
-  const isNarrower = numbers.length >= spreadValuesMin && deviation * spreadRatioMax < scale.deviation;
+  const isNarrower = hasMany && deviation * spreadRatioMax < scale.deviation;
   if (!isShifted && !isWider && !isNarrower) return [];
   return [
     `Its column ${quoted(name)} has the mean ${rounded(mean)} and the deviation ${rounded(deviation)}, but the ` +
@@ -49,7 +50,7 @@ export function checkValues(column: DeclaredColumn, { rows, placeOf }: SiteTable
   const misfits = countMisfits(column);
   if (misfits === 0) return [];
   const wanted = categories.length === 0 ? 'a number' : `one of ${fewOf(categories)}`;
-  const effect = isLearned ? 'Nothing is learned from these rows.' : 'A usual value takes their place.';
+  const effect = isLearned ? 'Nothing is learned from these rows.' : 'These values are not used.';
   const first = placeOf(values.indexOf(Infinity));
   return [
     `In ${misfits} of ${counted(rows, 'row')} its column ${quoted(name)} is not ${wanted}, first at ${first}. ${effect}`,

@@ -8,67 +8,106 @@
  * DP-SGD covers all this by its noise, but only if each row is treated without regard to the others.
  */
 import { compareText } from '../../../kernel/ids.ts';
+import type { Split } from '../splits.ts';
 import type { DeclaredColumn } from './declared-columns.ts';
-import { countPersons, type Persons, type SplitRules } from './site-split.ts';
+import type { SitePolicy } from './site-policy.ts';
+import { countPersons, type Persons } from './site-split.ts';
 
-export interface FillRules extends Pick<SplitRules, 'policy' | 'protectsRows'> {
+export interface FillRules {
+  readonly policy: SitePolicy;
   readonly persons: Persons;
+  /** Set where noise protects each row. What becomes of a row must then not depend on the others. */
+  readonly treatsRowsSingly?: boolean | undefined;
 }
 
 /** The rows that remain. A column whose gaps are those of few persons drops none. */
 export function dropRowsWithGaps(
   rows: readonly number[],
   columns: readonly DeclaredColumn[],
-  { policy, protectsRows, persons }: FillRules,
+  { policy, treatsRowsSingly, persons }: FillRules,
 ): readonly number[] {
   let kept = rows;
   const unfilled = columns.filter(({ fill }) => fill === undefined);
   // The order of the scenario's columns must not decide.
   for (const { values } of unfilled.toSorted((a, b) => compareText(a.name, b.name))) {
     const hasGap = (row: number): boolean => Number.isNaN(values[row]);
-    const isDropped = protectsRows === true || countPersons(kept.filter(hasGap), persons) >= policy.personsMin;
+    const isDropped = treatsRowsSingly === true || countPersons(kept.filter(hasGap), persons) >= policy.personsMin;
     if (isDropped) kept = kept.filter((row) => !hasGap(row));
   }
   return kept;
 }
 
-/** Gives a value to each of the rows that has a gap or a misfit in this feature. */
-export function fillFeature(rows: readonly number[], column: DeclaredColumn, rules: FillRules): void {
+/** Changes the features of the split's rows until all fit. Gives the names of those that had rare values. */
+export function fillFeatures(columns: readonly DeclaredColumn[], split: Split, rules: FillRules): string[] {
+  const withRareValues: string[] = [];
+  for (const column of columns.filter(({ isLearned }) => !isLearned)) {
+    if (rules.treatsRowsSingly === true) {
+      fillAsDeclared(column);
+      continue;
+    }
+    // Rare values go first, or filled gaps could make a group of them large enough.
+    if (mergeRareValues(column, split, rules)) withRareValues.push(column.name);
+    fillFromSite(column, split, rules);
+  }
+  return withRareValues;
+}
+
+function fillAsDeclared({ values, fill, scale }: DeclaredColumn): void {
+  values.set(values.map((value) => (Number.isFinite(value) ? value : (fill ?? scale.mean))));
+}
+
+/** The declared value for gaps may be extreme, so it goes to no misfit, and not to the gaps of a few persons. */
+function fillFromSite(column: DeclaredColumn, { train, test }: Split, { policy, persons }: FillRules): void {
   const { values, fill } = column;
-  const lacking = rows.filter((row) => !Number.isFinite(values[row]));
-  if (lacking.length === 0) return;
-
-  // An extreme value for gaps, which the coordinator declares, would set a few persons apart.
-  const mayTakeFill = fill !== undefined && countPersons(lacking, rules.persons) >= rules.policy.groupMin;
-  const ownValue = (): number => (mayTakeFill ? fill : usualValue(rows, column));
-  const value = rules.protectsRows === true ? (fill ?? declaredValue(column)) : ownValue();
-  for (const row of lacking) values[row] = value;
+  if (values.every((value) => Number.isFinite(value))) return;
+  const usual = usualValue(train, column);
+  for (const rows of [train, test]) {
+    const gaps = rows.filter((row) => Number.isNaN(values[row]));
+    const ofGaps = countPersons(gaps, persons) >= policy.groupMin ? (fill ?? usual) : usual;
+    for (const row of gaps) values[row] = ofGaps;
+    for (const row of rows) if (values[row] === Infinity) values[row] = usual;
+  }
 }
 
-/** Replaces the values of a feature that too few persons have, and gives the number of changed rows. */
-export function mergeRareValues(rows: readonly number[], column: DeclaredColumn, rules: FillRules): number {
-  if (rules.protectsRows === true) return 0;
+/** Gives whether any value was replaced. */
+function mergeRareValues(column: DeclaredColumn, split: Split, rules: FillRules): boolean {
   const { values, categories } = column;
-  const usual = categories.length === 0 ? majorityValue(rows, values) : usualValue(rows, column);
-  const unusual = rows.filter((row) => values[row] !== usual);
+  const known = (rows: readonly number[]): number[] => rows.filter((row) => Number.isFinite(values[row]));
+  const [train, test] = [known(split.train), known(split.test)];
+  const usual = categories.length === 0 ? majorityValue(train, values) : usualValue(train, column);
+
   // Numbers set persons apart if nearly all are equal, as in a column of 0 and 1.
-  const rare = rowsOfSmallGroups(unusual, (row) => (categories.length === 0 ? 0 : values[row]!), rules);
+  const groupOf = (row: number): number => (categories.length === 0 ? Number(values[row] !== usual) : values[row]!);
+  const rare = rowsOfSmallGroups({ train, test }, groupOf, rules).filter((row) => values[row] !== usual);
   for (const row of rare) values[row] = usual;
-  return rare.length;
+  return rare.length > 0;
 }
 
-/** The rows of the groups that have fewer persons than the policy's `groupMin`. */
+/**
+ * The rows of the groups that have fewer persons than the policy's `groupMin`. Held-out rows stay if their group is
+ * large in either part, or a small test set would lose much of what it measures.
+ */
 export function rowsOfSmallGroups(
+  { train, test }: Split,
+  groupOf: (row: number) => number,
+  rules: FillRules,
+): number[] {
+  const [ofTrain, ofTest] = [largeGroups(train, groupOf, rules), largeGroups(test, groupOf, rules)];
+  const isSmall = (row: number): boolean => !ofTrain.has(groupOf(row));
+  return [...train.filter(isSmall), ...test.filter((row) => isSmall(row) && !ofTest.has(groupOf(row)))];
+}
+
+function largeGroups(
   rows: readonly number[],
   groupOf: (row: number) => number,
   { policy, persons }: FillRules,
-): number[] {
+): Set<number> {
   const members = new Map<number, Set<number>>();
   for (const row of rows) {
     const group = members.get(groupOf(row)) ?? new Set();
     if (group.size < policy.groupMin) members.set(groupOf(row), group.add(persons.of(row)));
   }
-  return rows.filter((row) => members.get(groupOf(row))!.size < policy.groupMin);
+  return new Set([...members].filter(([, group]) => group.size >= policy.groupMin).map(([group]) => group));
 }
 
 /** The value of more than half of the rows, if there is one (the majority vote of Boyer and Moore). */
@@ -81,13 +120,10 @@ function majorityValue(rows: readonly number[], values: Float64Array): number {
   return candidate;
 }
 
-/** The declared mean, or the first category. */
-const declaredValue = ({ scale }: DeclaredColumn): number => scale?.mean ?? 0;
-
 /** The median of numbers, or the most common category. */
 function usualValue(rows: readonly number[], column: DeclaredColumn): number {
   const known = Float64Array.from(rows, (row) => column.values[row]!).filter((value) => Number.isFinite(value));
-  if (known.length === 0) return declaredValue(column);
+  if (known.length === 0) return column.scale.mean;
   if (column.categories.length === 0) return known.sort()[known.length >> 1]!;
 
   const counts = column.categories.map(() => 0);

@@ -11,8 +11,8 @@ export interface DeclaredColumn {
   readonly isLearned: boolean;
   /** Empty for a column of numbers. */
   readonly categories: readonly string[];
-  /** Of numbers; undefined where the scenario declares none. */
-  readonly scale: { readonly mean: number; readonly deviation: number } | undefined;
+  /** 0 and 1 for categories, and for numbers that stay as they are. */
+  readonly scale: { readonly mean: number; readonly deviation: number };
   /** What a gap becomes; undefined where the scenario fills none. */
   readonly fill: number | undefined;
   /** For each row its number, or its place in `categories`. NaN is a gap, and Infinity a value that does not fit. */
@@ -22,8 +22,7 @@ export interface DeclaredColumn {
 type Declaration = Omit<DeclaredColumn, 'values'>;
 
 function scaleAt(scaling: Encoding['features'], slot: number): Declaration['scale'] {
-  const [mean, deviation] = [scaling?.means[slot] ?? 0, scaling?.deviations[slot] ?? 1];
-  return mean === 0 && deviation === 1 ? undefined : { mean, deviation };
+  return { mean: scaling?.means[slot] ?? 0, deviation: scaling?.deviations[slot] ?? 1 };
 }
 
 /** What is learned, and then the features. */
@@ -32,12 +31,12 @@ function declarationsOf(encoding: Encoding): Declaration[] {
   const learned =
     predicts === 'numbers'
       ? outputs.map((name, slot) => ({ name, categories: [], scale: scaleAt(targets, slot) }))
-      : [{ name: label!, categories: outputs, scale: undefined }];
+      : [{ name: label!, categories: outputs, scale: scaleAt(null, 0) }];
   const features = [...placedColumns(encoding.columns!).values()].map(({ column, kind, texts, slot }) => ({
     name: column,
     isLearned: false,
     categories: texts,
-    scale: kind === 'number' ? scaleAt(encoding.features, slot) : undefined,
+    scale: scaleAt(kind === 'number' ? encoding.features : null, slot),
     fill: fillOf(encoding, column),
   }));
   return [...learned.map((column) => ({ ...column, isLearned: true, fill: undefined })), ...features];

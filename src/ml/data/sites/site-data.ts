@@ -4,16 +4,18 @@
  * The coordinator chooses that encoding, and hears the counts and any refusal. So a few rows that do not fit it change
  * neither: else categories that leave out one age would show whether a patient has that age.
  */
-import { childKey, drawUniform, seedKey } from '../../../kernel/draws.ts';
+import { childKey, drawUniform, numberedKey, seedKey, type DrawKey } from '../../../kernel/draws.ts';
 import { counted } from '../../../kernel/plain-words.ts';
+import { ShortHash } from '../../../kernel/short-hash.ts';
+import { permutation, streamOf } from '../../streams.ts';
 import { DatasetRefused, type Dataset } from '../dataset.ts';
 import { labelsOf } from '../labels.ts';
 import { fewOf, type OwnSamples } from '../own-samples.ts';
 import type { FolderEntry } from '../packed-folder.ts';
 import type { Split } from '../splits.ts';
-import { dropRowsWithGaps, fillFeature, mergeRareValues, rowsOfSmallGroups, type FillRules } from './column-filling.ts';
+import { dropRowsWithGaps, fillFeatures, rowsOfSmallGroups, type FillRules } from './column-filling.ts';
 import { scaledPart } from './scaled-part.ts';
-import { openSite, type OpenedSite, type SiteReading } from './site-opening.ts';
+import { openSite, type Misfits, type OpenedSite, type SiteReading } from './site-opening.ts';
 import { SiteRefused } from './site-refused.ts';
 import { countPersons } from './site-split.ts';
 
@@ -44,84 +46,106 @@ export function refusingUnreadable<Result>(site: FolderEntry, { format }: SiteRe
 }
 
 /** The one reason that other nodes hear of all that can be wrong with the rows. */
-const unfitRows = 'too few of its rows fit the scenario for its policy';
+export const unfitRows = 'too few of its rows fit the scenario for its policy';
 
 function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
-  const { encoding, vocabulary, policy, protectsRows } = reading;
+  const { encoding, vocabulary, policy, treatsRowsSingly } = reading;
   const opened = openSite(site, reading);
-  const { samples, persons, isLearnable } = opened;
-  const rules: FillRules = { ...reading, persons };
-  const refuse = (...details: readonly string[]): never => {
-    throw new SiteRefused(unfitRows, details.join(' '));
+  const { samples, columns, persons } = opened;
+  const rules: FillRules = { policy, persons, treatsRowsSingly };
+  const secret = secretKeyOf(site);
+  const tooFew = (count: number): string => `${counted(count, 'person')}, and personsMin is ${policy.personsMin}`;
+  const everyone = persons.ids?.length ?? samples.labels.length;
+  if (everyone < policy.personsMin) refuseRows([`It has ${tooFew(everyone)}.`]);
+  if (opened.misfits.some((misfits) => areMost(misfits, samples.labels.length, secret))) refuseRows(opened.warnings);
+
+  const chosen = chooseSplit(opened, reading, rules);
+  const split = {
+    train: dropRowsWithGaps(chosen.train, columns, rules),
+    test: dropRowsWithGaps(chosen.test, columns, rules),
   };
-  if (opened.misfits > misfitShareMax(site, reading) * samples.labels.length) refuse(...opened.warnings);
+  const gaps = reportGaps(opened, split, reading);
+  if (gaps.isRefused) refuseRows(['The scenario has missing: refuse.', ...gaps.warnings]);
+  const withRareValues = fillFeatures(columns, split, rules);
 
-  const { train, test } = chooseRows(opened, reading, rules);
-  const gaps = reportGaps(opened, { train, test }, reading);
-  if (gaps.isRefused) refuse(...gaps.warnings);
-  const merged = fillFeatures(opened, { train, test }, rules);
-
-  const rareClasses = new Set(
-    protectsRows === true ? [] : rowsOfSmallGroups(train.filter(isLearnable), (row) => samples.labels[row]!, rules),
+  const ofRareClasses = rowsOfRareClasses(opened, split, rules);
+  const ofCover = (['train', 'test'] as const).flatMap((part) =>
+    split[part].length < chosen[part].length ? drawCoverForGaps(split[part], secret, rules) : [],
   );
-  const isUsable = (row: number): boolean => isLearnable(row) && !rareClasses.has(row);
-  const [trained, tested] = [train, test].map((rows) => countPersons(rows.filter(isUsable), persons)) as [
-    number,
-    number,
-  ];
-  const warnings = [...opened.warnings, ...gaps.warnings, ...reportSmallGroups(merged, rareClasses, samples, reading)];
-  if (trained < policy.personsMin) {
-    refuse(`It can train on ${counted(trained, 'person')}, and personsMin is ${policy.personsMin}.`, ...warnings);
-  }
+  const unusable = new Set([...ofRareClasses, ...ofCover]);
+  const isUsable = (row: number): boolean => opened.isLearnable(row) && !unusable.has(row);
+  const trained = countPersons(split.train.filter(isUsable), persons);
+  const tested = countPersons(split.test.filter(isUsable), persons);
 
+  const ofSmallGroups = reportSmallGroups(withRareValues, ofRareClasses, samples, reading);
+  const warnings = [...opened.warnings, ...gaps.warnings, ...ofSmallGroups];
+  if (trained < policy.personsMin) refuseRows([`It can train on ${tooFew(trained)}.`, ...warnings]);
   const isTestReleasable = tested >= policy.personsMin;
-  if (!isTestReleasable && policy.heldOut !== 0 && reading.wantsAllRows !== true) {
-    warnings.push(
-      `It holds out ${counted(tested, 'person')}, and personsMin is ${policy.personsMin}: no test figures leave it.`,
-    );
-  }
-  const scaled = (source: OwnSamples, rows: readonly number[]): Dataset =>
-    scaledPart(source, rows, encoding, vocabulary);
-  const parts =
-    protectsRows === true
-      ? { train: scaled(withDrawnLabels(opened, reading), train), test: scaled(samples, test.filter(isUsable)) }
-      : { train: scaled(samples, withCopies(train, isUsable)), test: scaled(samples, withCopies(test, isUsable)) };
+  const wantsTest = policy.heldOut !== 0 && reading.wantsAllRows !== true;
+  if (wantsTest && !isTestReleasable) warnings.push(`It holds out ${tooFew(tested)}: no test figures leave it.`);
+
+  const source = treatsRowsSingly === true ? withDrawnLabels(opened, reading) : samples;
+  const train = treatsRowsSingly === true ? split.train : withCopies(split.train, isUsable);
+  const test = treatsRowsSingly === true ? split.test.filter(isUsable) : withCopies(split.test, isUsable);
   const ofPersons =
     persons.ids === undefined ? [] : [`These are of ${counted(trained, 'person')} and ${tested} others.`];
-  return { ...parts, isTestReleasable, notes: [...ofPersons, ...opened.notes], warnings };
+  return {
+    train: scaledPart(source, train, encoding, vocabulary),
+    test: scaledPart(source, test, encoding, vocabulary),
+    isTestReleasable,
+    notes: [...ofPersons, ...opened.notes],
+    warnings,
+  };
+}
+
+function refuseRows(details: readonly string[]): never {
+  throw new SiteRefused(unfitRows, details.join(' '));
+}
+
+/** A key that the coordinator does not know, and that is the same in a simulation of these files. */
+function secretKeyOf({ bytes }: FolderEntry): DrawKey {
+  const hash = new ShortHash().begin().bytes(new DataView(bytes.buffer, bytes.byteOffset), 0, bytes.length);
+  return numberedKey(seedKey(0, 0), hash.end());
 }
 
 /**
- * From a half to nine tenths, drawn from the site's bytes and the encoding. The coordinator could move the share of
+ * The limit is from a half to nine tenths, and drawn for each declaration. The coordinator could move the share of
  * misfits to a known limit, where one row decides.
  */
-function misfitShareMax({ bytes }: FolderEntry, { encoding }: SiteReading): number {
-  const secret = bytes
-    .subarray(bytes.length >> 1)
-    .subarray(0, 256)
-    .join();
-  return 0.5 + 0.4 * drawUniform(childKey(seedKey(0, 0), secret + JSON.stringify(encoding)), 0);
+const areMost = ({ count, declared }: Misfits, rows: number, secret: DrawKey): boolean =>
+  count > rows * (0.5 + 0.4 * drawUniform(childKey(secret, JSON.stringify(declared)), 0));
+
+function rowsOfRareClasses({ samples, isLearnable }: OpenedSite, { train, test }: Split, rules: FillRules): number[] {
+  if (rules.treatsRowsSingly === true) return [];
+  const learnable = { train: train.filter(isLearnable), test: test.filter(isLearnable) };
+  return rowsOfSmallGroups(learnable, (row) => samples.labels[row]!, rules);
 }
 
-/** The site's split, without rows that have gaps. */
-function chooseRows(
-  { samples, columns, split, isLearnable }: OpenedSite,
-  reading: SiteReading,
-  rules: FillRules,
-): Split {
-  const { policy, wantsAllRows } = reading;
-  const complete = (rows: readonly number[]): readonly number[] => dropRowsWithGaps(rows, columns, rules);
-  const test = complete(split.test);
+/**
+ * Two columns may have the same gaps but for one person. So a part that has lost rows to gaps also gives up those of
+ * `groupMin` other persons, who are drawn again for each set of remaining rows.
+ */
+function drawCoverForGaps(remaining: readonly number[], secret: DrawKey, rules: FillRules): number[] {
+  const { policy, persons, treatsRowsSingly } = rules;
+  if (treatsRowsSingly === true || policy.groupMin === 1) return [];
+
+  const ofRows = remaining.reduce((hash, row) => hash.word(row), new ShortHash().begin());
+  const candidates = [...new Set(remaining.map(persons.of))];
+  const order = permutation(candidates.length, streamOf(numberedKey(secret, ofRows.end())));
+  const drawn = new Set(Array.from(order.subarray(0, policy.groupMin), (place) => candidates[place]));
+  return remaining.filter((row) => drawn.has(persons.of(row)));
+}
+
+/** The site's split, or all rows for training if the scenario may ask for that. Rows with gaps are still in it. */
+function chooseSplit(opened: OpenedSite, { policy, wantsAllRows }: SiteReading, rules: FillRules): Split {
+  const { samples, columns, split, isLearnable } = opened;
+  if (wantsAllRows !== true || samples.firstTested !== undefined || policy.heldOut !== undefined) return split;
   // A training on all rows differs from any other by the held-out persons.
-  const mayTrainOnAll =
-    samples.firstTested === undefined &&
-    policy.heldOut === undefined &&
-    countPersons(test.filter(isLearnable), rules.persons) >= policy.personsMin;
-  if (wantsAllRows === true && mayTrainOnAll) return { train: complete([...samples.labels.keys()]), test: [] };
-  return { train: complete(split.train), test };
+  const differing = countPersons(dropRowsWithGaps(split.test, columns, rules).filter(isLearnable), rules.persons);
+  return differing >= policy.personsMin ? { train: [...samples.labels.keys()], test: [] } : split;
 }
 
-/** Without the key `missing`, a site may lose half of its rows. */
+/** Only `missing: refuse` refuses a site for its gaps. */
 function reportGaps(
   { samples, columns, persons }: OpenedSite,
   { train, test }: Split,
@@ -135,34 +159,22 @@ function reportGaps(
   );
   const where = `gaps in ${fewOf(unfilled.map(({ name }) => name))}`;
   if (lost.length === 0) {
-    const few = `Too few persons have ${where} to leave them out unnoticed, so usual values take their place.`;
+    const few = `Too few persons have ${where} to leave them out unnoticed, so usual values or other rows stand in.`;
     return { isRefused: false, warnings: unfilled.length === 0 ? [] : [few] };
   }
 
-  const isTolerated = missing === undefined ? 2 * lost.length <= rows : missing !== 'refuse';
-  const isRefused = !isTolerated && countPersons(lost, persons) >= policy.personsMin;
+  const isRefused = missing === 'refuse' && countPersons(lost, persons) >= policy.personsMin;
   const remedy = missing === 'fill' ? '' : ' With training.missing: fill, gaps in features are filled.';
   return { isRefused, warnings: [`${lost.length} of ${rows} rows are left out for ${where}.${remedy}`] };
 }
 
-/** Gives the names of the features in which values of very few persons were replaced. */
-function fillFeatures({ columns }: OpenedSite, { train, test }: Split, rules: FillRules): string[] {
-  const merged: string[] = [];
-  for (const column of columns.filter(({ isLearned }) => !isLearned)) {
-    fillFeature(train, column, rules);
-    fillFeature(test, column, rules);
-    if (mergeRareValues(train, column, rules) > 0) merged.push(column.name);
-  }
-  return merged;
-}
-
 function reportSmallGroups(
   merged: readonly string[],
-  rowsOfRareClasses: ReadonlySet<number>,
+  ofRareClasses: readonly number[],
   { labels, outputs }: OwnSamples,
   { policy: { groupMin } }: SiteReading,
 ): string[] {
-  const classes = [...new Set([...rowsOfRareClasses].map((row) => outputs[labels[row]!]!))];
+  const classes = [...new Set(ofRareClasses.map((row) => outputs[labels[row]!]!))];
   const few = `fewer persons than its groupMin of ${groupMin}`;
   return [
     ...(merged.length === 0 ? [] : [`In ${fewOf(merged)}, the usual value takes the place of those with ${few}.`]),

@@ -1,5 +1,6 @@
 /** Reads what a site's policy allows of its files, and splits the rows. No value of a row makes it refuse them. */
 import { counted } from '../../../kernel/plain-words.ts';
+import { ShortHash } from '../../../kernel/short-hash.ts';
 import { arraySamples } from '../arrays/array-samples.ts';
 import type { Gunzip } from '../datasets.ts';
 import type { Encoding } from '../encoding.ts';
@@ -25,9 +26,19 @@ export interface SiteReading extends SplitRules {
   readonly encoding: Encoding;
   readonly vocabulary: number | undefined;
   readonly options: OwnOptions;
+  /** The columns for which it declares a mean and a deviation. */
+  readonly scaledColumns?: readonly string[];
+  /** See `FillRules`. */
+  readonly treatsRowsSingly?: boolean;
   /** Whether the scenario asks to hold nothing out. */
   readonly wantsAllRows?: boolean;
   readonly gunzip: Gunzip;
+}
+
+/** The rows that do not fit one thing that the scenario declares, such as a column's name and categories. */
+export interface Misfits {
+  readonly count: number;
+  readonly declared: unknown;
 }
 
 export interface OpenedSite {
@@ -37,8 +48,7 @@ export interface OpenedSite {
   readonly columns: readonly DeclaredColumn[];
   /** Whether the row's class, or each number to predict, is there and fits the scenario. */
   readonly isLearnable: (row: number) => boolean;
-  /** The most rows that do not fit the scenario in any one respect. */
-  readonly misfits: number;
+  readonly misfits: readonly Misfits[];
   readonly persons: Persons;
   readonly split: Split;
   /** Sentences for the site's owner alone. */
@@ -46,18 +56,19 @@ export interface OpenedSite {
   readonly warnings: readonly string[];
 }
 
-export const isTable = (format: OwnFormat): boolean => format === 'csv' || format === 'parquet';
+const isTable = (format: OwnFormat): boolean => format === 'csv' || format === 'parquet';
 
 /** `site` holds the site's files as a packed folder. Throws `SiteRefused` or `DatasetRefused`. */
 export const openSite = (site: FolderEntry, reading: SiteReading): OpenedSite =>
   isTable(reading.format) ? openSiteTable(site, reading) : openArraysOrImages(site, reading);
 
-function allowedEntries(site: FolderEntry, policy: SitePolicy): readonly FolderEntry[] {
-  const entries = unpackFolder(site);
-  const allowed = entries.filter(({ name }) => allowsFile(policy, name));
-  if (allowed.length > 0) return allowed;
-  const detail = `Its files of this format are: ${fewOf(entries.map(({ name }) => name)) || 'none'}.`;
-  throw new SiteRefused('its policy allows no file of this format', detail);
+function allowedEntries(site: FolderEntry, policy: SitePolicy): { entries: FolderEntry[]; notes: string[] } {
+  const all = unpackFolder(site);
+  const entries = all.filter(({ name }) => allowsFile(policy, name));
+  const others = all.filter(({ name }) => !allowsFile(policy, name)).map(({ name }) => name);
+  const notes = others.length === 0 ? [] : [`Its policy leaves out ${fewOf(others)}.`];
+  if (entries.length === 0) throw new SiteRefused('its policy allows no file of this format', notes[0]);
+  return { entries, notes };
 }
 
 // Tables.
@@ -69,13 +80,14 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
   const forbidden = wanted.map(({ name }) => name).filter((name) => !allowsColumn(policy, name));
   if (forbidden.length > 0) throw new SiteRefused(`its policy does not allow the columns ${fewOf(forbidden)}`);
 
-  const { files, notes } = assignFileRoles(allowedEntries(site, policy));
+  const allowed = allowedEntries(site, policy);
+  const { files, notes } = assignFileRoles(allowed.entries);
   const ofPersons = policy.person === undefined ? [] : [{ name: policy.person, as: 'category' } as const];
   const table = readSiteTable(files, [...wanted, ...ofPersons], options, gunzip);
   const columns = declaredColumns(table, encoding);
   const samples = samplesOfColumns(files[0]!.name, table, columns, encoding);
   const persons = personsOf(table.columns[wanted.length]);
-  const split = splitSite(samples, persons, reading);
+  const split = splitSite(samples, persons, table.hashRows, reading);
 
   const learned = columns.filter(({ isLearned }) => isLearned);
   return {
@@ -83,12 +95,13 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
     samples,
     columns,
     isLearnable: (row) => learned.every(({ values }) => Number.isFinite(values[row])),
-    misfits: Math.max(...columns.map(countMisfits)),
+    misfits: columns.map((column) => ({ count: countMisfits(column), declared: [column.name, column.categories] })),
     persons,
     split,
-    notes,
+    notes: [...notes, ...allowed.notes],
     warnings: [
-      ...columns.flatMap((column) => [...checkValues(column, table), ...checkScale(column)]),
+      ...columns.flatMap((column) => checkValues(column, table)),
+      ...columns.filter(({ name }) => reading.scaledColumns?.includes(name)).flatMap(checkScale),
       ...checkPersons(table, persons, split),
     ],
   };
@@ -159,9 +172,12 @@ function openArraysOrImages(site: FolderEntry, reading: SiteReading): OpenedSite
     samples,
     columns: [],
     isLearnable,
-    misfits: Math.max(undeclared.length, beyondVocabulary),
+    misfits: [
+      { count: undeclared.length, declared: outputs },
+      { count: beyondVocabulary, declared: [vocabulary] },
+    ],
     persons: onePersonEachRow,
-    split: splitSite(samples, onePersonEachRow, reading),
+    split: splitSite(samples, onePersonEachRow, () => hashSamples(own), reading),
     notes: [...notes, ...own.notes],
     warnings,
   };
@@ -171,18 +187,24 @@ function readArraysOrImages(
   site: FolderEntry,
   { format, encoding, options, policy, gunzip }: SiteReading,
 ): { own: OwnSamples; notes: readonly string[] } {
-  const entries = allowedEntries(site, policy);
+  const { entries, notes: ofPolicy } = allowedEntries(site, policy);
   const declared = { ...options, predict: encoding.predicts, features: 'raw', mayLackClasses: true } as const;
   if (format !== 'numpy' && format !== 'safetensors') {
     const colour = encoding.shape[0] === 1 ? 'grey' : 'rgb';
-    return { own: inByteLevels(imageSamples([{ path: site.name, entries }], { ...declared, colour })), notes: [] };
+    return {
+      own: inByteLevels(imageSamples([{ path: site.name, entries }], { ...declared, colour })),
+      notes: ofPolicy,
+    };
   }
   const labelFiles = new Set([options.label, options.testLabel].flat());
   const ofSamples = entries.filter(({ name }) => !labelFiles.has(name));
   if (ofSamples.length === 0) throw new SiteRefused('it has labels and no samples');
   const { files, notes } = assignFileRoles(ofSamples);
   const byName = new Map(entries.map(({ name, bytes }) => [name, bytes]));
-  return { own: arraySamples(site.name, format, files, declared, { files: byName, gunzip }), notes };
+  return {
+    own: arraySamples(site.name, format, files, declared, { files: byName, gunzip }),
+    notes: [...notes, ...ofPolicy],
+  };
 }
 
 /** Images of 16 bits get levels from 0 to 255 with fractions, so that one scaling fits the images of all sites. */
@@ -203,6 +225,19 @@ function requireShape(samples: OwnSamples, { shape, predicts, outputs }: Encodin
   if (predicts === 'numbers' && samples.classes !== outputs.length) {
     throw new SiteRefused(`its numbers to predict are not ${fewOf(outputs)}`, `A sample has ${samples.classes}.`);
   }
+}
+
+function hashSamples({ shape, classes, labels, outputs, readRow, readTargets }: OwnSamples): number[] {
+  const features = new Float64Array(shape.channels * shape.height * shape.width);
+  const targets = new Float64Array(readTargets === undefined ? 0 : classes);
+  const hash = new ShortHash();
+  return Array.from(labels, (label, row) => {
+    readRow(row, features);
+    readTargets?.(row, targets);
+    hash.begin().text(readTargets === undefined ? outputs[label]! : '');
+    for (const values of [features, targets]) for (const value of values) hash.number(value);
+    return hash.end();
+  });
 }
 
 function countBeyondVocabulary({ shape, labels, readRow }: OwnSamples, vocabulary: number): number {

@@ -14,7 +14,7 @@ export type SitePolicy = {
   readonly person?: string;
   /** The share of persons who are held out for evaluation. */
   readonly heldOut?: number;
-  /** Paths in the site's folder, in which `*` stands for any part of a name. */
+  /** Paths in the site's folder, in which `*` stands for any part of a name, and `**` for any folders. */
   readonly files?: readonly string[];
   readonly columns?: readonly string[];
   /** Names of built-in models, and `statistics`. */
@@ -42,15 +42,16 @@ export function allowsColumn({ columns, person }: SitePolicy, name: string): boo
 
 /** A pattern that names a folder allows all that is in it. */
 export function allowsFile({ files }: SitePolicy, path: string): boolean {
-  return files?.some((pattern) => expressionOf(pattern).test(path)) ?? true;
+  return files?.some((pattern) => expressionOf(pattern).test(`${path}/`)) ?? true;
 }
 
 function expressionOf(pattern: string): RegExp {
-  const literals = pattern
-    .replaceAll(/^\.\/|\/$/gu, '')
-    .split(/\*+/u)
-    .map((literal) => literal.replaceAll(/[$()+.?[\\\]^{|}]/gu, String.raw`\$&`));
-  return new RegExp(`^${literals.join('[^/]*')}(?:/|$)`, 'u');
+  const parts = pattern.split('/').filter((part) => part !== '' && part !== '.');
+  const escaped = (literal: string): string => literal.replaceAll(/[$()+.?[\\\]^{|}]/gu, String.raw`\$&`);
+  const sources = parts.map((part) =>
+    part === '**' ? '(?:[^/]+/)*' : `${part.split(/\*+/u).map(escaped).join('[^/]*')}/`,
+  );
+  return new RegExp(`^${sources.join('')}`, 'u');
 }
 
 /** In a run, the policies of all sites are one data file, of which this is the name. */

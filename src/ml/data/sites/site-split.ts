@@ -26,24 +26,28 @@ export function countPersons(rows: readonly number[], persons: Persons): number 
 
 export interface SplitRules {
   readonly policy: SitePolicy;
-  /** Whether the training protects single rows, by DP-SGD. */
-  readonly protectsRows?: boolean;
+  /** Set under DP-SGD, and for the evaluation of a model that it has trained. See `ranksByContent`. */
+  readonly splitsByContent?: boolean;
   readonly sha256: (bytes: Uint8Array) => Uint8Array;
 }
 
 const usualShare = 0.2;
 const splitKey = childKey(seedKey(1, 0), 'held out at a site');
 
-/** The site's own test data, or else a share of its persons. */
-export function splitSite(samples: OwnSamples, persons: Persons, rules: SplitRules): Split {
-  const { labels, firstTested } = samples;
+/** The site's own test data, or else a share of its persons. `hashRows` must not depend on the scenario. */
+export function splitSite(
+  { labels, firstTested }: OwnSamples,
+  persons: Persons,
+  hashRows: () => readonly number[],
+  rules: SplitRules,
+): Split {
   const rows = [...labels.keys()];
   if (firstTested !== undefined) return { train: rows.slice(0, firstTested), test: rows.slice(firstTested) };
 
   const count = heldOutCount(persons.ids?.length ?? rows.length, rules.policy);
   if (count === 0) return { train: rows, test: [] };
-  if (persons.ids === undefined && rules.protectsRows === true) {
-    const ranked = orderedBy(ranksByContent(samples));
+  if (persons.ids === undefined && rules.splitsByContent === true) {
+    const ranked = orderedBy(ranksByContent(hashRows()));
     return { train: ranked.slice(count), test: ranked.slice(0, count) };
   }
 
@@ -78,21 +82,12 @@ function ranksById(ids: readonly string[], { sha256 }: SplitRules): Float64Array
  * The guarantee of DP-SGD compares training sets that differ in one row. A changed row may take another place in a
  * sorted file, and ranks by place would then exchange many others. These ranks depend on each row alone.
  */
-function ranksByContent({ shape, classes, labels, readRow, readTargets }: OwnSamples): Float64Array {
-  const inputs = shape.channels * shape.height * shape.width;
-  const values = new Float64Array(inputs + (readTargets === undefined ? 0 : classes));
-  const [features, targets] = [values.subarray(0, inputs), values.subarray(inputs)];
-  const words = new Uint32Array(values.buffer);
+function ranksByContent(hashes: readonly number[]): Float64Array {
   // Equal rows get different ranks, or they would all be held out together.
   const copies = new Map<number, number>();
-  return Float64Array.from(labels, (label, row) => {
-    readRow(row, features);
-    readTargets?.(row, targets);
-    let ofRow = numberedKey(splitKey, label);
-    for (let at = 0; at < words.length; at += 2) ofRow = numberedKey(ofRow, words[at]!, words[at + 1]);
-    const content = drawUniform(ofRow, 0);
-    const copy = (copies.get(content) ?? 0) + 1;
-    copies.set(content, copy);
-    return drawUniform(ofRow, 0, copy);
+  return Float64Array.from(hashes, (hash) => {
+    const copy = (copies.get(hash) ?? 0) + 1;
+    copies.set(hash, copy);
+    return drawUniform(numberedKey(splitKey, hash, copy), 0);
   });
 }

@@ -1,11 +1,12 @@
 /** Reads a site's table by the columns that the scenario declares. Nothing is inferred from its rows. */
+import { ShortHash } from '../../../kernel/short-hash.ts';
 import type { Gunzip } from '../datasets.ts';
 import { fewOf, type DataFile } from '../own-samples.ts';
 import { wordsOf } from '../split-names.ts';
 import { columnNamed } from '../table/layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from '../table/named-columns.ts';
 import type { TableOptions } from '../table/reading.ts';
-import { openTableFile } from '../table/table-file.ts';
+import { isText, openTableFile, type TableFile } from '../table/table-file.ts';
 import { categoryText } from '../table/values.ts';
 import { SiteRefused } from './site-refused.ts';
 
@@ -32,6 +33,8 @@ export interface SiteTable {
   readonly likelyPersonColumns: readonly string[];
   /** File and line or row, for the site's owner. */
   readonly placeOf: (row: number) => string;
+  /** A hash of each row's cells, also of those that were not asked for. It reads the files again. */
+  readonly hashRows: () => readonly number[];
 }
 
 const personWord =
@@ -64,6 +67,13 @@ function withOneSpelling({ categories, values }: ColumnValues): SiteColumn {
   return { categories: [...places.keys()], values: isMerged ? values.map((at) => merged[at] ?? Number.NaN) : values };
 }
 
+function hashRowsOf(file: TableFile): number[] {
+  const hash = new ShortHash();
+  const hashOf = (cells: readonly unknown[]): number => hash.begin().text(JSON.stringify(cells)).end();
+  if (isText(file)) return Array.from(file.records(), ({ fields }) => hashOf(fields));
+  return Array.from({ length: file.rows }, (_, row) => hashOf(file.columns.map(({ cellAt }) => cellAt(row))));
+}
+
 /** The place of each name among the columns of a file. Throws `SiteRefused`. */
 function requireColumns(file: string, columns: readonly string[], names: readonly string[]): number[] {
   const places = names.map((name) => columnNamed(file, columns, name));
@@ -93,7 +103,9 @@ export function readSiteTable(
   const taken = new Set(requireColumns(first.name, first.layout.columns, names));
   const suspects = first.layout.columns.filter((column, at) => !taken.has(at) && isNamedForPersons(column));
 
-  const read = new NamedColumns([...wanted, ...suspects.map((name) => ({ name, as: 'category' }) as const)]);
+  // With a decimal mark of its choice, the coordinator could turn a single cell into a misfit.
+  const ofSuspects = suspects.map((name) => ({ name, as: 'category' }) as const);
+  const read = new NamedColumns([...wanted, ...ofSuspects], { trustsFiles: true });
   let firstTested: number | undefined;
   for (const file of files) {
     const table = file === files[0] ? first : openTableFile(file, null, gunzip);
@@ -110,5 +122,6 @@ export function readSiteTable(
     columns: columns.slice(0, wanted.length),
     likelyPersonColumns: suspects.filter((_, at) => hasRepeats(columns[wanted.length + at]!)),
     placeOf: (row) => read.placeOf(row),
+    hashRows: () => files.flatMap((file) => hashRowsOf(openTableFile(file, null, gunzip))),
   };
 }

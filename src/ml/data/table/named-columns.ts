@@ -115,6 +115,7 @@ function categoryIn(cell: string, decimal: Decimal | undefined, builder: ColumnB
 /** Collects the wanted columns of one file after another. */
 export class NamedColumns {
   readonly #wanted: readonly WantedColumn[];
+  readonly #trustsFiles: boolean;
   readonly #builders: readonly ColumnBuilder[];
   readonly #lines = new Numbers();
   readonly #files: { readonly name: string; readonly firstRow: number; readonly isTyped: boolean }[] = [];
@@ -122,7 +123,9 @@ export class NamedColumns {
   /** The first cell, such as 1.234, that is no number only because no other shows the decimal mark. */
   unclear: { readonly place: string; readonly cell: string } | undefined;
 
-  constructor(wanted: readonly WantedColumn[]) {
+  /** With `trustsFiles`, a decimal mark that is asked for counts only in a file whose numbers show none. */
+  constructor(wanted: readonly WantedColumn[], { trustsFiles = false } = {}) {
+    this.#trustsFiles = trustsFiles;
     this.#wanted = wanted;
     this.#builders = wanted.map((column) => new ColumnBuilder(column));
   }
@@ -157,7 +160,8 @@ export class NamedColumns {
   #addText(file: TextFile, order: readonly number[], asked: Decimal | undefined): void {
     const areNumbers = this.#wanted.map(({ as }) => as === 'number');
     const numeric = order.filter((at, place) => areNumbers[place] === true && at < file.ownColumns);
-    const decimal = file.decimal ?? asked ?? commonDecimal(file, numeric);
+    const forced = this.#trustsFiles ? undefined : asked;
+    const decimal = file.decimal ?? forced ?? commonDecimal(file, numeric) ?? asked;
     const isKey = order.map((at) => at >= file.ownColumns);
 
     for (const { line, fields } of file.records()) {

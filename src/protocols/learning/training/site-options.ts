@@ -7,7 +7,7 @@ import { defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-poli
 export type Sites = {
   /** Null where the trainer reads the data. */
   readonly format: OwnFormat | null;
-  /** The share that the scenario wishes to hold out. Only 0 has an effect on a site. */
+  /** No role reads it, since each site chooses its own share. It is part of the traces of earlier runs. */
   readonly heldOut: number;
   /** The largest count that one site may report. */
   readonly samplesMax: number;

@@ -42,7 +42,7 @@ export type JudgedWords = FlowerWords & {
   readonly model: unknown;
   readonly trainer?: string;
   readonly secureAggregation?: unknown;
-  readonly privacy?: { readonly mechanism: string };
+  readonly privacy?: { readonly mechanism: string; readonly epsilon?: number };
 };
 
 /** Why a site declines a scenario; undefined if it does not. The words quote only the scenario. */

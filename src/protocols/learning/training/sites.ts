@@ -79,7 +79,7 @@ export function refuseBesideSites(words: SiteWords & OtherWords): void {
     throw new SectionRefused(`${why}: take another rule, such as median`, ['aggregate']);
   }
   if (words.clientTest !== undefined) {
-    throw new SectionRefused('sites have their own test data: use training.sites.heldOut', ['clientTest']);
+    throw new SectionRefused('sites hold out their own test data: leave this key out', ['clientTest']);
   }
 }
 
@@ -156,6 +156,14 @@ function whyDeclined(policy: SitePolicy, words: Words): string | undefined {
 
 type ReadSite = SiteParts | SiteStatistics;
 
+/** Noise for a larger ε hides no row, so a site then guards its small groups as it does without noise. */
+const protectingEpsilonMax = 100;
+
+function scaledColumnsOf({ sites }: SiteWords): string[] {
+  const declared = Object.entries({ ...sites?.columns, ...sites?.targets });
+  return declared.filter(([, column]) => Object.hasOwn(Object(column) as object, 'mean')).map(([name]) => name);
+}
+
 /** Reads one site by its policy. */
 function readOneSite(
   words: Words,
@@ -165,12 +173,15 @@ function readOneSite(
   gunzip: Files['gunzip'],
   wanted: WantedStatistics | undefined,
 ): ReadSite | SiteRefused {
+  const { privacy } = words;
   const reading = {
     format: formatOf(words.sites)!,
     encoding,
     vocabulary: words.sites?.vocabulary,
     options: ownOptionsOf(words),
-    protectsRows: words.privacy?.mechanism === 'dp-sgd',
+    scaledColumns: scaledColumnsOf(words),
+    splitsByContent: privacy?.mechanism === 'dp-sgd',
+    treatsRowsSingly: privacy?.mechanism === 'dp-sgd' && Number(privacy.epsilon) <= protectingEpsilonMax,
     wantsAllRows: words.sites?.heldOut === 0,
     policy,
     gunzip,
@@ -216,15 +227,7 @@ function simulatedSites(
   if (bytes === undefined) return undefined;
   const refusals = policies?.map(({ policy }) => declined(policy)?.message);
   const wanted = wantedStatistics(words, input);
-  const key = JSON.stringify([
-    wanted,
-    encoding,
-    words.sites,
-    ownOptionsOf(words),
-    words.privacy?.mechanism,
-    policies,
-    refusals,
-  ]);
+  const key = JSON.stringify([wanted, encoding, words.sites, ownOptionsOf(words), words.privacy, policies, refusals]);
   const known = lastRead.get(bytes);
   if (known?.key === key) return known.sites;
 

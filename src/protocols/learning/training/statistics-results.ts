@@ -4,7 +4,7 @@ import { counted, printable, printableJson } from '../../../kernel/plain-words.t
 import { alignedLines, type Cell, type Table } from '../../../kernel/table.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
 import type { Model, StatisticsColumn, StatisticsModel } from '../../../ml/models/models.ts';
-import { aucOf, noiseOnAuc, rocCurveOf, rowsIn } from '../../../ml/statistics/auc.ts';
+import { aucOf, errorOfTies, noiseOnAuc, rocCurveOf, rowsIn } from '../../../ml/statistics/auc.ts';
 import { deviationsMax, gridOf } from '../../../ml/statistics/columns.ts';
 import { clamped } from '../../../ml/statistics/groups.ts';
 import { deviationOf, meanOf } from '../../../ml/statistics/moments.ts';
@@ -128,6 +128,14 @@ function columnOf(model: StatisticsModel, column: StatisticsColumn, tally: Tally
 
 const smallGroups = 'fewer persons than its groupMin';
 
+/** Bins are a fraction of the deviation wide. If one has most values, a few very different ones have set that. */
+function noteOnSpread(column: Numbers | Categories): string[] {
+  const counts = 'histogram' in column ? (column.histogram?.counts ?? []) : [];
+  const isCrowded = counts.filter((count) => count > 0).length > 2 && Math.max(...counts) > 0.6 * column.count;
+  const advice = 'Before you take its scale, ask whether a site has another unit, or codes such as 999 for gaps.';
+  return isCrowded ? [`Most values of ${column.name} lie in one bin. ${advice}`] : [];
+}
+
 function ofColumns(model: StatisticsModel & { of: 'columns' }, sums: Sums): Pick<Statistics, 'columns' | 'notes'> {
   const [sites, sitesOfBins] = sums.sites.map(Number);
   const columns = model.columns.map((column, at) => columnOf(model, column, sums.tallies[at]!));
@@ -142,6 +150,7 @@ function ofColumns(model: StatisticsModel & { of: 'columns' }, sums: Sums): Pick
     return { columns, notes };
   }
 
+  notes.push(...columns.flatMap(noteOnSpread));
   if (sitesOfBins === 0) notes.push('There are no histograms, because the second round has no result.');
   else if (sitesOfBins !== sites || sums.tallies.some((tally) => rowsIn(tally) !== Number(tally.count))) {
     notes.push(`The histograms are of the ${counted(sitesOfBins!, 'site')} of the second round.`);
@@ -164,14 +173,20 @@ function ofScores(model: StatisticsModel & { of: 'auc' }, sums: Sums): Pick<Stat
 
   const areas = classes.flatMap(({ auc }) => auc ?? []);
   const auc = areas.length === 0 ? null : areas.reduce((sum, area) => sum + area, 0) / areas.length;
-  if (model.isNoised) return { auc, classes, notes: [] };
+  if (model.isNoised) {
+    const errors = sides.flatMap((side) => (side.auc === null ? [] : [errorOfTies(side.inside, side.outside)]));
+    const note = `Scores within 1 in log-odds may count as equal, which can move an AUC by up to ${shown(Math.max(0, ...errors), 2)}.`;
+    return { auc, classes, notes: [note] };
+  }
 
-  const notes = sides
-    .filter(({ inside }) => inside.sites < sums.sites[0])
-    .map(({ name, inside }) => {
-      const lacking = counted(Number(sums.sites[0] - inside.sites), 'site');
-      return `${name} has no rows from ${lacking}: a site leaves out a class with ${smallGroups}.`;
-    });
+  const noteLacking = (what: string, { sites }: Tally): string[] => {
+    const lacking = counted(Number(sums.sites[0] - sites), 'site');
+    return sites < sums.sites[0] ? [`${what} from ${lacking}: a site leaves out a class with ${smallGroups}.`] : [];
+  };
+  const notes = sides.flatMap(({ name, inside, outside }) => [
+    ...noteLacking(`${name} has no rows`, inside),
+    ...noteLacking(`${name} is compared with no other rows`, outside),
+  ]);
   if (sides.some((side) => side.auc !== null && !side.isCorrected)) {
     notes.push('A site was missing in one of the two rounds, so the AUC is only that of the curve.');
   }

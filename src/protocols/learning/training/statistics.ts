@@ -148,7 +148,9 @@ function refuseUnscorable(words: Words, { predicts, outputs }: Encoding): void {
   if (predicts !== 'classes') refuse('an AUC needs classes, and training.sites has targets');
   if (outputs.length > scoredClassesMax) refuse(`an AUC is computed for at most ${scoredClassesMax} classes`);
   if (words.start === 'drawn') refuse('name the model to measure, as in start: models/hospitals/model.safetensors');
-  if (words.sites?.heldOut === 0) refuse('an AUC needs held-out rows: remove this key', 'sites', 'heldOut');
+  if (words.sites?.heldOut === 0) {
+    refuse('an AUC needs rows that the model has not seen: train it again without this key', 'sites', 'heldOut');
+  }
   if (isFlower(words.trainer)) refuse('a Flower client gives no score for each row, so it has no pooled AUC');
 }
 

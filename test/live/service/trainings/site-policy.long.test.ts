@@ -47,11 +47,11 @@ test('an owner approves one training and declines the next, and its log has what
   // The pooled loss is that of the other site alone.
   expect(evaluation.loss).toBeCloseTo(net.releasesOf(1).findLast(({ what }) => what === 'metrics').figures.loss, 12);
 
-  // The same scenario again is another training.
-  await net.training('submit net.yaml');
-  await expect.poll(request, patiently).toContain('Training 2 (study-2) waits');
+  // That the site lacks a column is not told without the owner either.
+  await net.training('submit net.yaml --set training.sites.columns.dose=number');
+  await expect.poll(request, patiently).toMatch(/Training 2 \(study-2\) waits.*lacks the column "dose"/su);
   await asOwner('decline 2');
-  expect(await net.training('wait')).toMatch(/finished.*worker-00 declined: its owner has declined it/su);
+  await expect.poll(() => net.training('list'), patiently).toMatch(/worker-00 declined: its owner has declined it/u);
   expect(net.releasesOf(0).slice(4)).toMatchObject([{ training: 2, what: 'refusal', to: 'client-00' }]);
   expect((await asOwner('approve')).stderr).toContain('no training waits for approval');
 });

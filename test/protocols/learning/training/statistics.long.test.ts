@@ -199,8 +199,8 @@ test.each([
   ['models: [statistics]', ofAuc, 'does not allow the built-in model softmax'],
   ['metrics: [loss]', ofAuc, 'does not allow the metric auc'],
   ['columns: [age, outcome]', [ofColumns], 'does not allow the columns "sex"'],
-  ['personsMin: 81', [ofColumns], 'fewer persons than its policy requires'],
-  ['heldOut: 0%', ofAuc, 'holds out fewer persons'],
+  ['personsMin: 81', [ofColumns], 'too few of its rows fit'],
+  ['heldOut: 0%', ofAuc, 'too few of its rows fit'],
   ['epsilonMax: 8', [ofColumns], 'adds no noise'],
 ])('a site with %s stays out of %j', async (policy, changes, reason) => {
   const project = fourSites();
