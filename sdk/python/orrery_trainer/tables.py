@@ -11,6 +11,7 @@ import warnings
 
 import numpy as np
 
+PANDAS_DURATION = re.compile(r"(-?\d{1,6}) days(?: \+?(\d\d):(\d\d):(\d\d(?:\.\d{1,9})?))?")
 PLAIN_NUMBER = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?", re.ASCII)
 # Digits in groups, by the decimal mark. These rules and `_written_number` are those of src/ml/data/table/values.ts.
 OTHER_GROUPS = r"[1-9]\d{0,2}(?:'\d{3})+|[1-9]\d{0,2}(?: \d{3})+"
@@ -49,9 +50,11 @@ def _number(cell, decimal):
 
 
 def _written_number(cell, decimal):
-    """Also reads a number as people write it: 1,234.5, $12, 50% or (12)."""
+    """Also reads a number as people write it: 1,234.5, $12, 50% or (12), and pandas' 0 days 00:03:29."""
     if (plain := _number(cell, decimal)) is not None or not isinstance(cell, str):
         return plain
+    if duration := PANDAS_DURATION.fullmatch(cell.strip()):
+        return sum(seconds * float(part or 0) for seconds, part in zip((86400, 3600, 60, 1), duration.groups()))
     text = unicodedata.normalize("NFKC", cell).strip().translate(PLAIN_SIGNS)
     is_negative = text.startswith("(") and text.endswith(")")
     text = text[1:-1] if is_negative else text

@@ -1,44 +1,21 @@
 /** Compares a site's columns with what the scenario declares. The sentences are for the site's owner alone. */
 import { counted } from '../../../kernel/plain-words.ts';
 import { fewOf } from '../own-samples.ts';
+import { compareWithScale, describeScale } from '../table/scale-check.ts';
 import { quoted } from '../table/values.ts';
 import type { DeclaredColumn } from './declared-columns.ts';
 import type { SiteTable } from './site-table.ts';
 
-/** Patients differ between sites, but seldom by so much. Units do: mg/dL and mmol/L of glucose by a factor of 18. */
-const shiftMaxInDeviations = 3;
-const spreadRatioMax = 4;
-/** Scales from pooled statistics include a site's other unit, which then lies only one or two deviations away. */
-const meanRatioMax = 1.5;
-/** Fewer values show only a shift of many deviations. */
-const valuesMin = 10;
-
-const rounded = (value: number): number => Number(value.toPrecision(3));
-
 /** A warning if the column's numbers lie far from its declared scale. */
 export function checkScale({ name, scale, values }: DeclaredColumn): string[] {
-  const numbers = values.filter((value) => Number.isFinite(value));
-  if (numbers.length === 0) return [];
-
-  let [sum, squares] = [0, 0];
-  for (const value of numbers) sum += value;
-  const mean = sum / numbers.length;
-  for (const value of numbers) squares += (value - mean) * (value - mean);
-  const deviation = Math.sqrt(squares / numbers.length);
-
-  const shift = (mean - scale.mean) / scale.deviation;
-  const hasMany = numbers.length >= valuesMin;
-  const isAmount = hasMany && scale.mean > 0 && numbers.every((value) => value >= 0);
-  const isMultiple = isAmount && Math.abs(shift) > 1 && Math.max(mean / scale.mean, scale.mean / mean) > meanRatioMax;
-  const isShifted = isMultiple || Math.abs(shift) > shiftMaxInDeviations;
-  const isWider = deviation > spreadRatioMax * scale.deviation;
-  const isNarrower = hasMany && deviation * spreadRatioMax < scale.deviation;
-  if (!isShifted && !isWider && !isNarrower) return [];
-  return [
-    `Its column ${quoted(name)} has the mean ${rounded(mean)} and the deviation ${rounded(deviation)}, but the ` +
-      `scenario declares ${scale.mean} and ${scale.deviation}. If it has another unit, or codes such as 999 for ` +
-      "gaps, correct the export. If not, tell the coordinator: the scale, or another site's unit, is wrong.",
-  ];
+  const mismatch = compareWithScale(values, scale);
+  if (mismatch === undefined) return [];
+  const found = `Its column ${quoted(name)} has ${describeScale(mismatch.own)}`;
+  const declared = `the scenario declares ${scale.mean} and ${scale.deviation}`;
+  const advice = mismatch.isOnlyNarrower
+    ? "Either it has another unit, or the scale is too wide, as after statistics with another site's wrong unit."
+    : 'If it has another unit, or codes such as 999 for gaps, correct the export. If not, tell the coordinator.';
+  return [`${found}, but ${declared}. ${advice}`];
 }
 
 export const countMisfits = ({ values }: DeclaredColumn): number =>

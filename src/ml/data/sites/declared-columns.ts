@@ -2,6 +2,7 @@
 import { fillOf, inputsOf, placedColumns, type Encoding } from '../encoding.ts';
 import { labelsOf } from '../labels.ts';
 import type { OwnSamples } from '../own-samples.ts';
+import type { ColumnScale } from '../table/scale-check.ts';
 import { quoted } from '../table/values.ts';
 import { categoryKey, type SiteColumn, type SiteTable, type WantedColumn } from './site-table.ts';
 
@@ -12,7 +13,7 @@ export interface DeclaredColumn {
   /** Empty for a column of numbers. */
   readonly categories: readonly string[];
   /** 0 and 1 for categories, and for numbers that stay as they are. */
-  readonly scale: { readonly mean: number; readonly deviation: number };
+  readonly scale: ColumnScale;
   /** What a gap becomes; undefined where the scenario fills none. */
   readonly fill: number | undefined;
   /** For each row its number, or its place in `categories`. NaN is a gap, and Infinity a value that does not fit. */

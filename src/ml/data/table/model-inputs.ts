@@ -10,6 +10,7 @@ import { modelColumnsOf, notesOnUnit } from './earlier-model.ts';
 import { columnNamed } from './layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from './named-columns.ts';
 import type { FeatureReading } from './reading.ts';
+import { compareWithScale, describeScale } from './scale-check.ts';
 import { isText, openTableFile, type TableFile } from './table-file.ts';
 import { durationUnitOf } from './typed-cells.ts';
 import { textOfCell } from './typed-table.ts';
@@ -89,6 +90,21 @@ function notesOnGaps(input: Input, own: ColumnValues, read: NamedColumns, { miss
     const outcome = gap === undefined ? 'Such a row gets no prediction' : `It counts as ${filled}`;
     return [`Column ${found}, first at ${read.placeOf(first)}. ${outcome}.`];
   });
+}
+
+/** A few rows may all be unusual. */
+const comparedRowsMin = 10;
+
+/** A warning if a column of numbers lies far from the model's scaling. */
+function notesOnScale({ column, kind, slot, values }: Input, { features }: Encoding): string[] {
+  const scale = { mean: features?.means[slot] ?? 0, deviation: features?.deviations[slot] ?? 1 };
+  const isScaled = kind === 'number' && scale.deviation > 0 && (scale.mean !== 0 || scale.deviation !== 1);
+  const mismatch = isScaled && values.length >= comparedRowsMin ? compareWithScale(values, scale) : undefined;
+  if (mismatch === undefined || mismatch.isOnlyNarrower) return [];
+  const found = `Column ${quoted(column)} has ${describeScale(mismatch.own)}`;
+  return [
+    `${found}, but the model expects ${describeScale(scale)}. If it has another unit, the predictions are wrong.`,
+  ];
 }
 
 function writeRow(inputs: readonly Input[], row: number, into: Float64Array): boolean {
@@ -175,6 +191,7 @@ export function readModelInputs(
     const factor = unit?.ticksPerSecond ?? 1;
     return { ...feature, values: valuesFor(feature, columns[at]!, factor), gap: fillOf(encoding, feature.column) };
   });
+  notes.push(...inputs.flatMap((input) => notesOnScale(input, encoding)));
   const kept = readKept(opened);
   return {
     rows: read.rows,

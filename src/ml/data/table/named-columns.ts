@@ -100,7 +100,15 @@ function numberIn(cell: string, decimal: Decimal | undefined): number {
   const value = Number.isNaN(quick) ? writtenNumber(cell, decimal ?? 'point') : quick;
   if (!Number.isNaN(value)) return value;
   const text = visibleText(cell);
-  return isMissing(text) || isWeaklyMissing(text) ? Number.NaN : Infinity;
+  return isMissing(text) || isWeaklyMissing(text) ? Number.NaN : (secondsIn(text) ?? Infinity);
+}
+
+/** A duration as pandas writes it to CSV: `0 days 00:03:29.5`, `-1 days +23:00:00` or `3 days`. */
+function secondsIn(text: string): number | undefined {
+  const match = /^(-?\d{1,6}) days(?: \+?(\d\d):(\d\d):(\d\d(?:\.\d{1,9})?))?$/u.exec(text);
+  if (match === null) return undefined;
+  const [, days, hours = 0, minutes = 0, seconds = 0] = match;
+  return 86_400 * Number(days) + 3_600 * Number(hours) + 60 * Number(minutes) + Number(seconds);
 }
 
 function categoryIn(cell: string, decimal: Decimal | undefined, builder: ColumnBuilder): number {

@@ -82,6 +82,19 @@ describe('data show --sites', () => {
     expect(stderr).toMatch(new RegExp(`Not read, .*"${name}"`, 'u'));
   });
 
+  it('drafts the deviation of the values that are there', async () => {
+    const rows = range(400).map((row) => `${row % 4 < 2 ? '' : 90 + 20 * (row % 2)},${row % 3},${row % 2}`);
+    const path = join(folderWith({ 'a.csv': ['dose,x,label', ...rows].join('\n') }), 'a.csv');
+    const { stdout } = await new TrainerProject({ trainer: undefined }).orrery(
+      'data',
+      'show',
+      path,
+      '--sites',
+      '--json',
+    );
+    expect(JSON.parse(stdout).training.sites.columns.dose.deviation).toBeCloseTo(10, 0);
+  });
+
   it('leaves ids out, and fills gaps only where they are many', async () => {
     const [few, many] = [await draftOf(1), await draftOf(24)];
     expect([few.missing, many.missing]).toEqual([undefined, 'fill']);
@@ -125,6 +138,14 @@ describe('data predict', () => {
     const { stdout, stderr } = await project.orrery('data', 'predict', modelPath, tablePath, ...flags);
     return { lines: stdout.split('\n').slice(0, -1), said: stderr };
   }
+
+  it.each([
+    [1, false],
+    [1_000, true],
+  ])('with values %i times as large as it expects, it names the column: %s', async (unit, isNamed) => {
+    const { said } = await predict('x', ['n,x', ...range(12).map((row) => `1,${unit * (row % 4)}`)].join('\n'));
+    expect(said.includes('Column "x" has the mean')).toBe(isNamed);
+  });
 
   it('gives each row a line, also one with a gap', async () => {
     const table = 'Title;\nid;x\n007;3,0\n8;\n9;many\n10;5';

@@ -124,7 +124,8 @@ it.for([true, false])(
     const files = { 'a.csv': `${head}\n;true;2;0\n3;NA;nord;1\n5;true;2;0` };
     const records = '[{"daily dose": float("nan"), "smokes": None, "ward": 2}]';
     const filling = { ...table, missing: 'fill' } as const;
-    const atSite = await inputsAtSite(filling, files);
+    // A site gives an unknown category its own usual one, and a prediction takes it for a gap.
+    const atSite = await inputsAtSite(filling, { 'a.csv': files['a.csv'].replace('nord', '') });
     expect(atSite).toEqual([0, 1, 0, 0, 1, 1, 0, 1, 0, 0, 2, 1, 0, 0, 1]);
     expect(inPython(filling, files, ['model.encode("a.csv")', `model.encode(${records})`], hasNode)).toEqual([
       atSite,
@@ -154,7 +155,18 @@ it('reads a DataFrame as its Parquet file', (context) => {
 it('reads texts among numbers alike from a path, without Node, and from a DataFrame', (context) => {
   needs(context, 'pandas');
   const gaps = ['abc', 'a1', '', 'NA', 'N.A.', '#DIV/0!', '--', 'None', 'inf', '1e39', '1,2', '5 kg'];
-  const numbers = { '2.5': 2.5, '1,200': 1_200, "1'200.5": 1_200.5, '50 %': 0.5, '-€3': -3, '(4)': -4, '−2': -2 };
+  const numbers = {
+    '2.5': 2.5,
+    '1,200': 1_200,
+    "1'200.5": 1_200.5,
+    '50 %': 0.5,
+    '-€3': -3,
+    '(4)': -4,
+    '−2': -2,
+    '1 days 00:03:29.500000': 86_609.5,
+    '-1 days +23:00:00': -3_600,
+    '3 days': 259_200,
+  };
   const cells = [...Object.keys(numbers), ...gaps];
   const files = { 'a.csv': `n,x\n${cells.map((cell) => `1,"${cell}"`).join('\n')}` };
   const sources = ['"a.csv"', `__import__("pandas").DataFrame({"x": ${JSON.stringify(cells)}})`];

@@ -20,9 +20,13 @@ interface Read {
 }
 
 /** Two digits of the deviation are enough for a scaling, and tell other sites little. */
-function roundedScale(scaling: Scaling, at: number): 'number' | { mean: number; deviation: number } {
+function roundedScale(
+  scaling: Scaling,
+  at: number,
+  widening: number = 1,
+): 'number' | { mean: number; deviation: number } {
   if (scaling === null) return 'number';
-  const deviation = (scaling.deviations[at]! || 1).toExponential(1);
+  const deviation = (widening * scaling.deviations[at]! || 1).toExponential(1);
   const step = Number(`1e${Number(deviation.split('e')[1]) - 1}`);
   const mean = Number((Math.round(scaling.means[at]! / step) * step).toPrecision(15));
   return { mean, deviation: Number(deviation) };
@@ -42,10 +46,11 @@ function distinct(texts: readonly string[]): string[] {
 function columnWords(
   { texts, slot, fill }: FeatureReading & { slot: number },
   features: Scaling,
-  hasGaps: boolean,
+  filledShare: number,
 ): unknown {
-  if (texts.length > 0) return hasGaps ? { categories: distinct(texts), fill } : distinct(texts);
-  const scale = roundedScale(features, slot);
+  if (texts.length > 0) return filledShare > 0 ? { categories: distinct(texts), fill } : distinct(texts);
+  // Gaps that were filled with the mean have narrowed the deviation.
+  const scale = roundedScale(features, slot, 1 / Math.sqrt(1 - filledShare));
   const isUnscaledFill = scale === 'number' && typeof fill === 'number';
   return isUnscaledFill ? { mean: 0, deviation: 1, fill: Number(fill.toPrecision(2)) } : scale;
 }
@@ -57,10 +62,10 @@ function inputWords(
 ): object {
   const { dataset } = words;
   if (columns !== null) {
-    const gaps = reading?.rowsFilled?.columns ?? {};
+    const { columns: gaps = {}, of: rows = 1 } = reading?.rowsFilled ?? {};
     const entries = [...placedColumns(columns).values()].map((one) => [
       one.column,
-      columnWords(one, features, Object.hasOwn(gaps, one.column)),
+      columnWords(one, features, Object.hasOwn(gaps, one.column) ? gaps[one.column]! / rows : 0),
     ]);
     const needsParquet = [...outputs, ...columns.flatMap(({ texts }) => texts)].some(isMissing);
     return { format: needsParquet ? 'parquet' : undefined, columns: Object.fromEntries(entries) };
