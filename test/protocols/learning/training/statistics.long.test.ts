@@ -1,34 +1,12 @@
-/** Statistics of four simulated sites, compared with pandas and scikit-learn, under faults, and in the report. */
+/** Statistics of four simulated sites, compared with pandas and scikit-learn, under faults and policies. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { needs, python } from '../../../support/python.ts';
-import { patients, SiteProject, tableSites } from '../../../support/site-project.ts';
+import type { SiteProject } from '../../../support/site-project.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
-
-const nodes = { bootstrap: 1, aggregator: 1, worker: 4, client: 1 };
-
-function fourSites(training: object = {}, words: object = {}): SiteProject {
-  const sites = [80, 120, 160, 200].map(patients);
-  return new SiteProject({ ...tableSites, quorum: '70%', ...training }, sites, { nodes, ...words });
-}
-
-const setting = (...changes: readonly string[]): string[] => changes.flatMap((change) => ['--set', change]);
-
-async function statisticsOf(project: SiteProject, ...changes: readonly string[]) {
-  const { verdict, stderr } = await project.run(...setting(...changes));
-  expect(verdict, stderr).toBe('pass');
-  return JSON.parse(project.read('run/statistics.json'));
-}
-
-const ofColumns = 'training.statistics=columns';
-const ofAuc = ['training.statistics=auc', 'training.start=model.safetensors'];
-
-async function train(project: SiteProject, ...changes: readonly string[]): Promise<void> {
-  expect((await project.run(...setting(...changes))).verdict).toBe('pass');
-  copyFileSync(join(project.folder, 'run/model.safetensors'), join(project.folder, 'model.safetensors'));
-}
+import { fourSites, nodes, ofAuc, ofColumns, statisticsOf, train } from './four-sites.ts';
 
 const env = { ...process.env, PYTHONPATH: join(repositoryRoot, 'sdk/python'), PYTHONDONTWRITEBYTECODE: '1' };
 const inPython = ({ folder }: SiteProject, code: string) =>
@@ -88,27 +66,6 @@ test('counts, means and deviations are those of pandas, and the printed block tr
   expect((await project.run()).verdict).toBe('pass');
 });
 
-test('the block keeps what fills gaps, which needs no scale beforehand, and has the targets', async () => {
-  const sites = {
-    columns: { age: 'number', sex: { categories: ['m', 'f'], fill: 'f' } },
-    targets: { 'stay: days': 'number' },
-  };
-  const project = fourSites({ statistics: 'columns', missing: 'fill', label: undefined, sites });
-  const rows = patients(40)
-    .replace('outcome', 'stay: days')
-    .replaceAll(/ill|well/gu, '7');
-  for (const site of [0, 1, 2, 3]) project.write(`sites/site-${site}/rows.csv`, rows);
-
-  await statisticsOf(project);
-  expect(project.read('run/statistics.txt').split('For training.sites:\n')[1]!.trimEnd().split('\n')).toEqual([
-    '    columns:',
-    '      age: { mean: 50.8, deviation: 11.6 }',
-    '      sex: { categories: [m, f], fill: f }',
-    '    targets:',
-    '      "stay: days": { mean: 7, deviation: 1 }',
-  ]);
-});
-
 const net = `
 from orrery_trainer import serve_torch
 from torch import nn
@@ -150,25 +107,6 @@ test.for([
   expect(expected[0]).toBeGreaterThan(0.7);
 });
 
-test("a model of your own has an AUC too, and a training's faults and expectations do not stand in the way", async () => {
-  const words = {
-    faults: [{ id: 'late', at: 'round 4', kill: { worker: 1 } }],
-    expect: [{ eventually: { accuracy: '>= 0.5' } }],
-  };
-  const project = fourSites({ model: './own.mjs', rounds: 5, strategy: 'fedadam' }, words);
-  project.write(
-    'own.mjs',
-    `const fit = (_, { size, x }) => ({ loss: 1, gradients: { w: [0] },
-       predictions: Array.from({ length: size }, (_one, row) => [0, x[2 * row]]).flat() });
-     export default { firstWeights: () => ({ w: { shape: [1], values: [0] } }), gradients: fit, evaluate: fit };`,
-  );
-  await train(project);
-
-  expect((await statisticsOf(project, ...ofAuc)).auc).toBeGreaterThan(0.995);
-  const { stderr } = await project.run(...setting(ofColumns));
-  expect(stderr).toMatch(/training.strategy: has no effect[^]*expect leaves out accuracy[^]*left out: late/u);
-});
-
 const inStep = (round: number, step: string): object => ({ observe: 'sum-step-begun', where: { round, step } });
 
 test.each([
@@ -183,14 +121,6 @@ test.each([
   expect(await statisticsOf(project, `faults=${JSON.stringify([{ id: 'kill', at, kill, restart: '1s' }])}`)).toEqual(
     calm,
   );
-});
-
-test('a site that dies between the rounds is missing in the histograms, and a note says so', async () => {
-  const faults = [{ id: 'kill', at: 'round 2', kill: 'worker-03' }];
-  const { sites, columns, notes } = await statisticsOf(fourSites({ statistics: 'columns' }, { faults }));
-  expect([sites, columns[0].count]).toEqual([4, 560]);
-  expect(columns[0].histogram.counts.reduce((sum: number, count: number) => sum + count)).toBe(360);
-  expect(notes).toContain('The histograms are of the 3 sites of the second round.');
 });
 
 test.each([
@@ -208,55 +138,4 @@ test.each([
   project.write('sites/site-0/policy.yaml', policy);
   expect((await statisticsOf(project, ...changes)).sites).toBe(3);
   expect((await project.events('site-refused')).join()).toContain(reason.replaceAll('"', '\\"'));
-});
-
-test('no scale, seed, share or decimal mark changes a sum', async () => {
-  const project = fourSites({ statistics: 'columns' });
-  project.write('sites/site-0/rows.csv', `${patients(80).replaceAll('.25', '')}\nf,ill,77.5`);
-  const usual = await statisticsOf(project);
-  const extremes = [
-    'training.sites.columns.age={ mean: 1e300, deviation: 1e-300 }',
-    'training.decimal=comma',
-    'training.seed=9',
-    'training.sites.heldOut=99%',
-    'training.sites.samplesMax=80',
-    'training.secureAggregation={ groups: 2 }',
-    'training.selection={ workers: 2 }',
-  ];
-  expect(await statisticsOf(project, ...extremes)).toEqual(usual);
-  expect(usual.columns[0].count).toBe(561);
-});
-
-test.each([
-  [[ofColumns, 'nodes.worker=1'], 'two sites or more'],
-  [[ofColumns, 'training.dataset=digits'], 'needs dataset: sites'],
-  [[ofColumns, 'training.privacy={ mechanism: dp-fedavg, epsilon: 1 }'], 'write dp-sgd'],
-  [
-    [ofColumns, 'training.privacy={ mechanism: dp-sgd, epsilon: 1 }', 'training.sites.columns.age=number'],
-    'needs bounds',
-  ],
-  [['training.statistics=auc'], 'name the model to measure'],
-])('%j is refused', async (changes, reason) => {
-  const { exitCode, stderr } = await fourSites().orrery('run', 'small.yaml', ...setting(...changes));
-  expect(exitCode).not.toBe(0);
-  expect(stderr).toContain(reason);
-});
-
-test('the report draws each column, keeps its name as text, and outlives a damaged file', async () => {
-  const name = '</script><img src=x>';
-  const project = fourSites({ statistics: 'columns', sites: { ...tableSites.sites, columns: { [name]: 'number' } } });
-  for (const site of [0, 1, 2, 3]) project.write(`sites/site-${site}/rows.csv`, patients(40).replace('age', name));
-  const reported = async (): Promise<string> => {
-    expect((await project.orrery('report', 'run')).exitCode).toBe(0);
-    return project.read('run/report.html');
-  };
-
-  await statisticsOf(project);
-  const page = await reported();
-  expect(page).toMatch(/Statistics of 4 sites[^]*id="chart-pooled-histogram-1"[^]*id="chart-pooled-categories-2"/u);
-  expect(page).toContain('&lt;img src=x>');
-  expect(page).not.toContain('<img');
-
-  project.write('run/statistics.json', '{ "format": 2 }');
-  expect(await reported()).toContain('statistics.json is damaged or of a later Orrery.');
 });
