@@ -1,0 +1,31 @@
+name: guarded-sites
+about: >-
+  Three sites with the policies of learning/site-policy.md, and two clients.
+draws: 4
+nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 2 }
+training:
+  dataset: sites
+  label: outcome
+  sites:
+    folder: guarded-sites
+    classes: [well, ill]
+    columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
+  model: softmax
+  rounds: 4
+  quorum: 60%
+  secureAggregation: { protocol: secagg }
+  siteMetrics: shared
+network: { profile: wan, latency: 150ms }
+disk: { save: 100ms }
+chaos:
+  until: 20s
+  strikes: 8..32
+  lasting: 100ms..6s
+  atOnce: { bootstrap: all, aggregator: all, worker: all, client: all }
+  at: [round-opened, sum-step-begun, update-sent, round-closed, leader-elected]
+limits: { virtualTime: 5m }
+expect:
+  - eventually: training finished
+  - eventually: every site has the model
+  - eventually: recovers
+  - sometimes: site-released

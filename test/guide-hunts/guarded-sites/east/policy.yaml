@@ -1,0 +1,2 @@
+person: patient_id
+metrics: []

@@ -1,0 +1,4 @@
+person: patient_id
+columns: [age, pulse, outcome]
+metrics: [loss, accuracy]
+masks: required
