@@ -3,7 +3,7 @@ import type { ValueMap } from '../kernel/codec.ts';
 import type { Table } from '../kernel/table.ts';
 
 /** Statistics as a section of a run's report. */
-export interface StatisticsWords {
+export interface StatisticsSection {
   readonly title: string;
   readonly table: Table;
   readonly notes: readonly string[];
@@ -35,5 +35,5 @@ export interface StatisticsDefinition {
   /** From the blob of the last round; undefined if no round has a result. It must be equal on all nodes. */
   readonly make: (section: ValueMap, blob: Uint8Array) => RunStatistics | undefined;
   /** Undefined for a stored document of another kind. */
-  readonly describe: (document: unknown) => StatisticsWords | undefined;
+  readonly describe: (document: unknown) => StatisticsSection | undefined;
 }

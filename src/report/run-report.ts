@@ -12,7 +12,7 @@ import { toSecondsText } from '../kernel/time.ts';
 import { FolderRefused } from '../platform/refused.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import type { ArtifactWords } from '../protocols/define.ts';
-import type { StatisticsWords } from '../protocols/statistics.ts';
+import type { StatisticsSection } from '../protocols/statistics.ts';
 import { tabulateOperations } from '../run/call-outcomes.ts';
 import { openRunFolder, type OpenOptions, type OpenRun } from '../run/folder/open.ts';
 import type { VerdictFile } from '../run/folder/verdict-file.ts';
@@ -39,7 +39,7 @@ export interface RunMaterial {
   readonly scenario: StoredScenario;
   readonly tables: RunTables;
   readonly artifact?: ArtifactWords | undefined;
-  readonly statistics?: StatisticsWords | undefined;
+  readonly statistics?: StatisticsSection | undefined;
 }
 
 /** Options for reading a run folder for its report. */

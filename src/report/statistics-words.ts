@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
-import type { StatisticsWords } from '../protocols/statistics.ts';
+import type { StatisticsSection } from '../protocols/statistics.ts';
 import { runFiles } from '../run/folder/place.ts';
 import type { Registry } from '../scenario/registry.ts';
 import { readChart } from './chart.ts';
@@ -15,7 +15,7 @@ const fileBytesMax = 64 * 1_048_576;
 const chartsMax = 60;
 const marksMax = 5_000;
 
-const damaged: StatisticsWords = {
+const damaged: StatisticsSection = {
   title: 'Statistics',
   table: { columns: [], rows: [] },
   notes: [`${runFiles.statistics} is damaged or of a later Orrery.`],
@@ -24,7 +24,7 @@ const damaged: StatisticsWords = {
 };
 
 /** Undefined for a run without statistics. Damaged ones do not prevent the report. */
-export function statisticsWordsIn(folder: string, { protocols }: Registry): StatisticsWords | undefined {
+export function statisticsWordsIn(folder: string, { protocols }: Registry): StatisticsSection | undefined {
   const file = join(folder, runFiles.statistics);
   let document: unknown;
   try {
@@ -39,7 +39,7 @@ export function statisticsWordsIn(folder: string, { protocols }: Registry): Stat
 }
 
 /** Charts are named by their place, because titles are the user's text. */
-export async function statisticsCharts(words: StatisticsWords | undefined): Promise<PageChart[]> {
+export async function statisticsCharts(words: StatisticsSection | undefined): Promise<PageChart[]> {
   const drawable = words?.charts.filter(({ table: { rows } }) => rows.length > 0 && rows.length <= marksMax) ?? [];
   const charts: PageChart[] = [];
   for (const [place, { file, title, caption, table }] of drawable.slice(0, chartsMax).entries()) {
@@ -56,7 +56,7 @@ export async function statisticsCharts(words: StatisticsWords | undefined): Prom
   return charts;
 }
 
-export function statisticsSections(words: StatisticsWords, charts: readonly PageChart[]): PageSection[] {
+export function statisticsSections(words: StatisticsSection, charts: readonly PageChart[]): PageSection[] {
   const { title, table, notes, block } = words;
   const body = html`<div>${notes.map((note) => html`<p class="lead">${note}</p>`)}${listingOf(table)}
     ${block.length > 0 && html`<h3>For training.sites</h3><pre>${block.join('\n')}</pre>`}</div>` as VNode;

@@ -10,7 +10,7 @@ import { clamped } from '../../../ml/statistics/groups.ts';
 import { deviationOf, meanOf } from '../../../ml/statistics/moments.ts';
 import { personUnit, scoredClasses, sumsIn, type Sums, type Tally } from '../../../ml/statistics/tallies.ts';
 import { CountSchema as Count } from '../../define.ts';
-import type { StatisticsDefinition, StatisticsWords } from '../../statistics.ts';
+import type { StatisticsDefinition, StatisticsSection } from '../../statistics.ts';
 import type { PrivacyOptions } from '../private-training/options.ts';
 import { trainingFinished } from './invariants.ts';
 
@@ -268,7 +268,7 @@ function blockOf(columns: readonly (Numbers | Categories)[]): string[] {
   });
 }
 
-type Chart = StatisticsWords['charts'][number];
+type Chart = StatisticsSection['charts'][number];
 
 function chartOf(column: Numbers | Categories): Chart {
   const { name: title, count, gaps } = column;
@@ -309,7 +309,7 @@ function noiseNotes({ noise }: Statistics): string[] {
   return [`These figures are noisy, for ε ≤ ${noise.epsilon} at δ = ${noise.delta} for one person: ${spread}.`];
 }
 
-function wordsOf(statistics: Statistics): StatisticsWords {
+function wordsOf(statistics: Statistics): StatisticsSection {
   const { columns, classes = [], auc = null } = statistics;
   const sites = counted(statistics.sites, 'site');
   const notes = [...noiseNotes(statistics), ...statistics.notes];
@@ -324,7 +324,7 @@ function wordsOf(statistics: Statistics): StatisticsWords {
   return { title: `AUC on the held-out rows of ${sites}`, table, notes, block: [], charts: classes.map(curveOf) };
 }
 
-function linesOf({ title, table, notes, block }: StatisticsWords): string[] {
+function linesOf({ title, table, notes, block }: StatisticsSection): string[] {
   const forScenario = block.length === 0 ? [] : ['For training.sites:', ...block.map((line) => `    ${line}`)];
   return [`${title}:`, ...alignedLines(table).map((line) => `  ${line}`), ...notes, ...forScenario].map(printable);
 }
