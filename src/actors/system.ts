@@ -174,6 +174,8 @@ export interface WorkDefinition {
   readonly results?: readonly string[];
   /** The kind of observation with which a node leaves the work early. The registrar is told its `reason`. */
   readonly leaving?: string;
+  /** The observation by which an actor says what leaves its site. A live node logs each for its owner. */
+  readonly releasing?: string;
   /** Begins to follow one node. */
   readonly follow: () => WorkView;
 }

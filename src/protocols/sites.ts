@@ -3,9 +3,6 @@ import type * as Schema from 'effect/Schema';
 import type { BlobRef } from '../kernel/blobs.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 
-/** The kind of observation by which a role says what leaves its site. */
-export const siteReleased = 'site-released';
-
 /** What is said to the site's owner alone. A note may begin with `warning: `. */
 interface Noted {
   readonly notes: readonly string[];

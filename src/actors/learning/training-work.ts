@@ -124,5 +124,6 @@ export const trainingWork: WorkDefinition = {
     'statistics.txt',
   ],
   leaving: 'site-left',
+  releasing: 'site-released',
   follow: () => new TrainingView(),
 };

@@ -3,17 +3,15 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { valueToJson } from '../../platform/json-value.ts';
-import { siteReleased } from '../../protocols/sites.ts';
-import type { JournalEntry } from '../node/host/journal-entry.ts';
 import type { NodeWatcher } from '../node/host/watcher.ts';
 import type { NodeLog } from './node-log.ts';
 
-export const releaseLogName = 'releases.jsonl';
+const releaseLogName = 'releases.jsonl';
 
 /** A release is sent again until it is acknowledged. So many of the latest are remembered, and logged only once. */
 const rememberedMax = 64;
 
-export class ReleaseLog implements NodeWatcher {
+export class ReleaseLog {
   readonly #path: string;
   readonly #training: number;
   readonly #log: Pick<NodeLog, 'say'>;
@@ -26,11 +24,15 @@ export class ReleaseLog implements NodeWatcher {
     this.#log = log;
   }
 
-  readonly settled = (): void => {};
-
-  readonly wrote = (entry: JournalEntry): void => {
-    if (entry.entry === 'observed' && entry.kind === siteReleased) this.append(entry.data);
-  };
+  /** Appends each observation of this kind. */
+  watch(kind: string): NodeWatcher {
+    return {
+      wrote: (entry) => {
+        if (entry.entry === 'observed' && entry.kind === kind) this.append(entry.data);
+      },
+      settled: () => {},
+    };
+  }
 
   append(release: ValueMap): void {
     const key = valueToJson(release);

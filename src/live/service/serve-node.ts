@@ -71,13 +71,14 @@ async function serveScenario(options: ServeNodeOptions, control: Pick<NodeContro
   if (confidential) log.say('info', `${secretive} is confidential: this node keeps no journal`);
   // Watchers that are added later get all entries from then on.
   const watchers: NodeWatcher[] = [new LogWatcher(log, id, confidential, role.logged, options.linkLog)];
-  const { number: training = 1 } = (loaded.specification.config['trainingRun'] ?? {}) as { readonly number?: number };
-  watchers.push(new ReleaseLog(configuration.data, training, log));
   if (options.watcher !== undefined) watchers.push(options.watcher);
   const warn = (line: string): void => log.say('warn', line);
   const exporter = traces === undefined ? undefined : await exporterOf({ ...traces, warn }, loaded);
   if (exporter !== undefined) watchers.push(new StepSpans(loaded.run, id, exporter.push));
   const work = options.participant?.work ?? workOf(loaded.network.registry.systems);
+  const { number: training = 1 } = (loaded.specification.config['trainingRun'] ?? {}) as { readonly number?: number };
+  if (work.releasing !== undefined)
+    watchers.push(new ReleaseLog(configuration.data, training, log).watch(work.releasing));
   const progress = work.follow();
   const view = new NodeView(progress);
   watchers.push(view);

@@ -15,7 +15,6 @@ import type { TrainingOptions } from '../../../protocols/learning/training/optio
 import { byName, type Figures, type SiteReport } from '../../../protocols/learning/training/site-figures.ts';
 import { sharesMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { faultOfCount, policyOf, siteDataOf } from '../../../protocols/learning/training/site-options.ts';
-import { siteReleased } from '../../../protocols/sites.ts';
 import { record, send, type IssuedCommand } from '../../define.ts';
 import type { WorkerContext } from './context.ts';
 
@@ -37,7 +36,7 @@ export function sendOut(context: WorkerContext, to: NodeId, message: Outgoing): 
   const release = screen(context, message);
   // A simulated site without a policy.yaml has no owner to tell.
   if (release.logged === undefined || policy === undefined) return [send(to, release.message)];
-  return [record(siteReleased, { ...release.logged, to }), send(to, release.message)];
+  return [record('site-released', { ...release.logged, to }), send(to, release.message)];
 }
 
 /** The trainers of tests often return a token count. A simulated site without a policy.yaml only warns of it. */
