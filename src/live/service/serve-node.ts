@@ -77,8 +77,9 @@ async function serveScenario(options: ServeNodeOptions, control: Pick<NodeContro
   if (exporter !== undefined) watchers.push(new StepSpans(loaded.run, id, exporter.push));
   const work = options.participant?.work ?? workOf(loaded.network.registry.systems);
   const { number: training = 1 } = (loaded.specification.config['trainingRun'] ?? {}) as { readonly number?: number };
-  if (work.releasing !== undefined)
+  if (work.releasing !== undefined) {
     watchers.push(new ReleaseLog(configuration.data, training, log).watch(work.releasing));
+  }
   const progress = work.follow();
   const view = new NodeView(progress);
   watchers.push(view);
