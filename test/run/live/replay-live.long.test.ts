@@ -72,7 +72,8 @@ test('a changed byte is damage, and what stands behind it counts as unchecked', 
   const run = copied();
   const file = journalPath(join(run, 'nodes', 'aggregator-00'), 0);
   const bytes = readFileSync(file);
-  bytes[Math.floor(bytes.length / 2)]! ^= 1;
+  // The byte lies inside an entry: a changed length could look like an entry that a kill has cut off.
+  bytes[bytes.indexOf('RoundOpened')]! ^= 1;
   writeFileSync(file, bytes);
   const { exitCode, words } = await command('replay', run);
   expect(exitCode, words).toBe(24);
