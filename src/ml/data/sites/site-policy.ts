@@ -32,7 +32,7 @@ export const defaultPolicy: SitePolicy = { personsMin: 5, groupMin: 3 };
 export const allows = (list: readonly string[] | undefined, name: string): boolean => list?.includes(name) ?? true;
 
 /** Columns are found in any letter case, so they are allowed in any. */
-export const isSameColumn = (a: string, b: string): boolean => a.trim().toLowerCase() === b.trim().toLowerCase();
+const isSameColumn = (a: string, b: string): boolean => a.trim().toLowerCase() === b.trim().toLowerCase();
 
 /** The column of persons is never allowed. */
 export function allowsColumn({ columns, person }: SitePolicy, name: string): boolean {
