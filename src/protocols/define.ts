@@ -22,7 +22,7 @@ import type { ArtifactDefinition } from './artifacts.ts';
 import type { CheckpointDefinition } from './checkpoints.ts';
 import type { DeliveryDefinition } from './delivery.ts';
 import type { IdleKeys } from './idle-keys.ts';
-import type { PlaceSection } from './placed-sections.ts';
+import type { CastStandIns, PlaceSection } from './placed-sections.ts';
 import type { RadioUse } from './radio-use.ts';
 import type { DefaultsInput } from './section-defaults.ts';
 import type { NetworkOpening, ProgramDefinition, SummaryUse } from './section-supplies.ts';
@@ -302,6 +302,7 @@ export interface SectionDefinition {
   /** What a carrier must bring in time. A scenario with `carry` is refused if its carrier is too slow for that. */
   readonly timedTransfers?: TimedTransfers;
   readonly place?: PlaceSection;
+  readonly castStandIns?: CastStandIns;
   /** The keys that have no effect beside certain other values. */
   readonly idleKeys?: readonly IdleKeys[];
   /** Other warnings about a valid section, one sentence each. One that begins with a key's path gets its line. */

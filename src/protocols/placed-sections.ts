@@ -20,3 +20,20 @@ export interface PlacedInput {
 
 /** Fills in the keys whose defaults follow from where nodes run. It may throw `SectionRefused`. */
 export type PlaceSection = (section: ValueMap, input: PlacedInput) => ValueMap;
+
+/** Nodes that only a run has. They play what a deployment finds outside Orrery, such as a path through the internet. */
+export interface StandIns {
+  readonly nodes: readonly NodeId[];
+  /** The section that names them. Casting it again adds no further node. */
+  readonly inRun: ValueMap;
+  /** The section without them. */
+  readonly deployed: ValueMap;
+  /** Tells the user of a run what the added nodes play. */
+  readonly notes: readonly string[];
+}
+
+/** `nodes` has the indices of each role, as the file names them. It may throw `SectionRefused`. */
+export type CastStandIns = (
+  section: ValueMap,
+  nodes: Readonly<Record<string, readonly number[]>>,
+) => StandIns | undefined;

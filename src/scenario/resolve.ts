@@ -27,7 +27,7 @@ import { resolveExpectations } from './expectations.ts';
 import { modelFilesOf, resolveLinearizable } from './linearizable.ts';
 import { isUsable } from './misplaced-keys.ts';
 import { withOverride, withSeed } from './overrides.ts';
-import { withPlacedSections } from './placed-sections.ts';
+import { castStandIns, withPlacedSections } from './placed-sections.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
 import { checkPrograms } from './program-refusals.ts';
 import { fileOfRole, pathOfRole } from './program-roles.ts';
@@ -124,6 +124,13 @@ export function resolverOfSeeds(root: SourceNode, registry: Registry): (seed: nu
   return (seed) => new Resolver(decoded.root, registry, {}).resolve({ ...(decoded.value as ScenarioWords), seed });
 }
 
+interface CastInUse extends Pick<ResolvedScenario, 'nodes' | 'sections'> {
+  /** The nodes that faults, calls and `wrap` may name. */
+  readonly selectable: ResolveContext['nodes'];
+  /** The nodes that `machines` and `carry` may name. */
+  readonly placeable: ResolveContext['nodes'];
+}
+
 class Resolver {
   readonly #root: SourceNode;
   readonly #registry: Registry;
@@ -145,17 +152,16 @@ class Resolver {
     const seed = words.seed ?? this.#options.seed ?? 1;
     const salt = words.salt ?? 0;
     const draws = this.#draws(words);
-    const nodes = { ...this.#roleOfStranger(), ...this.#nodes(words.nodes) };
-    const present = Object.keys(nodes).filter((role) => nodes[role]!.length > 0 || role === this.#options.strangerRole);
-    const vocabulary = vocabularyOf(this.#registry, present);
+    const cast = this.#cast(words);
+    const vocabulary = vocabularyOf(this.#registry, [...cast.selectable.keys()]);
     this.#checkOutcomes(vocabulary);
-    const sections = this.#sections(words, vocabulary);
+    const sections = this.#sections({ ...words, ...cast.sections }, vocabulary);
     const virtualTimeMaxUs = this.#virtualTime(words);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
     this.#addDefaults(sections, environment.network.bandwidthBitsPerSecond);
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const unplaced: ResolveContext = {
-      nodes: new Map(present.map((role) => [role, nodes[role]!.map((index) => makeNodeId(role, index))])),
+      nodes: cast.placeable,
       vocabulary,
       sections,
       key: seedKey(seed, salt),
@@ -164,7 +170,7 @@ class Resolver {
       report: this.#report,
     };
     const placing = resolvePlacing(words, this.#registry, unplaced);
-    const context = { ...unplaced, ...placing };
+    const context = { ...unplaced, ...placing, nodes: cast.selectable };
     const hasOwners = this.#options.isDeployed === true || hasCalls(words, this.#registry);
     const written =
       this.#options.isUnjudged === true ? [] : resolveExpectations(words.expect ?? [], context, hasOwners);
@@ -183,7 +189,7 @@ class Resolver {
       ...(words[youngerKey('cryptography', this.#registry)] === 'real' ? { cryptography: 'real' } : {}),
       ...(warm === undefined ? {} : { warm }),
       world: this.#options.world ?? words.world ?? 'sim',
-      nodes,
+      nodes: cast.nodes,
       roles: codeFiles(words.roles ?? {}, this.#versionFiles(), sections, vocabulary, modules),
       sections,
       weather: { ...environment, ...this.#devices(words, { ...context, key: context.startKey }) },
@@ -216,6 +222,27 @@ class Resolver {
     const scenario = this.#problems.length > 0 ? unplaced : withPlacedSections(unplaced, this.#registry, this.#report);
     if (this.#problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(this.#problems) };
     return { kind: 'resolved', scenario, root: this.#root, ...(this.#notes.length > 0 && { notes: this.#notes }) };
+  }
+
+  /**
+   * Only a run has stand-ins, and each has a machine to itself. Faults may select them in a deployment too, which
+   * injects none, so that one file serves both.
+   */
+  #cast(words: ScenarioWords & Record<string, unknown>): CastInUse {
+    const written = { ...this.#roleOfStranger(), ...this.#nodes(words.nodes) };
+    const { inRun, deployed, notes } = castStandIns(words, written, this.#registry, this.#report);
+    const isRun = this.#options.isDeployed !== true && this.#options.isUnjudged !== true;
+    if (isRun) this.#notes.push(...notes);
+
+    const selectable = this.#idsOf(inRun.nodes);
+    const placeable = deployed.nodes === inRun.nodes ? selectable : this.#idsOf(deployed.nodes);
+    return { ...(isRun ? inRun : deployed), selectable, placeable };
+  }
+
+  /** The ids of each role in use. */
+  #idsOf(nodes: ResolvedScenario['nodes']): ResolveContext['nodes'] {
+    const present = Object.keys(nodes).filter((role) => nodes[role]!.length > 0 || role === this.#options.strangerRole);
+    return new Map(present.map((role) => [role, nodes[role]!.map((index) => makeNodeId(role, index))]));
   }
 
   #roleOfStranger(): ResolvedScenario['nodes'] {

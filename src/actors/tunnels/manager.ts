@@ -402,7 +402,7 @@ export class Manager extends Step<ClientLink, ClientState> {
       const id = (this.state.serial += 1);
       this.putLink({
         id,
-        peer: route.address,
+        peer: route.standIn ?? route.address,
         number: linkNumber(this.node.incarnation, id),
         session: null,
         sent: 0,

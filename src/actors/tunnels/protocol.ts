@@ -4,6 +4,7 @@ import { routeMessages } from '../../protocols/tunnels/tunnel/messages.ts';
 import { tunnelMeasures, tunnelObservations } from '../../protocols/tunnels/tunnel/observations.ts';
 import { adviceOn, checkedOptions, idleTunnelKeys, tunnelOptions } from '../../protocols/tunnels/tunnel/options.ts';
 import { placedOptions } from '../../protocols/tunnels/tunnel/placing.ts';
+import { castGateways } from '../../protocols/tunnels/tunnel/stand-ins.ts';
 import { protocol } from '../handlers/protocol.ts';
 
 const bare = protocol('tunnels', {
@@ -25,6 +26,7 @@ export const tunnelProtocol: typeof bare = {
     about: 'The routes of tunnels, and how clients choose between them.',
     prepare: checkedOptions,
     place: placedOptions,
+    castStandIns: castGateways,
     idleKeys: idleTunnelKeys,
     advise: adviceOn,
   },

@@ -168,7 +168,13 @@ async function networkOf(
       { at: { file: configuration.id }, path: '', message: "has no scenario: name the coordinator's deployment" },
     ];
   }
-  const loaded = await loadScenario({ file, overrides, systems, ...(seed === undefined ? {} : { seed }) });
+  const loaded = await loadScenario({
+    file,
+    overrides,
+    systems,
+    isDeployed: true,
+    ...(seed !== undefined && { seed }),
+  });
   if (loaded.kind === 'refused') return loaded.problems;
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') return read.problems;

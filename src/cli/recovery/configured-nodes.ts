@@ -51,6 +51,7 @@ async function networkOf(
     overrides: set,
     systems,
     variables,
+    isDeployed: true,
     strangerRole: strangerRoleOf(id),
     ...(seed === undefined ? {} : { seed }),
   });

@@ -38,7 +38,7 @@ export const DeclaredRoute = Schema.Struct({
   name: described(Name, 'What reports call the route.'),
   address: described(
     Schema.optionalKey(Name),
-    'A gateway, by default the one with the same place in id order; or for a deployed carrier an address such as h2://example.org:443/feed.',
+    'A gateway, by default the one with the same place in id order; or a real address such as h2://example.org:443/feed.',
   ),
   costPerMb: option(Amount, 0, 'The price of a million bytes, in any one currency.'),
   joulesPerMb: option(Amount, 1, 'The energy for a million bytes, sent or received.'),
@@ -54,6 +54,10 @@ export type DeclaredRoute = typeof DeclaredRoute.Type;
 
 export const Route = Schema.Struct({
   ...DeclaredRoute.fields,
+  standIn: described(
+    Schema.optionalKey(Name),
+    'The gateway that plays a real route in a run, and is not deployed. By default one is added.',
+  ),
   probeEvery: ofRoute('probeEvery'),
   probeSpareEvery: ofRoute('probeSpareEvery'),
   silenceFloor: ofRoute('silenceFloor'),
@@ -66,8 +70,7 @@ export const isRealRoute = (route: Route): route is Route & { readonly address: 
   route.address?.includes('://') === true;
 
 export function declaredOf(route: Route): DeclaredRoute {
-  const { probeEvery: _active, probeSpareEvery: _spare, silenceFloor: _floor, giveUpAfter: _patience, ...rest } = route;
-  return rest;
+  return Object.fromEntries(Object.entries(route).filter(([key]) => key in DeclaredRoute.fields)) as DeclaredRoute;
 }
 
 export const defaultRoute: Route = Schema.decodeSync(Route)({ name: 'route' });
@@ -178,16 +181,7 @@ export function checkedOptions(section: ValueMap, { counts }: Pick<PrepareInput,
 }
 
 export function adviceOn(section: ValueMap): readonly string[] {
-  const options = section as TunnelOptions;
-  const real = options.owner === 'workload' ? options.routes.filter(isRealRoute) : [];
-  const closed = real.map(
-    ({ name }) =>
-      `the route "${name}" has a real address: a deployment with carry dials it, but in a run it stays closed`,
-  );
-  return [...adviceOnPrivacy(options), ...closed];
-}
-
-function adviceOnPrivacy({ routes, policy, policyOf, privacyFloor }: TunnelOptions): readonly string[] {
+  const { routes, policy, policyOf, privacyFloor } = section as TunnelOptions;
   const isStuck =
     [policy, ...Object.values(policyOf)].includes('privacy-first') &&
     !routes.some(({ privacy }) => privacy >= privacyFloor);
