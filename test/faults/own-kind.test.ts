@@ -11,7 +11,7 @@ import { faultWords } from '../../src/faults/naming.ts';
 import { addFaultKind, removeFaultKind } from '../../src/faults/registry.ts';
 import { selectorWordsOf } from '../../src/faults/selector-words.ts';
 import { satisfied, type Property } from '../../src/kernel/properties.ts';
-import { liveRefusals } from '../../src/live/service/honoured.ts';
+import { liveRefusals } from '../../src/scenario/live-refusals.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import type { ResolvedScenario } from '../../src/scenario/resolved.ts';
 import { toYaml } from '../../src/scenario/write.ts';

@@ -1,6 +1,6 @@
 /** The key `devices`: profiles, overrides, its written form and its refusals. */
 import { expect, it } from 'vitest';
-import { liveRefusals } from '../../src/live/service/honoured.ts';
+import { liveRefusals } from '../../src/scenario/live-refusals.ts';
 import { toYaml } from '../../src/scenario/write.ts';
 import { scenarioOf } from '../../src/testing/run-scenario.ts';
 

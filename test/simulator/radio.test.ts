@@ -8,7 +8,7 @@ import { send } from '../../src/actors/define.ts';
 import { phone } from '../../src/actors/mesh/phone.ts';
 import { seedKey } from '../../src/kernel/draws.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
-import { liveRefusals } from '../../src/live/service/honoured.ts';
+import { liveRefusals } from '../../src/scenario/live-refusals.ts';
 import { radioWords, resolveRadio } from '../../src/scenario/radio.ts';
 import { toYaml } from '../../src/scenario/write.ts';
 import { firstLeg, Grid, nextLeg, positionOn, squaredDistance } from '../../src/simulator/movement.ts';

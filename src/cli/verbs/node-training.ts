@@ -6,7 +6,6 @@ import type { NodeId } from '../../kernel/ids.ts';
 import { counted, printable, printableJson } from '../../kernel/plain-words.ts';
 import { fetchTraining, waitForTraining, type TrainingsClient } from '../../live/client/trainings.ts';
 import { hasEnded, pieceBytes, type ListedTraining } from '../../live/node/control/training-operations.ts';
-import { deploymentProblems } from '../../live/service/honoured.ts';
 import type { LoadedScenario } from '../../live/service/node-needs.ts';
 import {
   forNodes,
@@ -17,6 +16,7 @@ import {
 } from '../../live/service/trainings/submission.ts';
 import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
 import { dataFoldersOf } from '../../scenario/data/data-folders.ts';
+import { deploymentProblems } from '../../scenario/live-refusals.ts';
 import { loadScenario, readText } from '../../scenario/load.ts';
 import { systemsOnDemand as systems } from '../../scenario/systems-on-demand.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';

@@ -1,8 +1,8 @@
-/** What a deployed node needs in an open network, as a node of the roster or as a stranger. */
 import type { RoleDefinition } from '../../actors/define.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
-import type { NetworkOpening } from '../../protocols/define.ts';
+/** What a deployed node needs in an open network, as a node of the roster or as a stranger. */
+import { openingOf } from '../../scenario/joining-refusals.ts';
 import type { Problem } from '../../scenario/problems.ts';
 import type { PublicOperations } from '../node/open/options.ts';
 import { strangerWithKey } from '../node/open/stranger-keys.ts';
@@ -15,11 +15,6 @@ import type { LoadedScenario } from './node-needs.ts';
 /** Undefined for a node of a roster. */
 export const strangerRoleOf = (id: NodeId): string | undefined =>
   isStrangerId(id) ? parseNodeId(id)!.role : undefined;
-
-export function openingOf({ scenario, registry }: LoadedScenario): NetworkOpening | undefined {
-  const sections = Object.entries(scenario.sections);
-  return sections.flatMap(([key, section]) => registry.sections.get(key)?.opening?.(section) ?? [])[0];
-}
 
 /** The stranger that a configuration names, with the key in its folder. */
 export function strangerIn({ id, data, scenario }: NodeConfiguration, loaded: LoadedScenario): Peer | Problem {

@@ -1,10 +1,10 @@
+import { liveRefusals } from '../../scenario/live-refusals.ts';
 /** Which keys of a scenario live nodes apply, and warnings about the written keys that they do not. */
 import type { Loaded } from '../../scenario/load.ts';
 import type { KeyPath } from '../../scenario/problems.ts';
 import { youngerKey, type YoungerKey } from '../../scenario/registry.ts';
 import type { SourceNode } from '../../scenario/source.ts';
 import { warningText } from '../../scenario/warnings.ts';
-import { liveRefusals } from './honoured.ts';
 
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 

@@ -3,8 +3,8 @@ import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
-import { liveRefusals } from '../../../src/live/service/honoured.ts';
 import { simulateScenario } from '../../../src/run/simulate.ts';
+import { liveRefusals } from '../../../src/scenario/live-refusals.ts';
 import { loadScenario } from '../../../src/scenario/load.ts';
 import { Proxying } from '../../../src/simulator/proxying.ts';
 

@@ -10,10 +10,10 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { isModulePath } from '../../../kernel/modules.ts';
 import { isRecord } from '../../../kernel/rich-values.ts';
 import { dataSourceOf, isPublishedFile, isShipped } from '../../../scenario/data/data-sources.ts';
+import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario, type LoadRequest } from '../../../scenario/load.ts';
 import { namedProgram } from '../../../scenario/programs.ts';
 import { ownRolesOf } from '../../../scenario/role-files.ts';
-import { deploymentProblems } from '../honoured.ts';
 import { needsOf, type LoadedScenario, type SectionNeed } from '../node-needs.ts';
 import { folderKeys, TrainingRefused } from './submission.ts';
 

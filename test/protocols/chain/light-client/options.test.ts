@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { deploymentProblems } from '../../../../src/live/service/honoured.ts';
+import { deploymentProblems } from '../../../../src/scenario/live-refusals.ts';
 import { runScenario, scenarioOf } from '../../../../src/testing/run-scenario.ts';
 
 const scenario = (words: object, nodes: object = {}) => ({

@@ -1,7 +1,6 @@
 /** Loads the training of a scenario as its nodes would. */
 import { BlobStore } from '../../../../kernel/blobs.ts';
 import type { ValueMap } from '../../../../kernel/codec.ts';
-import { deploymentProblems } from '../../../../live/service/honoured.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import { SectionRefused } from '../../../../protocols/define.ts';
@@ -10,6 +9,7 @@ import { rowFormOf, type RowForm } from '../../../../protocols/learning/private-
 import { trainingSection } from '../../../../protocols/learning/training/options.ts';
 import { readDataFiles } from '../../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
+import { deploymentProblems } from '../../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../../scenario/load.ts';
 import { prepareSections } from '../../../../scenario/prepare.ts';
 import { problemText, type Problem } from '../../../../scenario/problems.ts';

@@ -2,9 +2,9 @@
 import { equalBytes } from '../../../../../kernel/bytes.ts';
 import { encode } from '../../../../../kernel/codec.ts';
 import { parseNodeId } from '../../../../../kernel/ids.ts';
-import { deploymentProblems } from '../../../../../live/service/honoured.ts';
 import { nodeIdsOf } from '../../../../../live/service/roster.ts';
 import type { MarketParameters } from '../../../../../protocols/market/parameters.ts';
+import { deploymentProblems } from '../../../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../../../scenario/load.ts';
 import { yamlText } from '../../../../../scenario/yaml-text.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';

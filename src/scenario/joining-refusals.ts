@@ -1,8 +1,16 @@
 /** Changes of a roster, submitted trainings and strangers all come over connections, which passengers and phones lack. */
-import { radioUseOf } from '../../actors/define.ts';
-import type { Problem } from '../../scenario/problems.ts';
-import type { LoadedScenario } from './node-needs.ts';
-import { openingOf } from './open-node.ts';
+import { radioUseOf } from '../actors/define.ts';
+import type { NetworkOpening } from '../protocols/define.ts';
+import type { Loaded } from './load.ts';
+import type { Problem } from './problems.ts';
+
+type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
+
+/** Set if a section opens the deployed network to nodes outside its roster. */
+export function openingOf({ scenario, registry }: LoadedScenario): NetworkOpening | undefined {
+  const sections = Object.entries(scenario.sections);
+  return sections.flatMap(([key, section]) => registry.sections.get(key)?.opening?.(section) ?? [])[0];
+}
 
 export function fixedRosterProblems(loaded: LoadedScenario, isRosterSigned: boolean): Problem[] {
   const { scenario, registry, place } = loaded;

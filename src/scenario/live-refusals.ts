@@ -1,14 +1,14 @@
 /**
  * Lists the settings of a scenario that a live world cannot apply, so that it is refused instead of run without them.
  */
-import type { AdversaryDefinition } from '../../actors/adversaries/define.ts';
-import { radioUseOf, type RoleDefinition } from '../../actors/define.ts';
-import { faultWords } from '../../faults/naming.ts';
-import { faultKindOf } from '../../faults/registry.ts';
-import type { Loaded } from '../../scenario/load.ts';
-import type { Problem } from '../../scenario/problems.ts';
-import { hasFixedLinks } from '../../scenario/radio.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import type { AdversaryDefinition } from '../actors/adversaries/define.ts';
+import { radioUseOf, type RoleDefinition } from '../actors/define.ts';
+import { faultWords } from '../faults/naming.ts';
+import { faultKindOf } from '../faults/registry.ts';
+import type { Loaded } from './load.ts';
+import type { Problem } from './problems.ts';
+import { hasFixedLinks } from './radio.ts';
+import type { ResolvedScenario } from './resolved.ts';
 
 /** The reasons why a scenario cannot run in its live world, one sentence each; none where it can. */
 export function liveRefusals(

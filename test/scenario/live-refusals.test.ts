@@ -1,10 +1,10 @@
 /** A live world refuses, in words, whatever it cannot do as the simulator does it; it never does something else. */
 import { fileURLToPath } from 'node:url';
 import { assert, expect, it } from 'vitest';
-import { systems } from '../../../src/actors/systems.ts';
-import { liveRefusals } from '../../../src/live/service/honoured.ts';
-import { recreate, type RecordedSource } from '../../../src/run/live/recreate.ts';
-import { loadScenario } from '../../../src/scenario/load.ts';
+import { systems } from '../../src/actors/systems.ts';
+import { recreate, type RecordedSource } from '../../src/run/live/recreate.ts';
+import { liveRefusals } from '../../src/scenario/live-refusals.ts';
+import { loadScenario } from '../../src/scenario/load.ts';
 
 const file = fileURLToPath(new URL('../../run/live/equal-learning.yaml', import.meta.url));
 
