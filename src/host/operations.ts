@@ -14,7 +14,7 @@ export interface Operation {
 }
 
 /** In a result, the bytes of private content stand in place of each `PrivateRef`. */
-export type OperationOutcome = { readonly result: Value } | { readonly declined: string };
+export type OperationOutcome = { readonly result: Value } | { readonly declined: string; readonly message?: string };
 
 const prefixOf = (id: string): string => privateHandle(`operation/${id}/`);
 const utf8 = new TextEncoder();
@@ -51,7 +51,7 @@ export function beginOperation(vault: Vault | undefined, operation: Operation): 
 export function endOperation(vault: Vault | undefined, command: AnswerCommand | DeclineCommand): OperationOutcome {
   const outcome =
     command.type === 'decline'
-      ? { declined: command.reason }
+      ? { declined: command.reason, ...(command.message !== undefined && { message: command.message }) }
       : { result: revealed(vault, command.result, command.reveals) };
   vault?.transact((context) => {
     for (const handle of context.list(prefixOf(command.id))) {

@@ -177,4 +177,6 @@ export interface DeclineCommand {
   readonly type: 'decline';
   readonly id: string;
   readonly reason: string;
+  /** What is wrong and what to do, for a person. */
+  readonly message?: string;
 }

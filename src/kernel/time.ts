@@ -53,3 +53,27 @@ export function unscaleByPpm(span: Micros, ratePpm: number): Micros {
 export function backOff(firstWait: number, retries: number, doublingsMax = 30): number {
   return firstWait * (1 << Math.max(0, Math.min(retries, doublingsMax)));
 }
+
+const dayMs = 86_400_000;
+const padded = (value: number, digits: number): string => String(Math.floor(value)).padStart(digits, '0');
+
+/**
+ * Whole milliseconds since 1970 as ISO 8601, in UTC. Such texts are ordered like their times. The date follows
+ * H. Hinnant's `civil_from_days`, whose years begin in March.
+ */
+export function isoTextOf(ms: number): string {
+  const days = Math.floor(ms / dayMs);
+  const era = Math.floor((days + 719_468) / 146_097);
+  const ofEra = days + 719_468 - 146_097 * era;
+  const year = Math.floor(
+    (ofEra - Math.floor(ofEra / 1_460) + Math.floor(ofEra / 36_524) - Math.floor(ofEra / 146_096)) / 365,
+  );
+  const ofYear = ofEra - (365 * year + Math.floor(year / 4) - Math.floor(year / 100));
+  const month = Math.floor((5 * ofYear + 2) / 153);
+  const day = ofYear - Math.floor((153 * month + 2) / 5) + 1;
+  const date = [padded(400 * era + year + Number(month > 9), 4), padded(((month + 2) % 12) + 1, 2), padded(day, 2)];
+
+  const ofDay = ms - dayMs * days;
+  const time = [ofDay / 3_600_000, (ofDay / 60_000) % 60, (ofDay / 1_000) % 60].map((part) => padded(part, 2));
+  return `${date.join('-')}T${time.join(':')}.${padded(ofDay % 1_000, 3)}Z`;
+}

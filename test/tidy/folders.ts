@@ -91,8 +91,8 @@ export const registryFiles: readonly string[] = [
 const outsideFramework: readonly RegExp[] = [
   /^src\/(?:ml|apps)\//u,
   // The systems, and what several of them share. The loose files of these two folders are the framework's.
-  /^src\/protocols\/[^/]+\//u,
-  /^src\/actors\/(?!(?:adversaries|chart|handlers)\/)[^/]+\//u,
+  /^src\/protocols\/(?!roster\/)[^/]+\//u,
+  /^src\/actors\/(?!(?:adversaries|chart|handlers|roster)\/)[^/]+\//u,
   // `replica()` makes a role of Raft.
   /^src\/actors\/handlers\/replica\.ts$/u,
   // The entry points of the package that offer parts of ml or of a system.

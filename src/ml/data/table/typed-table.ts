@@ -1,3 +1,4 @@
+import * as Schema from 'effect/Schema';
 /**
  * A table whose columns have types, as a Parquet file gives it and a packed folder holds it. So a stored run does not
  * depend on a decoder.
@@ -5,7 +6,7 @@
  * Layout: "ORDT", u32 length of the header, the header as JSON, then for each column its texts as JSON, if it has any,
  * and one little-endian float for each row. NaN is a gap.
  */
-import * as Schema from 'effect/Schema';
+import { isoTextOf } from '../../../kernel/time.ts';
 import { DatasetRefused, type NamedFile } from '../dataset.ts';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
@@ -123,31 +124,9 @@ export function unpackTable({ name, bytes }: NamedFile): TypedTable {
 
 const damaged = (name: string): DatasetRefused => new DatasetRefused(name, 'this stored copy of a table is damaged');
 
-const dayMs = 86_400_000;
-const padded = (value: number, digits: number): string => String(Math.floor(value)).padStart(digits, '0');
-
-/** In UTC, to the millisecond. The date follows H. Hinnant's `civil_from_days`, whose years begin in March. */
-function isoTextOf(seconds: number): string {
-  const ms = Math.round(1_000 * seconds);
-  const days = Math.floor(ms / dayMs);
-  const era = Math.floor((days + 719_468) / 146_097);
-  const ofEra = days + 719_468 - 146_097 * era;
-  const year = Math.floor(
-    (ofEra - Math.floor(ofEra / 1_460) + Math.floor(ofEra / 36_524) - Math.floor(ofEra / 146_096)) / 365,
-  );
-  const ofYear = ofEra - (365 * year + Math.floor(year / 4) - Math.floor(year / 100));
-  const month = Math.floor((5 * ofYear + 2) / 153);
-  const day = ofYear - Math.floor((153 * month + 2) / 5) + 1;
-  const date = [padded(400 * era + year + Number(month > 9), 4), padded(((month + 2) % 12) + 1, 2), padded(day, 2)];
-
-  const ofDay = ms - dayMs * days;
-  const time = [ofDay / 3_600_000, (ofDay / 60_000) % 60, (ofDay / 1_000) % 60].map((part) => padded(part, 2));
-  return `${date.join('-')}T${time.join(':')}.${padded(ofDay % 1_000, 3)}Z`;
-}
-
 /** A cell as the name of a category. A time is written as in ISO 8601. */
 export function textOfCell(cell: number | string, { type }: ColumnMeaning): string {
   if (typeof cell === 'string') return cell;
   if (type === 'truth') return cell === 0 ? 'false' : 'true';
-  return type === 'time' ? isoTextOf(cell) : String(cell);
+  return type === 'time' ? isoTextOf(Math.round(1_000 * cell)) : String(cell);
 }

@@ -1,0 +1,80 @@
+/** Which nodes are ready for a training, have declined it, or are silent. A node tells its reason only to the registrar. */
+import * as Schema from 'effect/Schema';
+import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
+import { abridged, printable } from '../../../kernel/plain-words.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { reasonLengthMax } from '../../../protocols/learning/queue/list.ts';
+import { declinesRecord, leftOperation, type Decline } from '../../../protocols/learning/queue/supervision.ts';
+import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
+
+/** A node has loaded a training, or gives its reason for declining it. */
+export const Report = Schema.Struct({ number: Schema.Int, reason: Schema.NullOr(Schema.String) });
+export type Report = typeof Report.Type;
+
+export type Attendee = {
+  readonly heardAt: Micros;
+  /** The training of its latest report. */
+  readonly number: number | null;
+  /** For whom its actor waited then. */
+  readonly waiting: string | null;
+};
+
+/** A node counts as silent after this time. */
+const silenceUsMax = 15_000_000;
+
+/** The oldest are forgotten. */
+const declinesMax = 2_000;
+
+const shortened = (text: string | null): string | null => text && printable(abridged(text, reasonLengthMax));
+
+/** When a node becomes silent, unless it is heard before. */
+export const silentAt = ({ state }: QueueStep, node: NodeId): Micros =>
+  (state.attendees[node]?.heardAt ?? 0) + silenceUsMax;
+
+/** Notes a sign of life of a node, with its report and its wait. */
+export function hearNode(step: QueueStep, node: NodeId, given: Report | null, waiting: string | null): void {
+  const { attendees, list } = step.state;
+  const report = given !== null && list.trainings[given.number - 1] !== undefined ? given : null;
+  const number = report?.number ?? attendees[node]?.number ?? null;
+  step.set({ attendees: { ...attendees, [node]: { heardAt: step.mono, number, waiting: shortened(waiting) } } });
+  if (report !== null) noteDecline(step, node, report.number, shortened(report.reason));
+}
+
+/** A `reason` of null takes an earlier decline back. */
+function noteDecline(step: QueueStep, node: NodeId, number: number, reason: string | null): void {
+  const earlier = step.state.declines.find((decline) => decline.node === node && decline.number === number);
+  if ((earlier?.reason ?? null) === reason) return;
+
+  const others = step.state.declines.filter((decline) => decline !== earlier);
+  const declines = (reason === null ? others : [...others, { number, node, reason }]).slice(-declinesMax);
+  step.set({ declines });
+  step.store(declinesRecord, declines, ['declinesSaved']);
+}
+
+function declinesSaved(step: QueueStep, failure: string | null): void {
+  if (failure !== null) step.warnOnce(`cannot store why nodes declined trainings: ${failure}`);
+}
+
+/** In id order. */
+export function declinesOf({ state }: QueueStep, number: number): Decline[] {
+  return state.declines.filter((decline) => decline.number === number).sort((a, b) => compareNodeIds(a.node, b.node));
+}
+
+/** Makes the report of the steward's own node. */
+export function reportOwn(step: QueueStep, report: Report): void {
+  const { number, reason } = report;
+  if (reason !== null) observeOwn(step, 'queue-declined', { number, reason });
+  step.set({ report, isReportNew: true });
+  hearNode(step, step.state.config.node, report, null);
+}
+
+function reportLeaving(step: QueueStep, report: Report, call: string): void {
+  reportOwn(step, report);
+  step.answer(call, null);
+}
+
+export const attendancePart: QueuePart = {
+  restore: (step, records) => step.set({ declines: (records[declinesRecord] ?? []) as readonly Decline[] }),
+  operations: { [leftOperation]: reportLeaving },
+  callbacks: { declinesSaved },
+};

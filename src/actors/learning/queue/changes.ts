@@ -1,0 +1,155 @@
+/**
+ * How a steward's list of trainings changes: one proposal at a time is verified or signed, saved, and then adopted.
+ * So a version is on the disk before any node acts on it.
+ */
+import { assert } from '../../../kernel/assert.ts';
+import type { Value } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { signList, verifyList } from '../../../protocols/learning/queue/acts.ts';
+import {
+  emptyList,
+  findRolledBack,
+  freeName,
+  hasBegun,
+  mergeTrainings,
+  trainingsMax,
+  type CheckedList,
+  type SignedList,
+  type TrainingEntry,
+} from '../../../protocols/learning/queue/list.ts';
+import { listRecord, type Submission } from '../../../protocols/learning/queue/supervision.ts';
+import { hasEnded } from '../../../protocols/learning/training-operations.ts';
+import type { Declined } from '../../../protocols/roster/acts.ts';
+import type { Callback } from '../../roster/step.ts';
+import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
+
+/** A reason to change the list. Followers get only offers. An update is void unless the training is still as `from`. */
+export type ListProposal =
+  | { readonly kind: 'offer'; readonly peer: NodeId; readonly offered: Value }
+  | {
+      readonly kind: 'add';
+      readonly id: string;
+      readonly submission: Submission;
+      readonly takenNames: readonly string[];
+    }
+  | { readonly kind: 'update'; readonly from: TrainingEntry; readonly changes: Partial<TrainingEntry> }
+  | { readonly kind: 'stop'; readonly id: string; readonly isForced: boolean };
+
+export type ListChange = {
+  readonly proposal: ListProposal;
+  /** It gets why the proposal was `Declined`, or null. */
+  readonly callback: Callback;
+};
+
+export function proposeToList(step: QueueStep, proposal: ListProposal, callback: Callback): void {
+  step.set({ listChanges: [...step.state.listChanges, { proposal, callback }] });
+}
+
+function endChange(step: QueueStep, declined: Declined | null): void {
+  const [change, ...later] = step.state.listChanges;
+  step.set({ listChanges: later });
+  step.callBack(change!.callback, declined);
+}
+
+function advance(step: QueueStep): void {
+  const { list, listChanges, networkKey } = step.state;
+  const proposal = listChanges[0]?.proposal;
+  const isUnderWay = ['listVerified', 'saveList', 'listSaved'].some((name) => step.awaits(name));
+  if (proposal === undefined || isUnderWay) return;
+  if (proposal.kind === 'offer') {
+    return step.act(verifyList.call({ offered: proposal.offered, networkKey }), ['listVerified', proposal.peer]);
+  }
+
+  const training = entryAfter(proposal, list);
+  if (training !== undefined && training.number <= trainingsMax) {
+    return sign(step, list.version + 1, list.trainings.toSpliced(training.number - 1, 1, training));
+  }
+
+  const message = `a network runs at most ${trainingsMax} trainings: deploy a new one`;
+  endChange(step, training === undefined ? null : { reason: 'tooMany', message });
+  // No input follows a void proposal, so the other parts need a step of their own to see its end.
+  step.reaches(step.mono + 1);
+}
+
+/** The added or changed training; undefined if the proposal changes nothing. */
+function entryAfter(
+  proposal: Exclude<ListProposal, { kind: 'offer' }>,
+  { trainings }: SignedList,
+): TrainingEntry | undefined {
+  const { id } = proposal.kind === 'update' ? proposal.from : proposal;
+  const training = trainings.find((entry) => entry.id === id);
+  if (proposal.kind === 'add') {
+    if (training !== undefined) return undefined;
+
+    const { submission, takenNames } = proposal;
+    const number = trainings.length + 1;
+    const name = freeName(submission.name, number, [...takenNames, ...trainings.map((entry) => entry.name)]);
+    return { ...submission, number, name, id, state: 'queued', decliners: [], round: null, reason: null, files: [] };
+  }
+
+  if (training === undefined || hasEnded(training)) return undefined;
+  if (proposal.kind === 'update') {
+    const { from, changes } = proposal;
+    return training.state === from.state && training.number === from.number ? { ...training, ...changes } : undefined;
+  }
+
+  const isAtOnce = proposal.isForced || !hasBegun(training);
+  return isAtOnce ? { ...training, state: 'stopped', decliners: [] } : { ...training, state: 'stopping' };
+}
+
+function sign(step: QueueStep, version: number, trainings: readonly TrainingEntry[]): void {
+  assert(step.isRegistrar, 'only the registrar signs the list of trainings');
+  step.act(signList.call({ version, trainings }), ['saveList']);
+}
+
+function listVerified(step: QueueStep, checked: CheckedList, peer: NodeId): void {
+  const refuse = (reason: string, message: string): void => {
+    step.warnOnce(`refuses the trainings of ${peer}: the list ${message}`);
+    endChange(step, { reason, message });
+  };
+  if ('problem' in checked) return refuse('badList', checked.problem);
+
+  const [offered, own] = [checked.list, step.state.list];
+  const lost = findRolledBack(offered.trainings, own.trainings);
+  if (offered.version > own.version && lost === undefined) return saveList(step, offered);
+
+  const isOutdated = offered.version < own.version && findRolledBack(own.trainings, offered.trainings) === undefined;
+  if (isOutdated || offered.signature === own.signature) return endChange(step, null);
+
+  // The registrar has signed both, before and after it was restored.
+  if (step.isRegistrar) {
+    return sign(step, Math.max(own.version, offered.version) + 1, mergeTrainings(own.trainings, offered.trainings));
+  }
+  refuse(
+    'contradiction',
+    lost ? `rolls back training ${lost.number} (${lost.name})` : `contradicts version ${own.version}`,
+  );
+}
+
+function saveList(step: QueueStep, list: SignedList): void {
+  step.store(listRecord, list, ['listSaved', list]);
+}
+
+function listSaved(step: QueueStep, failure: string | null, list: SignedList): void {
+  if (failure !== null) {
+    step.warnOnce(`cannot store version ${list.version} of the list of trainings: ${failure}`);
+    return endChange(step, { reason: 'notStored', message: failure });
+  }
+
+  const before = step.state.list.trainings;
+  step.set({ list });
+  for (const { number, id, name, state, reason } of list.trainings) {
+    if (before[number - 1]?.state === state && before[number - 1]?.id === id) continue;
+
+    observeOwn(step, 'queue-changed', { number, id, state });
+    const line = `training ${number} (${name}): ${state}`;
+    if (step.isRegistrar) step.log(reason === null ? 'info' : 'warn', reason === null ? line : `${line}: ${reason}`);
+  }
+  endChange(step, null);
+}
+
+export const listChangesPart: QueuePart = {
+  restore: (step, records) => step.set({ list: (records[listRecord] ?? emptyList) as SignedList }),
+  callbacks: { listVerified, saveList, listSaved },
+  advance,
+};

@@ -1,0 +1,80 @@
+/**
+ * Keeps the registrar from removing a node that the committee of a running training needs.
+ *
+ * A removed node is cut off at once, so the others must commit its removal without it. The roster does not tell whether
+ * they can, because a successor votes only once it has caught up. So the registrar asks them.
+ */
+import * as Schema from 'effect/Schema';
+import type { Value } from '../../../kernel/codec.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { currentOf, hasBegun } from '../../../protocols/learning/queue/list.ts';
+import { CommitteeView, isAggregator, shortageWithout } from '../../../protocols/learning/queue/rules.ts';
+import type { Inspection } from '../../../protocols/learning/queue/supervision.ts';
+import { memberIdsOf } from '../../../protocols/roster/signed-roster.ts';
+import { holdRemoval, membersToRemove, releaseRemoval } from '../../roster/changes.ts';
+import type { Asker, Reply } from '../../roster/step.ts';
+import type { QueuePart, QueueStep } from './step.ts';
+
+export type CommitteeCheck = {
+  readonly leaving: NodeId;
+  readonly trainingName: string;
+  /** It also tells the answers of this check from late ones of an earlier check. */
+  readonly deadline: Micros;
+  readonly unanswered: number;
+  readonly views: readonly (readonly [NodeId, CommitteeView])[];
+};
+
+/** Well within the time that a client of the control API waits. */
+const answerUsMax = 5_000_000;
+
+const isView = Schema.is(CommitteeView);
+
+function advance(step: QueueStep): void {
+  if (step.state.committeeCheck === null) beginCheck(step);
+
+  const check = step.state.committeeCheck;
+  if (check === null || (check.unanswered > 0 && !step.reaches(check.deadline))) return;
+
+  const { leaving, trainingName: name, views } = check;
+  const shortage = shortageWithout(leaving, new Map(views));
+  const remedy = `Try again when another aggregator votes, or end the training first: orrery node training stop ${name} --force`;
+  step.set({ committeeCheck: null });
+  releaseRemoval(step, shortage && `${leaving} cannot be removed: ${name} ${shortage}. ${remedy}`);
+}
+
+function beginCheck(step: QueueStep): void {
+  const leaving = membersToRemove(step).find(isAggregator);
+  const training = currentOf(step.state.list);
+  if (leaving === undefined || training === undefined || !hasBegun(training)) return;
+
+  const asked = memberIdsOf(step.state.roster!).filter(isAggregator);
+  const deadline = step.mono + answerUsMax;
+  holdRemoval(step);
+  step.set({ committeeCheck: { leaving, trainingName: training.name, deadline, unanswered: asked.length, views: [] } });
+  for (const node of asked) step.ask(node, 'committee', training.id, ['takeView', deadline]);
+}
+
+function takeView(step: QueueStep, { peer, body }: Reply, deadline: Micros): void {
+  const check = step.state.committeeCheck;
+  if (check?.deadline !== deadline) return;
+
+  const views = isView(body) ? [...check.views, [peer, body] as const] : check.views;
+  step.set({ committeeCheck: { ...check, views, unanswered: check.unanswered - 1 } });
+}
+
+function takeQuestion(step: QueueStep, trainingId: Value, asker: Asker): void {
+  const { turn } = step.state;
+  if (turn?.phase === 'playing' && turn.id === trainingId) step.order('queue/inspect', null, ['answerView', asker]);
+  else step.reply(asker, null);
+}
+
+function answerView(step: QueueStep, { committee }: Inspection, asker: Asker): void {
+  step.replyToMember(asker, committee);
+}
+
+export const committeePart: QueuePart = {
+  questions: { committee: takeQuestion },
+  callbacks: { takeView, answerView },
+  advance,
+};

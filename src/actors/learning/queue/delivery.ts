@@ -1,0 +1,60 @@
+/** Brings the results of every ended training to a node, also of those that it missed, and deletes their inputs. */
+import type { Micros } from '../../../kernel/time.ts';
+import { inputsOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { hasEnded } from '../../../protocols/learning/training-operations.ts';
+import { isSubmitting } from './operations.ts';
+import { observeOwn, sourcesOf, type QueuePart, type QueueStep } from './step.ts';
+
+export type Delivery = {
+  /** The node has left the trainings before this one. */
+  readonly turn: number;
+  /** The numbers of those whose results it lacks: first the ones that this pass has yet to try, newest first. */
+  readonly untried: readonly number[];
+  readonly failed: readonly number[];
+  readonly failedPasses: number;
+  readonly dueAt: Micros;
+};
+
+/** Retries slow down to about one a minute. */
+const doublingsMax = 8;
+
+/** Whether the steward has ordered the results of a training, and that is not over. */
+const isDelivering = (step: QueueStep): boolean => step.awaits('delivered');
+
+function advance(step: QueueStep): void {
+  const { list, turn } = step.state;
+  const hasEntered = turn !== null && turn.phase !== 'entering' && turn.phase !== 'ahead';
+  if (hasEntered && turn.number > step.state.delivery.turn) beginTurn(step, turn.number);
+
+  const { delivery } = step.state;
+  const [number, ...untried] = delivery.untried;
+  if (number === undefined || isDelivering(step) || !step.reaches(delivery.dueAt)) return;
+
+  const training = list.trainings[number - 1]!;
+  step.set({ delivery: { ...delivery, untried } });
+  step.order('queue/deliver', { training, peers: sourcesOf(step) }, ['delivered', training]);
+}
+
+function beginTurn(step: QueueStep, turn: number): void {
+  const { delivery, list } = step.state;
+  const left = list.trainings.slice(delivery.turn - 1, turn - 1).map(({ number }) => number);
+  const untried = [...left.toReversed(), ...delivery.failed, ...delivery.untried];
+  step.set({ delivery: { turn, untried, failed: [], failedPasses: 0, dueAt: 0 } });
+
+  // Otherwise the next turn deletes these inputs.
+  const kept = list.trainings.filter((training) => !hasEnded(training)).flatMap(inputsOf);
+  if (!isSubmitting(step)) step.order('queue/prune', { kept });
+}
+
+function delivered(step: QueueStep, isComplete: boolean, { number, id }: TrainingEntry): void {
+  const { delivery } = step.state;
+  if (isComplete) observeOwn(step, 'queue-delivered', { number, id });
+
+  const failed = isComplete ? delivery.failed : [...delivery.failed, number];
+  if (delivery.untried.length > 0) return step.set({ delivery: { ...delivery, failed } });
+
+  const dueAt = step.retryAt(delivery.failedPasses, doublingsMax);
+  step.set({ delivery: { ...delivery, untried: failed, failed: [], failedPasses: delivery.failedPasses + 1, dueAt } });
+}
+
+export const deliveryPart: QueuePart = { callbacks: { delivered }, advance };

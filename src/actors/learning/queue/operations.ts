@@ -1,0 +1,120 @@
+/** Answers the operations that list, submit and stop trainings. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { drawTrainingId } from '../../../protocols/learning/queue/acts.ts';
+import { hasBegun, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { isAggregator } from '../../../protocols/learning/queue/rules.ts';
+import type { Inspection, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import {
+  hasEnded,
+  type ListedTraining,
+  type trainingOperations,
+} from '../../../protocols/learning/training-operations.ts';
+import type { Declined } from '../../../protocols/roster/acts.ts';
+import { listedIdsOf, memberIdsOf } from '../../../protocols/roster/signed-roster.ts';
+import type { ResultOf } from '../../../protocols/roster/supervision.ts';
+import { referToRegistrar } from '../../roster/registrar.ts';
+import { declinesOf, silentAt } from './attendance.ts';
+import { proposeToList } from './changes.ts';
+import { awaitNodes } from './registrar.ts';
+import { playsInTrainings, type QueuePart, type QueueStep } from './step.ts';
+
+type Input<Name extends keyof typeof trainingOperations> = (typeof trainingOperations)[Name]['input']['Type'];
+type Stored = ResultOf<QueueOrders['queue/store']>;
+
+/** An operation that is answered with the training of an id. */
+type Call = { readonly call: string; readonly id: string };
+
+/** The nodes of a training that is submitted now: the members, and the invited ones while the first waits for them. */
+function nextNodes({ state }: QueueStep): NodeId[] {
+  const [first] = state.list.trainings;
+  const ids = first !== undefined && hasBegun(first) ? memberIdsOf(state.roster!) : listedIdsOf(state.roster!);
+  return ids.filter(playsInTrainings);
+}
+
+/** What only the registrar knows of a training: the nodes that it misses, and for whom the rounds wait. */
+function describeWaits(step: QueueStep, training: TrainingEntry): Pick<ListedTraining, 'waitsFor' | 'waiting'> {
+  const { roster, attendees, turn, config } = step.state;
+  if (!step.isRegistrar || hasEnded(training)) return { waitsFor: [] };
+  if (!hasBegun(training)) return { waitsFor: turn?.id === training.id ? awaitNodes(step) : [] };
+
+  const excused = new Set([config.node, ...declinesOf(step, training.number).map(({ node }) => node)]);
+  const expected = memberIdsOf(roster!).filter((id) => playsInTrainings(id) && !excused.has(id));
+  const waitsFor = expected.filter((id) => silentAt(step, id) <= step.mono);
+  const waits = expected
+    .filter((id) => isAggregator(id) && !waitsFor.includes(id) && attendees[id]?.number === training.number)
+    .flatMap((id) => attendees[id]!.waiting ?? []);
+  return { waitsFor, ...(waits.length > 0 && { waiting: [...new Set(waits)] }) };
+}
+
+function describeTraining(step: QueueStep, training: TrainingEntry, inspection: Inspection): ListedTraining {
+  const { number, name, state, reason, files } = training;
+  const { round } = hasBegun(training) && !hasEnded(training) ? inspection : training;
+  // The reason of a removed node still explains how an earlier training ended.
+  const declined = declinesOf(step, number)
+    .filter(({ node }) => hasEnded(training) || step.isMember(node))
+    .map((decline) => ({ node: decline.node, reason: decline.reason }));
+  return { number, name, state, round, reason, files, ...describeWaits(step, training), declined };
+}
+
+function list(step: QueueStep, _: Input<'training.list'>, call: string): void {
+  step.order('queue/inspect', null, ['answerList', call]);
+}
+
+function answerList(step: QueueStep, inspection: Inspection, call: string): void {
+  const trainings = step.state.list.trainings.map((training) => describeTraining(step, training, inspection));
+  step.answer(call, { trainings, nodes: nextNodes(step) });
+}
+
+function submit(step: QueueStep, input: Input<'training.submit'>, call: string): void {
+  if (!step.isRegistrar) return referToRegistrar(step, call, 'trainings');
+  // The deployed scenario must become training 1.
+  if (step.state.list.trainings.length === 0) return step.decline(call, 'nodeStopped');
+  step.order('queue/store', { ...input, nodes: nextNodes(step) }, ['submissionStored', call]);
+}
+
+function submissionStored(step: QueueStep, stored: Stored, call: string): void {
+  if ('declined' in stored) step.declineWith(call, stored.declined);
+  else step.act(drawTrainingId.call({}), ['addSubmission', { ...stored, call }]);
+}
+
+function addSubmission(
+  step: QueueStep,
+  id: string,
+  { call, ...stored }: Extract<Stored, { submission: unknown }> & { call: string },
+): void {
+  proposeToList(step, { kind: 'add', id, ...stored }, ['trainingChanged', { call, id }]);
+}
+
+/** Whether the files of a submission may be stored, although the list does not name them yet. */
+export const isSubmitting = (step: QueueStep): boolean =>
+  step.state.listChanges.length > 0 ||
+  ['addDeployed', 'submissionStored', 'addSubmission'].some((name) => step.awaits(name));
+
+function stop(step: QueueStep, { number, force = false }: Input<'training.stop'>, call: string): void {
+  if (!step.isRegistrar) return referToRegistrar(step, call, 'trainings');
+
+  const id = step.state.list.trainings[number - 1]?.id;
+  const message = `${step.state.config.node} knows no training ${number}`;
+  if (id === undefined) step.declineWith(call, { reason: 'noSuchTraining', message });
+  else proposeToList(step, { kind: 'stop', id, isForced: force }, ['trainingChanged', { call, id }]);
+}
+
+function trainingChanged(step: QueueStep, declined: Declined | null, { call, id }: Call): void {
+  const training = step.state.list.trainings.find((entry) => entry.id === id);
+  if (declined !== null) step.declineWith(call, declined);
+  else if (training === undefined) step.decline(call, 'noSuchTraining');
+  else step.order('queue/inspect', null, ['answerTraining', { call, training }]);
+}
+
+function answerTraining(
+  step: QueueStep,
+  inspection: Inspection,
+  { call, training }: { call: string; training: TrainingEntry },
+): void {
+  step.answer(call, describeTraining(step, training, inspection));
+}
+
+export const operationsPart: QueuePart = {
+  operations: { 'training.list': list, 'training.submit': submit, 'training.stop': stop },
+  callbacks: { answerList, submissionStored, addSubmission, trainingChanged, answerTraining },
+};

@@ -1,0 +1,62 @@
+/** The queue of trainings, as an extension of the stewards of learning's nodes. */
+import { drawTrainingId, signList, verifyList } from '../../../protocols/learning/queue/acts.ts';
+import { emptyList } from '../../../protocols/learning/queue/list.ts';
+import { queueProtocol } from '../../../protocols/learning/queue/protocol.ts';
+import { trainingOperations } from '../../../protocols/learning/training-operations.ts';
+import type { StewardExtension } from '../../roster/steward.ts';
+import { attendancePart } from './attendance.ts';
+import { listChangesPart } from './changes.ts';
+import { committeePart } from './committee.ts';
+import { deliveryPart } from './delivery.ts';
+import { listGossipPart } from './gossip.ts';
+import { operationsPart } from './operations.ts';
+import { decisionsPart } from './registrar.ts';
+import type { QueuePart, QueueState } from './step.ts';
+import { turnPart } from './turn.ts';
+
+const state: QueueState = {
+  list: emptyList,
+  listChanges: [],
+  decideAt: 0,
+  polling: { dueAt: 0, failures: 0, disputes: false },
+  heldQuestions: [],
+  firstUnbegun: null,
+  turn: null,
+  report: null,
+  isReportNew: false,
+  attendees: {},
+  declines: [],
+  committeeCheck: null,
+  delivery: { turn: 1, untried: [], failed: [], failedPasses: 0, dueAt: 0 },
+};
+
+/** In the order in which they advance: a part comes before those that carry out what it begins. */
+const parts = [
+  operationsPart,
+  attendancePart,
+  turnPart,
+  deliveryPart,
+  decisionsPart,
+  committeePart,
+  listGossipPart,
+  listChangesPart,
+];
+
+/** A site begins nothing before it has joined. */
+const onceJoined = (part: QueuePart): QueuePart => ({
+  ...part,
+  advance(step) {
+    if (step.hasJoined) part.advance?.(step);
+  },
+});
+
+// The supervisor answers these two itself, because they only move the bytes of files.
+const { 'training.upload': _upload, 'training.read': _read, ...operations } = trainingOperations;
+
+export const trainingQueue: StewardExtension = {
+  protocols: [queueProtocol],
+  acts: [signList, verifyList, drawTrainingId],
+  operations,
+  state,
+  parts: parts.map(onceJoined),
+};

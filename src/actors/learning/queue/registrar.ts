@@ -1,0 +1,105 @@
+/** The registrar's decisions: when the current training is announced, begins and ends. */
+import type { NodeId } from '../../../kernel/ids.ts';
+import { abridged } from '../../../kernel/plain-words.ts';
+import { currentOf, hasBegun, reasonLengthMax, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import { whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
+import type { QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import type { Declined } from '../../../protocols/roster/acts.ts';
+import { listedIdsOf } from '../../../protocols/roster/signed-roster.ts';
+import type { ResultOf } from '../../../protocols/roster/supervision.ts';
+import { declinesOf, silentAt } from './attendance.ts';
+import { proposeToList } from './changes.ts';
+import { playsInTrainings, type QueuePart, type QueueStep } from './step.ts';
+import { declineTurn, updateTurn, withinTurn, type Turn } from './turn.ts';
+
+/** A training begins without a node that needs so long to load it. */
+const loadingUsMax = 600_000_000;
+
+/** After a decision that could not be saved, the registrar waits so long. */
+const diskRetryUs = 2_000_000;
+
+function advance(step: QueueStep): void {
+  const { list, listChanges, turn, decideAt } = step.state;
+  if (!step.isRegistrar || listChanges.length > 0 || !step.reaches(decideAt)) return;
+
+  if (list.trainings.length === 0) {
+    if (!step.awaits('addDeployed')) step.order('queue/store-deployed', null, ['addDeployed']);
+    return;
+  }
+
+  const training = currentOf(list);
+  if (training !== undefined && turn?.id === training.id) decide(step, training, turn);
+}
+
+function decide(step: QueueStep, training: TrainingEntry, { phase, refusal, end }: Turn): void {
+  const { state } = training;
+  // A training that has begun keeps its records, because its nodes may be mended.
+  if (refusal !== null && !hasBegun(training)) return fail(step, refusal);
+
+  if (state === 'queued' && phase === 'entered') {
+    updateTurn(step, { phase: 'loading' });
+    step.order('queue/summarize', { training }, withinTurn(step, 'announce'));
+  } else if (state === 'preparing' && phase === 'loaded') {
+    beginIfReady(step);
+  } else if (state === 'stopping' && phase === 'playing') {
+    updateTurn(step, { phase: 'stopping' });
+    step.order('queue/stop', null);
+  } else if (end !== null && 'files' in end) {
+    // Until the end is signed, the committee can tell it again after a kill.
+    const reason = end.reason && abridged(end.reason, reasonLengthMax);
+    updateCurrent(step, { state: end.how, round: end.round, reason, files: end.files, decliners: [] });
+  }
+}
+
+function updateCurrent(step: QueueStep, changes: Partial<TrainingEntry>): void {
+  proposeToList(step, { kind: 'update', from: currentOf(step.state.list)!, changes }, ['decisionEnded']);
+}
+
+function decisionEnded(step: QueueStep, declined: Declined | null): void {
+  if (declined !== null) step.set({ decideAt: step.mono + diskRetryUs });
+}
+
+function fail(step: QueueStep, reason: string): void {
+  updateCurrent(step, { state: 'failed', reason: abridged(reason, reasonLengthMax) });
+}
+
+function addDeployed(step: QueueStep, { id, ...submission }: ResultOf<QueueOrders['queue/store-deployed']>): void {
+  if (step.state.list.trainings.length > 0) return;
+  proposeToList(step, { kind: 'add', id, submission, takenNames: [] }, ['decisionEnded']);
+}
+
+/** Lets the nodes load the training. */
+function announce(step: QueueStep, result: ResultOf<QueueOrders['queue/summarize']>): void {
+  updateTurn(step, { phase: 'entered' });
+  // A restored registrar may have learned in the meantime that it has announced the training before.
+  if (currentOf(step.state.list)!.state !== 'queued') return;
+
+  if ('refusal' in result) declineTurn(step, result.refusal);
+  else updateCurrent(step, { state: 'preparing', summary: result.summary });
+}
+
+/** The nodes that keep the loaded training from beginning. The registrar takes a step when one of them falls silent. */
+export function awaitNodes(step: QueueStep): NodeId[] {
+  const { roster, attendees } = step.state;
+  const { number, nodes, loadedAt } = step.state.turn!;
+  const decliners = new Set(declinesOf(step, number).map(({ node }) => node));
+  const unheard = listedIdsOf(roster!)
+    .filter((node) => nodes.includes(node) && playsInTrainings(node))
+    .filter((node) => attendees[node]?.number !== number && !decliners.has(node));
+
+  // Invited sites join hours apart, so the first training waits for each one that is not removed.
+  if (number === 1) return unheard;
+  return unheard.filter((node) => !step.reaches(Math.min(silentAt(step, node), loadedAt + loadingUsMax)));
+}
+
+function beginIfReady(step: QueueStep): void {
+  if (awaitNodes(step).length > 0) return;
+
+  const { number, nodes } = step.state.turn!;
+  const decliners = declinesOf(step, number).map(({ node }) => node);
+  const failure = whyCannotBegin(nodes, decliners, step.state.roster!);
+  if (failure === undefined) updateCurrent(step, { state: 'running', decliners });
+  else fail(step, failure);
+}
+
+export const decisionsPart: QueuePart = { callbacks: { addDeployed, announce, decisionEnded }, advance };

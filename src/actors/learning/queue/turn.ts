@@ -1,0 +1,145 @@
+/**
+ * Takes a steward's node through the trainings of the list.
+ *
+ * For each one, the node empties its records, downloads and loads the scenario, and plays its role until the registrar
+ * has signed the end. Its key and its vault stay.
+ */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Micros } from '../../../kernel/time.ts';
+import { currentOf, hasBegun, turnOf, type TrainingEntry } from '../../../protocols/learning/queue/list.ts';
+import type { PlayEnd, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
+import type { ResultOf } from '../../../protocols/roster/supervision.ts';
+import type { Callback } from '../../roster/step.ts';
+import { reportOwn } from './attendance.ts';
+import { observeOwn, sourcesOf, type QueuePart, type QueueStep } from './step.ts';
+
+/** The node's progress with the current training. */
+export type Turn = {
+  /** Counts the turns of this incarnation, so that the result of an interrupted order is known as that. */
+  readonly serial: number;
+  readonly number: number;
+  /** Null until the list has a training of this number. */
+  readonly id: string | null;
+  /** A node is `ahead` if its records are those of a later training. */
+  readonly phase: 'entering' | 'ahead' | 'entered' | 'loading' | 'loaded' | 'playing' | 'stopping' | 'over';
+  readonly failedDownloads: number;
+  readonly downloadAt: Micros;
+  /** The nodes with which the training begins, and when this one loaded it. */
+  readonly nodes: readonly NodeId[];
+  readonly loadedAt: Micros;
+  readonly crashes: number;
+  /** Once it is `over`: why the node could not load the training, or how its actor ended. */
+  readonly refusal: string | null;
+  readonly end: PlayEnd | null;
+};
+
+/** After so many crashes of its actor, a node sits the training out. A service manager would restart it for ever. */
+const crashesMax = 3;
+
+export function updateTurn(step: QueueStep, changes: Partial<Turn>): void {
+  step.set({ turn: { ...step.state.turn!, ...changes } });
+}
+
+/** Whether no earlier incarnation can have played a training. Otherwise empty records may be lost ones. */
+const hasNeverRun = ({ state }: QueueStep, number: number): boolean =>
+  state.isNew || number >= (state.firstUnbegun ?? Infinity);
+
+/** A callback that is called only if the turn has not changed in the meantime. */
+export const withinTurn = ({ state }: QueueStep, name: string): Callback => [
+  'continueTurn',
+  { name, serial: state.turn!.serial },
+];
+
+function continueTurn(step: QueueStep, result: unknown, { name, serial }: { name: string; serial: number }): void {
+  if (step.state.turn!.serial === serial) step.callBack([name], result);
+}
+
+function advance(step: QueueStep): void {
+  const { list, turn } = step.state;
+  const training = currentOf(list);
+  const isCurrent = turn?.number === turnOf(list) && (turn.id === null || turn.id === training?.id);
+  if (!isCurrent) {
+    if (turn?.phase !== 'entering') enter(step);
+    return;
+  }
+  if (training === undefined) return;
+  if (turn.id === null) updateTurn(step, { id: training.id });
+
+  if (turn.phase === 'entered' && training.state !== 'queued' && step.reaches(turn.downloadAt)) {
+    download(step, training);
+  }
+  if (turn.phase === 'loaded' && hasBegun(training)) play(step, training);
+}
+
+function enter(step: QueueStep): void {
+  const { list, turn } = step.state;
+  const number = turnOf(list);
+  const serial = (turn?.serial ?? 0) + 1;
+  const progress = { failedDownloads: 0, downloadAt: 0, nodes: [], loadedAt: 0, crashes: 0, refusal: null, end: null };
+  step.set({ turn: { serial, number, id: null, phase: 'entering', ...progress } });
+  step.order('queue/enter', { number, hasNeverRun: hasNeverRun(step, number) }, ['entered']);
+}
+
+function entered(step: QueueStep, numberOfRecords: number): void {
+  const isAhead = numberOfRecords > step.state.turn!.number;
+  if (isAhead) step.log('warn', 'has the records of a later training, and waits for its list');
+  updateTurn(step, { phase: isAhead ? 'ahead' : 'entered' });
+}
+
+function download(step: QueueStep, training: TrainingEntry): void {
+  if (step.state.turn!.failedDownloads === 0) {
+    step.log('info', `loads training ${training.number} (${training.name}), with any data and trainer of this node`);
+  }
+  updateTurn(step, { phase: 'loading' });
+  step.order('queue/download', { training, peers: sourcesOf(step) }, withinTurn(step, 'downloaded'));
+}
+
+function downloaded(step: QueueStep, isComplete: boolean): void {
+  if (isComplete) {
+    return step.order('queue/load', { training: currentOf(step.state.list)! }, withinTurn(step, 'loaded'));
+  }
+
+  const { failedDownloads } = step.state.turn!;
+  updateTurn(step, {
+    phase: 'entered',
+    failedDownloads: failedDownloads + 1,
+    downloadAt: step.retryAt(failedDownloads),
+  });
+}
+
+function loaded(step: QueueStep, result: ResultOf<QueueOrders['queue/load']>): void {
+  if ('refusal' in result) return declineTurn(step, result.refusal);
+
+  const { number } = step.state.turn!;
+  step.log('info', `is ready for training ${number}`);
+  updateTurn(step, { phase: 'loaded', nodes: result.nodes, loadedAt: step.mono });
+  reportOwn(step, { number, reason: null });
+}
+
+/** The node stays idle until the training is over. The registrar fails one that has not begun, in place of a report. */
+export function declineTurn(step: QueueStep, refusal: string): void {
+  const training = currentOf(step.state.list)!;
+  updateTurn(step, { phase: 'over', refusal });
+  if (!step.isRegistrar || hasBegun(training)) reportOwn(step, { number: training.number, reason: refusal });
+}
+
+function play(step: QueueStep, training: TrainingEntry): void {
+  const { number, id, name } = training;
+  const { crashes } = step.state.turn!;
+  if (crashes === 0) step.log('info', `takes part in training ${number} (${name})`);
+
+  const isFirst = crashes === 0 && hasNeverRun(step, number);
+  updateTurn(step, { phase: 'playing' });
+  observeOwn(step, 'queue-playing', { number, id, hasNeverRun: isFirst });
+  step.order('queue/play', { training, hasNeverRun: isFirst }, withinTurn(step, 'played'));
+}
+
+function played(step: QueueStep, end: PlayEnd): void {
+  if (end.how !== 'crashed') return updateTurn(step, { phase: 'over', end });
+
+  const crashes = step.state.turn!.crashes + 1;
+  if (crashes < crashesMax) updateTurn(step, { phase: 'loaded', crashes });
+  else declineTurn(step, 'its actor keeps crashing: see its log');
+}
+
+export const turnPart: QueuePart = { callbacks: { continueTurn, entered, downloaded, loaded, played }, advance };

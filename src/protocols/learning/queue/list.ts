@@ -1,0 +1,138 @@
+/** The list of a network's trainings, which the registrar signs, and the rules by which one version follows another. */
+import * as Schema from 'effect/Schema';
+import type { VerifySignature } from '../../../crypto/identity.ts';
+import { isSignatureOf, type Document } from '../../roster/signed-roster.ts';
+import { hasEnded, TrainingFile, trainingFields, trainingStates } from '../training-operations.ts';
+
+/** So many fit into one answer between nodes. */
+export const trainingsMax = 1_000;
+export const reasonLengthMax = 500;
+export const listFormat = 1;
+
+const TrainingEntry = Schema.Struct({
+  ...trainingFields,
+  /** Frames, signatures and masks are bound to it. */
+  id: Schema.String,
+  scenario: TrainingFile,
+  summary: Schema.NullOr(TrainingFile),
+  /** While it runs: the nodes that had declined when it began. No quorum counts them. */
+  decliners: Schema.Array(Schema.String),
+});
+export type TrainingEntry = typeof TrainingEntry.Type;
+type Trainings = readonly TrainingEntry[];
+
+const SignedList = Schema.Struct({
+  format: Schema.Literal(listFormat),
+  version: Schema.Int,
+  trainings: Schema.Array(TrainingEntry),
+  signature: Schema.String,
+});
+export type SignedList = typeof SignedList.Type;
+
+/** The list before the registrar has signed one. */
+export const emptyList: SignedList = { format: listFormat, version: 0, trainings: [], signature: '' };
+
+export const documentOfList = (version: number, body: Trainings): Document => ({ kind: 'trainings', version, body });
+
+export const hasBegun = ({ state }: TrainingEntry): boolean => state !== 'queued' && state !== 'preparing';
+
+/** The files from which a node loads a training. */
+export const inputsOf = ({ scenario, summary }: TrainingEntry): TrainingFile[] =>
+  summary === null ? [scenario] : [scenario, summary];
+
+/** The first training that has not ended. */
+export const currentOf = ({ trainings }: SignedList): TrainingEntry | undefined =>
+  trainings.find((training) => !hasEnded(training));
+
+/** The number of the current training, or else of the next one to be submitted. */
+export const turnOf = (list: SignedList): number => currentOf(list)?.number ?? list.trainings.length + 1;
+
+/** A `problem` continues a sentence that begins with "the list". */
+export type CheckedList = { readonly list: SignedList } | { readonly problem: string };
+
+const hasFormat = Schema.is(Schema.Struct({ format: Schema.Int }));
+const isList = Schema.is(SignedList);
+
+/** Checks the form and the signature of a list from a file or a peer. */
+export function checkList(value: unknown, networkKey: string, verify: VerifySignature): CheckedList {
+  if (hasFormat(value) && value.format > listFormat) {
+    return { problem: `has format ${value.format}, and this Orrery reads format ${listFormat}: upgrade it` };
+  }
+  if (!isList(value)) return { problem: 'is damaged' };
+
+  const { format, version, trainings, signature } = value;
+  if (trainings.some(({ number }, index) => number !== index + 1)) return { problem: 'is damaged' };
+  if (new Set(trainings.map(({ id }) => id)).size < trainings.length) return { problem: 'gives two trainings one id' };
+
+  const isSigned = isSignatureOf(networkKey, documentOfList(version, trainings), signature, verify);
+  return isSigned
+    ? { list: { format, version, trainings, signature } }
+    : { problem: "lacks the registrar's signature" };
+}
+
+/** How far a training has come. Of two ends, one with results counts for more. */
+function progressOf(training: TrainingEntry): number {
+  if (!hasEnded(training)) return trainingStates.indexOf(training.state);
+  return trainingStates.length + Math.sign(training.files.length);
+}
+
+const isSameTraining = (one: TrainingEntry, other: TrainingEntry): boolean =>
+  one.id === other.id && one.scenario.sha256 === other.scenario.sha256;
+
+/** The first training of `earlier` that `later` loses or takes back; undefined if `later` continues it. */
+export function findRolledBack(later: Trainings, earlier: Trainings): TrainingEntry | undefined {
+  return earlier.find((training, index) => {
+    const next = later[index];
+    if (next === undefined) return true;
+    if (isSameTraining(next, training)) return progressOf(next) < progressOf(training);
+
+    // Only `mergeTrainings` gives a number to another training.
+    return hasBegun(training) ? next.state !== 'failed' : !later.some((other) => isSameTraining(other, training));
+  });
+}
+
+/** `name`, with `number` added until no other training has it. */
+export function freeName(name: string, number: number, taken: readonly string[]): string {
+  return taken.includes(name) ? freeName(`${name}-${number}`, number, taken) : name;
+}
+
+/**
+ * Trainings that continue both of two lists, which a registrar has signed before and after it was restored.
+ *
+ * If it gave one number to two trainings, one that has not begun moves to the end of the queue. If both have begun, the
+ * number fails, so that no node trains twice under it.
+ */
+export function mergeTrainings(own: Trainings, other: Trainings): TrainingEntry[] {
+  const merged: TrainingEntry[] = [];
+  const append = (training: TrainingEntry): void => {
+    const number = merged.length + 1;
+    const name = freeName(
+      training.name,
+      number,
+      merged.map((earlier) => earlier.name),
+    );
+    merged.push({ ...training, number, name });
+  };
+  const isPlaced = ({ id }: TrainingEntry): boolean => merged.some((earlier) => earlier.id === id);
+  const hasMoved = ({ id, number }: TrainingEntry): boolean =>
+    [...own, ...other].some((training) => training.id === id && training.number > number);
+
+  for (let index = 0; index < Math.max(own.length, other.length); index += 1) {
+    const rivals = [other[index], own[index]].filter((training) => training !== undefined);
+    const [first] = rivals.filter((training) => !hasMoved(training)).sort((a, b) => progressOf(b) - progressOf(a));
+    const kept = first ?? { ...rivals[0]!, id: `${rivals[0]!.id}-${index + 1}` };
+    const isContested = rivals.some((rival) => rival.id !== kept.id && hasBegun(rival));
+    append(isContested || first === undefined ? { ...kept, ...contested } : kept);
+  }
+
+  for (const training of [...other, ...own]) {
+    if (!hasBegun(training) && !isPlaced(training)) append({ ...training, state: 'queued' });
+  }
+  return merged;
+}
+
+const contested: Partial<TrainingEntry> = {
+  state: 'failed',
+  reason: 'a restored registrar began two trainings under this number: submit yours again',
+  decliners: [],
+};

@@ -1,0 +1,15 @@
+/** The fields of what stewards observe about trainings. `node` is the node beside the steward. */
+import * as Schema from 'effect/Schema';
+import { CountSchema, NodeIdSchema, type DataByKind } from '../../define.ts';
+import { trainingStates } from '../training-operations.ts';
+
+const ofTraining = { node: NodeIdSchema, number: CountSchema, id: Schema.String };
+
+export const queueRecordFields = {
+  'queue-changed': { ...ofTraining, state: Schema.Literals(trainingStates) },
+  'queue-playing': { ...ofTraining, hasNeverRun: Schema.Boolean },
+  'queue-declined': { node: NodeIdSchema, number: CountSchema, reason: Schema.String },
+  'queue-delivered': ofTraining,
+};
+
+export type QueueData = DataByKind<typeof queueRecordFields>;

@@ -1,0 +1,27 @@
+/** The protocol by which a network with invitations runs one training after another. */
+import { defineProtocol } from '../../define.ts';
+import { defineTopic } from '../../roster/messages.ts';
+import { queueRecordFields } from './observations.ts';
+
+export const queueProtocol = defineProtocol({
+  name: 'training-queue',
+  about: 'The registrar signs the list of trainings, and each follower has its node load, play and leave them in turn.',
+  version: 1,
+  transport: 'stream',
+  tolerates: {
+    crash: 'any nodes; while the registrar is down, a training goes on, but none begins or ends',
+    byzantine: 'followers may send any list and any report; the registrar is trusted',
+  },
+  messages: [...defineTopic('trainings'), ...defineTopic('committee')],
+  records: {
+    'queue-changed': 'a `node` saved a list in which the training of this `number` and `id` has a new `state`',
+    'queue-playing':
+      'a `node` starts its actor for a training; `hasNeverRun` if it is certain that it never did before',
+    'queue-declined': 'a `node` takes no part, or no further part, in a training, for a `reason`',
+    'queue-delivered': 'a `node` has the results of an ended training',
+  },
+  recordFields: queueRecordFields,
+  invariants: [],
+  phrases: [],
+  measures: [],
+});

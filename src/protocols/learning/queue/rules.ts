@@ -1,0 +1,52 @@
+/** Which nodes a training needs: to begin, and to go on without a member of its committee. */
+import * as Schema from 'effect/Schema';
+import type { NodeId } from '../../../kernel/ids.ts';
+import { listedIdsOf, memberIdsOf, roleOf, type SignedRoster } from '../../roster/signed-roster.ts';
+
+export const isAggregator = (id: NodeId): boolean => roleOf({ id }) === 'aggregator';
+
+/** Why a training that was submitted for `nodes` cannot begin; undefined if it can. */
+export function whyCannotBegin(
+  nodes: readonly NodeId[],
+  decliners: readonly NodeId[],
+  roster: SignedRoster,
+): string | undefined {
+  const isWilling = (id: NodeId): boolean => !decliners.includes(id);
+  const willingRoles = new Set(
+    memberIdsOf(roster)
+      .filter(isWilling)
+      .map((id) => roleOf({ id })),
+  );
+  const missingRole = decliners.map((id) => roleOf({ id })).find((role) => !willingRoles.has(role));
+  if (missingRole !== undefined) return `every ${missingRole} has declined it`;
+
+  const committee = nodes.filter(isAggregator);
+  const listed = listedIdsOf(roster).filter((id) => committee.includes(id));
+  if (2 * listed.length <= committee.length) return 'too many of its aggregators were removed: submit it again';
+  return 2 * listed.filter(isWilling).length <= committee.length ? 'too many aggregators have declined it' : undefined;
+}
+
+/** Who decides in a committee, as one of its nodes knows it. */
+export const CommitteeView = Schema.Struct({
+  commitIndex: Schema.Int,
+  /** The committed members, and those of each change that is under way. */
+  configurations: Schema.Array(Schema.Struct({ members: Schema.Array(Schema.String), quorum: Schema.Int })),
+});
+export type CommitteeView = typeof CommitteeView.Type;
+
+/** What a training would lack without a node; undefined if nothing. `views` has the nodes that answered. */
+export function shortageWithout(leaving: NodeId, views: ReadonlyMap<NodeId, CommitteeView>): string | undefined {
+  if (views.size === 0) return 'has no member that answers';
+  const commitIndex = Math.max(...[...views.values()].map((view) => view.commitIndex));
+  const newest = [...views.values()].filter((view) => view.commitIndex === commitIndex);
+  for (const { members, quorum } of newest.flatMap((view) => view.configurations)) {
+    // The leader may make a running learner a member before it hears of the removal.
+    const voters = views.has(leaving) && !members.includes(leaving) ? [...members, leaving] : members;
+    const needed = Math.max(quorum, Math.floor(voters.length / 2) + 1);
+    const staying = voters.filter((node) => node !== leaving && views.has(node));
+    if (staying.length >= needed) continue;
+    const left = staying.length === 0 ? 'none' : `only ${staying.join(', ')}`;
+    return `needs ${needed} of ${voters.join(', ')}, and ${left} would answer`;
+  }
+  return undefined;
+}

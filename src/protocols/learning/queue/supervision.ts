@@ -1,0 +1,73 @@
+/** What the queue of trainings adds to the contract between a steward and its supervisor (roster/supervision.ts). */
+import type { NodeId } from '../../../kernel/ids.ts';
+import type { Declined } from '../../roster/acts.ts';
+import type { RosterOrders } from '../../roster/supervision.ts';
+import type { TrainingFile, trainingOperations } from '../training-operations.ts';
+import type { TrainingEntry } from './list.ts';
+import type { CommitteeView } from './rules.ts';
+
+/** The records of the signed list, and of the `Decline`s that the steward knows. */
+export const listRecord = 'trainings';
+export const declinesRecord = 'declines';
+
+export type Decline = { readonly number: number; readonly node: NodeId; readonly reason: string };
+
+/** The supervisor calls this operation with `{ number, reason }` when its node's actor observes `site-left`. */
+export const leftOperation = 'training.left';
+
+/** The roles that play in trainings. Carriers and other nodes run the deployed scenario, and follow only the roster. */
+export const trainingRoles: readonly string[] = ['bootstrap', 'aggregator', 'worker', 'client'];
+
+/** A scenario whose files the registrar has stored. */
+export type Submission = Pick<TrainingEntry, 'name' | 'scenario' | 'summary'>;
+
+/** Why a node cannot load a training, in words for the registrar. */
+type Refusal = { readonly refusal: string };
+
+type OfTraining = { readonly training: TrainingEntry };
+
+/** `interrupted` means that `queue/enter` has stopped the actor. Only the registrar lists its `files`. */
+export type PlayEnd =
+  | { readonly how: 'interrupted' | 'crashed' }
+  | ({ readonly how: 'finished' | 'stopped' } & Pick<TrainingEntry, 'round' | 'reason' | 'files'>);
+
+export type Inspection = {
+  readonly round: number | null;
+  /** For whom the actor has waited for some seconds. */
+  readonly waiting: string | null;
+  readonly committee: CommitteeView | null;
+};
+
+/** Every order is answered, also one that `queue/enter` has interrupted. */
+export interface QueueOrders extends RosterOrders {
+  /**
+   * At the registrar: stores the deployed scenario for training 1. It always gets the same id, so a registrar that has
+   * lost its list makes one that its peers' lists continue.
+   */
+  'queue/store-deployed'(input: null): Submission & { readonly id: string };
+  /** At the registrar: checks and stores a scenario, for these `nodes`. The owner's folders have the `takenNames`. */
+  'queue/store'(
+    input: (typeof trainingOperations)['training.submit']['input']['Type'] & { readonly nodes: readonly NodeId[] },
+  ): { readonly submission: Submission; readonly takenNames: readonly string[] } | { readonly declined: Declined };
+  /** At the registrar: checks that the inputs are still there, and makes the summary if there is none. */
+  'queue/summarize'(input: OfTraining): Pick<TrainingEntry, 'summary'> | Refusal;
+  /**
+   * Interrupts all loading and playing. Records of an earlier training are replaced by none, and the vault stays. Gives
+   * the number of the training that the records belong to, which is higher if the list is behind.
+   */
+  'queue/enter'(input: { readonly number: number; readonly hasNeverRun: boolean }): number;
+  /** Gets the missing inputs from the first of the `peers` that has them. Gives whether all are there. */
+  'queue/download'(input: OfTraining & { readonly peers: readonly NodeId[] }): boolean;
+  /** Loads the scenario with the node's data, if its owner allows that. Gives the nodes with which it begins. */
+  'queue/load'(input: OfTraining): { readonly nodes: readonly NodeId[] } | Refusal;
+  /** Runs the node's actor in the loaded training, until that ends. Its frames count in no other training. */
+  'queue/play'(input: OfTraining & { readonly hasNeverRun: boolean }): PlayEnd;
+  /** At the registrar: has the playing actor stop the training after its round. */
+  'queue/stop'(input: null): null;
+  /** Looks at the playing actor. */
+  'queue/inspect'(input: null): Inspection;
+  /** Completes the results of an ended training from the `peers`. Gives whether the owner has them now. */
+  'queue/deliver'(input: OfTraining & { readonly peers: readonly NodeId[] }): boolean;
+  /** Deletes all inputs but these. */
+  'queue/prune'(input: { readonly kept: readonly TrainingFile[] }): null;
+}

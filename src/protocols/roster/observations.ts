@@ -1,0 +1,19 @@
+/** The fields of what stewards observe about the roster. `node` is the node beside the steward. */
+import * as Schema from 'effect/Schema';
+import { CountSchema, NodeIdSchema, type DataByKind } from '../define.ts';
+
+export const rosterRecordFields = {
+  'roster-adopted': {
+    node: NodeIdSchema,
+    version: CountSchema,
+    keys: Schema.Record(Schema.String, Schema.String),
+    invited: Schema.Array(NodeIdSchema),
+    removed: Schema.Array(NodeIdSchema),
+    isSaved: Schema.Boolean,
+  },
+  'roster-joined': { node: NodeIdSchema, as: NodeIdSchema, invitation: Schema.String, key: Schema.String },
+  'roster-left': { node: NodeIdSchema },
+  'steward-logged': { level: Schema.Literals(['info', 'warn', 'error']), line: Schema.String },
+};
+
+export type RosterData = DataByKind<typeof rosterRecordFields>;
