@@ -18,6 +18,11 @@ export interface CarrierDefinition {
   readonly name: string;
   /** `sections` are those of the scenario, by key. */
   readonly figures: (sections: Readonly<Record<string, ValueMap>>, network: CarrierNetwork) => CarrierFigures;
+  /**
+   * The role that lets an invited machine reach the registrar, which shares its machine. Without one, the carrier's
+   * nodes cannot be invited.
+   */
+  readonly entrance?: string;
   /** Why it cannot carry in a scenario with so many nodes of each role, and what to do. */
   readonly whyUnfit?: (
     sections: Readonly<Record<string, ValueMap>>,

@@ -45,6 +45,8 @@ export interface RoleDefinition {
   readonly knowsKeysOf?: readonly string[];
   /** Whether it gets the event `rosterChanged`. Its configuration names only the nodes that the network began with. */
   readonly followsRoster?: boolean;
+  /** @internal Whether it needs that event only in a network with invitations. Other runs keep their traces. */
+  readonly followsOnlySignedRoster?: boolean;
   /** What a node with this context tells the registrar before one of its role is removed; null while it may not vote. */
   readonly committeeView?: (context: unknown) => CommitteeView | null;
   /**

@@ -15,3 +15,7 @@ export function rosterEventFor(
   const publicKeys = Object.fromEntries(withKeys.map((node) => [node, toHex(publicKeyOf(node))]));
   return { type: 'rosterChanged', version, nodes, removed, publicKeys };
 }
+
+/** Whether a role follows the roster that the faults `join` and `leave` change. */
+export const followsFaults = ({ followsRoster, followsOnlySignedRoster }: RoleDefinition): boolean =>
+  followsRoster === true && followsOnlySignedRoster !== true;

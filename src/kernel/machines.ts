@@ -37,7 +37,12 @@ export class Ways {
   /** By the name of a carrier and the first node of a machine. */
   readonly #carriers = new Map<string, NodeId>();
 
-  constructor({ machines = [], carry = [] }: Placing) {
+  constructor(placing: Placing) {
+    this.extend(placing);
+  }
+
+  /** Adds the machines of nodes that have joined the network. */
+  extend({ machines = [], carry = [] }: Placing): void {
     for (const machine of machines) for (const node of machine) this.#machines.set(node, machine);
     for (const { nodes, over, carriers } of carry) {
       for (const node of nodes) this.#over.set(node, over);

@@ -36,7 +36,8 @@ type CarryWords = readonly { readonly nodes: SelectorWords | string; readonly ov
 const roleOf = (node: NodeId, { vocabulary }: ResolveContext): RoleDefinition =>
   vocabulary.roles.get(parseNodeId(node)!.role)!;
 
-const sharesProtocol = (a: RoleDefinition, b: RoleDefinition): boolean =>
+/** Whether nodes of two roles have a protocol in which they can talk. */
+export const sharesProtocol = (a: RoleDefinition, b: RoleDefinition): boolean =>
   a.protocols.some(({ name }) => b.protocols.some((other) => other.name === name));
 
 /** What `machines` and `carry` say, each left out if it says nothing. */

@@ -9,7 +9,7 @@ import type { FaultWorld } from '../faults/fault-engine.ts';
 import type { DiskFault, Fault, RestoreFault } from '../faults/faults.ts';
 import { Members, type SavedMembers } from '../faults/members.ts';
 import { hearsOfLeaving } from '../host/actor.ts';
-import { rosterEventFor } from '../host/roster-event.ts';
+import { followsFaults, rosterEventFor } from '../host/roster-event.ts';
 import type { Value } from '../kernel/codec.ts';
 import type { ComputeCommand, SaveCommand } from '../kernel/contract.ts';
 import { drawUniform, purposes, type DrawKey } from '../kernel/draws.ts';
@@ -154,7 +154,7 @@ export class Lifecycle {
     );
     if (devices !== undefined) devices.tell(node);
     else if (playback?.follows(node) !== true) tellDevice(this.#parts, node);
-    if (node.hosted.role.followsRoster === true) this.tellRoster(node, chance.ofNode(id, incarnation, 'roster', 0));
+    if (followsFaults(node.hosted.role)) this.tellRoster(node, chance.ofNode(id, incarnation, 'roster', 0));
     intake.leaveIfFinished(node);
   }
 
@@ -162,7 +162,7 @@ export class Lifecycle {
     const { nodes, timeline, chance } = this.#parts;
     const { version } = this.#members.rosterOf([])!;
     for (const { id, up, hosted } of nodes.values()) {
-      if (!up || hosted.role.followsRoster !== true) continue;
+      if (!up || !followsFaults(hosted.role)) continue;
       const key = chance.ofNode(id, hosted.incarnation, 'roster', version);
       const delayUs = 1 + Math.floor(drawUniform(key, purposes.latency) * rosterDelayUsMax);
       timeline.push(timeline.now + delayUs, key, { kind: 'roster', node: id });

@@ -25,6 +25,7 @@ export const tunnelCarrier: CarrierDefinition = {
     roundTripUs: microsPerSecond / 2,
     patienceUs: Math.max(30 * microsPerSecond, 2 * longestOpeningUs(sections['tunnels'] as TunnelOptions)),
   }),
+  entrance: 'tunnel-server',
   whyUnfit: (sections, counts) => whyNoCarrier(sections['tunnels']!, counts),
 };
 
@@ -81,9 +82,9 @@ export function dropParcel(step: Step, { handle }: Parcel, reason: string): void
 }
 
 /** Takes a piece that has come through a session. */
-export function unload(step: Step, parcel: Parcel): void {
+export function unload(step: Step, parcel: Parcel, session: number): void {
   const { inbox } = step.cargo!;
-  if (step.side === 'server' && parcel.to !== step.node.self) return step.dispatch(parcel);
+  if (step.side === 'server' && parcel.to !== step.node.self) return step.dispatch(parcel, session);
   if (inbox.length >= inboxPiecesMax) return dropParcel(step, parcel, 'inboxFull');
   changeCargo(step, { inbox: [...inbox, parcel.handle] });
 }

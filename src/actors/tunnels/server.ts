@@ -1,9 +1,12 @@
 /**
  * The role `tunnel-server`. It admits links by their tickets, and keeps one session for each client key, so no client
  * can name another's. It sends on the link that the client tells it to use.
+ *
+ * In a network with invitations, the host also verifies the tickets of invited and of removed clients. They reach only
+ * the server's own machine, where the registrar is.
  */
 import type { Value } from '../../kernel/codec.ts';
-import type { NodeId } from '../../kernel/ids.ts';
+import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import {
   admitLink,
@@ -14,7 +17,7 @@ import {
   tunnelActs,
   type Admission,
 } from '../../protocols/tunnels/tunnel/acts.ts';
-import { hasPlace } from '../../protocols/tunnels/tunnel/carrying.ts';
+import { clientsMax, hasPlace } from '../../protocols/tunnels/tunnel/carrying.ts';
 import type { ServerStatus } from '../../protocols/tunnels/tunnel/operations.ts';
 import { longestOpeningUs } from '../../protocols/tunnels/tunnel/options.ts';
 import type { Parcel, TunnelRecord } from '../../protocols/tunnels/tunnel/records.ts';
@@ -34,11 +37,16 @@ import { endAtStart, hasWorkload, Step, type EndNode, type EndState, type Link, 
 const strangersMax = 64;
 const linksOfSessionMax = 16;
 
+/** A link that an invitation's key has opened must not outlast that key for long. Its client may open another. */
+const visitUsMin = 30_000_000;
+
 type ServerLink = Link & {
   /** The client's static key, once the handshake has proved it. At a carrier, the node that signed the ticket. */
   readonly client: string | null;
   /** When it opened, or last carried bytes of a session. */
   readonly heardAt: Micros;
+  /** When it is closed, if its client was no member when it opened. */
+  readonly visitEndsAt?: Micros;
 };
 
 type Guest = {
@@ -62,12 +70,27 @@ class ServerStep extends Step<ServerLink, ServerState> {
   /** A full queue drops the piece: a wait would hold up those for other clients. */
   readonly hasRoom = true;
 
-  dispatch(parcel: Parcel): void {
+  dispatch(parcel: Parcel, from?: number): void {
+    if (from !== undefined && !this.#mayForward(from, parcel.to)) return dropParcel(this, parcel, 'notMember');
     const guest = Object.hasOwn(this.state.guests, parcel.to) ? this.state.guests[parcel.to] : undefined;
     if (guest === undefined) return dropParcel(this, parcel, 'clientAbsent');
     const weights = Object.values(this.state.guests).map(({ session }) => this.peek(session).outbox.weight);
     if (!hasPlace(this.peek(guest.session).outbox.weight, weights)) return dropParcel(this, parcel, 'clientQueueFull');
     this.session(guest.session)!.carry(parcel);
+  }
+
+  followRoster(nodes: readonly NodeId[]): void {
+    const members = nodes.filter((node) => parseNodeId(node)!.role === 'tunnel-client');
+    this.state.workload = { ...this.state.workload, members };
+  }
+
+  #isMember(client: NodeId): boolean {
+    return this.state.workload.members?.includes(client) ?? true;
+  }
+
+  #mayForward(session: number, to: NodeId): boolean {
+    const { guests, workload } = this.state;
+    return this.#isMember(to) && (workload.members?.some((client) => guests[client]?.session === session) ?? true);
   }
 
   opened(peer: NodeId, number: number, ticket: Uint8Array): void {
@@ -107,9 +130,10 @@ class ServerStep extends Step<ServerLink, ServerState> {
     const { forgetAfter } = this.options;
     const openingUs = longestOpeningUs(this.options);
     this.state.wakeAt = null;
-    for (const { id, session, heardAt } of this.links) {
+    for (const { id, session, heardAt, visitEndsAt = Infinity } of this.links) {
       if (session === null && this.now - heardAt >= openingUs) this.expel(id, 'slowHandshake');
       else if (this.now - heardAt >= forgetAfter) this.close(id, 'silence');
+      else if (this.now >= visitEndsAt) this.close(id, 'visitOver');
     }
     for (const [, { session, leftAt }] of this.#guests) {
       if (this.now - leftAt >= forgetAfter && !this.links.some((link) => link.session === session)) {
@@ -139,7 +163,9 @@ class ServerStep extends Step<ServerLink, ServerState> {
     if (this.isInRun) this.node.observe('tunnel-ticket-admitted', { ticket: admission.ticket });
     this.node.send(link.peer, 'Opened', { link: link.number });
     if ('answer' in admission) {
-      this.putLink({ ...link, client: admission.client });
+      const { client } = admission;
+      const visitEndsAt = this.now + Math.max(visitUsMin, 2 * longestOpeningUs(this.options));
+      this.putLink({ ...link, client, ...(!this.#isMember(client) && { visitEndsAt }) });
       this.node.send(link.peer, 'Bytes', { link: link.number, chunks: [admission.answer] });
     }
     this.#trim(null, strangersMax + 2 * this.#invited);
@@ -189,7 +215,9 @@ class ServerStep extends Step<ServerLink, ServerState> {
 
   /** The clients that a carrier must have room for, also if all come at once. */
   get #invited(): number {
-    return this.node.isCarrying ? (this.node.known['tunnel-client']?.length ?? 0) : 0;
+    if (!this.node.isCarrying) return 0;
+    const { members } = this.state.workload;
+    return members === undefined ? (this.node.known['tunnel-client']?.length ?? 0) : clientsMax;
   }
 
   get #guests(): [string, Guest][] {
@@ -269,10 +297,16 @@ const serverRole = role('tunnel-server', {
     Close: ({ link }, node) => stepOf(node, (step) => step.closedByRoute(node.from, link, 'closedByRoute')),
     linkDown: ({ peer }, node) => stepOf(node, (step) => step.routeDown(peer, 'linkDown')),
     sendRefused: ({ to }, node) => stepOf(node, (step) => step.routeDown(to, 'sendRefused')),
+    rosterChanged: ({ nodes }, node) => stepOf(node, (step) => step.followRoster(nodes)),
     vaultDone: ({ ticket, results }, node) => stepOf(node, (step) => step.vaultDone(ticket as Ticket, results[0]!)),
     vaultRefused: ({ ticket, reason }, node) => stepOf(node, (step) => step.vaultRefused(ticket as Ticket, reason)),
     operation: (event, node) => stepOf(node, (step) => step.operate(event)),
   },
 });
 
-export const tunnelServer: RoleDefinition = { ...serverRole, hostedOperations, carrier: tunnelCarrier };
+export const tunnelServer: RoleDefinition = {
+  ...serverRole,
+  hostedOperations,
+  carrier: tunnelCarrier,
+  followsOnlySignedRoster: true,
+};

@@ -188,7 +188,7 @@ export class Session {
       return piece.seq > expected ? 'gapInSession' : 'badFlow';
     }
     this.state.expected += 1;
-    unload(this.#step, { to: piece.to, handle: piece.handle, bytes: piece.bytes });
+    unload(this.#step, { to: piece.to, handle: piece.handle, bytes: piece.bytes }, this.state.key);
     return undefined;
   }
 

@@ -49,7 +49,11 @@ export type EndState<L extends Link> = {
   /** When the timer `wake` fires; null if it is not armed. */
   wakeAt: Micros | null;
   /** What it has to deliver: the flows of a scenario's workload, or the cargo of a carrier. */
-  workload: WorkloadState & { readonly cargo?: CargoState };
+  workload: WorkloadState & {
+    readonly cargo?: CargoState;
+    /** At a server that follows a roster, the clients that are its members. */
+    readonly members?: readonly NodeId[];
+  };
 };
 
 export const endAtStart = {
@@ -116,8 +120,8 @@ export abstract class Step<L extends Link = Link, State extends EndState<L> = En
 
   /** Whether a carrier takes another piece of its owner. */
   abstract readonly hasRoom: boolean;
-  /** Sends a carried piece toward its end. */
-  abstract dispatch(parcel: Parcel): void;
+  /** Sends a carried piece toward its end. A piece that the server forwards has come through `session`. */
+  abstract dispatch(parcel: Parcel, session?: number): void;
   protected abstract keysInstalled(): void;
   /** The vault has made or judged the link's ticket. */
   protected abstract ticketDone(link: L, result: Value): void;

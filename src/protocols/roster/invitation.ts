@@ -47,7 +47,7 @@ export function newInvitation(terms: InvitationTerms, secret: Uint8Array): Invit
     secret: toHex(secret),
     registrar: { id, publicKey: publicKey!, addresses },
     ...(mates.length > 0 && { mates }),
-    ...(route !== null && { route }),
+    ...(mates.length > 0 && route !== null && { route }),
   };
 }
 

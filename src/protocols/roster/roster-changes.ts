@@ -74,7 +74,10 @@ export function idsToInvite(roster: SignedRoster, roleOrId: string): NodeId[] {
     );
   }
 
-  const roles = [roleOrId, ...(roster.roles[roleOrId]!.mates ?? [])];
+  const { mates = [], whyFixed } = roster.roles[roleOrId]!;
+  if (whyFixed !== undefined) throw new OperationDeclined('fixedRole', `no further ${roleOrId} can join: ${whyFixed}`);
+
+  const roles = [roleOrId, ...mates];
   const [deaf] = roles.flatMap((role) => roster.roles[role]!.unnoticedBy);
   if (deaf !== undefined) {
     const reason = `the role ${deaf} knows only those of the scenario, and does not handle rosterChanged`;

@@ -66,6 +66,8 @@ const RoleTerms = Schema.Struct({
   needsMajority: Schema.Boolean,
   /** The roles of the mates that a further node of this role gets, such as its carrier. */
   mates: Schema.optionalKey(Schema.Array(Schema.String)),
+  /** Why no further node of this role could do its work. */
+  whyFixed: Schema.optionalKey(Schema.String),
 });
 export type RoleTerms = typeof RoleTerms.Type;
 

@@ -7,7 +7,8 @@ import type { TunnelOptions } from './options.ts';
 /** The pieces that wait for `carry.receive`. */
 export const inboxPiecesMax = 256;
 
-const clientsMax = 512;
+/** The most clients of one server. */
+export const clientsMax = 512;
 /** Twice the window of one link of passengers. */
 const queueWeightMax = 128 * weightOf(carriedPieceBytesMax);
 const sharedWeightMax = 20 * 1024 * 1024;
