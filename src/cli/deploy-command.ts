@@ -19,6 +19,8 @@ const collect = (value: string, values: readonly string[]): readonly string[] =>
 
 type Target = DeployFlags['target'];
 
+const networkTargets: readonly Target[] = ['systemd', 'compose', 'kubernetes'];
+
 /** Flags that only some targets have. */
 const targetsOf: readonly (readonly [flag: keyof DeployFlags, targets: readonly Target[]])[] = [
   ['seeds', ['kubernetes-job']],
@@ -28,9 +30,9 @@ const targetsOf: readonly (readonly [flag: keyof DeployFlags, targets: readonly 
   ['processors', ['kubernetes-job']],
   ['controlPort', ['compose']],
   ['storage', ['kubernetes']],
-  ['host', ['systemd']],
-  ['port', ['systemd']],
-  ['invite', ['systemd']],
+  ['host', networkTargets],
+  ['port', networkTargets],
+  ['invite', networkTargets],
   ['image', ['kubernetes-job', 'compose', 'kubernetes']],
   ['include', ['kubernetes-job', 'compose', 'kubernetes']],
 ];
@@ -48,15 +50,12 @@ function refuseInapplicableFlags(verb: Command, { target }: DeployFlags): void {
     if (targets.includes(target) || verb.getOptionValueSource(name) !== 'cli') continue;
     const { long } = verb.options.find((option) => option.attributeName() === name)!;
     const belongs = `${long} belongs to ${targets.map((one) => `--target ${one}`).join(' and ')}`;
-    if (name === 'invite') {
-      throw new CommandRefused(`${belongs}: sites must dial the nodes, and ${target} opens no port for peers outside`);
-    }
     throw new CommandRefused(`${belongs}, and --target ${target} writes ${subjectOf[target]}: leave it out`);
   }
 }
 
 const inviteOption = (): Option =>
-  new Option('--invite <role>', 'systemd: write invitations for the nodes of a role, in place of keys; may be repeated')
+  new Option('--invite <role>', 'write invitations for the nodes of a role, in place of keys; may be repeated')
     .argParser(collect)
     .default([], 'none');
 
@@ -86,24 +85,8 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
     )
     .option('--memory <quantity>', 'memory of one pod or node (default: 4Gi, or 1Gi in a live network)');
   addFlagsOfHunts(verb);
-  verb.addOption(inviteOption());
+  addFlagsOfNetworks(verb);
   verb
-    .addOption(
-      new Option('--control-port <port>', 'compose: host port of the first client; other clients use the next ports')
-        .argParser(parseFixedPort)
-        .default(7_070),
-    )
-    .option('--storage <quantity>', "kubernetes: the size of one node's volume", '1Gi')
-    .addOption(
-      new Option('--host <name>', 'systemd: a machine that nodes run on; may be repeated')
-        .argParser(collect)
-        .default([], 'this one'),
-    )
-    .addOption(
-      new Option('--port <port>', 'systemd: the first port of each machine; a node takes two')
-        .argParser(parseFixedPort)
-        .default(4_001),
-    )
     .addHelpText(
       'after',
       examples(
@@ -127,6 +110,31 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
       const { deployNetwork } = await import('./verbs/deploy-network.ts');
       end(await deployNetwork(scenarios, flags, surroundings));
     });
+}
+
+function addFlagsOfNetworks(verb: Command): void {
+  verb
+    .addOption(inviteOption())
+    .addOption(
+      new Option('--control-port <port>', 'compose: host port of the first client; other clients use the next ports')
+        .argParser(parseFixedPort)
+        .default(7_070),
+    )
+    .option('--storage <quantity>', "kubernetes: the size of one node's volume", '1Gi')
+    .addOption(
+      new Option(
+        '--host <name>',
+        'systemd: a machine that nodes run on, may be repeated; containers: the name that invited sites dial',
+      )
+        .argParser(collect)
+        .default([], 'this one'),
+    )
+    .addOption(
+      new Option(
+        '--port <port>',
+        'the first port of each host; under systemd a node takes two (default: 4001, or 30001 in Kubernetes)',
+      ).argParser(parseFixedPort),
+    );
 }
 
 function addFlagsOfHunts(verb: Command): void {

@@ -1,12 +1,14 @@
 /**
  * A live network as one Compose file: a service and a volume for each process, and a secret for each node.
  *
- * Services find each other by their names, which are those of the nodes. Only the control servers of clients and of
- * nodes with operations can be reached from outside the network, each at its own port on the loopback of the machine.
+ * Services find each other by their names, which are those of the nodes. The control servers of clients, the registrar
+ * and nodes with operations are published on the machine's loopback. published-ports.ts says what peers can reach.
  * Settings that all services share are written once, under `x-node`. Fields as in the Compose Specification.
  */
 import { Document, type YAMLMap } from 'yaml';
 import type { NodeId } from '../kernel/ids.ts';
+import { isLoopback } from '../live/node/control/loopback.ts';
+import { peerPortsLabel } from '../live/service/control-addresses.ts';
 import { keyFileOf, tokenFile } from '../live/service/key-files.ts';
 import { membersLabel, mountedKeyOf } from '../live/service/machine/member-places.ts';
 import { nodeEnvironment } from '../live/service/node-environment.ts';
@@ -17,14 +19,15 @@ import {
   controlPort,
   mayDownload,
   mountedFiles,
-  nodesOf,
   nodesWith,
+  nodesWithToken,
   processesOf,
   processOf,
   stopSeconds,
   type NetworkPlan,
 } from './network-plan.ts';
 import { portableText } from './portable-yaml.ts';
+import { portsForSites, portsOfSystems, type PublishedPort } from './published-ports.ts';
 
 export interface ComposePlan extends NetworkPlan {
   /** The owner of the key files, as `UID:GID`: they are mounted unchanged, and only their owner can read them. */
@@ -51,15 +54,32 @@ const hubVariables = {
 const literal = (text: string): string => text.replaceAll('$', () => '$$');
 
 /** The nodes that users ask, with their ports on this machine. */
-export function publishedPorts(plan: ComposePlan): ReadonlyMap<NodeId, number> {
-  const asked = processesOf(plan, [...nodesWith('front', plan), ...nodesOf(plan.operated ?? [], plan.nodes)]);
+export function controlPorts(plan: ComposePlan): ReadonlyMap<NodeId, number> {
+  const asked = processesOf(plan, [...nodesWith('front', plan), ...nodesWithToken(plan)]);
   return new Map(asked.map((id, position) => [id, plan.firstControlPort + position]));
+}
+
+/** The ports of this machine that sites and the clients of routes dial. */
+export function peerPorts(plan: ComposePlan): readonly PublishedPort[] {
+  const services = processesOf(plan);
+  return [...portsForSites(plan), ...portsOfSystems(plan, (host) => services.includes(host))];
+}
+
+const targetOf = ({ containerPort, protocol }: PublishedPort): string => `${containerPort}/${protocol.toLowerCase()}`;
+
+/** A public host may be a router's address, so its port opens on all interfaces. */
+function mappingOf(published: PublishedPort): string {
+  const { host, port } = published;
+  const mapping = `${port}:${targetOf(published)}`;
+  if (!isLoopback(host)) return mapping;
+  return `${host === 'localhost' ? '127.0.0.1' : host}:${mapping}`;
 }
 
 /** The text of compose.yaml. */
 export function composeText(plan: ComposePlan): string {
   const ids = processesOf(plan);
-  const ports = publishedPorts(plan);
+  const ports = controlPorts(plan);
+  const forPeers = Map.groupBy(peerPorts(plan), ({ node }) => processOf(plan, node)[0]!);
   const bootstraps = processesOf(plan, nodesWith('entrance', plan));
   const isLaterThanBootstraps = bootstraps.length > 0 && bootstraps.length < ids.length;
   const afterBootstraps = Object.fromEntries(bootstraps.map((id) => [id, { condition: 'service_healthy' }]));
@@ -69,7 +89,7 @@ export function composeText(plan: ComposePlan): string {
       name: plan.name,
       'x-node': common(plan),
       ...(isLaterThanBootstraps ? { 'x-after-bootstraps': afterBootstraps } : {}),
-      services: Object.fromEntries(ids.map((id) => [id, service(plan, id, ports.get(id))])),
+      services: Object.fromEntries(ids.map((id) => [id, service(plan, id, ports.get(id), forPeers.get(id) ?? [])])),
       volumes: Object.fromEntries(volumes.map((name) => [name, {}])),
       configs: Object.fromEntries(mountedFiles(plan).map((file) => [file, { file: `./${file}` }])),
       secrets: {
@@ -122,8 +142,8 @@ function common(plan: ComposePlan) {
   };
 }
 
-/** The settings of one process; the token and a port only where it can be reached from outside. */
-function service(plan: ComposePlan, id: NodeId, port: number | undefined) {
+/** The settings of one process; it gets the token only where its control server has a `port`. */
+function service(plan: ComposePlan, id: NodeId, port: number | undefined, forPeers: readonly PublishedPort[]) {
   const members = processOf(plan, id);
   const keys = members.map((source, position) => ({
     source,
@@ -134,11 +154,18 @@ function service(plan: ComposePlan, id: NodeId, port: number | undefined) {
   const data = (plan.mounts ?? [])
     .filter(({ nodes }) => members.some((member) => nodes.includes(member)))
     .map(({ source, target }) => ({ type: 'bind', source: literal(source), target: literal(target), read_only: true }));
+  const labels = {
+    ...(members.length > 1 && { [membersLabel]: members.join(' ') }),
+    ...(forPeers.length > 0 && { [peerPortsLabel]: forPeers.map(targetOf).join(' ') }),
+  };
+  const ports = forPeers.map(mappingOf);
+
   const own = {
     environment: { ...nodeEnvironment, ORRERY_NODE_ID: id, ORRERY_VAULT_PASSPHRASE: null, ...ofHub },
     volumes: [`${id}:${dataFolder}`, ...(downloads ? [`${cacheVolume}:${cacheFolder}`] : []), ...data],
     secrets: keys,
-    ...(members.length > 1 && { labels: { [membersLabel]: members.join(' ') } }),
+    ...(Object.keys(labels).length > 0 && { labels }),
+    ...(ports.length > 0 && { ports }),
   };
   if (port === undefined) return own;
   const token = `/run/secrets/${tokenFile}`;
@@ -146,6 +173,6 @@ function service(plan: ComposePlan, id: NodeId, port: number | undefined) {
     ...own,
     environment: { ...own.environment, ORRERY_NODE_CONTROL: `0.0.0.0:${controlPort}`, ORRERY_NODE_TOKEN_FILE: token },
     secrets: [...keys, { source: tokenFile, target: token }],
-    ports: [`127.0.0.1:${port}:${controlPort}`],
+    ports: [`127.0.0.1:${port}:${controlPort}`, ...ports],
   };
 }

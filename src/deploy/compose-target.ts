@@ -1,18 +1,20 @@
 /** The target `compose` of a deployment: all of its files, as names and texts. The keys are made elsewhere. */
 import { parseNodeId } from '../kernel/ids.ts';
 import { shellWord } from '../kernel/plain-words.ts';
-import { composeText, publishedPorts, type ComposePlan } from './compose-network.ts';
+import { composeText, controlPorts, peerPorts, type ComposePlan } from './compose-network.ts';
 import { imageWords } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
 import {
   countWords,
   dataParagraph,
+  deletionWords,
   filesOfContainers,
-  keyWords,
   machinesParagraph,
+  membershipWords,
   nodesWith,
   processesOf,
 } from './network-plan.ts';
+import { portsParagraph } from './published-ports.ts';
 
 /** All files of the target; services are found by the names of their nodes. */
 export function composeFiles(plan: ComposePlan): DeploymentFiles {
@@ -38,6 +40,7 @@ function readme(plan: ComposePlan): string {
     ...imageWords(plan, false),
     ...dataParagraph(plan),
     ...machinesParagraph(plan),
+    ...portsParagraph('These ports are published. Their host must lead to this machine:', peerPorts(plan)),
     '',
     nodesWith('entrance', plan).length === 0
       ? 'Start it:'
@@ -52,21 +55,21 @@ function readme(plan: ComposePlan): string {
     '',
     'Stop it; records and journals stay in the volumes, and the next start goes on from there:',
     '  docker compose down',
-    'Delete them too:',
+    deletionWords(plan),
     '  docker compose down --volumes',
     '',
     'Rolling upgrade: deploy again, build the image under the same name, and replace one node after the other, each when',
     'the one before is healthy. After a change of node.yaml, scenario.yaml or roster.json add --force-recreate:',
     '  for node in $(docker compose config --services); do docker compose up --detach --no-deps --wait $node || break; done',
     '',
-    ...keyWords(folder),
+    ...membershipWords(plan),
     `The containers run as the user who owns the keys, ${plan.user} (compose.yaml, x-node).`,
   ];
   return `${lines.join('\n')}\n`;
 }
 
 function statusWords(plan: ComposePlan): string[] {
-  const [first] = publishedPorts(plan);
+  const [first] = controlPorts(plan);
   if (first === undefined) return [];
   const [client, port] = first;
   const { role } = parseNodeId(client)!;

@@ -96,6 +96,7 @@ const secrets = [
   '*.pem',
   '*.pem.*',
   '*.key',
+  '*.invitation',
   '*.token',
   '*.token.*',
   '*.wallet',

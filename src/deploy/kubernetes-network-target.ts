@@ -5,10 +5,13 @@
  * files, so no manifest holds a secret. The keys are made elsewhere.
  */
 import type { Value } from '../kernel/codec.ts';
+import type { NodeId } from '../kernel/ids.ts';
 import { shellWord } from '../kernel/plain-words.ts';
+import { membersPath } from '../live/node/control/answers.ts';
 import { keyFileOf, tokenFile } from '../live/service/key-files.ts';
 import { nodeIdsOf } from '../live/service/roster.ts';
 import { imageWords } from './image.ts';
+import { balancedPorts } from './kubernetes-access.ts';
 import {
   controlFolder,
   controlName,
@@ -23,13 +26,18 @@ import {
   controlPort,
   countWords,
   dataParagraph,
+  deletionWords,
   filesOfContainers,
-  keyWords,
   machinesParagraph,
+  membershipWords,
   mountedFiles,
+  nodePort,
+  processOf,
   sharedFiles,
+  type RegistrarAccess,
 } from './network-plan.ts';
 import { portableYaml } from './portable-yaml.ts';
+import { portsForSites, portsParagraph } from './published-ports.ts';
 
 /** All files of the target. */
 export function kubernetesNetworkFiles(plan: KubernetesPlan): DeploymentFiles {
@@ -95,6 +103,20 @@ function kustomization(plan: KubernetesPlan, resources: readonly string[]): Read
   };
 }
 
+const listeningSiteWords = `If a site listens on another port than ${nodePort}, add that port to outside.policy.yaml.`;
+
+function accessTo(registrar: NodeId, plan: KubernetesPlan): RegistrarAccess {
+  const { pod } = podsOf(plan).get(registrar)!;
+  const path = processOf(plan, registrar).length > 1 ? membersPath + registrar : '';
+  return {
+    lines: [
+      `While the control port of ${registrar} is forwarded, list, invite and remove nodes:`,
+      `  kubectl port-forward ${pod} ${controlPort} &`,
+    ],
+    flags: `--control http://127.0.0.1:${controlPort}${path}`,
+  };
+}
+
 function readme(plan: KubernetesPlan): string {
   const { name, folder, scenario, nodes, image } = plan;
   const selector = `-l app.kubernetes.io/instance=${name}`;
@@ -107,6 +129,14 @@ function readme(plan: KubernetesPlan): string {
     ...imageWords(plan, true),
     ...dataParagraph(plan),
     ...machinesParagraph(plan),
+    ...portsParagraph(
+      'Sites dial these NodePorts. Their host must lead to a machine of the cluster:',
+      portsForSites(plan),
+    ),
+    ...portsParagraph(
+      `These hosts must lead to the LoadBalancer that kubectl get services ${selector} shows:`,
+      balancedPorts(plan),
+    ),
     '',
     'Start it. The server has to merge, because the keys of many nodes are too long for an annotation:',
     `  kubectl apply --server-side -k ${shellWord(folder)}`,
@@ -119,7 +149,7 @@ function readme(plan: KubernetesPlan): string {
     '',
     'Stop it; records and journals stay in the volumes, and the next start goes on from there:',
     `  kubectl delete -k ${shellWord(folder)}`,
-    'Delete them too:',
+    deletionWords(plan),
     `  kubectl delete pvc ${selector}`,
     '',
     `Rolling upgrade: build and push a new image, run orrery deploy again with --image and its name (now ${image}),`,
@@ -130,7 +160,8 @@ function readme(plan: KubernetesPlan): string {
     '',
     'A network policy blocks all other traffic to the nodes: a monitor that reads /metrics has to be added to network-policy.yaml.',
     `Two Secrets are optional: ${name}-hub with HF_TOKEN or HF_ENDPOINT, and ${name}-vault with ORRERY_VAULT_PASSPHRASE.`,
-    ...keyWords(folder),
+    ...(plan.signed === undefined ? [] : [listeningSiteWords, '']),
+    ...membershipWords(plan, (registrar) => accessTo(registrar, plan)),
   ];
   return `${lines.join('\n')}\n`;
 }

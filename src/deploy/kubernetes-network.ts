@@ -10,8 +10,9 @@ import type { Value } from '../kernel/codec.ts';
 import { mountedKeyOf } from '../live/service/machine/member-places.ts';
 import { nodeEnvironment } from '../live/service/node-environment.ts';
 import { cacheFolder, dataFolder } from './image.ts';
+import { accessObjects } from './kubernetes-access.ts';
 import { hubSettings, type KubernetesFile } from './kubernetes-job.ts';
-import { keyEntryOf, podSetsOf, type PodSet } from './kubernetes-sets.ts';
+import { keyEntryOf, labelsOf, podSetsOf, type PodSet } from './kubernetes-sets.ts';
 import {
   configurationFolder,
   controlPort,
@@ -60,13 +61,13 @@ export function kubernetesNetwork(plan: KubernetesPlan): readonly KubernetesFile
       file: `${index === 0 ? '' : `${role}-`}disruption-budget.yaml`,
       object: disruptionBudget(plan, role),
     }));
-  return [{ file: 'network-policy.yaml', object: networkPolicy(plan) }, ...hubPolicies(plan), ...files, ...committee];
-}
-
-/** Labels of every object, which selectors use. */
-function labelsOf(name: string, role?: string): Record<string, string> {
-  const labels = { 'app.kubernetes.io/name': 'orrery', 'app.kubernetes.io/instance': name };
-  return role === undefined ? labels : { ...labels, 'app.kubernetes.io/component': role };
+  return [
+    { file: 'network-policy.yaml', object: networkPolicy(plan) },
+    ...hubPolicies(plan),
+    ...accessObjects(plan),
+    ...files,
+    ...committee,
+  ];
 }
 
 function headlessService({ name }: KubernetesPlan, role: string): Fields {
@@ -140,6 +141,7 @@ function pod(plan: KubernetesPlan, set: PodSet): Fields {
       seccompProfile: { type: 'RuntimeDefault' },
       // By default each mount opens all files to the group, and a node refuses such a vault.
       fsGroupChangePolicy: 'OnRootMismatch',
+      ...lowPortSettings(plan, set),
     },
     initContainers: [ownKey(plan, set)],
     containers: [nodeContainer(plan, set)],
@@ -151,6 +153,17 @@ function pod(plan: KubernetesPlan, set: PodSet): Fields {
       ...(downloads(plan, set) ? [{ name: 'cache', emptyDir: {} }] : []),
     ],
   };
+}
+
+/** Linux keeps the ports below this one for root. */
+const unprivilegedPortMin = 1_024;
+
+/** Lets the pods of a set listen on a port such as 443, if a route names one. */
+function lowPortSettings({ added }: KubernetesPlan, { pods }: PodSet): Fields {
+  const own = (added?.ports ?? []).filter(({ outside }) => pods.flat().some((node) => node === outside?.node));
+  const lowest = Math.min(...own.map(({ port }) => port));
+  if (lowest >= unprivilegedPortMin) return {};
+  return { sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: String(lowest) }] };
 }
 
 /** Files of a Secret belong to root, and the pod reads them by its group. */
@@ -229,7 +242,7 @@ function networkPolicy({ machines = [], name, added }: KubernetesPlan): Fields {
   const others = [{ podSelector: { matchLabels: labelsOf(name) } }];
   const ports = [
     ...Array.from({ length: nodesOfPodMax }, (_, offset) => ({ protocol: 'TCP', port: nodePort + offset })),
-    ...(added?.ports ?? []),
+    ...(added?.ports ?? []).map(({ protocol, port }) => ({ protocol, port })),
   ];
   const names = [
     { protocol: 'UDP', port: 53 },

@@ -52,6 +52,12 @@ export function podsOf(
   return new Map(entries);
 }
 
+/** Labels of every object, which selectors use. */
+export function labelsOf(name: string, role?: string): Record<string, string> {
+  const labels = { 'app.kubernetes.io/name': 'orrery', 'app.kubernetes.io/instance': name };
+  return role === undefined ? labels : { ...labels, 'app.kubernetes.io/component': role };
+}
+
 /** The name of a key in the Secret of its set. `position` is that of its node among the `count` of the pod. */
 export const keyEntryOf = (pod: string, position: number, count: number): string =>
   count === 1 ? `${pod}.pem` : `${pod}.${position}.pem`;

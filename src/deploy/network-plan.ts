@@ -8,6 +8,7 @@
 import type { RoleDuties } from '../actors/system.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Machine } from '../kernel/machines.ts';
+import { shellWord } from '../kernel/plain-words.ts';
 import { addressAt, addressOfPeer, type NodePlace } from '../live/node/node-address.ts';
 import { summaryFile } from '../live/service/data-summary.ts';
 import type { SystemDeployment } from '../live/service/live-services.ts';
@@ -15,8 +16,10 @@ import type { WrittenNodeWords } from '../live/service/node-words.ts';
 import { nodeIdsOf, rosterText } from '../live/service/roster.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { yamlText } from '../scenario/yaml-text.ts';
-import { dataFolder, imageFiles, type ImageUse } from './image.ts';
+import { dataFolder, entryOf, imageFiles, type ImageUse } from './image.ts';
 import type { DeploymentFiles } from './kubernetes-target.ts';
+
+type PlaceOf = (node: NodeId) => NodePlace;
 
 export interface NetworkPlan extends ImageUse {
   /** The name of the deployment: a DNS label. */
@@ -40,9 +43,12 @@ export interface NetworkPlan extends ImageUse {
   readonly signed?:
     | {
         readonly registrar: NodeId;
-        rosterText(publicKeys: NetworkPlan['publicKeys'], placeOf: (node: NodeId) => NodePlace): string;
+        /** `innerPlaceOf` gives the addresses that mean nothing to a site, and so stay out of the roster. */
+        rosterText(publicKeys: NetworkPlan['publicKeys'], placeOf: PlaceOf, innerPlaceOf?: PlaceOf): string;
       }
     | undefined;
+  /** Where sites dial the first node in a container. The other nodes have the next ports. */
+  readonly firstPublicPlace?: NodePlace | undefined;
   readonly scenarioText: string;
   /** Values of `--set`, which must be the same for all nodes. */
   readonly overrides: readonly string[];
@@ -82,6 +88,16 @@ export function processesOf(plan: Placing, nodes: readonly NodeId[] = nodeIdsOf(
   return [...new Set(nodes.map((id) => processOf(plan, id)[0]!))];
 }
 
+/** The port on which a node listens inside its container. */
+export const containerPortOf = (plan: Placing, node: NodeId): number => nodePort + processOf(plan, node).indexOf(node);
+
+/** Where sites dial the nodes in containers; empty for a network without invitations. */
+export function publicPlacesOf({ nodes, firstPublicPlace }: NetworkPlan): ReadonlyMap<NodeId, NodePlace> {
+  if (firstPublicPlace === undefined) return new Map();
+  const { host, port } = firstPublicPlace;
+  return new Map(nodeIdsOf(nodes).map((node, position) => [node, { host, port: port + position }]));
+}
+
 /** Whether a node's container gets a writable cache, and the settings of the hub. */
 export const mayDownload = (plan: NetworkPlan, node: NodeId): boolean =>
   plan.hasProgram === true || processOf(plan, node).some((member) => plan.fetchingNodes?.includes(member) === true);
@@ -109,8 +125,10 @@ export function nodesWithToken({ operated = [], nodes, signed }: Omit<NetworkPla
 }
 
 /** The configuration that all nodes share, except paths and ports. */
-export function commonWords(plan: NetworkPlan, placeOf: (node: NodeId) => NodePlace): WrittenNodeWords {
-  const bootstraps = nodesWith('entrance', plan).filter((id) => plan.unlinked?.has(id) !== true);
+export function commonWords(plan: NetworkPlan, placeOf: PlaceOf): WrittenNodeWords {
+  // A container may be unable to reach the roster's public addresses, so it is given the inner ones of all nodes.
+  const dialled = plan.firstPublicPlace === undefined ? nodesWith('entrance', plan) : nodeIdsOf(plan.nodes);
+  const bootstraps = dialled.filter((id) => plan.unlinked?.has(id) !== true);
   return {
     ...(plan.overrides.length === 0 ? {} : { set: plan.overrides }),
     bootstrap: bootstraps.map((id) => addressOfPeer(placeOf(id), plan.publicKeys.get(id)!)),
@@ -119,7 +137,7 @@ export function commonWords(plan: NetworkPlan, placeOf: (node: NodeId) => NodePl
 }
 
 /** The roster with the address of every node. */
-export function rosterOf({ nodes, publicKeys, unlinked }: NetworkPlan, placeOf: (node: NodeId) => NodePlace): string {
+export function rosterOf({ nodes, publicKeys, unlinked }: NetworkPlan, placeOf: PlaceOf): string {
   const addressesOf = (id: NodeId): string[] => (unlinked?.has(id) === true ? [] : [addressAt(placeOf(id))]);
   return rosterText(nodeIdsOf(nodes).map((id) => ({ id, publicKey: publicKeys.get(id)!, addresses: addressesOf(id) })));
 }
@@ -130,10 +148,10 @@ export function filesOfContainers(
   hostOf: (node: NodeId) => string,
   settings: WrittenNodeWords,
 ): DeploymentFiles {
-  const placeOf = (node: NodeId): NodePlace => {
-    const members = processOf(plan, node);
-    return { host: hostOf(members[0]!), port: nodePort + members.indexOf(node) };
-  };
+  const placeOf: PlaceOf = (node) => ({ host: hostOf(processOf(plan, node)[0]!), port: containerPortOf(plan, node) });
+  const publicPlaces = publicPlacesOf(plan);
+  const signedRoster = plan.signed?.rosterText(plan.publicKeys, (node) => publicPlaces.get(node)!, placeOf);
+
   const words: WrittenNodeWords = {
     scenario: 'scenario.yaml',
     roster: 'roster.json',
@@ -153,7 +171,7 @@ export function filesOfContainers(
     ['Dockerfile.dockerignore', ignored],
     ['node.yaml', heading + yamlText(words)],
     ['scenario.yaml', plan.scenarioText],
-    ['roster.json', rosterOf(plan, placeOf)],
+    ['roster.json', signedRoster ?? rosterOf(plan, placeOf)],
   ]);
 }
 
@@ -179,8 +197,46 @@ export function machinesParagraph({ machines = [] }: NetworkPlan): string[] {
 export const dataParagraph = ({ dataWords = [] }: NetworkPlan): string[] =>
   dataWords.length === 0 ? [] : ['', ...dataWords];
 
-/** Notes on the folder with the keys, for README.txt. */
-export function keyWords(folder: string): string[] {
+/** How the coordinator's commands reach the registrar: the lines before them, and their further flags. */
+export interface RegistrarAccess {
+  readonly lines: readonly string[];
+  readonly flags?: string;
+}
+
+const onItsMachine = (registrar: NodeId): RegistrarAccess => ({
+  lines: [`On the machine of ${registrar}, list, invite and remove nodes:`],
+});
+
+/** The end of README.txt: how the network gets further nodes, and where its keys are. */
+export function membershipWords(
+  { folder, signed, isCheckout }: NetworkPlan,
+  accessTo: (registrar: NodeId) => RegistrarAccess = onItsMachine,
+): string[] {
+  if (signed === undefined) return keyWords(folder);
+
+  const { registrar } = signed;
+  const { lines, flags = '' } = accessTo(registrar);
+  const command = (words: string): string =>
+    `  node ${entryOf(isCheckout)} node ${words} --config ${shellWord(folder)} ${flags}`.trimEnd();
+  return [
+    `Send each site its file from ${folder}/invitations, in secret. While ${registrar} runs, the site joins and starts:`,
+    '  npx orrery node join FILE --site DATA --trainer "COMMAND"',
+    '  npx orrery node --config node.yaml',
+    "DATA is the site's own file or folder, and COMMAND the scenario's trainer, letter for letter. Leave out what the scenario does not use.",
+    ...lines,
+    ...['roster', 'invite ROLE', 'remove ID'].map(command),
+    '',
+    `${folder}/keys holds the secrets of your own nodes. Keep it private and back it up: the key of ${registrar} signs the roster.`,
+  ];
+}
+
+/** The line of README.txt before the command that deletes the volumes of containers. */
+export const deletionWords = ({ signed }: NetworkPlan): string =>
+  signed === undefined
+    ? 'Delete them too:'
+    : 'Delete them too, but only to end the network. They record who has joined and who was removed:';
+
+function keyWords(folder: string): string[] {
   return [
     `${folder}/keys holds the secrets of the network. Keep it private and back it up: the nodes know each other by these`,
     'keys. The same command of orrery deploy, with more nodes, adds what is missing.',

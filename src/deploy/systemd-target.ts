@@ -19,8 +19,8 @@ import {
   commonWords,
   countWords,
   dataParagraph,
-  keyWords,
   machinesParagraph,
+  membershipWords,
   nodePort,
   nodesOf,
   nodesWithToken,
@@ -170,20 +170,6 @@ function callParagraph(plan: SystemdPlan, places: ReadonlyMap<NodeId, NodePlace>
   ];
 }
 
-function invitationParagraph({ folder, entry }: SystemdPlan, registrar: NodeId): string[] {
-  const config = `--config ${shellWord(folder)}`;
-  return [
-    `Send each site its file from ${folder}/invitations, in secret. While ${registrar} runs, the site joins and starts:`,
-    '  npx orrery node join FILE --site DATA --trainer "COMMAND"',
-    '  npx orrery node --config node.yaml',
-    "DATA is the site's own file or folder, and COMMAND the scenario's trainer, letter for letter. Leave out what the scenario does not use.",
-    `On the machine of ${registrar}, list, invite and remove nodes:`,
-    ...['roster', 'invite ROLE', 'remove ID'].map((words) => `  node ${entry} node ${words} ${config}`),
-    '',
-    `${folder}/keys holds the secrets of your own nodes. Keep it private and back it up: the key of ${registrar} signs the roster.`,
-  ];
-}
-
 function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap<NodeId, NodePlace>): string {
   const { scenario, nodes, folder, projectFolder, entry, node } = plan;
   const wholeFolder = shellWord(plan.wholeFolder);
@@ -232,7 +218,7 @@ function readme(plan: SystemdPlan, hosts: readonly string[], places: ReadonlyMap
     "    until curl --silent --fail http://$(sed --quiet 's/^control: //p' $node/node.yaml)/readyz; do sleep 1; done",
     '  done',
     '',
-    ...(plan.signed === undefined ? keyWords(folder) : invitationParagraph(plan, plan.signed.registrar)),
+    ...membershipWords(plan),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -145,7 +145,8 @@ export interface DeployFlags {
   readonly storage: string;
   readonly include?: readonly string[];
   readonly host: readonly string[];
-  readonly port: number;
+  /** The default depends on the target. */
+  readonly port?: number;
 }
 
 /** Flags of `hunt`. */

@@ -9,10 +9,12 @@ import { expect, it, type TestContext } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
 import { kubernetesNetworkFiles } from '../../src/deploy/kubernetes-network-target.ts';
 import { orrery, RecordingEngine } from '../cli/console.ts';
+import { tunnelledTraining } from '../support/carriage/tunnelled-training.ts';
 import { isOpen, makeCertificate, outputOf, programOrSkip, startServer } from '../support/outside-programs.ts';
 import { freePort } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { networkPlan } from './network-plan.ts';
+import { Project } from './project.ts';
 
 /** Texts that some reader of YAML takes for something else. */
 const names = ['on', 'no', 'y', 'null', '1e3', '0o17', '0b-1', '2026-12-24'];
@@ -25,6 +27,19 @@ async function deployed(target: string, name: string, ...words: string[]): Promi
   const ended = await orrery(['deploy', 'scenarios/calm.yaml', ...flags], engine);
   expect(ended.exitCode, ended.words.join('\n')).toBe(0);
   return out;
+}
+
+const invited = ['--invite', 'worker', '--host', 'hub.example.org'];
+
+async function deployedWithRoutes(target: string): Promise<string> {
+  const project = new Project();
+  const routes = [
+    { name: 'web', address: 'h2://a.example:443/feed' },
+    { name: 'names', address: 'dns://a.example:5353/t.a.example' },
+  ];
+  project.write('small.yaml', JSON.stringify({ ...tunnelledTraining(routes), name: 'routed' }));
+  await project.deploy(target);
+  return project.path('net');
 }
 
 /** Starts etcd and an API server without nodes, and returns the kubectl that came with them. */
@@ -106,6 +121,13 @@ it('an API server of Kubernetes accepts hunts and networks of any name, also whe
 
   for (const name of ['on', '1e3']) apply('-k', await deployed('kubernetes', name));
   expect(new Set(instances('statefulsets'))).toEqual(new Set(['on', 'orrery-1e3']));
+
+  apply('-k', await deployed('kubernetes', 'invited', ...invited));
+  const firstPort = (name: string): string =>
+    kubectl('get', 'service', name, '-o', 'jsonpath={.spec.type} {.spec.ports[0].port} {.spec.ports[0].targetPort}');
+  expect(firstPort('invited-aggregator-1')).toBe('NodePort 30002 4001');
+  apply('-k', await deployedWithRoutes('kubernetes'));
+  expect(firstPort('routed-aggregator-0-lb')).toBe('LoadBalancer 443 443');
 });
 
 it('a role may have the name of another file of the folder', () => {
@@ -114,21 +136,34 @@ it('a role may have the name of another file of the folder', () => {
   expect([...files.values()].filter((text) => text.includes('kind: StatefulSet'))).toHaveLength(2);
 });
 
-it.for(names)('Docker Compose reads a network named %s', async (name, context) => {
+function readByCompose(context: TestContext, out: string) {
   const compose = programOrSkip(context, 'docker-compose');
-  const [out, empty] = [await deployed('compose', name, '--image', name), temporaryFolder()];
+  const empty = temporaryFolder();
   const env = { HOME: empty, DOCKER_CONFIG: empty, DOCKER_HOST: `unix://${empty}/no-engine` };
   const { stdout, stderr } = spawnSync(compose, ['-f', join(out, 'compose.yaml'), 'config', '--format', 'json'], {
     env,
     encoding: 'utf8',
   });
   expect(stderr).toBe('');
+  return JSON.parse(stdout);
+}
+
+it('Docker Compose opens the ports for sites and routes on all interfaces, and control ports on loopback', async (context) => {
+  const portsOf = (out: string): unknown => readByCompose(context, out).services['aggregator-00'].ports;
+  const open = (target: number, protocol: string) => ({ mode: 'ingress', target, published: `${target}`, protocol });
+  const control = expect.objectContaining({ host_ip: '127.0.0.1', target: 7070 });
+  expect(portsOf(await deployed('compose', 'invited', ...invited))).toContainEqual(open(4001, 'tcp'));
+  expect(portsOf(await deployedWithRoutes('compose'))).toEqual([control, open(443, 'tcp'), open(5353, 'udp')]);
+});
+
+it.for(names)('Docker Compose reads a network named %s', async (name, context) => {
+  const out = await deployed('compose', name, '--image', name);
   const worker = {
     image: name,
     read_only: true,
     healthcheck: { start_period: '2m0s' },
     environment: { MALLOC_ARENA_MAX: '1' },
   };
-  expect(JSON.parse(stdout)).toMatchObject({ name, services: { 'worker-00': worker } });
+  expect(readByCompose(context, out)).toMatchObject({ name, services: { 'worker-00': worker } });
   expect(readFileSync(join(out, 'compose.yaml'), 'utf8')).not.toContain('start_interval');
 });

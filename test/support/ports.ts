@@ -19,3 +19,12 @@ export async function freeRange(length: number): Promise<number> {
 }
 
 export const freePort = (): Promise<number> => freeRange(1);
+
+/** The same for TCP ports that Kubernetes allows. They have the numbers of the UDP sockets that hold a reservation. */
+export async function freeClusterRange(length: number): Promise<number> {
+  const reservationOffset = 11_264;
+  for (;;) {
+    const first = (await freeRange(length)) + reservationOffset;
+    if (first >= 30_000) return first;
+  }
+}

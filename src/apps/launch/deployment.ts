@@ -92,7 +92,9 @@ const textOf = (file: string): string => orRefuse('read', file, () => readFileSy
 const isNodeFile = (file: string): boolean =>
   file.endsWith('.yaml') && /(?:^|[{,]\s*)"?roster"?\s*:/mu.test(textOf(file));
 const RosterIds = Schema.fromJsonString(
-  Schema.Struct({ nodes: Schema.NonEmptyArray(Schema.Struct({ id: Schema.String })) }),
+  Schema.Struct({
+    nodes: Schema.NonEmptyArray(Schema.Struct({ id: Schema.String, invitation: Schema.optionalKey(Schema.Unknown) })),
+  }),
 );
 
 function servicesIn(file: string): ReturnType<typeof composeServices> {
@@ -123,7 +125,8 @@ function candidatesAt(place: string): Candidate[] {
   if (!existsSync(join(place, 'kustomization.yaml'))) return filesIn(place, depthMax).filter(isNodeFile).map(ofProcess);
   const { nodes = [] } =
     Option.getOrUndefined(Schema.decodeUnknownOption(RosterIds)(textOf(join(place, 'roster.json')))) ?? {};
-  return nodes.map(({ id }) => ({
+  const inCluster = nodes.filter(({ invitation }) => invitation === undefined);
+  return inCluster.map(({ id }) => ({
     ...shared,
     runsIn: 'kubernetes',
     environment: { ORRERY_NODE_ID: id },

@@ -67,17 +67,18 @@ export async function deployNetwork(
   for (const note of unappliedKeyNotes(loaded, 'deployment')) surroundings.terminal.words(note);
   const { scenario, registry } = loaded;
   const data = await findData(loaded, file!, flags, surroundings.terminal);
-  const dataWords = dataWordsOf(data, loaded, flags);
   const duties = dutiesOf(registry);
   const signed = signedDeployment({ scenario, registry, duties, flags, pemOf: (node) => keys.pemOf(node) });
   const [unfixed] = fixedRosterProblems(loaded, signed !== undefined);
   if (unfixed !== undefined) throw new CommandRefused(problemText(unfixed));
+  const nodes = signed?.ownNodes ?? scenario.nodes;
+  const dataWords = dataWordsOf(data, loaded, flags, new Set(nodeIdsOf(nodes)));
   const plan = {
     name: nameOf(scenario, flags),
     scenario: file!,
     image: imageOf(flags, 'orrery-node:latest'),
     memoryMib: mebibytesOf(flags.memory ?? '1Gi'),
-    nodes: signed?.ownNodes ?? scenario.nodes,
+    nodes,
     machines: scenario.machines,
     ...(scenario.carry && { unlinked: new Set(nodeIdsOf(scenario.nodes).filter((id) => !usesLinks(loaded, id))) }),
     duties,

@@ -115,12 +115,13 @@ function howToBring(item: DataItem, { target, out }: DeployFlags): readonly [bef
   return ['copy', `beside scenario.yaml in each ${join(out, 'HOST')}, keeping relative paths`];
 }
 
-function siteWordsOf(loaded: LoadedScenario, { target }: DeployFlags): string[] {
+function siteWordsOf(loaded: LoadedScenario, { target }: DeployFlags, ownNodes: ReadonlySet<NodeId>): string[] {
   const { scenario, registry } = loaded;
   const hasSite = (node: NodeId): boolean =>
     Object.entries(scenario.sections).some(([key, words]) => registry.sections.get(key)?.siteOf?.(words, node));
   const nodes = nodeIdsOf(scenario.nodes).filter(hasSite);
-  const how = target === 'systemd' ? 'name them with site or --site' : 'mount them, and name them in ORRERY_NODE_SITE';
+  const isInContainer = target !== 'systemd' && nodes.some((node) => ownNodes.has(node));
+  const how = isInContainer ? 'mount them, and name them in ORRERY_NODE_SITE' : 'name them with site or --site';
   return nodes.length === 0 ? [] : [`The data of ${whoOf(nodes, loaded)} stay at its site: ${how}.`];
 }
 
@@ -129,15 +130,23 @@ export function dataWordsOf(
   { items, whyNoSummary }: DeploymentData,
   loaded: LoadedScenario,
   flags: DeployFlags,
+  ownNodes: ReadonlySet<NodeId>,
 ): string[] {
-  const lines = [...Map.groupBy(items, ({ nodes }) => whoOf(nodes, loaded))].flatMap(([who, theirs]) => [
+  const ownItems = items
+    .map((item) => ({ ...item, nodes: item.nodes.filter((node) => ownNodes.has(node)) }))
+    .filter(({ nodes }) => nodes.length > 0);
+  const lines = [...Map.groupBy(ownItems, ({ nodes }) => whoOf(nodes, loaded))].flatMap(([who, theirs]) => [
     `orrery deploy copies no data. Only for ${who}:`,
     ...[...Map.groupBy(theirs, (item) => howToBring(item, flags).join()).values()].map((alike) => {
       const [before, after] = howToBring(alike[0]!, flags);
       return `  ${before} ${alike.map(({ name }) => name).join(', ')} ${after}`;
     }),
   ]);
-  lines.push(...siteWordsOf(loaded, flags));
+
+  const ofInvited = items.filter(({ nodes }) => nodes.some((node) => !ownNodes.has(node))).map(({ name }) => name);
+  if (ofInvited.length > 0) lines.push(`Invited sites need their own copy of ${ofInvited.join(', ')}.`);
+  lines.push(...siteWordsOf(loaded, flags, ownNodes));
+
   if (whyNoSummary === undefined) return lines;
   const model = items.find(isFromHub)?.name;
   if (model !== undefined) {

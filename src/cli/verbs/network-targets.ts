@@ -4,16 +4,24 @@
  */
 import { chownSync, existsSync, globSync } from 'node:fs';
 import { basename, dirname, join, posix, resolve } from 'node:path';
-import { publishedPorts } from '../../deploy/compose-network.ts';
+import { controlPorts, peerPorts, type ComposePlan } from '../../deploy/compose-network.ts';
 import { composeFiles } from '../../deploy/compose-target.ts';
 import { textOf, type Content } from '../../deploy/edited-files.ts';
 import { entryOf, imageDataFolder } from '../../deploy/image.ts';
+import { clusterPorts } from '../../deploy/kubernetes-access.ts';
 import { kubernetesNetworkFiles, tooLargeForCluster } from '../../deploy/kubernetes-network-target.ts';
 import { roleWithGaps } from '../../deploy/kubernetes-network.ts';
 import type { DeploymentFiles } from '../../deploy/kubernetes-target.ts';
-import { configurationFolder, nodesWithToken, processOf, type NetworkPlan } from '../../deploy/network-plan.ts';
+import {
+  configurationFolder,
+  nodePort,
+  nodesWithToken,
+  processOf,
+  type NetworkPlan,
+} from '../../deploy/network-plan.ts';
 import { dataFolderOf, nodePlaces, systemdFiles } from '../../deploy/systemd-target.ts';
 import type { NodeId } from '../../kernel/ids.ts';
+import type { NodePlace } from '../../live/node/node-address.ts';
 import { summaryFile } from '../../live/service/data-summary.ts';
 import { keyFileOf, makeTokenFile, newToken, tokenFile } from '../../live/service/key-files.ts';
 import type { SystemDeployment } from '../../live/service/live-services.ts';
@@ -55,11 +63,13 @@ export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags, source:
   const { contents, files, words } = imageContents([source], flags);
   const isInImage = summary !== undefined && summary.length > mountedSummaryBytesMax;
   const brought = isInImage ? [{ name: summaryFile, target: `${imageDataFolder}/${summaryFile}` }] : [];
+  const ownNodes = new Set(nodeIdsOf(plan.nodes));
   const inContainers: PlanWithoutKeys = {
     ...plan,
     contents: { ...contents, brought: [...contents.brought, ...brought] },
+    firstPublicPlace: firstPublicPlaceOf(plan, flags),
     mountsSummary: summary !== undefined && !isInImage,
-    fetchingNodes: items.filter(isFromHub).flatMap(({ nodes }) => nodes),
+    fetchingNodes: items.filter(isFromHub).flatMap(({ nodes }) => nodes.filter((node) => ownNodes.has(node))),
     hasProgram: namedProgram(loaded.scenario, loaded.registry) !== undefined,
   };
   const target =
@@ -77,6 +87,52 @@ export function networkTarget(plan: PlanWithoutKeys, flags: DeployFlags, source:
   };
 }
 
+/** The values of `--host`; by default, this machine. */
+function checkedHosts(given: readonly string[]): readonly string[] {
+  const wrong = given.find((name) => !/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/iu.test(name));
+  if (wrong !== undefined) throw new CommandRefused(`--host ${wrong} is not a host name or an IPv4 address`);
+  if (new Set(given).size < given.length) throw new CommandRefused('--host names a machine twice');
+  return given.length === 0 ? ['127.0.0.1'] : given;
+}
+
+function firstPublicPlaceOf({ signed, nodes }: PlanWithoutKeys, flags: DeployFlags): NodePlace | undefined {
+  if (signed === undefined) {
+    if (flags.host.length === 0 && flags.port === undefined) return undefined;
+    throw new CommandRefused(
+      '--host and --port say where invited sites dial containers: add --invite, or leave them out',
+    );
+  }
+
+  const isCluster = flags.target === 'kubernetes';
+  if (isCluster && flags.host.length === 0) {
+    throw new CommandRefused('sites must dial the cluster: add --host with a name that leads to one of its machines');
+  }
+  const [host, second] = checkedHosts(flags.host);
+  if (second !== undefined) {
+    throw new CommandRefused(`sites dial all containers under one name: leave out --host ${second}`);
+  }
+
+  const { min, max } = isCluster ? clusterPorts : { min: 1, max: 65_535 };
+  const port = flags.port ?? (isCluster ? min + 1 : nodePort);
+  const last = port + nodeIdsOf(nodes).length - 1;
+  if (port < min || last > max) {
+    const allowed = `${flags.target} publishes only ${min} to ${max}`;
+    throw new CommandRefused(`your nodes would get the ports ${port} to ${last}, and ${allowed}: name another --port`);
+  }
+  return { host: host!, port };
+}
+
+function refuseSharedPorts(plan: ComposePlan): void {
+  const users = new Map([...controlPorts(plan)].map(([node, port]) => [port, `the control server of ${node}`]));
+  for (const { node, port } of peerPorts(plan).filter(({ protocol }) => protocol === 'TCP')) {
+    const other = users.get(port);
+    if (other !== undefined) {
+      throw new CommandRefused(`${node} and ${other} would both publish port ${port}: change --port or --control-port`);
+    }
+    users.set(port, node);
+  }
+}
+
 /** The user "node" of the image, for deployments that root writes: no container runs as root. */
 const imageUser = 1_000;
 
@@ -91,14 +147,18 @@ function composeTarget(
   });
   const user = `${process.getuid?.() || imageUser}:${process.getgid?.() || imageUser}`;
   const target = { ...plan, user, mounts, firstControlPort: controlPort };
-  const last = [...publishedPorts({ ...target, publicKeys: new Map() }).values()].at(-1) ?? 0;
+  const last = [...controlPorts({ ...target, publicKeys: new Map() }).values()].at(-1) ?? 0;
   if (last > 65_535) {
     throw new CommandRefused(
       `--control-port ${controlPort} leaves no port for the last client, which would have ${last}`,
     );
   }
   return {
-    files: (publicKeys, added) => composeFiles({ ...target, publicKeys, added }),
+    files(publicKeys, added) {
+      const complete = { ...target, publicKeys, added };
+      refuseSharedPorts(complete);
+      return composeFiles(complete);
+    },
     prepareSecrets() {
       const keys = join(out, 'keys');
       makeTokenFile(keys);
@@ -151,13 +211,10 @@ function refuseMovedNodes(plan: PlanWithoutKeys, places: ReturnType<typeof nodeP
 
 function systemdTarget(
   plan: PlanWithoutKeys,
-  { host, out, port: firstPort }: DeployFlags,
+  { host, out, port: firstPort = nodePort }: DeployFlags,
   { summary, items }: DeploymentData,
 ): NetworkTarget {
-  const hosts = host.length === 0 ? ['127.0.0.1'] : host;
-  const wrong = hosts.find((name) => !/^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/iu.test(name));
-  if (wrong !== undefined) throw new CommandRefused(`--host ${wrong} is not a host name or an IPv4 address`);
-  if (new Set(hosts).size < hosts.length) throw new CommandRefused('--host names a machine twice');
+  const hosts = checkedHosts(host);
   const places = nodePlaces({ ...plan, hosts, firstPort });
   refuseMovedNodes(plan, places, out);
   // A node's control server has the port after its own.

@@ -1,12 +1,14 @@
 /** Finds the control server that a subcommand of `orrery node` asks, and turns its errors into refusals. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import { answerBytesMax, ControlClient } from '../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, Refused } from '../../live/client/errors.ts';
 import { membersPath } from '../../live/node/control/answers.ts';
 import { rosterOperations } from '../../live/node/control/roster-operations.ts';
 import { trainingOperations } from '../../live/node/control/training-operations.ts';
 import { configurationsIn, readControlAddresses } from '../../live/service/control-addresses.ts';
+import { tokenFile as tokenFileName } from '../../live/service/key-files.ts';
 import { membersIn } from '../../live/service/machine/member-places.ts';
 import { readStoredRoster } from '../../live/service/membership/roster-store.ts';
 import { readNodeConfiguration, type NodeConfiguration } from '../../live/service/node-configuration.ts';
@@ -68,18 +70,56 @@ async function pathWithin(node: NodeConfiguration): Promise<string> {
   return membersPath + (members.find((member) => member === registrar) ?? node.id);
 }
 
-export async function registrarClient(flags: RegistrarFlags, environment: Environment): Promise<RegistrarClient> {
-  const place = flags.config ?? (environment[configVariable] || undefined);
-  const node = place === undefined ? undefined : await nodeAt(place, environment);
-  const address = flags.control ?? (node && addressOf(node));
-  if (address === undefined) throw new CommandRefused("name the deployment's folder with --config, or give --control");
+/** Where a request goes, and the file with its token. */
+interface Endpoint {
+  readonly url: string;
+  readonly tokenFile: string | undefined;
+}
+
+function urlOf(address: string): string {
   const read = readControlAddresses(address);
   if (read.kind === 'refused') throw new CommandRefused(read.words);
-  const tokenFile = flags.tokenFile ?? node?.tokenFile;
+  return read.nodes[0]!.address;
+}
+
+/** Whether `orrery deploy` has written a network of containers into a folder. */
+const hasContainers = (place: string): boolean =>
+  ['Dockerfile.dockerignore', 'roster.json'].every((name) => existsSync(join(place, name)));
+
+/** Compose publishes the registrar's control port. In Kubernetes the user forwards it, and names it as `control`. */
+async function containerEndpoint(folder: string, control: string | undefined): Promise<Endpoint> {
+  const roster = await readStoredRoster({ roster: join(folder, 'roster.json'), data: folder });
+  if (roster.kind === 'refused') throw refusalOfProblems(roster.problems);
+  if (roster.stored === undefined) throw new CommandRefused(`${folder} ${unsignedWords}`);
+
+  const tokenFile = join(folder, 'keys', tokenFileName);
+  if (control !== undefined) return { url: urlOf(control), tokenFile };
+
+  const { registrar } = roster.stored.newest;
+  const published = readControlAddresses(folder);
+  const place = published.kind === 'read' ? published.nodes.find(({ node }) => node === registrar) : undefined;
+  if (place !== undefined) return { url: place.address, tokenFile };
+
+  const advice = `forward it, and name it with --control; see ${join(folder, 'README.txt')}`;
+  throw new CommandRefused(`${folder} does not publish the control port of ${registrar}: ${advice}`);
+}
+
+async function findEndpoint({ config, control }: RegistrarFlags, environment: Environment): Promise<Endpoint> {
+  const place = config ?? (environment[configVariable] || undefined);
+  if (place !== undefined && hasContainers(place)) return containerEndpoint(place, control);
+
+  const node = place === undefined ? undefined : await nodeAt(place, environment);
+  if (control !== undefined) return { url: urlOf(control), tokenFile: node?.tokenFile };
+  if (node === undefined) throw new CommandRefused("name the deployment's folder with --config, or give --control");
+  return { url: urlOf(addressOf(node)) + (await pathWithin(node)), tokenFile: node.tokenFile };
+}
+
+export async function registrarClient(flags: RegistrarFlags, environment: Environment): Promise<RegistrarClient> {
+  const endpoint = await findEndpoint(flags, environment);
+  const tokenFile = flags.tokenFile ?? endpoint.tokenFile;
   const token = tokenFile === undefined ? undefined : readToken(tokenFile);
   if (token?.kind === 'refused') throw refusalOfProblems([token.problem]);
-  const path = node === undefined || flags.control !== undefined ? '' : await pathWithin(node);
-  return new ControlClient(read.nodes[0]!.address + path, {
+  return new ControlClient(endpoint.url, {
     operations,
     resultBytesMax: answerBytesMax,
     token: token?.text,

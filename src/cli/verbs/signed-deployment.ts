@@ -4,7 +4,7 @@
  * From then on only the running registrar signs, because two signers could give one version two contents. A repeated
  * command keeps the roster, and refuses what would change it.
  */
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RoleDuties } from '../../actors/system.ts';
 import { rosterEntries } from '../../deploy/edited-files.ts';
@@ -95,11 +95,25 @@ const nodesWhere = ({ nodes }: ResolvedScenario, isWanted: (id: NodeId) => boole
     ]),
   );
 
+/** The targets whose files a folder has. */
+function targetsIn(folder: string): DeployFlags['target'][] {
+  const targets: DeployFlags['target'][] = [];
+  if (existsSync(join(folder, 'compose.yaml'))) targets.push('compose');
+  if (existsSync(join(folder, 'kustomization.yaml'))) targets.push('kubernetes');
+  if (rosterNamesIn(folder).some((name) => name !== 'roster.json')) targets.push('systemd');
+  return targets;
+}
+
 function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDeployment {
   const refuse = (change: string, advice: string): never => {
     throw new CommandRefused(`the roster in ${flags.out} is signed, and ${change}: ${advice}, or name another --out`);
   };
-  if (flags.target !== 'systemd') refuse(`--target ${flags.target} takes no signed one`, 'use --target systemd');
+  // Under another target the nodes would start with empty folders, and admit used invitations again.
+  const targets = targetsIn(flags.out);
+  if (targets.length > 0 && !targets.includes(flags.target)) {
+    refuse(`its nodes keep their data under ${targets[0]}`, `use --target ${targets[0]}`);
+  }
+
   const ids = nodeIdsOf(scenario.nodes);
   const founders = foundersOf(roster).map(({ id }) => id);
   const added = ids.find((id) => entryOf(roster, id) === undefined);
@@ -143,9 +157,11 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
       `${folder} has ${counted(invited.length, 'invitation')}: secret, for one site each, valid for 7 days.`,
       ...nearOnly,
     ],
-    rosterText(publicKeys, placeOf) {
+    rosterText(publicKeys, placeOf, innerPlaceOf) {
       const members = [...publicKeys].map(([id, key]): Entry => {
-        const edited = listed.filter((entry) => entry.id === id).flatMap(({ addresses = [] }) => addresses);
+        const inner = innerPlaceOf && addressAt(innerPlaceOf(id));
+        const earlier = listed.filter((entry) => entry.id === id).flatMap(({ addresses = [] }) => addresses);
+        const edited = earlier.filter((address) => address !== inner);
         return { id, publicKey: toHex(key), addresses: [...new Set([...edited, addressAt(placeOf(id))])] };
       });
       const signing = members.find(({ id }) => id === registrar)!;

@@ -79,8 +79,15 @@ interface ComposeWords {
   >;
 }
 
+/** A label of a Compose service: the container's ports that peers dial, which must not get the control token. */
+export const peerPortsLabel = 'orrery.peer-ports';
+
+const isForPeers = (published: string, labels: Words | undefined): boolean =>
+  String(labels?.[peerPortsLabel]).split(' ').includes(published.split(':').at(-1)!);
+
 type ComposeService = {
   readonly name: string;
+  /** The published ports of its control server. */
   readonly ports: readonly string[];
   /** The nodes of a machine; none for a single node. */
   readonly members: readonly string[];
@@ -93,7 +100,7 @@ export function composeServices(file: string): ComposeService[] {
   return Object.entries(services).map(([name, { ports = [], environment, labels }]) => ({
     name,
     members: typeof labels?.[membersLabel] === 'string' ? labels[membersLabel].split(' ') : [],
-    ports: ports.map(String),
+    ports: ports.map(String).filter((port) => !isForPeers(port, labels)),
     environment: Object.fromEntries(Object.entries(environment ?? {}).map(([key, one]) => [key, String(one)])),
   }));
 }

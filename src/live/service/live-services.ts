@@ -42,8 +42,12 @@ export interface DeploymentRequest {
 export interface SystemDeployment {
   /** Texts by their names, which every node finds beside its scenario. They hold no secret. */
   readonly files: ReadonlyMap<string, string>;
-  /** Where its transports listen. */
-  readonly ports: readonly { readonly protocol: 'TCP' | 'UDP'; readonly port: number }[];
+  /** Where its transports listen. Containers publish a port with `outside`: its node, and the host that others dial. */
+  readonly ports: readonly {
+    readonly protocol: 'TCP' | 'UDP';
+    readonly port: number;
+    readonly outside?: { readonly node: NodeId; readonly host: string };
+  }[];
   /** Lines for the user. */
   readonly words: readonly string[];
 }

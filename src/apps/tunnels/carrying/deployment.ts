@@ -26,7 +26,7 @@ export async function deployRoutes(request: DeploymentRequest): Promise<SystemDe
   if (passenger !== undefined) {
     throw refusal(`${passenger} is a passenger, so it cannot use a real route: carry a gateway instead`);
   }
-  const ports = routes.map(({ protocol, port }) => ({ protocol, port }));
+  const ports = routes.map(({ host, protocol, port }) => ({ protocol, port, outside: { node: server, host } }));
   const words = routes.map(
     ({ name, host, protocol, port }) =>
       `The route ${name} needs ${protocol} port ${port} of ${host} to lead to ${server}.`,

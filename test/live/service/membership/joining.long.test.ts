@@ -181,7 +181,6 @@ test('deploy signs an existing roster with its keys, and never signs again', asy
   }
   expect(await refused(`${deploy} --set nodes.site=3`)).toContain('use orrery node invite');
   expect(await refused(`${deploy} --host 127.0.0.2`)).toContain('--host and --port as before');
-  expect(await refused('deploy net.yaml --target compose --out c --invite site')).toContain('opens no port');
   expect(await refused(`${deploy}2 --invite sight`)).toContain('expected hub, site');
   expect(roster()).toBe(signed);
 });

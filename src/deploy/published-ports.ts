@@ -1,0 +1,37 @@
+/** The ports of containers that others dial from outside: those of nodes that sites join, and those of real routes. */
+import type { NodeId } from '../kernel/ids.ts';
+import { isLoopback } from '../live/node/control/loopback.ts';
+import { containerPortOf, publicPlacesOf, type NetworkPlan } from './network-plan.ts';
+
+/** A port outside, and where it leads. */
+export interface PublishedPort {
+  readonly node: NodeId;
+  readonly protocol: 'TCP' | 'UDP';
+  /** The name or address that others dial. */
+  readonly host: string;
+  readonly port: number;
+  readonly containerPort: number;
+}
+
+/** One for each node that sites dial. A network without invitations has none. */
+export function portsForSites(plan: NetworkPlan): PublishedPort[] {
+  return [...publicPlacesOf(plan)]
+    .filter(([node]) => plan.unlinked?.has(node) !== true)
+    .map(([node, place]) => ({ node, protocol: 'TCP', ...place, containerPort: containerPortOf(plan, node) }));
+}
+
+/**
+ * The ports on which systems listen, such as the routes of tunnels. Those whose host is known only inside the
+ * deployment stay unpublished. So do those on loopback, where a container accepts nothing from outside.
+ */
+export function portsOfSystems({ added }: NetworkPlan, isInnerHost: (host: string) => boolean): PublishedPort[] {
+  return (added?.ports ?? [])
+    .flatMap(({ protocol, port, outside }) => (outside ? [{ ...outside, protocol, port, containerPort: port }] : []))
+    .filter(({ host }) => !isInnerHost(host) && !isLoopback(host));
+}
+
+/** A paragraph of README.txt that lists ports below a heading; empty without ports. */
+export function portsParagraph(heading: string, ports: readonly PublishedPort[]): string[] {
+  if (ports.length === 0) return [];
+  return ['', heading, ...ports.map(({ node, protocol, host, port }) => `  ${protocol} ${host}:${port}  ${node}`)];
+}
