@@ -5,8 +5,10 @@
  * node. An absent node has yet to join, is leaving, or has left. No restart starts it.
  */
 import type { RosterState } from '../kernel/contract.ts';
-import { inIdOrder, type NodeId } from '../kernel/ids.ts';
+import { inIdOrder, makeNodeId, type NodeId } from '../kernel/ids.ts';
+import { Ways, type Placing } from '../kernel/machines.ts';
 import type { Micros } from '../kernel/time.ts';
+import { expectsAnswer, type CallPlan } from './calls/plan.ts';
 import type { MemberFaults } from './define.ts';
 import { selectionsOf } from './effects.ts';
 import type { Fault } from './faults.ts';
@@ -65,6 +67,45 @@ export const changesRoster = ({ effect }: Pick<Fault, 'effect'>): boolean => 'ch
 /** The nodes that the first roster lacks. No configuration names or counts them. */
 export const newcomersOf = (faults: readonly Fault[]): Set<NodeId> =>
   new Set(faults.filter(isJoin).filter(changesRoster).flatMap(namedBy));
+
+/** What decides who joins a scenario's network later. */
+interface Joiners extends Placing {
+  readonly nodes: Readonly<Record<string, readonly number[]>>;
+  readonly faults: readonly Fault[];
+  readonly invite?: readonly string[];
+  readonly calls?: CallPlan;
+}
+
+/** The nodes that a `roster.join` has try the invitation of another. They get none of their own. */
+export function rivalsOf({ calls }: Pick<Joiners, 'calls'>): NodeId[] {
+  const joins = calls?.written.filter(({ name, input }) => name === 'roster.join' && 'invitation' in input) ?? [];
+  return joins.flatMap(({ who, input }) =>
+    who.kind === 'nodes' ? who.nodes.filter((node) => node !== input['invitation']) : [],
+  );
+}
+
+/**
+ * The nodes of a scenario with `invite` that its first roster lacks: rivals, one of the last nodes of a role for each
+ * `roster.invite`, and then the mates of all these.
+ */
+export function lateInviteesOf(scenario: Joiners): NodeId[] {
+  const { nodes, invite, calls } = scenario;
+  if (invite === undefined || calls === undefined) return [];
+
+  const rivals = rivalsOf(scenario);
+  const invitations = calls.written.filter((call) => call.name === 'roster.invite' && expectsAnswer(call));
+  const invited = Object.entries(nodes).flatMap(([role, indices]) => {
+    const count = invitations.filter(({ input }) => input['role'] === role).length;
+    const ids = indices.map((index) => makeNodeId(role, index)).filter((id) => !rivals.includes(id));
+    return count === 0 ? [] : ids.slice(-count);
+  });
+  const sites = [...rivals, ...invited];
+  return [...new Set([...sites, ...new Ways(scenario).withMates(sites)])];
+}
+
+/** The nodes that a fault or a call adds to the first roster. */
+export const allNewcomersOf = (scenario: Joiners): Set<NodeId> =>
+  new Set([...newcomersOf(scenario.faults), ...lateInviteesOf(scenario)]);
 
 /** The nodes that these joins and leaves may have made absent when another fault begins. */
 export function mayBeAbsentAt(fault: Fault, changes: readonly Fault[]): Set<NodeId> {

@@ -65,6 +65,12 @@ export function hasCalls(words: Words, registry: Registry): boolean {
   return lines.length + loads.length + (ending?.verify?.length ?? 0) > 0;
 }
 
+/** What `invite` says, left out if it names no role. */
+export function resolveInvite(words: Words, registry: Registry): { readonly invite?: readonly string[] } {
+  const invite = [...new Set([words[youngerKey('invite', registry)] ?? []].flat() as string[])];
+  return invite.length === 0 ? {} : { invite };
+}
+
 /** The calls and the ending of a file; undefined if it has neither. */
 export function resolveCalls(
   words: Words,

@@ -6,7 +6,7 @@
  */
 import type { Wrapping } from '../actors/adversaries/define.ts';
 import type { RoleDefinition } from '../actors/define.ts';
-import { newcomersOf } from '../faults/members.ts';
+import { allNewcomersOf } from '../faults/members.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { present } from '../kernel/assert.ts';
 import { blobsAttachedTo } from '../kernel/attached-blobs.ts';
@@ -80,16 +80,16 @@ export function digestOfFile(bytes: Uint8Array, sha256: Sha256): string {
 type IdsByRole = Record<string, readonly NodeId[]>;
 
 /** The ids of each role: `all`, and those of the first roster with their `counts`. */
-export function membersOf({ nodes, faults }: ResolvedScenario): {
+export function membersOf(scenario: ResolvedScenario): {
   counts: Record<string, number>;
   ids: IdsByRole;
   all: IdsByRole;
 } {
-  const newcomers = newcomersOf(faults);
+  const newcomers = allNewcomersOf(scenario);
   const counts: Record<string, number> = {};
   const ids: IdsByRole = {};
   const all: IdsByRole = {};
-  for (const [role, indices] of Object.entries(nodes)) {
+  for (const [role, indices] of Object.entries(scenario.nodes)) {
     all[role] = indices.map((index) => makeNodeId(role, index));
     ids[role] = all[role].filter((id) => !newcomers.has(id));
     counts[role] = ids[role].length;

@@ -119,6 +119,7 @@ export type YoungerKey =
   | 'devices'
   | 'machines'
   | 'carry'
+  | 'invite'
   | 'linearizable'
   | 'properties'
   | 'operate'

@@ -16,7 +16,7 @@ import type { Micros } from '../kernel/time.ts';
 import { dimensions, writeQuantity } from '../kernel/units.ts';
 import { expectedOfStatistics, resolveWrittenFaults } from './beside-statistics.ts';
 import { checkTogether } from './bounds.ts';
-import { hasCalls, resolveCalls } from './calls.ts';
+import { hasCalls, resolveCalls, resolveInvite } from './calls.ts';
 import { resolvePlacing } from './carry.ts';
 import { drawChaos } from './chaos/draw.ts';
 import { readChaos, type ChaosPlan } from './chaos/read.ts';
@@ -194,6 +194,7 @@ class Resolver {
       sections,
       weather: { ...environment, ...this.#devices(words, { ...context, key: context.startKey }) },
       ...placing,
+      ...resolveInvite(words, this.#registry),
       wrap: resolveWrap(words.wrap ?? {}, expect, { ...context, key: context.startKey }),
       faults,
       ...(calls && { calls }),

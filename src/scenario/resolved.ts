@@ -84,6 +84,8 @@ export interface ResolvedScenario {
   readonly machines?: readonly Machine[];
   /** Left out where no frame is carried. */
   readonly carry?: readonly CarryRule[];
+  /** The roles whose nodes join by invitation; left out where the roster is not signed. */
+  readonly invite?: readonly string[];
   readonly wrap: readonly Wrap[];
   readonly faults: readonly Fault[];
   /** What `operate`, `workload` and `finally` say; left out where the scenario has none of them. */

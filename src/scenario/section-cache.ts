@@ -4,7 +4,7 @@
  * Preparing draws or parses data sets and hashes them, which can take longer than the run. It depends on neither the
  * seed nor the faults, so the runs of a hunt or of a shrinking mostly share it.
  */
-import { newcomersOf } from '../faults/members.ts';
+import { allNewcomersOf } from '../faults/members.ts';
 import type { BlobRef, BlobStore } from '../kernel/blobs.ts';
 import { equalBytes } from '../kernel/bytes.ts';
 import { encode, type ValueMap } from '../kernel/codec.ts';
@@ -33,7 +33,7 @@ export class SectionCache {
     // A user's code may also change the blobs that it reads.
     const hasOwnCode = registry.own.size > 0 || registry.modules.size > 0;
     const guarded = (bytes: Uint8Array): Uint8Array => (hasOwnCode ? new Uint8Array(bytes) : bytes);
-    const newcomers = [...newcomersOf(scenario.faults)];
+    const newcomers = [...allNewcomersOf(scenario)];
     const { machines = [], carry, weather } = scenario;
     const carried = carry?.map((rule) => ({ ...rule, machines, bits: weather.network.bandwidthBitsPerSecond })) ?? [];
     const key = encode([Object.entries(scenario.nodes), Object.entries(scenario.sections), newcomers, carried]);

@@ -1,5 +1,5 @@
 /** Warnings about a valid scenario: keys that have no effect in it, and the advice of its sections. */
-import { newcomersOf } from '../faults/members.ts';
+import { allNewcomersOf } from '../faults/members.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { printable } from '../kernel/plain-words.ts';
 import { stepsOf, valueAt, type IdleKeys, type Settings } from '../protocols/idle-keys.ts';
@@ -13,8 +13,9 @@ import { nodeAt, placeOf, plainValue, positionOf, type SourceNode } from './sour
 export const warningText = (problem: Problem): string => `warning: ${problemText(problem)}`;
 
 /** How many nodes of each role the first roster has. */
-function countsOf({ nodes, faults }: ResolvedScenario): Record<string, number> {
-  const newcomers = newcomersOf(faults);
+function countsOf(scenario: ResolvedScenario): Record<string, number> {
+  const { nodes } = scenario;
+  const newcomers = allNewcomersOf(scenario);
   const founders = (role: string) => nodes[role]!.filter((index) => !newcomers.has(makeNodeId(role, index)));
   return Object.fromEntries(Object.keys(nodes).map((role) => [role, founders(role).length]));
 }

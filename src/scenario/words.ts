@@ -145,6 +145,13 @@ const propertiesWord = optional(
   }),
 );
 
+const inviteWord = optional(
+  Schema.Union([Schema.String, Schema.Array(Schema.String)]).annotate({
+    description:
+      'The roles whose nodes join by invitation, under a signed roster. It is the default of deploy --invite.',
+  }),
+);
+
 const cryptographyWord = optional(
   Schema.Literals(['stand-in', 'real']).annotate({
     description:
@@ -193,6 +200,7 @@ function makeSchema(registry: Registry): LooseSchema {
     [youngerKey('warm', registry)]: optional(warmWords),
     [youngerKey('radio', registry)]: optional(radioWords),
     [youngerKey('devices', registry)]: optional(devicesWords(selectorSchemas([...registry.roles.keys()]).who)),
+    [youngerKey('invite', registry)]: inviteWord,
     [youngerKey('machines', registry)]: optional(machinesWords),
     [youngerKey('carry', registry)]: optional(carryWords(selectorSchemas([...registry.roles.keys()]).who)),
   };

@@ -92,6 +92,7 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     ...(scenario.weather.radio && { [youngerKey('radio', registry)]: radioWordsOf(scenario.weather.radio) }),
     ...(devices && { [youngerKey('devices', registry)]: devicesWordsOf(devices, nodesOf(scenario)) }),
     ...placingWordsOf(scenario, registry),
+    ...(scenario.invite && { [youngerKey('invite', registry)]: scenario.invite }),
     wrap: wrapWordsOf(scenario.wrap),
     ...(scenario.calls && callWordsOf(scenario.calls, registry)),
     faults: scenario.faults.map((fault) => faultWordsOf(fault, registry)),

@@ -79,8 +79,8 @@ test('systemd keeps a machine on one host, and gives no port twice', async () =>
   expect(project.has(`net/${host}/peer-01/data/worker-01/identity.pem`)).toBe(true);
 });
 
-test('a network of submitted trainings has no machines', async () => {
-  await expect(deployed('systemd', '--invite worker')).rejects.toThrow('leave out machines, or --invite');
+test('an invited node shares its machine only with its carrier', async () => {
+  await expect(deployed('systemd', '--invite worker')).rejects.toThrow('give it a machine of its own');
 });
 
 const phones = { nodes: { phone: 2 }, mesh: { neighbours: 'line' }, expect: [{ sometimes: 'mesh-delivered' }] };
@@ -96,7 +96,7 @@ const carried = {
 
 test.each([
   ['phones', { ...phones, roles: { courier }, nodes: { phone: 2, courier: 1 } }, /nodes\.phone: needs a fixed roster/u],
-  ['passengers', carried, /carry: needs a fixed/u],
+  ['passengers', carried, /carries only for the nodes that it started with/u],
 ])('a network whose nodes could not follow its roster gets no invitations (%s)', async (_, scenario, refusal) => {
   const project = new Project();
   project.write('small.yaml', scenarioOf(scenario));

@@ -1,3 +1,9 @@
+import { componentLettersMore } from '../../deploy/kubernetes-sets.ts';
+import { objectName } from '../../deploy/kubernetes-target.ts';
+import { usesLinks } from '../../live/service/member-links.ts';
+import { hostedOf } from '../../live/service/role-operations.ts';
+import { nodeIdsOf } from '../../live/service/roster.ts';
+import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
 /**
  * `orrery deploy SCENARIO --target compose|kubernetes|systemd --out DIR`: files that run a scenario as a live
  * network, and the keys of its nodes.
@@ -5,19 +11,11 @@
  * It starts nothing and connects to no cluster. src/deploy has the contents of the files; the keys and the
  * user's edits in DIR are kept.
  */
-import type { RoleDefinition } from '../../actors/define.ts';
-import type { RoleDuties } from '../../actors/system.ts';
-import { componentLettersMore } from '../../deploy/kubernetes-sets.ts';
-import { objectName } from '../../deploy/kubernetes-target.ts';
-import { usesLinks } from '../../live/service/member-links.ts';
-import { hostedOf } from '../../live/service/role-operations.ts';
-import { nodeIdsOf } from '../../live/service/roster.ts';
-import { unappliedKeyNotes } from '../../live/service/unapplied-keys.ts';
+import { dutiesOf, isOperated } from '../../scenario/invitations/first-roster.ts';
 import { fixedRosterProblems } from '../../scenario/joining-refusals.ts';
 import { deploymentProblems } from '../../scenario/live-refusals.ts';
 import { readText } from '../../scenario/load.ts';
 import { problemText } from '../../scenario/problems.ts';
-import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { withDrawsNamed } from '../../scenario/write.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
@@ -38,18 +36,6 @@ import { addedBySystems, withAddedFiles } from './deployment-systems.ts';
 import { networkTarget } from './network-targets.ts';
 import { signedDeployment } from './signed-deployment.ts';
 
-const isOperated = ({ operations, hasOwnToken }: RoleDefinition): boolean =>
-  operations !== undefined && hasOwnToken !== true;
-
-/**
- * A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of
- * node.
- */
-function dutiesOf({ systems, own }: Registry): RoleDuties[] {
-  const isReplaced = (role: RoleDefinition): boolean => own.has(role.name) && isOperated(role);
-  return systems.flatMap(({ duties, roles }) => (roles.some(isReplaced) ? [] : (duties ?? [])));
-}
-
 /** Writes the files of a live network, and the missing keys. */
 export async function deployNetwork(
   scenarios: readonly string[],
@@ -68,7 +54,7 @@ export async function deployNetwork(
   const { scenario, registry } = loaded;
   const data = await findData(loaded, file!, flags, surroundings.terminal);
   const duties = dutiesOf(registry);
-  const signed = signedDeployment({ scenario, registry, duties, flags, pemOf: (node) => keys.pemOf(node) });
+  const signed = signedDeployment({ scenario, registry, flags, pemOf: (node) => keys.pemOf(node) });
   const [unfixed] = fixedRosterProblems(loaded, signed !== undefined);
   if (unfixed !== undefined) throw new CommandRefused(problemText(unfixed));
   const nodes = signed?.ownNodes ?? scenario.nodes;

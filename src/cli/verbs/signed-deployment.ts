@@ -6,13 +6,12 @@
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RoleDuties } from '../../actors/system.ts';
 import { rosterEntries } from '../../deploy/edited-files.ts';
-import { nodesOf, type NetworkPlan } from '../../deploy/network-plan.ts';
-import { newcomersOf } from '../../faults/members.ts';
+import type { NetworkPlan } from '../../deploy/network-plan.ts';
+import { lateInviteesOf, newcomersOf } from '../../faults/members.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
-import { counted, printable } from '../../kernel/plain-words.ts';
+import { counted } from '../../kernel/plain-words.ts';
 import { addressAt } from '../../live/node/node-address.ts';
 import { seedOf } from '../../live/service/key-files.ts';
 import {
@@ -28,20 +27,19 @@ import {
   entryOf,
   foundersOf,
   isSignedFormat,
-  membersMax,
   parseSignedRoster,
   signedRosterText,
   signRoster,
   type Entry,
-  type RoleTerms,
   type SignedRoster,
 } from '../../live/service/membership/signed-roster.ts';
 import { nodeIdsOf } from '../../live/service/roster.ts';
 import { machinesWords } from '../../live/service/trainings/participant.ts';
-import { systemAskedBy, workOf } from '../../live/service/work.ts';
+import { systemAskedBy } from '../../live/service/work.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { keepFolderOutOfGit } from '../../platform/git-ignore.ts';
 import { createFile } from '../../platform/whole-file.ts';
+import { planFirstRoster } from '../../scenario/invitations/first-roster.ts';
 import type { Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
@@ -52,7 +50,6 @@ import type { ChosenKeys } from './deployment-keys.ts';
 interface Request extends Pick<ChosenKeys, 'pemOf'> {
   readonly scenario: ResolvedScenario;
   readonly registry: Registry;
-  readonly duties: readonly RoleDuties[];
   readonly flags: DeployFlags;
 }
 
@@ -65,7 +62,7 @@ export interface SignedDeployment extends NonNullable<NetworkPlan['signed']> {
 
 /** Undefined for a deployment whose roster is not signed. */
 export function signedDeployment(request: Request): SignedDeployment | undefined {
-  const { out, invite = [] } = request.flags;
+  const { out } = request.flags;
   const files = rosterNamesIn(out).map((name) => join(out, name));
   const texts = files.map((file) => String(contentOf(file)));
   const signed = texts.flatMap((text, index) => {
@@ -76,7 +73,7 @@ export function signedDeployment(request: Request): SignedDeployment | undefined
   });
   const [newest] = signed.sort((a, b) => b.version - a.version);
   if (newest !== undefined) return repeated(request, newest);
-  if (invite.length > 0) {
+  if (invitedRoles(request).length > 0) {
     return first(
       request,
       texts.flatMap((text) => rosterEntries(text) ?? []),
@@ -86,6 +83,9 @@ export function signedDeployment(request: Request): SignedDeployment | undefined
   if (newcomer === undefined) return undefined;
   throw new CommandRefused(`${newcomer} joins the roster later, which needs a signed one: add --invite with its role`);
 }
+
+const invitedRoles = ({ scenario, flags: { invite = [] } }: Request): readonly string[] =>
+  invite.length > 0 ? invite : (scenario.invite ?? []);
 
 const nodesWhere = ({ nodes }: ResolvedScenario, isWanted: (id: NodeId) => boolean): ResolvedScenario['nodes'] =>
   Object.fromEntries(
@@ -116,7 +116,7 @@ function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDep
 
   const ids = nodeIdsOf(scenario.nodes);
   const founders = foundersOf(roster).map(({ id }) => id);
-  const added = ids.find((id) => entryOf(roster, id) === undefined);
+  const added = ids.find((id) => entryOf(roster, id) === undefined && !lateInviteesOf(scenario).includes(id));
   if (added !== undefined) refuse(`has no ${added}`, 'keep the nodes of the scenario and use orrery node invite');
   const dropped = founders.find((id) => !ids.includes(id));
   if (dropped !== undefined) refuse(`has ${dropped}`, 'keep the nodes of the scenario and use orrery node remove');
@@ -140,11 +140,13 @@ function repeated({ scenario, flags }: Request, roster: SignedRoster): SignedDep
 /** `listed` are the entries of the folder's unsigned rosters. Those nodes stay members, with their keys. */
 function first(request: Request, listed: readonly Entry[]): SignedDeployment {
   const { scenario, flags, pemOf } = request;
-  const invited = nodesOf(invitedRoles(request), scenario.nodes).filter(
-    (node) => !listed.some(({ id }) => id === node),
-  );
-  const ownNodes = nodesWhere(scenario, (id) => !invited.includes(id));
-  const registrar = registrarOf(request, ownNodes);
+  const keyed = listed.map(({ id }) => id);
+  const plan = planFirstRoster(scenario, request.registry, invitedRoles(request), keyed);
+  if ('refusal' in plan) throw new CommandRefused(plan.refusal);
+
+  const { registrar, founders, roles } = plan;
+  const invited = plan.invited.map(({ node }) => node);
+  const ownNodes = nodesWhere(scenario, (id) => founders.includes(id));
   refuseMachines(request, registrar, invited);
   const folder = join(flags.out, 'invitations');
   const fileOf = (node: NodeId): string => join(folder, invitationFileOf(node));
@@ -168,7 +170,7 @@ function first(request: Request, listed: readonly Entry[]): SignedDeployment {
       invitations = invited.map((node) => invitationAt(fileOf(node), node, signing));
       const nodes = [...members, ...invitations.map(invitedEntry)];
       const signer = ed25519Node.signerOf(secretOf(registrar, pemOf(registrar)));
-      const text = signedRosterText(signRoster(signer, { version: 1, registrar, roles: termsOf(request), nodes }));
+      const text = signedRosterText(signRoster(signer, { version: 1, registrar, roles, nodes }));
       const checked = parseSignedRoster(text);
       if (typeof checked !== 'string') return text;
       throw new CommandRefused(`the signed roster ${checked}: a node has at most 4 addresses, over TCP`);
@@ -212,53 +214,4 @@ function secretOf(registrar: NodeId, pem: string | undefined): Uint8Array {
     throw new CommandRefused(`${registrar} signs the roster, so the folder keys needs its secret key`);
   }
   return seedOf(pem);
-}
-
-const rolesOf = ({ scenario, registry }: Request) =>
-  [...registry.roles.values()].filter(({ name }) => (scenario.nodes[name]?.length ?? 0) > 0);
-
-function invitedRoles(request: Request): readonly string[] {
-  const roles = rolesOf(request);
-  const { invite = [] } = request.flags;
-  for (const role of invite) {
-    if (!roles.some(({ name }) => name === role)) {
-      const names = roles.map(({ name }) => name).join(', ');
-      throw new CommandRefused(`--invite ${printable(role)} is no role of the scenario: expected ${names}`);
-    }
-    const deaf = roles.find(({ knowsKeysOf, followsRoster }) => knowsKeysOf?.includes(role) && followsRoster !== true);
-    if (deaf !== undefined) {
-      const reason = `the role ${deaf.name} needs their keys at its start, and does not handle rosterChanged`;
-      throw new CommandRefused(`nodes of the role ${role} cannot be invited: ${reason}`);
-    }
-  }
-  const count = nodeIdsOf(request.scenario.nodes).length;
-  if (count > membersMax) {
-    throw new CommandRefused(`--invite takes at most ${membersMax} nodes, and these are ${count}`);
-  }
-  return invite;
-}
-
-/** The node that asks for the network's work, because it also signs the list of that. Without work, an entrance. */
-function registrarOf({ scenario, registry, duties }: Request, ownNodes: ResolvedScenario['nodes']): NodeId {
-  const { role: asker } = workOf(registry.systems).asker;
-  const hasAsker = nodesOf([asker], scenario.nodes).length > 0;
-  const entrances = nodesOf(
-    duties.flatMap(({ entrance }) => entrance ?? []),
-    ownNodes,
-  );
-  const [registrar] = hasAsker ? nodesOf([asker], ownNodes) : [...entrances, ...nodeIdsOf(ownNodes)];
-  if (registrar !== undefined) return registrar;
-  const advice = hasAsker ? `leave out --invite ${asker}` : 'deploy one node without --invite, and then all with it';
-  throw new CommandRefused(`a node of your own must sign the roster: ${advice}`);
-}
-
-function termsOf(request: Request): Record<string, RoleTerms> {
-  const roles = rolesOf(request);
-  const terms = roles.map(({ name, knows }): [string, RoleTerms] => {
-    const knowing = roles.filter((other) => other.knows.includes(name) || other.knowsKeysOf?.includes(name));
-    const unnoticedBy = knowing.filter(({ followsRoster }) => followsRoster !== true).map((other) => other.name);
-    const needsMajority = request.duties.some(({ committee }) => committee === name);
-    return [name, { unnoticedBy, needsAddress: knows.includes(name), needsMajority }];
-  });
-  return Object.fromEntries(terms);
 }

@@ -1,0 +1,128 @@
+/** Who signs, founds and is invited to a network with invitations. `orrery run` and `orrery deploy` decide it alike. */
+import type { RoleDefinition } from '../../actors/define.ts';
+import type { RoleDuties } from '../../actors/system.ts';
+import { lateInviteesOf } from '../../faults/members.ts';
+import { makeNodeId, type NodeId } from '../../kernel/ids.ts';
+import { Ways } from '../../kernel/machines.ts';
+import { printable } from '../../kernel/plain-words.ts';
+import { membersMax, roleOf, type RoleTerms } from '../../protocols/roster/signed-roster.ts';
+import { carriedTermsOf, findPlacingProblem } from '../invited-machines.ts';
+import type { Registry } from '../registry.ts';
+import type { ResolvedScenario } from '../resolved.ts';
+
+/** A machine that joins by one invitation. */
+export interface InvitedSite {
+  readonly node: NodeId;
+  readonly mates: readonly NodeId[];
+}
+
+/** Version 1 of a roster, without keys and addresses. It lacks the nodes that `operate` invites later. */
+export interface FirstRoster {
+  readonly registrar: NodeId;
+  /** The nodes that get their keys from the coordinator. */
+  readonly founders: readonly NodeId[];
+  readonly invited: readonly InvitedSite[];
+  readonly roles: Readonly<Record<string, RoleTerms>>;
+}
+
+/** Whether a role has operations that the network's token opens. */
+export const isOperated = ({ operations, hasOwnToken }: RoleDefinition): boolean =>
+  operations !== undefined && hasOwnToken !== true;
+
+/**
+ * A scenario's own role takes the duties of its namesake, unless that has operations: it is then not the same kind of
+ * node.
+ */
+export function dutiesOf({ systems, own }: Registry): RoleDuties[] {
+  const isReplaced = (role: RoleDefinition): boolean => own.has(role.name) && isOperated(role);
+  return systems.flatMap(({ duties, roles }) => (roles.some(isReplaced) ? [] : (duties ?? [])));
+}
+
+const idsOf = ({ nodes }: ResolvedScenario, roles: readonly string[] = Object.keys(nodes)): NodeId[] =>
+  roles.flatMap((role) => (nodes[role] ?? []).map((index) => makeNodeId(role, index)));
+
+/**
+ * `scenario` has no stand-ins. `invite` names the invited roles, and `members` the nodes of an earlier deployment, which
+ * keep their keys.
+ */
+export function planFirstRoster(
+  scenario: ResolvedScenario,
+  registry: Registry,
+  invite: readonly string[],
+  members: readonly NodeId[] = [],
+): FirstRoster | { readonly refusal: string } {
+  const roles = [...registry.roles.values()].filter(({ name }) => idsOf(scenario, [name]).length > 0);
+  const [refusal] = invite.flatMap((role) => whyNotInvitable(role, roles) ?? []);
+  if (refusal !== undefined) return { refusal };
+
+  const late = lateInviteesOf(scenario);
+  const listed = idsOf(scenario).filter((id) => !late.includes(id));
+  if (listed.length > membersMax) {
+    return { refusal: `a signed roster takes at most ${membersMax} nodes, and these are ${listed.length}` };
+  }
+
+  const keyless = idsOf(scenario, invite).filter((id) => listed.includes(id) && !members.includes(id));
+  const candidates = candidatesToSign(scenario, registry);
+  const registrar = candidates.find((id) => !keyless.includes(id) && !late.includes(id));
+  if (registrar === undefined) {
+    return {
+      refusal: `a node of your own must sign the roster: do not invite the role ${roleOf({ id: candidates[0]! })}`,
+    };
+  }
+
+  const lateSites = sitesOf(late, scenario).map(({ node }) => node);
+  const problem = findPlacingProblem({ scenario, registry }, registrar, [...keyless, ...lateSites]);
+  if (problem !== undefined) return { refusal: problem.message };
+
+  const invited = sitesOf(keyless, scenario);
+  const founders = listed.filter((id) => !invited.some(({ node, mates }) => node === id || mates.includes(id)));
+  return { registrar, founders, invited, roles: termsOf(roles, scenario, registry) };
+}
+
+/** The machines of some nodes. The first of these nodes on a machine redeems its invitation. */
+export function sitesOf(nodes: readonly NodeId[], scenario: ResolvedScenario): InvitedSite[] {
+  const ways = new Ways(scenario);
+  return [...Map.groupBy(nodes, (id) => ways.firstOf(id)).values()].map(([node]) => ({
+    node: node!,
+    mates: ways.machineOf(node!).filter((id) => id !== node),
+  }));
+}
+
+function whyNotInvitable(role: string, roles: readonly RoleDefinition[]): string | undefined {
+  const names = roles.map(({ name }) => name);
+  if (!names.includes(role)) {
+    return `the scenario has no role ${printable(role)} to invite: expected ${names.join(', ')}`;
+  }
+
+  const deaf = roles.find(({ knowsKeysOf, followsRoster }) => knowsKeysOf?.includes(role) && followsRoster !== true);
+  if (deaf === undefined) return undefined;
+
+  const reason = `the role ${deaf.name} needs their keys at its start, and does not handle rosterChanged`;
+  return `nodes of the role ${role} cannot be invited: ${reason}`;
+}
+
+/** The nodes that ask for the network's work, because the registrar also signs the list of that. Else entrances first. */
+function candidatesToSign(scenario: ResolvedScenario, registry: Registry): NodeId[] {
+  const askingRoles = registry.systems.flatMap(({ work }) => work?.asker.role ?? []);
+  const askers = idsOf(scenario, askingRoles.slice(0, 1));
+  if (askers.length > 0) return askers;
+
+  const entrances = dutiesOf(registry).flatMap(({ entrance }) => entrance ?? []);
+  return [...idsOf(scenario, entrances), ...idsOf(scenario)];
+}
+
+function termsOf(
+  roles: readonly RoleDefinition[],
+  scenario: ResolvedScenario,
+  registry: Registry,
+): FirstRoster['roles'] {
+  const terms = roles.map((role): [string, RoleTerms] => {
+    const { name, knows } = role;
+    const knowing = roles.filter((other) => other.knows.includes(name) || other.knowsKeysOf?.includes(name));
+    const unnoticedBy = knowing.filter(({ followsRoster }) => followsRoster !== true).map((other) => other.name);
+    const needsMajority = dutiesOf(registry).some(({ committee }) => committee === name);
+    const carried = carriedTermsOf(role, { scenario, registry });
+    return [name, { unnoticedBy, needsAddress: knows.includes(name), needsMajority, ...carried }];
+  });
+  return Object.fromEntries(terms);
+}
